@@ -43,17 +43,39 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   'src/ports/': ['src/model/'],
   'src/config/': ['src/model/', 'src/report/paragraph.ts'],
   'src/clients/': ['src/model/', 'src/ports/'],
+  // Pure decisions: no port, no client.
+  'src/gates/': ['src/model/', 'src/config/'],
   // Stages are carried by the run, and their handlers name what they get from it.
   // Whether a turn fits into a window is judged by the times that are shown.
-  'src/stages/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/run/', 'src/report/usual-times.ts'],
+  'src/stages/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/', 'src/report/usual-times.ts'],
   // What it works on is handed to it (`run/site.ts`).
   'src/run/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/'],
   // Of a run, reports see only what its journal adds up to.
-  'src/report/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/run/state.ts'],
+  'src/report/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/state.ts'],
   'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/page/request.ts'],
-  'src/page/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/run/', 'src/report/'],
-  'src/cli/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/stages/', 'src/run/', 'src/report/', 'src/page/'],
-  'sim/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/stages/', 'src/run/', 'src/report/', 'src/cli/actions.ts'],
+  'src/page/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/', 'src/report/'],
+  'src/cli/': [
+    'src/model/',
+    'src/ports/',
+    'src/clients/',
+    'src/config/',
+    'src/gates/',
+    'src/stages/',
+    'src/run/',
+    'src/report/',
+    'src/page/',
+  ],
+  'sim/': [
+    'src/model/',
+    'src/ports/',
+    'src/clients/',
+    'src/config/',
+    'src/gates/',
+    'src/stages/',
+    'src/run/',
+    'src/report/',
+    'src/cli/actions.ts',
+  ],
 };
 
 for (const [folder, others] of Object.entries(maySee))
