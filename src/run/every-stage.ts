@@ -5,17 +5,17 @@ import { longestReason, oneLine } from '../model/foreign.ts';
 import { afterTexts } from '../model/guests-after.ts';
 import { isForMachine, loanId, outstandingText, type Loan } from '../model/loan.ts';
 import type { MachineCondition } from '../model/metrics.ts';
-import { isSettled, type LeftOut, type MachineTrack, type Plan } from '../model/plan.ts';
+import { isSettled, type LeftOut, type Plan } from '../model/plan.ts';
 import type { Snapshot } from '../model/snapshot.ts';
-import { isStageStep, stepWord } from '../model/step.ts';
-import { goesAway, startsAnew } from '../model/way.ts';
+import { isStageStep } from '../model/step.ts';
+import { scheduleAroundNodes } from './before-nodes.ts';
 import type { Context } from './context.ts';
 import { everyMachine, isOver, machineStep } from './every-machine.ts';
 import { orLeftOut } from './failures.ts';
 import { putBackLoans } from './put-back.ts';
 import { saveBeside } from './runs.ts';
 import { demandApproved } from './seen-plans.ts';
-import type { Site, PlannedMachine, Stage } from './site.ts';
+import type { Site, Stage } from './site.ts';
 import { takesNewPackages, type NodeDone } from './state.ts';
 
 /** What the journal calls done is not done again. @throws Pause, StopAsked, StopWished */
@@ -99,7 +99,7 @@ export async function wholePlan(site: Site, seen: Snapshot, only: readonly strin
   const empty = only.length > 0 || site.onlyStages === undefined ? [] : withoutMachines(site, seen);
   return {
     ...plan,
-    ...(machines.length === 0 ? {} : { machines: machines.map((track) => onceIsEnough(track, plan)) }),
+    ...(machines.length === 0 ? {} : { machines: scheduleAroundNodes(machines, plan) }),
     left: [...plan.left, ...empty, ...others.flatMap((other) => other.left)].map((left) => ({
       ...left,
       why: oneLine(left.why, longestReason),
@@ -132,20 +132,6 @@ export function ofEveryStage<T extends object>(site: Site, ask: (stage: Stage) =
 
 export function notLeftOut<T>(answer: readonly T[] | LeftOut): readonly T[] {
   return 'subject' in answer ? [] : answer;
-}
-
-/**
- * A guest that restarts with its node anyway is patched before that. Not if it has a snapshot and has to move, which Proxmox VE may refuse; nor if
- * other machines need it: it is checked before the next one is touched.
- */
-function onceIsEnough(planned: PlannedMachine, { tracks }: Plan): MachineTrack {
-  const { restart, getsWithNode, ...track } = planned;
-  const guest = track.steps[0]?.guest;
-  const way = tracks.flatMap(({ guests }) => guests).find(({ vmid }) => vmid === guest?.vmid)?.way;
-  if (restart === undefined || guest === undefined || way === undefined || !startsAnew(way, guest.kind) || track.alone === true)
-    return track;
-  if (goesAway(way) && track.steps.some(({ kind }) => stepWord(kind) === 'snapshot')) return track;
-  return { ...track, gets: getsWithNode ?? track.gets, beforeNodes: true, note: 'patched before the nodes, whose turn restarts it anyway' };
 }
 
 function wasWorkedOn({ packages, rebooted, stage, failed }: NodeDone): boolean {
