@@ -49,7 +49,7 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   // Whether a turn fits into a window is judged by the times that are shown.
   'src/stages/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/', 'src/report/usual-times.ts'],
   // What it works on is handed to it (`run/site.ts`).
-  'src/run/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/'],
+  'src/run/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'],
   // Of a run, reports see only what its journal adds up to.
   'src/report/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/state.ts'],
   'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/page/request.ts'],

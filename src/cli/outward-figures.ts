@@ -14,6 +14,7 @@ import { endsWithin } from '../ports/clock.ts';
 import type { Store } from '../ports/store.ts';
 import { metricsText } from '../report/metrics-text.ts';
 import { readDoing } from '../run/doing.ts';
+import { clusterHold } from '../run/cluster-hold.ts';
 import { conditionsNow } from '../run/every-stage.ts';
 import {
   comingRuns,
@@ -33,7 +34,6 @@ import type { Site } from '../run/site.ts';
 import type { RunState } from '../run/state.ts';
 import { listGuests } from '../stages/guests/list.ts';
 import { discover } from '../stages/pve/look/discover.ts';
-import { clusterHold } from '../stages/pve/look/holds-now.ts';
 import type { Outward } from './run-listeners.ts';
 
 export interface FiguresEdge {

@@ -16,6 +16,7 @@ import { endingOf, everyStage } from './every-stage.ts';
 import { pauseFor } from './failures.ts';
 import type { Journal } from './journal.ts';
 import { keepLock, type ClusterLock } from './lock.ts';
+import { planRun } from './plan-run.ts';
 import { closeRun, putBack } from './put-back.ts';
 import { unmarkUnfinished } from './runs.ts';
 import type { Site } from './site.ts';
@@ -76,7 +77,7 @@ export async function carryOut(
   });
   try {
     if (from === 'cancelled') throw new StopWished('asked to cancel it');
-    await everyStage(context, from === 'pause');
+    await everyStage(context, from === 'pause', (seen) => planRun(seen, context));
     await journal.record({ type: 'run.finished', ...(await endingOf(context)) });
     await unmarkUnfinished(site.ports.store);
     return { kind: 'finished', state: journal.state };

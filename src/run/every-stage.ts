@@ -13,13 +13,16 @@ import type { Context } from './context.ts';
 import { everyMachine, isOver, machineStep } from './every-machine.ts';
 import { orLeftOut } from './failures.ts';
 import { putBackLoans } from './put-back.ts';
-import { saveBeside } from './runs.ts';
-import { demandApproved } from './seen-plans.ts';
 import type { Site, Stage } from './site.ts';
 import { takesNewPackages, type NodeDone } from './state.ts';
 
-/** What the journal calls done is not done again. @throws Pause, StopAsked, StopWished */
-export async function everyStage(context: Context, wasPaused: boolean): Promise<void> {
+/**
+ * What the journal calls done is not done again.
+ *
+ * @param planRun makes and journals the plan of a run that has none yet, and throws if that plan may not be executed.
+ * @throws Pause, StopAsked, StopWished
+ */
+export async function everyStage(context: Context, wasPaused: boolean, planRun: (seen: Snapshot) => Promise<void>): Promise<void> {
   const { nodes, later } = context.site.stages;
   const isPlanned = context.state().plan !== undefined;
   const isLater = isPlanned && wasPaused && takesNewPackages(context.state());
@@ -29,7 +32,7 @@ export async function everyStage(context: Context, wasPaused: boolean): Promise<
   ]);
   if (ready.status === 'rejected') throw ready.reason;
   if (refreshed.status === 'rejected') throw refreshed.reason;
-  if (!isPlanned) await decide(ready.value, context);
+  if (!isPlanned) await planRun(ready.value);
   for (const stage of later) await everyMachine(stage, context, 'before-nodes');
   await nodes.carryOut(context, wasPaused);
   for (const stage of later) await everyMachine(stage, context, 'after-nodes');
@@ -69,20 +72,6 @@ async function refreshMachines(seen: Snapshot, context: Context, anew: boolean):
   const results = await Promise.allSettled(open.map((step) => machineStep(step, context)));
   const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
-}
-
-async function decide(seen: Snapshot, context: Context): Promise<void> {
-  const { site } = context;
-  const { run, only, approved, rebootOnly } = context.state();
-  const plan = await wholePlan(site, seen, only, new Set(context.state().nodesDone.map(({ node }) => node)));
-  await demandApproved(site.ports.store, approved, plan, {
-    nodes: only,
-    ...defined({ stages: site.onlyStages, renew: site.renew }),
-    ...(rebootOnly === 'all' ? { rebootOnly: true } : {}),
-  });
-  await saveBeside(site.ports.store, run, 'snapshot.json', seen);
-  await saveBeside(site.ports.store, run, 'plan.json', plan);
-  await context.record({ type: 'plan.made', plan, findings: site.stages.nodes.check(seen, site.config, { run, only, refreshed: true }) });
 }
 
 /**

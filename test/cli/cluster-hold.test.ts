@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../src/cli/exit-codes.ts';
-import { clusterHold } from '../../src/stages/pve/look/holds-now.ts';
+import { clusterHold } from '../../src/run/cluster-hold.ts';
 import type { Shell } from '../../src/ports/shell.ts';
 import { worlds } from '../../sim/worlds.ts';
 import { AService } from './a-service.ts';

@@ -2,10 +2,10 @@
 import { nodeHost, type At } from '../../../clients/at.ts';
 import { holdQuery } from '../../../clients/host.ts';
 import { askMembers } from '../../../clients/pmxcfs.ts';
-import { ask, attempt } from '../../../clients/query.ts';
-import { clusterHoldPath, holdOf, type ClusterHold, type HoldNow } from '../../../model/hold.ts';
-import type { Clock } from '../../../ports/clock.ts';
+import { ask } from '../../../clients/query.ts';
+import { holdOf, type HoldNow } from '../../../model/hold.ts';
 import type { Host } from '../../../ports/shell.ts';
+import { clusterHold } from '../../../run/cluster-hold.ts';
 import { isPassing } from '../../../run/errors-that-pass.ts';
 import type { Site } from '../../../run/site.ts';
 
@@ -17,13 +17,6 @@ export async function holdsNow(own: At, site: Pick<Site, 'ports' | 'config'>): P
   const hosts = await membersNow(own);
   const holds = await Promise.all([clusterHold(own, site.ports.clock), ...hosts.map((host) => holdOn(host, site))]);
   return holds.flatMap((hold) => hold ?? []);
-}
-
-/** A file that cannot be read holds as well. */
-export async function clusterHold(own: At, clock: Pick<Clock, 'now'>): Promise<ClusterHold | undefined> {
-  const files = await attempt(own, holdQuery([clusterHoldPath]));
-  const hold = files.known ? holdOf(files.value, clock.now()) : { path: clusterHoldPath, text: `it cannot be read: ${files.why}` };
-  return hold === 'none' ? undefined : { known: true, ...hold };
 }
 
 async function membersNow(own: At): Promise<readonly Host[]> {

@@ -1,0 +1,13 @@
+/** Reads the file that keeps the timer from starting anything. */
+import type { At } from '../clients/at.ts';
+import { holdQuery } from '../clients/host.ts';
+import { attempt } from '../clients/query.ts';
+import { clusterHoldPath, holdOf, type ClusterHold } from '../model/hold.ts';
+import type { Clock } from '../ports/clock.ts';
+
+/** A file that cannot be read holds as well. */
+export async function clusterHold(own: At, clock: Pick<Clock, 'now'>): Promise<ClusterHold | undefined> {
+  const files = await attempt(own, holdQuery([clusterHoldPath]));
+  const hold = files.known ? holdOf(files.value, clock.now()) : { path: clusterHoldPath, text: `it cannot be read: ${files.why}` };
+  return hold === 'none' ? undefined : { known: true, ...hold };
+}
