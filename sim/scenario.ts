@@ -76,7 +76,7 @@ const expectations = z.strictObject({
   noout: z.boolean().optional(),
 });
 
-const schema = z.strictObject({
+export const scenarioSchema = z.strictObject({
   ...worldParts,
   intent: z.string().regex(/\bmust\b/, "must say with the word 'must' what has to hold"),
   world: z.string().refine((name) => worlds[name] !== undefined, { error: `must be one of ${Object.keys(worlds).join(', ')}` }),
@@ -94,7 +94,7 @@ const schema = z.strictObject({
 
 /** @throws SpecProblem naming file, line and word */
 export function readScenario(text: string, file: string): Scenario {
-  const { said, lineOf } = readYaml(text, file, schema);
+  const { said, lineOf } = readYaml(text, file, scenarioSchema);
   const { intent, world, seed, only, approved, config: written, expect, do: deeds, chance, due, 'own-node': own, ...diff } = said;
   const spec = withDifferences(onlyDue(worlds[world] ?? { nodes: {} }, due), diff);
   const ownNode = own ?? Object.keys(spec.nodes)[0] ?? '';

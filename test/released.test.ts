@@ -3,13 +3,23 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Exit } from '../src/cli/exit-codes.ts';
-import { AService } from './cli/a-service.ts';
+import { readTrigger } from '../sim/trigger.ts';
 import { household } from './household.ts';
 import { offered, type Offered } from './offered.ts';
 import { pausedService } from './paused-service.ts';
+import { listScenarioKeys, type ScenarioKeys } from './scenario-keys.ts';
+import { showConfig } from './shown-config.ts';
+import { createTimerService } from './stored-approval.ts';
+import { probeWebRoutes, type WebRoute } from './web-routes.ts';
 
 const folder = new URL('released/', import.meta.url);
 const now = await offered();
+
+/** What each stored approval must get patched. */
+const approvedMachines = {
+  household: ['pve2', 'ct 110 (dns1)', 'vm 120 (web)', 'vm 101 (pbs)', 'nas', 'media'],
+  'nodes-and-guests': ['pve1', 'pve2', 'pve3', 'ct 120 (web)', 'vm 121 (sql)', 'vm 122 (wiki)'],
+};
 
 function gone(before: readonly string[], after: readonly string[] = []): readonly string[] {
   return before.filter((one) => !after.includes(one));
@@ -64,22 +74,9 @@ for (const release of readdirSync(folder)) {
 
   if (existsSync(new URL(`${release}/config.yaml`, folder)))
     test(`a configuration of ${release} must be accepted and mean what it meant`, async () => {
-      const service = await AService.make({
-        world: { nodes: { pve1: {} } },
-        ownNode: 'pve1',
-        config: readFileSync(new URL(`${release}/config.yaml`, folder), 'utf8'),
-        places: {
-          env: () => 'https://chat.example.org',
-          credentialsFolder: undefined,
-          run: () => Promise.resolve('https://chat.example.org'),
-          read: () => Promise.resolve({ text: 'https://chat.example.org', mode: 0o600 }),
-        },
-      });
-      const { out, err } = await service.calls(['config', 'show', '--json']);
-      assert.equal(err, '');
       const meant = valuesOf(read('config'));
       assert.ok(meant.size > 100);
-      const means = valuesOf(JSON.parse(out));
+      const means = valuesOf(await showConfig(readFileSync(new URL(`${release}/config.yaml`, folder), 'utf8')));
       for (const [key, value] of meant) assert.equal(means.get(key), value, key);
     });
 
@@ -105,6 +102,44 @@ for (const release of readdirSync(folder)) {
       );
       assert.match(await service.said('history', 'verify'), /^\S+ {2}intact\n$/);
       assert.match(await service.said('metrics'), /^proxroll_/m);
+    });
+
+  // The first two releases recorded none of the following. For every later one, a missing file is a failure.
+  if (release === '0.1.0' || release === '0.2.0') continue;
+
+  test(`accepts every scenario key and trigger of ${release}`, () => {
+    const { keys, triggers } = read('scenario-keys') as ScenarioKeys;
+    assert.ok(keys.length > 300 && triggers.length > 30);
+    assert.deepEqual(gone(keys, listScenarioKeys().keys), []);
+    assert.deepEqual(
+      triggers.filter((trigger) => readTrigger(trigger) === undefined),
+      [],
+    );
+  });
+
+  test(`answers every web route and form of ${release}`, async () => {
+    const routes = read('web-routes') as readonly WebRoute[];
+    assert.ok(routes.length > 15 && routes.every(({ status }) => status === 200));
+    assert.deepEqual(await probeWebRoutes(routes), routes);
+  });
+
+  for (const [name, machines] of Object.entries(approvedMachines))
+    test(`the timer carries out a plan that was approved with ${release}: ${name}`, async () => {
+      const service = await createTimerService(readFileSync(new URL(`${release}/approvals/${name}.yaml`, folder), 'utf8'));
+      const { files } = service.disk;
+      for (const [path, text] of Object.entries(read(`approvals/${name}`) as Readonly<Record<string, string>>)) files.set(path, text);
+      const { digest } = JSON.parse(files.get('approved.json') ?? '') as { digest: string };
+      const diff = await service.calls(['plan', 'diff', digest, digest]);
+      assert.deepEqual([diff.exit, diff.err], [Exit.ok, ''], 'the kept plan must still open');
+      service.startedByTimer = true;
+      assert.equal(await service.runs(), Exit.ok, service.log);
+      const patched = /run finished: patched ([^;\n]*)/.exec(service.log)?.[1] ?? service.log;
+      for (const machine of machines) assert.ok(patched.includes(machine), `${machine} is missing in: ${patched}`);
+      assert.deepEqual(
+        service.world.nodes.flatMap(({ apt }) => apt.pending),
+        [],
+      );
+      assert.equal(files.has('approved.json'), false, 'an approval is valid for one run');
     });
 }
 

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { AService } from './cli/a-service.ts';
+
+/** @returns what `proxroll config show --json` prints for this configuration file, which must be accepted without a warning */
+export async function showConfig(config: string): Promise<unknown> {
+  const secret = 'https://chat.example.org';
+  const service = await AService.make({
+    world: { nodes: { pve1: {} } },
+    ownNode: 'pve1',
+    config,
+    places: {
+      env: () => secret,
+      credentialsFolder: undefined,
+      run: () => Promise.resolve(secret),
+      read: () => Promise.resolve({ text: secret, mode: 0o600 }),
+    },
+  });
+  const { out, err } = await service.calls(['config', 'show', '--json']);
+  assert.equal(err, '');
+  return JSON.parse(out);
+}
