@@ -11,7 +11,8 @@ import { nodeNet } from './adapters/node-net.ts';
 import { clusterKeyFiles } from './adapters/ssh-connection.ts';
 import { machineSsh, sshShell } from './adapters/ssh-shell.ts';
 import { systemRandom } from './adapters/system-clock.ts';
-import { bugLog, commandLog, connectedToJournal, feedWatchdog, serviceLog, statusNotifier, type Logger } from './adapters/systemd.ts';
+import { createStatusReporter } from './adapters/systemd-status.ts';
+import { startWatchdogPings } from './adapters/systemd-watchdog.ts';
 import type { Actions, Globals, Need } from './cli/actions.ts';
 import { secretProblemText, type Telling } from './cli/ready-receivers.ts';
 import { notProxmox, Refused, tooOld } from './cli/refused.ts';
@@ -22,6 +23,9 @@ import { pveVersionQuery } from './clients/host.ts';
 import { ask } from './clients/query.ts';
 import { pageIsOnFile } from './clients/service.ts';
 import type { Config } from './config/schema.ts';
+import { createBugLogger, createCommandLogger } from './logging/debug-log.ts';
+import { isConnectedToJournal } from './logging/journald.ts';
+import { createLogger, type Logger } from './logging/logger.ts';
 import { defined } from './model/defined.ts';
 import type { Clock } from './ports/clock.ts';
 import { notBackFile } from './report/deliver.ts';
@@ -43,10 +47,10 @@ export async function connect(
   telling: Telling,
   { version, clock, caller, stateFolder, keyFolder }: Here,
 ): Promise<Actions> {
-  const log = serviceLog({
+  const log = createLogger({
     clock,
     level: globals.debug ? 'debug' : 'info',
-    journal: connectedToJournal(process.env['JOURNAL_STREAM'], process.stderr.fd),
+    journal: isConnectedToJournal(process.env['JOURNAL_STREAM'], process.stderr.fd),
     write: (line) => void process.stderr.write(line),
     redact: telling.redact,
   });
@@ -63,7 +67,7 @@ export async function connect(
     ),
     guests: guestShell((node, command) => (node.own ? local : ssh).run(node, command), random, clock),
     clock,
-    onCommand: commandLog(log),
+    onCommand: createCommandLogger(log),
   });
   // A node that has records of runs is one of Proxmox VE, also if its tools fail in the middle of an upgrade.
   if (need === 'cluster' || !existsSync(`${stateFolder}/runs`)) await demandProxmox({ shell, host: { name: 'this node', own: true } });
@@ -72,9 +76,9 @@ export async function connect(
   // 143: as a shell reports a program that SIGTERM ended.
   process.once('SIGTERM', () => (isHeeded ? stop.abort() : process.exit(143)));
   const systemd = { socket: process.env['NOTIFY_SOCKET'], onFailure: (err: Error) => log.warn({ err }, 'systemd-notify failed') };
-  const notifyStatus = statusNotifier(systemd);
+  const notifyStatus = createStatusReporter(systemd);
   // Children of the service have the same environment, and are not watched.
-  if (process.env['WATCHDOG_PID'] === `${process.pid}`) feedWatchdog(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
+  if (process.env['WATCHDOG_PID'] === `${process.pid}`) startWatchdogPings(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
   const store = fileStore(stateFolder, (name) => log.error({ lock: name }, 'the lock on the state folder was lost'));
   const http = nodeHttp((origin) => acceptedCertificate(keyFolder, origin));
   const site: Site = {
@@ -84,7 +88,7 @@ export async function connect(
     ...(globals.renew === true ? { renew: true } : {}),
     version,
     stages,
-    onBug: bugLog(log),
+    onBug: createBugLogger(log),
     ...(telling.receivers.length === 0
       ? {}
       : { notBack: (state, peer, waitedMs) => notBackFile(telling.receivers, state, peer, waitedMs) }),

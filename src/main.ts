@@ -3,8 +3,8 @@ import { appendFile, readFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { callingPerson, startedByTimer } from './adapters/caller.ts';
 import { firstLine } from './adapters/line-socket.ts';
-import { secretOf } from './adapters/local-shell.ts';
 import { nodeHttp } from './adapters/node-http.ts';
+import { runSecretCommand } from './adapters/secret-command.ts';
 import { systemClock } from './adapters/system-clock.ts';
 import { askPerson, terminal } from './adapters/terminal.ts';
 import type { Entrance } from './cli/actions.ts';
@@ -107,7 +107,7 @@ async function receivers(config: Config): Promise<Telling> {
     env: (name) => process.env[name],
     credentialsFolder: process.env['CREDENTIALS_DIRECTORY'],
     read: async (file) => ({ text: await readWritten(file), mode: (await stat(file)).mode }),
-    run: secretOf,
+    run: runSecretCommand,
   });
   const telling = tellingOf(read, { http: nodeHttp(), mail: nodeMail() }, hostname().split('.')[0] ?? '');
   secretsOut = telling.redact;

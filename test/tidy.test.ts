@@ -52,7 +52,8 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   'src/run/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'],
   // Of a run, reports see only what its journal adds up to.
   'src/report/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/state.ts'],
-  'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/page/request.ts'],
+  'src/logging/': ['src/model/', 'src/ports/'],
+  'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/page/request.ts'],
   'src/page/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/', 'src/report/'],
   'src/cli/': [
     'src/model/',

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { posixQuoteAll } from '../../src/adapters/remote-script.ts';
+import { posixQuoteAll } from '../../src/model/posix-quote.ts';
 import { closedGuest } from '../../sim/shell.ts';
 import { LabHost, type HostEvent, type HostPlan } from '../host.ts';
 import { letLabIn } from '../keys.ts';

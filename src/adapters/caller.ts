@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { oneLine } from '../model/foreign.ts';
-import { runHere } from './local-shell.ts';
+import { runLocalProgram } from './local-program.ts';
 
 /** What a login without a person has (`audit_loginuid_unset` in Linux). */
 const nobody = 4294967295;
@@ -50,7 +50,7 @@ export async function startedByTimer(env: Readonly<Record<string, string | undef
 async function busProperty(unit: string, kind: 'Timer' | 'Unit', property: string): Promise<number> {
   const escaped = unit.replaceAll(/[^A-Za-z0-9]/g, (letter) => `_${letter.charCodeAt(0).toString(16).padStart(2, '0')}`);
   const place = ['org.freedesktop.systemd1', `/org/freedesktop/systemd1/unit/${escaped}`, `org.freedesktop.systemd1.${kind}`];
-  const { stdout } = await runHere(['busctl', 'get-property', ...place, property], { deadlineMs: 10_000 });
+  const { stdout } = await runLocalProgram(['busctl', 'get-property', ...place, property], { timeoutMs: 10_000 });
   const [, digits] = /^t (\d+)$/.exec(stdout.trim()) ?? [];
   if (digits === undefined) throw new Error(`busctl printed no time: ${stdout}`);
   return Number(digits);

@@ -1,17 +1,7 @@
 /** The shell for all machines: picks the way to each, and notes every command for the log. */
 import { withFewInGuests, withFewPvesh } from '../ports/slots.ts';
-import { ShellFailure, type Answer, type Argv, type Command, type Host, type Shell, type ShellFailureKind } from '../ports/shell.ts';
+import { ShellFailure, type Answer, type Command, type CommandNote, type Host, type Shell } from '../ports/shell.ts';
 import type { Clock } from '../ports/clock.ts';
-
-/** One command that has ended. Input and output are left out: either may hold secrets. */
-export interface CommandNote {
-  readonly host: string;
-  readonly argv: Argv;
-  readonly tookMs: number;
-  readonly outcome:
-    | { readonly kind: 'answered'; readonly exitCode: number }
-    | { readonly kind: 'failed'; readonly why: ShellFailureKind | 'bug' };
-}
 
 interface ClusterShellOptions {
   readonly local: Shell;

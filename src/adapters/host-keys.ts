@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import type { ServerHostKeyAlgorithm } from 'ssh2';
-import { runHere } from './local-shell.ts';
+import { runLocalProgram } from './local-program.ts';
 
 export interface HostKey {
   readonly type: string;
@@ -118,7 +118,7 @@ interface KnownLine extends HostKey {
 
 async function linesAbout(node: string, file: string): Promise<readonly KnownLine[]> {
   if (!existsSync(file)) return [];
-  const { exitCode, stdout, stderr } = await runHere(['ssh-keygen', '-F', node, '-f', file]);
+  const { exitCode, stdout, stderr } = await runLocalProgram(['ssh-keygen', '-F', node, '-f', file]);
   // 1 without a message: no such name in the file.
   if (exitCode === 1 && stderr === '') return [];
   if (exitCode !== 0) throw new Error(`ssh-keygen cannot search ${file}: ${stderr.trim()}`);

@@ -2,16 +2,14 @@
  * Commands on the own node. Each child leads a process group and session of its own: a ^C in our terminal does not reach it, and when a deadline
  * passes all that it started ends with it.
  */
-import { execFile, spawn, type ExecFileException } from 'node:child_process';
-import { constants, homedir } from 'node:os';
-import { promisify } from 'node:util';
-import { causeIn } from '../clients/cause.ts';
+import { spawn } from 'node:child_process';
+import { constants } from 'node:os';
 import type { Clock } from '../ports/clock.ts';
-import { ShellFailure, type Answer, type Argv, type Command, type Host, type Shell } from '../ports/shell.ts';
+import { ShellFailure, type Answer, type Command, type Host, type Shell } from '../ports/shell.ts';
 import { deadline } from './deadline.ts';
 import { COMMAND_ENV, USUAL_OUTPUT_BYTES } from './environment.ts';
 import { mustOnlyRead, ofKilled, tooLongAnswer, tooLongText } from './marked-output.ts';
-import { systemClock } from './system-clock.ts';
+import { killGroup, signalGroup } from './process-group.ts';
 
 /** Runs commands here, whatever host it is given: `clusterShell` sends it only the own node. Too much output is a ShellFailure. */
 export function localShell({ clock }: { readonly clock: Clock }): Shell {
@@ -25,11 +23,6 @@ export function localShell({ clock }: { readonly clock: Clock }): Shell {
     },
     disconnect: () => Promise.resolve(),
   };
-}
-
-/** A small tool of this machine, for the adapters themselves. @throws ShellFailure when it does not end in time */
-export function runHere(argv: Argv, more: Partial<Command> = {}): Promise<Answer> {
-  return localShell({ clock: systemClock() }).run({ name: 'this node', own: true }, { argv, effect: 'reads', deadlineMs: 30_000, ...more });
 }
 
 /** Process groups of commands that only read: they are ended with this process. */
@@ -109,38 +102,4 @@ async function outputOf(
   }
   const text = (name: 'stdout' | 'stderr') => (end.how === 'ended' ? Buffer.concat(printed[name]).toString('utf8') : '');
   return { end, stdout: text('stdout'), stderr: text('stderr') };
-}
-
-/** Resolves when no process of the group is left, or two seconds later after SIGKILL: what hangs in the kernel ends when it can. */
-async function killGroup(clock: Clock, leader: number | undefined): Promise<void> {
-  if (leader === undefined || !signalGroup(leader, 'SIGTERM')) return;
-  const until = clock.elapsed() + 2000;
-  while (clock.elapsed() < until) {
-    await clock.sleep(20);
-    if (!signalGroup(leader, 0)) return;
-  }
-  signalGroup(leader, 'SIGKILL');
-}
-
-function signalGroup(leader: number, signal: NodeJS.Signals | 0): boolean {
-  try {
-    return process.kill(-leader, signal);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
-    throw error;
-  }
-}
-
-/** A secret from a program such as sops or pass, which finds its keys by our environment and home. @throws Error with the program's reason, never the secret */
-export async function secretOf([program = '', ...args]: readonly string[]): Promise<string> {
-  const env = { ...process.env, HOME: homedir(), LC_ALL: 'C' };
-  const running = promisify(execFile)(program, args, { env, timeout: 30_000 });
-  running.child.stdin?.end();
-  try {
-    return (await running).stdout;
-  } catch (error) {
-    const { killed, code, stderr = '' } = error as ExecFileException & { readonly stderr?: string };
-    if (killed === true) throw new Error('no answer within 30 s');
-    throw new Error(code === 'ENOENT' ? 'there is no such program' : causeIn(stderr));
-  }
 }

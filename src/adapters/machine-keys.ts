@@ -4,11 +4,11 @@ import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
 import { defined } from '../model/defined.ts';
+import { posixQuote } from '../model/posix-quote.ts';
 import type { MachineKeys } from '../ports/machine-keys.ts';
 import { fingerprint, hostKeyTypes, keyLines, knownHostKeys, type HostKey, type HostKeyFiles } from './host-keys.ts';
-import { runHere } from './local-shell.ts';
+import { runLocalProgram } from './local-program.ts';
 import { certificateShownAt } from './node-http.ts';
-import { posixQuote } from './remote-script.ts';
 
 export function ownKeyFile(folder: string): string {
   return join(folder, 'id_ed25519');
@@ -78,7 +78,7 @@ async function replace(file: string, text: string): Promise<void> {
 /** The keys that can be checked, the best first. @throws Error if there is none */
 async function shownAt(address: string, port: number): Promise<readonly HostKey[]> {
   // Its exit code is 1 also if a machine has no key of one of the types.
-  const { stdout, stderr } = await runHere(['ssh-keyscan', '-T', '10', '-p', `${port}`, '--', address]);
+  const { stdout, stderr } = await runLocalProgram(['ssh-keyscan', '-T', '10', '-p', `${port}`, '--', address]);
   const lines = keyLines(stdout);
   const keys = hostKeyTypes.flatMap((wanted) => lines.filter(({ type }) => type === wanted));
   if (keys.length > 0) return keys;
@@ -88,7 +88,7 @@ async function shownAt(address: string, port: number): Promise<readonly HostKey[
 }
 
 async function keygen(...args: readonly string[]): Promise<string> {
-  const { exitCode, stdout, stderr } = await runHere(['ssh-keygen', ...args]);
+  const { exitCode, stdout, stderr } = await runLocalProgram(['ssh-keygen', ...args]);
   if (exitCode === 0) return stdout;
   throw new Error(stderr.trim() || 'ssh-keygen failed');
 }

@@ -1,8 +1,7 @@
 /** Mail by nodemailer, which is loaded with the first letter, or by sendmail. */
 import type { Transporter } from 'nodemailer';
 import { MailFailure, type Letter, type Mail, type MailFailureKind, type MailWay } from '../ports/mail.ts';
-import { ShellFailure } from '../ports/shell.ts';
-import { runHere } from './local-shell.ts';
+import { ProgramError, runLocalProgram } from './local-program.ts';
 
 /** Where every MTA of Debian puts it. */
 const sendmailPath = '/usr/sbin/sendmail';
@@ -104,16 +103,20 @@ async function bySendmail(program: string, letter: Letter, deadlineMs: number): 
   // -i: a line with a single dot must not end the letter.
   const words = ['-i', '-B', '8BITMIME', '-f', from, '--', ...letter.to];
   // nodemailer drops a name without a host, such as root, so the header is ours.
-  const stdin = `To: ${letter.to.join(', ')}\n${(message as Buffer).toString()}`;
-  const { exitCode, stderr } = await runHere([program, ...words], { stdin, deadlineMs, effect: 'changes' }).catch((error: unknown) => {
-    if (!(error instanceof ShellFailure)) throw error;
-    throw new MailFailure('no-answer', `sendmail did not end within ${Math.round(deadlineMs / 1000)} s`);
+  const input = `To: ${letter.to.join(', ')}\n${(message as Buffer).toString()}`;
+  const { exitCode, stderr } = await runLocalProgram([program, ...words], { input, timeoutMs: deadlineMs }).catch((error: unknown) => {
+    throw error instanceof ProgramError ? toMailFailure(error, program, deadlineMs) : error;
   });
   if (exitCode === 0) return;
-  if (exitCode === 127) throw new MailFailure('refused', `there is no ${program} on this node`);
   const said = stderr.trim().split('\n').at(-1) ?? '';
   throw new MailFailure(
     exitCode === 75 ? 'later' : 'refused',
     `sendmail ended with exit code ${exitCode}${said === '' ? '' : `: ${said}`}`,
   );
+}
+
+function toMailFailure({ kind, detail }: ProgramError, program: string, timeoutMs: number): MailFailure {
+  if (kind === 'not-found') return new MailFailure('refused', `there is no ${program} on this node`);
+  if (kind === 'timeout') return new MailFailure('no-answer', `sendmail did not end within ${Math.round(timeoutMs / 1000)} s`);
+  return new MailFailure('later', kind === 'killed' ? `sendmail was ${detail}` : `sendmail ${detail}`);
 }

@@ -2,23 +2,12 @@
  * The shell scripts that run commands on another node. Output before the mark is dropped: a login script may print something. `exec` prevents
  * builtins and functions of that shell from running instead of the program.
  */
+import { posixQuote, posixQuoteAll } from '../model/posix-quote.ts';
 import type { Command } from '../ports/shell.ts';
 import { COMMAND_ENV, endsAfterS } from './environment.ts';
 
 /** How a command is run as root: the ssh user is root, or each command goes through sudo. */
 export type Elevation = 'none' | 'sudo';
-
-const PLAIN = /^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+=:,./-]*$/;
-
-/** Plain words stay as they are, so that process lists are readable. @throws TypeError for a NUL byte, which no argument can contain */
-export function posixQuote(word: string): string {
-  if (word.includes('\0')) throw new TypeError('an argument cannot contain a NUL byte');
-  return PLAIN.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
-}
-
-export function posixQuoteAll(words: readonly string[]): string {
-  return words.map(posixQuote).join(' ');
-}
 
 const EXPORTS = `export ${posixQuoteAll(Object.entries(COMMAND_ENV).map(([name, value]) => `${name}=${value}`))}; cd /`;
 

@@ -67,6 +67,16 @@ export interface Shell {
  */
 export type ShellFailureKind = 'unreachable' | 'host-key' | 'login' | 'no-answer' | 'dry-run';
 
+/** One command that has ended. Input and output are left out: either may hold secrets. */
+export interface CommandNote {
+  readonly host: string;
+  readonly argv: Argv;
+  readonly tookMs: number;
+  readonly outcome:
+    | { readonly kind: 'answered'; readonly exitCode: number }
+    | { readonly kind: 'failed'; readonly why: ShellFailureKind | 'bug' };
+}
+
 /** A command for messages, without scripts of several lines. */
 export function commandText(argv: Argv): string {
   return argv.map((word) => (word.includes('\n') ? '…' : word)).join(' ');

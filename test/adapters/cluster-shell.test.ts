@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterShell } from '../../src/adapters/cluster-shell.ts';
-import type { CommandNote } from '../../src/adapters/cluster-shell.ts';
 import { localShell } from '../../src/adapters/local-shell.ts';
 import { systemClock } from '../../src/adapters/system-clock.ts';
-import { ShellFailure } from '../../src/ports/shell.ts';
+import { ShellFailure, type CommandNote } from '../../src/ports/shell.ts';
 import type { Answer, Command, Host, Shell } from '../../src/ports/shell.ts';
 
 const clock = systemClock();

@@ -3,7 +3,8 @@
  * commands of an operator. What is printed, written, sent and started is kept, to be looked at.
  */
 import { clusterShell } from '../../src/adapters/cluster-shell.ts';
-import { bugLog, commandLog, serviceLog } from '../../src/adapters/systemd.ts';
+import { createBugLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
+import { createLogger } from '../../src/logging/logger.ts';
 import { terminal } from '../../src/adapters/terminal.ts';
 import type { Actions, Entrance, Globals } from '../../src/cli/actions.ts';
 import type { ExitCode } from '../../src/cli/exit-codes.ts';
@@ -268,14 +269,14 @@ export class AService {
     };
     const connect = (globals: Globals, config: Config): Actions => {
       const { receivers, logins, redact, deliver, host, problems } = telling();
-      const log = serviceLog({ clock, level: globals.debug ? 'debug' : 'info', journal: true, write: to.err, redact });
+      const log = createLogger({ clock, level: globals.debug ? 'debug' : 'info', journal: true, write: to.err, redact });
       const { shell: local } = ports;
       const site: Site = {
-        ports: { ...ports, shell: clusterShell({ local, ssh: local, guests: local, clock, onCommand: commandLog(log) }) },
+        ports: { ...ports, shell: clusterShell({ local, ssh: local, guests: local, clock, onCommand: createCommandLogger(log) }) },
         config,
         logins: simulatedLogins(config, logins),
         version: '0.1.0',
-        onBug: bugLog(log),
+        onBug: createBugLogger(log),
         stages: this.#setting.stages ?? stages,
         notBack: (state, peer, waitedMs) => notBackFile(receivers, state, peer, waitedMs),
       };

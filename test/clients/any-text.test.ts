@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { logLine } from '../../src/adapters/systemd.ts';
+import { formatLogLine } from '../../src/logging/log-line.ts';
 import { CommandFailed, Unparsable } from '../../src/clients/at.ts';
 import { membersQuery } from '../../src/clients/pmxcfs.ts';
 import type { Query } from '../../src/clients/query.ts';
@@ -105,7 +105,7 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
   holdWords,
   isPackageName,
   isPackageVersion,
-  logLine: (text) => logLine({ level: 30, time: 0, msg: text, err: { message: text }, host: text }),
+  formatLogLine: (text) => formatLogLine({ msg: text, err: { message: text }, host: text }),
   oneLine: (text) => oneLine(text),
   placeIn,
   redactor: redact,

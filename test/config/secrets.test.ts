@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { secretOf } from '../../src/adapters/local-shell.ts';
+import { runSecretCommand } from '../../src/adapters/secret-command.ts';
 import { loadConfig } from '../../src/config/load.ts';
 import { readSecrets, type SecretPlaces } from '../../src/config/secrets.ts';
 import { configSchema } from '../../src/config/schema.ts';
@@ -23,7 +23,7 @@ function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretPla
       if (found === undefined) return Promise.reject(Object.assign(new Error(`ENOENT: ${file}`), { code: 'ENOENT' }));
       return Promise.resolve(typeof found === 'string' ? { text: found, mode: 0o100600 } : found);
     },
-    run: secretOf,
+    run: runSecretCommand,
   };
 }
 
@@ -201,7 +201,7 @@ test('where nobody is named, root must get a mail by the sendmail of the node be
     env: () => undefined,
     credentialsFolder: undefined,
     read: () => Promise.reject(new Error('nothing is read for it')),
-    run: secretOf,
+    run: runSecretCommand,
   };
   const { receivers, problems } = await readSecrets(configSchema.parse({}), none);
   assert.deepEqual(problems, []);

@@ -380,6 +380,7 @@ describe('the sendmail of the node', () => {
   const ends: readonly [script: string, kind: string, why: RegExp][] = [
     ['echo "queue is full" >&2; exit 75', 'later', /exit code 75: queue is full/],
     ['exit 67', 'refused', /exit code 67/],
+    ['kill -KILL $$', 'later', /: sendmail was killed by SIGKILL$/],
   ];
   for (const [script, kind, why] of ends)
     test(`it must be heard when it says: ${script}`, async () => {

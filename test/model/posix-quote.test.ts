@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
-import { posixQuote, posixQuoteAll } from '../../src/adapters/remote-script.ts';
+import { posixQuote, posixQuoteAll } from '../../src/model/posix-quote.ts';
 
 const NASTY = [
   '',

@@ -1,0 +1,16 @@
+/** The records that `--debug` adds to the log. */
+import { inspect } from 'node:util';
+import type { CommandNote } from '../ports/shell.ts';
+import type { Logger } from './logger.ts';
+
+export function createCommandLogger(log: Logger): (note: CommandNote) => void {
+  return ({ host, argv, tookMs, outcome }) => {
+    if (outcome.kind === 'answered') log.debug({ host, argv, tookMs, exitCode: outcome.exitCode }, 'command');
+    else log.debug({ host, argv, tookMs, why: outcome.why }, 'command without an answer');
+  };
+}
+
+/** Unlike other errors, an unexpected one is logged with its stack. */
+export function createBugLogger(log: Logger): (machine: string, error: unknown) => void {
+  return (machine, error) => log.debug({ machine, err: { message: inspect(error) } }, 'a bug');
+}

@@ -1,0 +1,29 @@
+/** Turns a log record into the line that people read in the journal. */
+import { withCodes } from '../model/foreign.ts';
+import { posixQuoteAll } from '../model/posix-quote.ts';
+
+/** @returns a single line such as `command (host=pve2 tookMs=12)`. */
+export function formatLogLine({ msg, err, ...fields }: Readonly<Record<string, unknown>>): string {
+  const pairs = Object.entries(fields).map(([name, value]) => `${name}=${formatField(name, value)}`);
+  const message = [msg, formatError(err)].filter((part) => part !== undefined && part !== '').join(': ');
+  const line = pairs.length === 0 ? message : `${message} (${pairs.join(' ')})`;
+  // Output of another program must not start a log line of its own or move the cursor.
+  return withCodes(joinLines(line.trim()));
+}
+
+/** Replaces each line break, and the white space around it, with ` / `. */
+export function joinLines(text: string): string {
+  return text.replace(/\s+/g, (space) => (/[\r\n]/.test(space) ? ' / ' : space));
+}
+
+function formatField(name: string, value: unknown): string {
+  if (name === 'argv' && Array.isArray(value)) return `\`${posixQuoteAll(value.map((word) => String(word).replaceAll('\0', '')))}\``;
+  if (name === 'tookMs' && typeof value === 'number') return String(Math.round(value));
+  if (typeof value === 'string' && /^[^\s"=()]+$/.test(value)) return value;
+  return JSON.stringify(value);
+}
+
+function formatError(err: unknown): string | undefined {
+  if (err === undefined || err === null) return undefined;
+  return typeof err === 'object' && 'message' in err && typeof err.message === 'string' ? err.message : JSON.stringify(err);
+}
