@@ -36,10 +36,11 @@ export function quantityIn(text: string, unit: Unit): number | undefined {
   const [units, each] = kinds[unit];
   const parts = [...text.toLowerCase().matchAll(/(\d+(?:[.,]\d{1,2})?)\s*([a-z%]+(?: cent)?)(?:\s*(?:,|and)?\s*)/g)];
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== text.toLowerCase().trim()) return undefined;
-  const sum = parts.reduce((before, [, figure = '', word = '']) => {
+  // The sum is kept in hundredths, because a fraction such as 1.1 has no exact binary form.
+  const hundredths = parts.reduce((before, [, figure = '', word = '']) => {
     const size = units.find(([words]) => words.test(word))?.[1] ?? Number.NaN;
-    return before + Number(figure.replace(',', '.')) * size;
+    return before + Math.round(Number(figure.replace(',', '.')) * 100) * size;
   }, 0);
-  const count = sum / each;
-  return Number.isInteger(count) ? count : undefined;
+  const count = hundredths / (100 * each);
+  return Number.isSafeInteger(count) ? count : undefined;
 }
