@@ -39,7 +39,7 @@ function compareParts(a: string, b: string): number {
   for (let index = 0; index < Math.max(partsA.length, partsB.length); index++) {
     const partA = partsA[index] ?? '';
     const partB = partsB[index] ?? '';
-    const order = index % 2 === 1 ? Number(partA === '' ? 0 : partA) - Number(partB === '' ? 0 : partB) : compareText(partA, partB);
+    const order = index % 2 === 1 ? compareDigits(partA, partB) : compareText(partA, partB);
     if (order !== 0) return order;
   }
   return 0;
@@ -49,6 +49,13 @@ function compareParts(a: string, b: string): number {
 function partsOf(text: string): readonly string[] {
   const parts: readonly string[] = text.match(/\d+|\D+/g) ?? [];
   return /^\D/.test(text) ? parts : ['', ...parts];
+}
+
+/** A run of digits, such as a timestamp, can be too long for a JavaScript number. */
+function compareDigits(a: string, b: string): number {
+  const length = Math.max(a.length, b.length);
+  const [paddedA, paddedB] = [a.padStart(length, '0'), b.padStart(length, '0')];
+  return paddedA < paddedB ? -1 : paddedA > paddedB ? 1 : 0;
 }
 
 function compareText(a: string, b: string): number {

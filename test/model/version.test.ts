@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import { compareVersions, majorOf, upstreamOf } from '../../src/model/version.ts';
+import { assertProperty } from '../property.ts';
+import { without } from '../installed.ts';
 
 /** Each pair was asked of `dpkg --compare-versions A lt B`. */
 const older: readonly [a: string, b: string][] = [
@@ -15,6 +19,7 @@ const older: readonly [a: string, b: string][] = [
   ['1.0', '1.0a'],
   ['1.0-1', '1.0-1.1'],
   ['257.8-1~deb13u1', '257.8-1~deb13u2'],
+  ['0~20260101120000000001', '0~20260101120000000002'],
 ];
 for (const [a, b] of older)
   test(`${a} is older than ${b}`, () => {
@@ -28,4 +33,41 @@ test('the major of a version is its first number, epoch aside', () => {
   assert.equal(majorOf('9.0.3'), 9);
   assert.equal(majorOf('1:8.2'), 8);
   assert.equal(majorOf('unknown'), undefined);
+});
+
+// Few distinct pieces make versions that share a long prefix, which is where comparisons go wrong.
+const piece = fc.constantFrom('0', '1', '9', '10', '01', '.', '+', '~', 'a', 'Z', '9007199254740992', '9007199254740993');
+const tail = fc.string({ unit: piece, maxLength: 3 });
+const version = fc
+  .tuple(fc.constantFrom('', '', '0:', '1:'), tail, fc.option(tail, { freq: 2 }))
+  .map(([epoch, upstream, revision]) => `${epoch}1${upstream}${revision ? `-${revision}` : ''}`);
+
+test('orders any three versions consistently', () => {
+  assertProperty(
+    fc.property(version, version, version, (...versions) => {
+      const [first, second, third] = versions.sort(compareVersions);
+      assert.equal(Math.sign(compareVersions(first, second)) + Math.sign(compareVersions(second, first)), 0);
+      assert.ok(compareVersions(first, second) <= 0 && compareVersions(second, third) <= 0 && compareVersions(first, third) <= 0);
+    }),
+  );
+});
+
+test('sorts a tilde before the version it follows, and a plus sign after it', () => {
+  assertProperty(
+    fc.property(version, tail, (base, suffix) => {
+      assert.ok(compareVersions(`${base}~${suffix}`, base) < 0);
+      assert.ok(compareVersions(`${base}+${suffix}`, base) > 0);
+    }),
+  );
+});
+
+test('agrees with dpkg', { skip: without('dpkg') }, () => {
+  assertProperty(
+    fc.property(version, version, (a, b) => {
+      const order = compareVersions(a, b);
+      const relation = order < 0 ? 'lt' : order > 0 ? 'gt' : 'eq';
+      assert.equal(spawnSync('dpkg', ['--compare-versions', a, relation, b]).status, 0);
+    }),
+    100,
+  );
 });
