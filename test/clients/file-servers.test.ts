@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import {
   btrfsMountsQuery,
   deviceErrorsQuery,
@@ -13,9 +14,9 @@ import { CommandFailed, Unparsable } from '../../src/clients/at.ts';
 import { interfaceNamesQuery } from '../../src/clients/network.ts';
 import { nfsClientsQuery, nfsWrittenQuery, sambaTablesQuery, sambaWritersQuery } from '../../src/stages/machines/tools/shares.ts';
 import { pendingSettingsQuery } from '../../src/stages/machines/tools/openmediavault.ts';
-import { SeededRandom } from '../../sim/random.ts';
 import { answerOf, recording } from '../recorded.ts';
 import { assertUnparsable, parsed } from './said.ts';
+import { assertProperty } from '../property.ts';
 
 const said = (name: string) => answerOf(recording('appliances', name));
 const writers = (name: string) =>
@@ -117,17 +118,17 @@ test('settings that wait, names that fit an interface and disks must be read as 
 
 /** Users, shares and files have any name that a file system takes. */
 test('any name of a file and a user must come through whole', () => {
-  const random = new SeededRandom(1).stream('names');
-  const letters = ['a', 'Ä', ' ', '"', '\\', '\n', '漢', '%', '}', '/', '\u0007'];
-  for (let round = 0; round < 200; round++) {
-    const name = Array.from({ length: 1 + random.int(12) }, () => letters[random.int(letters.length)] ?? '').join('');
-    const opens = { '7/1': { server_id: { pid: '7' }, access_mask: { WRITE_DATA: round % 2 === 0, APPEND_DATA: true } } };
-    const status = {
-      sessions: { '1': { server_id: { pid: '7' }, username: name, remote_machine: '192.0.2.7' } },
-      open_files: { [name]: { service_path: '/srv', filename: name, opens } },
-    };
-    assert.deepEqual(parsed(sambaWritersQuery, JSON.stringify(status)), [
-      { client: `${name} at 192.0.2.7`, address: '192.0.2.7', file: `/srv/${name}` },
-    ]);
-  }
+  const letter = fc.constantFrom('a', 'Ä', ' ', '"', '\\', '\n', '漢', '%', '}', '/', '\u0007');
+  assertProperty(
+    fc.property(fc.string({ unit: letter, minLength: 1, maxLength: 12 }), fc.boolean(), (name, canWrite) => {
+      const opens = { '7/1': { server_id: { pid: '7' }, access_mask: { WRITE_DATA: canWrite, APPEND_DATA: true } } };
+      const status = {
+        sessions: { '1': { server_id: { pid: '7' }, username: name, remote_machine: '192.0.2.7' } },
+        open_files: { [name]: { service_path: '/srv', filename: name, opens } },
+      };
+      assert.deepEqual(parsed(sambaWritersQuery, JSON.stringify(status)), [
+        { client: `${name} at 192.0.2.7`, address: '192.0.2.7', file: `/srv/${name}` },
+      ]);
+    }),
+  );
 });

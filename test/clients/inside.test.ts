@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import { localShell } from '../../src/adapters/local-shell.ts';
 import { systemClock } from '../../src/adapters/system-clock.ts';
 import {
@@ -15,8 +16,8 @@ import {
   systemQuery,
 } from '../../src/clients/inside.ts';
 import { askNamed } from '../../src/clients/query.ts';
-import { SeededRandom } from '../../sim/random.ts';
 import { parsed } from './said.ts';
+import { assertProperty } from '../property.ts';
 
 test('a system must be known by itself and by its family, however its file is quoted', () => {
   const ubuntu = `PRETTY_NAME="Ubuntu 24.04.3 LTS"\nID=ubuntu\nID_LIKE=debian\n`;
@@ -43,26 +44,28 @@ test('one start must be told from the next, whatever the first process is called
 });
 
 test('ports must be those that somebody has chosen, whatever the columns look like', () => {
-  const random = new SeededRandom(7).stream('ports');
-  for (let trial = 0; trial < 500; trial++) {
-    const ports = Array.from({ length: random.int(6) }, () => 1 + random.int(65_535));
-    const places = ['0.0.0.0', '127.0.0.1%lo', '[::]', '*', '[fe80::1]%eth0'];
-    const rows = ports.map((port) => ({ port, place: places[random.int(places.length)] ?? '' }));
-    const text = rows
-      .map(
-        ({ port, place }) =>
-          `LISTEN${' '.repeat(1 + random.int(5))}0      ${random.int(5000)}    ${place}:${port}   *:*  ${random.chance(0.5) ? `users:(("my (odd) one",pid=7,fd=6),("x",pid=8,fd=6))` : ''}\n`,
-      )
-      .join('');
-    const wanted = [...new Set(rows.filter(({ port }) => port < 32_768).map(({ port, place }) => `${place}:${port}`))].sort();
-    const found = parsed(listenersQuery, text);
-    assert.deepEqual(
-      found.map(({ place }) => place),
-      wanted,
-      text,
-    );
-    assert.ok(found.every(({ program }) => program === undefined || program === 'my (odd) one'));
-  }
+  const listener = fc.record({
+    port: fc.integer({ min: 1, max: 65_535 }),
+    place: fc.constantFrom('0.0.0.0', '127.0.0.1%lo', '[::]', '*', '[fe80::1]%eth0'),
+    gap: fc.constantFrom(' ', '  ', '     '),
+    backlog: fc.nat(5000),
+    users: fc.constantFrom('', 'users:(("my (odd) one",pid=7,fd=6),("x",pid=8,fd=6))'),
+  });
+  assertProperty(
+    fc.property(fc.array(listener, { maxLength: 5 }), (rows) => {
+      const text = rows
+        .map(({ port, place, gap, backlog, users }) => `LISTEN${gap}0      ${backlog}    ${place}:${port}   *:*  ${users}\n`)
+        .join('');
+      const wanted = [...new Set(rows.filter(({ port }) => port < 32_768).map(({ port, place }) => `${place}:${port}`))].sort();
+      const found = parsed(listenersQuery, text);
+      assert.deepEqual(
+        found.map(({ place }) => place),
+        wanted,
+        text,
+      );
+      assert.ok(found.every(({ program }) => program === undefined || program === 'my (odd) one'));
+    }),
+  );
   assert.throws(() => parsed(listenersQuery, 'State Recv-Q\n'), /a port/);
 });
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import * as fc from 'fast-check';
 import {
   apkSimulationQuery,
   dnfSecurityQuery,
@@ -11,9 +12,9 @@ import {
 } from '../../src/stages/inside/tools/other-packages.ts';
 import { CommandFailed } from '../../src/clients/at.ts';
 import { plainListenersQuery, plainRoomQuery } from '../../src/stages/inside/tools/openrc.ts';
-import { SeededRandom } from '../../sim/random.ts';
 import { answerOf, recording } from '../recorded.ts';
 import { parsed } from './said.ts';
+import { assertProperty } from '../property.ts';
 
 const said = (name: string) => answerOf(recording('guests', name));
 
@@ -74,11 +75,11 @@ for (const tool of ['apk2', 'apk3']) {
 
 test('an answer of apk that was cut must not be taken for the whole, wherever that was', () => {
   const { stdout } = said('apk3-simulate');
-  const random = new SeededRandom(3).stream('cuts');
-  for (let trial = 0; trial < 300; trial++) {
-    const cut = stdout.slice(0, random.int(stdout.lastIndexOf('OK: ')));
-    assert.throws(() => parsed(apkSimulationQuery, cut), cut);
-  }
+  assertProperty(
+    fc.property(fc.nat(stdout.lastIndexOf('OK: ') - 1), (length) => {
+      assert.throws(() => parsed(apkSimulationQuery, stdout.slice(0, length)));
+    }),
+  );
 });
 
 test('what waits must be counted where nobody here upgrades it, without what is held back', () => {
