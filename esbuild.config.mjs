@@ -35,6 +35,20 @@ const gaugesOnly = {
   },
 };
 
+// string-width creates its segmenter when it is imported, which loads ICU data that costs about 10 ms and 2 MiB. Plain ASCII never needs it.
+const lazySegmenter = {
+  name: 'lazy-segmenter',
+  setup(api) {
+    api.onLoad({ filter: /\/string-width\/index\.js$/ }, async ({ path }) => {
+      const source = await readFile(path, 'utf8');
+      const eager = 'const segmenter = new Intl.Segmenter();';
+      if (!source.includes(eager)) throw new Error('string-width has changed: update or remove the lazy-segmenter plugin');
+      const lazy = 'let created; const segmenter = { segment: (text) => (created ??= new Intl.Segmenter()).segment(text) };';
+      return { contents: source.replace(eager, lazy) };
+    });
+  },
+};
+
 // CommonJS libraries inside an ES module still expect these three names. The bundle stays one file, lazy imports included:
 // an upgrade of the package may replace it while a run is in progress, and a chunk read late would be of another version.
 const banner = `import { createRequire as __createRequire } from 'node:module';
@@ -72,7 +86,7 @@ const bundled = (entry, outfile) => ({
   format: 'esm',
   target: 'node18.19',
   define: { __PROXROLL_VERSION__: JSON.stringify(version) },
-  plugins: [withoutNativeAddons, englishOnly, gaugesOnly],
+  plugins: [withoutNativeAddons, englishOnly, gaugesOnly, lazySegmenter],
   banner: { js: banner },
   // Names stay as they are, for readable stacks, but for the few that two files share (keepNames would have every function told its name
   // again at each start, 4 MiB of them); comments go, their licences are kept below.

@@ -11,6 +11,7 @@ import { cut, wrapped } from './paragraph.ts';
 import { endText, progressOf, progressText, waitText } from './progress.ts';
 import { machineWord, resultOf, stepText } from './result.ts';
 import { painter, type Hue, type Paint } from './terminal.ts';
+import { displayWidth, padToWidth } from './text-width.ts';
 
 export interface FrameSize {
   readonly columns: number;
@@ -129,7 +130,7 @@ function hueOf(status: NodeRow['status'] | undefined): Hue | undefined {
 
 /** Names and steps give way when the line is too long; figures never do. */
 function layout(rows: readonly Cells[], width: number, gap: number): (cells: Cells) => string {
-  const widest = (key: keyof Cells) => Math.max(...rows.map((row) => row[key].length));
+  const widest = (key: keyof Cells) => Math.max(...rows.map((row) => displayWidth(row[key])));
   const figures = widest('elapsed') + widest('guests') + widest('end') + 4 * gap;
   const words = Math.max(2, width - figures);
   const node = Math.min(widest('node'), Math.max(6, Math.floor(words / 2)));
@@ -138,8 +139,8 @@ function layout(rows: readonly Cells[], width: number, gap: number): (cells: Cel
   return (cells) =>
     cut(
       [
-        cut(cells.node, node).padEnd(node),
-        cut(cells.step, step).padEnd(step),
+        padToWidth(cut(cells.node, node), node),
+        padToWidth(cut(cells.step, step), step),
         cells.elapsed.padStart(widest('elapsed')),
         cells.guests.padStart(widest('guests')),
         cells.end.padStart(widest('end')),

@@ -1,5 +1,6 @@
 /** Plain text in lines of a given width. */
 import { oneLine } from '../model/foreign.ts';
+import { displayWidth, sliceToWidth } from './text-width.ts';
 
 /** A figure and its unit are one word: `6 min`, `24 GiB`, `88 %`. */
 const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])))/;
@@ -7,24 +8,27 @@ const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])
 /** Breaks between words; a word that is longer than a line keeps a line of its own, so that a command can still be copied. */
 export function wrapped(text: string, width: number): readonly string[] {
   const lines: string[] = [];
+  let lineWidth = 0;
   for (const word of oneLine(text).split(betweenWords)) {
-    const last = lines[lines.length - 1];
-    if (last !== undefined && last.length + 1 + word.length <= width) lines[lines.length - 1] = `${last} ${word}`;
+    const wordWidth = displayWidth(word);
+    const fits = lines.length > 0 && lineWidth + 1 + wordWidth <= width;
+    if (fits) lines[lines.length - 1] += ` ${word}`;
     else lines.push(word);
+    lineWidth = fits ? lineWidth + 1 + wordWidth : wordWidth;
   }
   return lines;
 }
 
 /** `head` on the first line, the text behind it, and every further line under the text. */
 export function hanging(head: string, text: string, width: number): readonly string[] {
-  const indent = ' '.repeat(head.length);
-  return wrapped(text, Math.max(20, width - head.length)).map((line, index) => `${index === 0 ? head : indent}${line}`);
+  const indent = ' '.repeat(displayWidth(head));
+  return wrapped(text, Math.max(20, width - indent.length)).map((line, index) => `${index === 0 ? head : indent}${line}`);
 }
 
-/** Cut to at most `width` characters, with a mark where something is missing. */
+/** Shortens text to at most `width` columns, and marks the cut with an ellipsis. */
 export function cut(text: string, width: number): string {
-  if (text.length <= width) return text;
-  return width <= 1 ? text.slice(0, Math.max(0, width)) : `${text.slice(0, width - 1)}…`;
+  if (displayWidth(text) <= width) return text;
+  return width <= 1 ? sliceToWidth(text, width) : `${sliceToWidth(text, width - 1)}…`;
 }
 
 /** As a sentence begins. Names stay as they are: those given, and whatever has a figure. */

@@ -17,6 +17,7 @@ import { machineCounts, settledText } from './result.ts';
 import { underHeadings } from './table.ts';
 import { painter } from './terminal.ts';
 import { usualTimes, type UsualTimes } from './usual-times.ts';
+import { displayWidth, padToWidth } from './text-width.ts';
 
 /** @returns text that ends in a line break; the facts of a machine side by side where the width allows it, else below each other */
 export function planText(plan: Plan, { width, colour }: TextOptions, earlier: readonly RunState[] = []): string {
@@ -25,7 +26,7 @@ export function planText(plan: Plan, { width, colour }: TextOptions, earlier: re
   const { tracks, machines = [] } = plan;
   const left = plan.left.filter(({ why }) => !isSettled(why));
   const names = [...[...tracks, ...machines].map((track) => track.node), ...left.map(({ subject }) => subject)];
-  const name = Math.max(6, ...names.map((text) => text.length)) + 2;
+  const name = Math.max(6, ...names.map(displayWidth)) + 2;
   const settled = settledText(plan);
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   const moves = movesSentences(plan.moves);
@@ -46,7 +47,7 @@ export function planText(plan: Plan, { width, colour }: TextOptions, earlier: re
     ]),
     ...(left.length === 0
       ? []
-      : [paint('bold', 'not planned'), ...left.flatMap(({ subject, why }) => hanging(`  ${subject.padEnd(name)}`, why, width))]),
+      : [paint('bold', 'not planned'), ...left.flatMap(({ subject, why }) => hanging(`  ${padToWidth(subject, name)}`, why, width))]),
     ...(settled === '' && !isIdle(plan) ? [] : hanging('', `${capital(settled === '' ? 'nothing to do' : settled)}.`, width)),
     ...(moves.length === 0 ? [] : [paint('bold', 'moves'), ...moves.flatMap((sentence) => hanging('  ', sentence, width))]),
     '',
@@ -75,12 +76,12 @@ export function machineTurn({ node, steps, gets, note }: MachineTrack): Turn {
 }
 
 function turnLines(turns: readonly Turn[], name: number, width: number): readonly string[] {
-  const rows = turns.map(({ node, facts }) => ({ head: `  ${node.padEnd(name)}`, facts: facts.map((fact) => oneLine(fact)) }));
+  const rows = turns.map(({ node, facts }) => ({ head: `  ${padToWidth(node, name)}`, facts: facts.map((fact) => oneLine(fact)) }));
   const flat = rows.map(({ head, facts }) => `${head}${facts.join('; ')}`.trimEnd());
-  if (flat.every((line) => line.length <= width)) return flat;
+  if (flat.every((line) => displayWidth(line) <= width)) return flat;
   return rows.flatMap(({ head, facts: [first = '', ...others] }) => [
     ...hanging(head, first, width),
-    ...others.flatMap((fact) => hanging(' '.repeat(head.length), fact, width)),
+    ...others.flatMap((fact) => hanging(' '.repeat(displayWidth(head)), fact, width)),
   ]);
 }
 

@@ -8,6 +8,7 @@ import { hanging } from './paragraph.ts';
 import { singleFaultsText, type RehearsalTextOptions } from './single-faults.ts';
 import { tableLines } from './table.ts';
 import { painter, type Hue, type Paint } from './terminal.ts';
+import { displayWidth, padToWidth } from './text-width.ts';
 
 /** @returns the whole answer, ending in a line break; the end decides and comes last */
 export function rehearsalText(report: RehearsalReport, options: RehearsalTextOptions): string {
@@ -42,13 +43,13 @@ function headLines({ cluster, takenAtMs, beginsAtMs, missing }: RehearsalReport,
 const hues: Readonly<Record<Act['level'], Hue | undefined>> = { info: undefined, warning: 'yellow', err: 'red' };
 
 function actLines(acts: readonly Act[], paint: Paint): readonly string[] {
-  const subject = Math.max(8, ...acts.map((act) => act.subject.length));
+  const subject = Math.max(8, ...acts.map((act) => displayWidth(act.subject)));
   return acts.flatMap((act) => {
-    const line = `T+${clockText(act.atMs)}  ${act.subject.padEnd(subject)}  `;
+    const line = `T+${clockText(act.atMs)}  ${padToWidth(act.subject, subject)}  `;
     const hue = hues[act.level];
     return [
       `${line}${hue === undefined ? act.text : paint(hue, act.text)}`,
-      ...(act.margin === undefined ? [] : [`${' '.repeat(line.length)}${paint('cyan', marginText(act.margin))}`]),
+      ...(act.margin === undefined ? [] : [`${' '.repeat(displayWidth(line))}${paint('cyan', marginText(act.margin))}`]),
     ];
   });
 }

@@ -8,6 +8,7 @@ import { sections, stepsTable, urgentSections, type Cell, type Section, type Tab
 import { tableLines } from './table.ts';
 import { painter } from './terminal.ts';
 import { settingsText } from './transcript.ts';
+import { displayWidth, padToWidth } from './text-width.ts';
 
 export function reportText(report: RunReport, { width, colour }: TextOptions): string {
   const paint = painter(colour);
@@ -53,10 +54,10 @@ function linesOf({ summary, isProse, columns, rows, below = '' }: Table, width: 
     cells.map((row) => ({ cells: row })),
     width - indent.length,
   ).map((line) => `${indent}${line}`);
-  const isWide = lines.every((line) => line.length <= width);
-  const name = Math.min(28, Math.max(...cells.map(([head = '']) => head.length)));
+  const isWide = lines.every((line) => displayWidth(line) <= width);
+  const name = Math.min(28, Math.max(...cells.map(([head = '']) => displayWidth(head))));
   const paragraphs = cells.flatMap(([head = '', ...others]) =>
-    hanging(`${indent}${head.padEnd(name)}  `, others.filter((text) => text !== '' && text !== '–').join('; '), width),
+    hanging(`${indent}${padToWidth(head, name)}  `, others.filter((text) => text !== '' && text !== '–').join('; '), width),
   );
   return [
     ...(summary === undefined ? [] : hanging('  ', summary, width)),

@@ -25,6 +25,7 @@ import {
   stepText,
 } from './result.ts';
 import { painter, type Hue } from './terminal.ts';
+import { displayWidth, padToWidth } from './text-width.ts';
 
 /** @param earlier runs to learn from, or `lost` for a run that was interrupted @returns text that ends in a line break */
 export function statusText(
@@ -36,7 +37,7 @@ export function statusText(
   const paint = painter(colour);
   const rows = nodeRows(state);
   const left = (state.plan?.left ?? []).filter(({ why }) => !isSettled(why));
-  const name = Math.max(0, ...rows.map((row) => row.node.length), ...left.map(({ subject }) => subject.length)) + 2;
+  const name = Math.max(0, ...rows.map((row) => displayWidth(row.node)), ...left.map(({ subject }) => displayWidth(subject))) + 2;
   const headline = earlier === 'lost' ? lostText(state) : headlineText(state, nowMs);
   const again = state.resumes === 0 ? '' : `, resumed ${state.resumes === 1 ? 'once' : `${state.resumes} times`}`;
   return [
@@ -45,14 +46,14 @@ export function statusText(
     ...(earlier === 'lost' || state.phase !== 'running' || rows.length === 0 ? [] : progressLines(state, rows, nowMs, earlier, width)),
     ...(rows.length === 0 ? [] : ['']),
     ...rows.flatMap((row, index) => [
-      ...hanging(`  ${row.node.padEnd(name)}`, rowText(row, state, nowMs), width),
+      ...hanging(`  ${padToWidth(row.node, name)}`, rowText(row, state, nowMs), width),
       ...(state.phase === 'running'
         ? []
         : detailTexts(row, rows[index - 1], state).flatMap((text) => hanging(' '.repeat(name + 2), text, width))),
     ]),
     ...part(
       'not planned',
-      left.flatMap(({ subject, why }) => hanging(`  ${subject.padEnd(name)}`, why, width)),
+      left.flatMap(({ subject, why }) => hanging(`  ${padToWidth(subject, name)}`, why, width)),
     ),
     ...settledLines(state, width),
     ...part(

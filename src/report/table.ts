@@ -1,10 +1,11 @@
 /** A table for people: cells are wrapped at words. */
 import { hanging, wrapped } from './paragraph.ts';
 import { painter } from './terminal.ts';
+import { displayWidth, padToWidth } from './text-width.ts';
 
 export interface Column {
   readonly title: string;
-  /** At most so many characters. */
+  /** The maximum width in terminal columns. */
   readonly widest?: number;
 }
 
@@ -20,7 +21,9 @@ const gap = 2;
 export function tableLines(columns: readonly Column[], rows: readonly Row[], width: number): readonly string[] {
   const titles = columns.map((column) => column.title);
   const all = [titles, ...rows.map((row) => row.cells)];
-  const wanted = columns.map((column, at) => Math.min(column.widest ?? width, Math.max(...all.map((cells) => (cells[at] ?? '').length))));
+  const wanted = columns.map((column, at) =>
+    Math.min(column.widest ?? width, Math.max(...all.map((cells) => displayWidth(cells[at] ?? '')))),
+  );
   const widths = squeezed(wanted, width);
   return [
     ...rowLines(titles, widths),
@@ -45,7 +48,7 @@ function rowLines(cells: readonly string[], widths: readonly number[]): readonly
   const height = Math.max(...columns.map((lines) => lines.length));
   return Array.from({ length: height }, (_, line) =>
     widths
-      .map((width, at) => `${(columns[at]?.[line] ?? '').padEnd(width)}${' '.repeat(gap)}`)
+      .map((width, at) => `${padToWidth(columns[at]?.[line] ?? '', width)}${' '.repeat(gap)}`)
       .join('')
       .trimEnd(),
   );
