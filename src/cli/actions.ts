@@ -1,6 +1,7 @@
 /** What commands need of the world. `main.ts` fills it with the real thing, tests with a few lines. */
 import type { LoadedConfig } from '../config/load.ts';
 import type { Config } from '../config/schema.ts';
+import type { ClusterResources } from '../model/cluster-resources.ts';
 import type { DoingNow } from '../model/doing.ts';
 import type { Entry } from '../model/event.ts';
 import type { Finding } from '../model/finding.ts';
@@ -10,7 +11,7 @@ import type { HoldFacts } from '../model/node.ts';
 import type { ChangeWithLog } from '../model/plan-changes.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Snapshot } from '../model/snapshot.ts';
-import type { Login } from '../page/login.ts';
+import type { Login, ResourceSource } from '../page/login.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MachineKeys } from '../ports/machine-keys.ts';
 import type { ComingRun } from '../report/coming-run.ts';
@@ -73,8 +74,8 @@ export interface PageEdge {
   serve(): Promise<void>;
   /** The first line at stdin. */
   readLine(): Promise<string>;
-  /** Asks Proxmox VE whose ticket that is. @param from the address of the browser */
-  login(ticket: string, from: string): Promise<Login>;
+  /** Asks Proxmox VE who owns the ticket, and what that account may do. */
+  login(ticket: string, clientAddress: string, listResources: ResourceSource): Promise<Login>;
 }
 
 /** `records`: what lies on this node about its runs. That can be told although Proxmox VE's own tools do not work, which is when it is asked for. */
@@ -171,6 +172,8 @@ export interface Actions {
   holds(): Promise<readonly HoldNow[]>;
   /** The other nodes that are in the cluster now, as this one knows them. */
   otherNodes(): Promise<readonly { readonly name: string; readonly address: string }[]>;
+  /** Lists every node and guest, without contacting another node. */
+  listResources(): Promise<ClusterResources>;
   /** Lets what is still to be told go out; the last thing a process that carried a run does. */
   settled(): Promise<void>;
   /** Looks at the nodes. @returns figures in Prometheus' text format */

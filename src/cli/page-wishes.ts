@@ -4,12 +4,11 @@ import { blocks } from '../model/finding.ts';
 import { oneLine } from '../model/foreign.ts';
 import { holdLine, holdWords, isOwnText, stillHolds } from '../model/hold.ts';
 import { planDigest } from '../model/plan-facts.ts';
-import type { Login } from '../page/login.ts';
 import { requestIn, rightFor, type RootFacts, type Wish, type WishAnswer } from '../page/wish.ts';
 import { dateTime } from '../report/clock-time.ts';
 import { endTexts } from '../report/rehearsal.ts';
 import type { RunState } from '../run/state.ts';
-import type { Actions, Planned } from './actions.ts';
+import type { Actions, PageEdge, Planned } from './actions.ts';
 import { actionsForLater, approveKept } from './approve.ts';
 import { troubleOf } from './errors.ts';
 import { movedPlan } from './planned-text.ts';
@@ -20,15 +19,11 @@ import type { Session } from './session.ts';
 import { standingRun, unfinishedRun } from './standing-run.ts';
 
 /** @param line what the page has handed over; anybody who took it over could have written it */
-export async function fulfilWish(
-  session: Session,
-  line: string,
-  login: (ticket: string, from: string) => Promise<Login>,
-): Promise<WishAnswer> {
+export async function fulfilWish(session: Session, line: string, login: PageEdge['login']): Promise<WishAnswer> {
   const request = requestIn(line);
   if (request === undefined) return { refused: 'this is nothing that the page can ask for', next: 'reload the page' };
   const { ticket, from, wish } = request;
-  const who = await login(ticket, from);
+  const who = await login(ticket, from, async () => (await session.control()).listResources());
   if (who.kind === 'silent')
     return { refused: 'Proxmox VE does not say whether you may do that', seen: who.why, next: 'try again in a minute' };
   if (who.kind !== 'person') return { refused: 'Proxmox VE does not confirm your login', next: 'log in there again' };

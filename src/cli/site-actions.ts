@@ -38,6 +38,7 @@ import { listDevices } from '../stages/unifi/list.ts';
 import type { Actions, Globals, Outcome, RunOptions, StoredRun } from './actions.ts';
 import { followRun } from './follow-run.ts';
 import { figuresNow, withRunNow } from './outward-figures.ts';
+import { listResources } from './page-resources.ts';
 import { pageFacts, turnPageOn } from './page-switch.ts';
 import { changingNothing, dryRun, heldAsWhole, planNow, startScope } from './plan-now.ts';
 import { noSuchNode, noSuchRun, Refused, severalRuns } from './refused.ts';
@@ -207,6 +208,7 @@ export function siteActions(
       const { nodes, ownNode } = members.value;
       return nodes.flatMap(({ name, address, online }) => (name === ownNode || !online || address === undefined ? [] : { name, address }));
     },
+    listResources: () => listResources(own),
     page: () => pageFacts(own, site.config.web_address),
     turnPageOn: () => turnPageOn(own, site.ports.http, site.config.web_address),
     turnPageOff: () => stopPage(own),

@@ -1,6 +1,7 @@
 /** Who looks at the page: the login of Proxmox VE, which its own API checks. */
 import { z } from 'zod';
 import { foreignFlag } from '../clients/foreign-json.ts';
+import type { ClusterResources } from '../model/cluster-resources.ts';
 import { defined } from '../model/defined.ts';
 import { oneLine } from '../model/foreign.ts';
 import type { Clock } from '../ports/clock.ts';
@@ -20,6 +21,8 @@ export type Login =
   /** `half`: the second factor is missing. `over`: it is too old. */
   | { readonly kind: 'none' | 'half' | 'over' | 'refused' }
   | { readonly kind: 'silent'; readonly why: string };
+
+export type ResourceSource = () => Promise<ClusterResources | { readonly unavailable: string }>;
 
 /** Proxmox VE's own cookie; its other products have moved to the second name already. */
 const cookieNames = ['__Host-PVEAuthCookie', 'PVEAuthCookie'] as const;
