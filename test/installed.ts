@@ -4,7 +4,11 @@ import { join } from 'node:path';
 
 /** @returns why a test is left out, or nothing when all are there. Under CI nothing is left out: the test fails instead. */
 export function without(...programs: readonly string[]): string | false {
-  const folders = (process.env['PATH'] ?? '').split(':');
-  const missing = programs.filter((program) => !folders.some((folder) => existsSync(join(folder, program))));
+  const missing = programs.filter((program) => findOnPath(program) === undefined);
   return missing.length === 0 || process.env['CI'] === 'true' ? false : `not installed: ${missing.join(', ')}`;
+}
+
+export function findOnPath(program: string): string | undefined {
+  const folders = (process.env['PATH'] ?? '').split(':');
+  return folders.map((folder) => join(folder, program)).find((path) => existsSync(path));
 }

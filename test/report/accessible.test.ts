@@ -1,22 +1,32 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { reportPage } from '../../src/report/page/page.ts';
 import { runReport, type RunReport } from '../../src/report/run-report.ts';
-import { browser, type Browser } from '../page/browser.ts';
-import { dresses, judge, type Judged } from './axe.ts';
+import { launchBrowser, openTab } from '../page/browser.ts';
+import { runAxe, type AxeResult } from './axe.ts';
 import { without } from '../installed.ts';
 import { sampleRuns } from './sample-runs.ts';
 
 const skip = without('chromium');
 let shared: Browser | undefined;
 before(async () => {
-  if (skip === false) shared = await browser();
+  if (skip === false) shared = await launchBrowser();
 });
 after(() => shared?.close());
 
-async function judged(page: string, dress: (page: string) => string, leftOut?: readonly string[]): Promise<Judged> {
+const desktop: BrowserContextOptions = { viewport: { width: 1280, height: 800 }, colorScheme: 'light' };
+const phone: BrowserContextOptions = { viewport: { width: 390, height: 844 }, colorScheme: 'dark', isMobile: true };
+
+async function checkHtml(html: string, screen: BrowserContextOptions, disabledRules?: readonly string[]): Promise<AxeResult> {
   if (shared === undefined) throw new Error('there is no browser');
-  return judge(shared.tab, page, dress, leftOut);
+  const tab = await openTab(shared, screen);
+  try {
+    await tab.setContent(html);
+    return await runAxe(tab, disabledRules);
+  } finally {
+    await tab.close();
+  }
 }
 
 /** What must have been looked at, or the judgement would be worth nothing. */
@@ -31,12 +41,12 @@ const essential = [
 ];
 
 for (const name of ['finished', 'paused'])
-  for (const [how, dress] of Object.entries(dresses))
+  for (const [how, screen] of Object.entries({ 'on a desk in daylight': desktop, 'on a phone at night': phone }))
     test(`the page of a run (${name}) must be readable for everybody, ${how}`, { skip }, async () => {
-      const { broken, held } = await judged(reportPage(runReport((await sampleRuns[name]?.()) ?? [])), dress);
-      assert.deepEqual(broken, []);
+      const { violations, passes } = await checkHtml(reportPage(runReport((await sampleRuns[name]?.()) ?? [])), screen);
+      assert.deepEqual(violations, []);
       assert.deepEqual(
-        essential.filter((rule) => !held.includes(rule)),
+        essential.filter((rule) => !passes.includes(rule)),
         [],
       );
     });
@@ -59,10 +69,10 @@ async function largeReport(): Promise<RunReport> {
 
 test('the page of a large run (16 nodes, 300 guests) must be readable for everybody', { skip }, async () => {
   // The colours are those of the pages above, and to weigh them at each of some ten thousand words takes long.
-  const { broken, held } = await judged(reportPage(await largeReport()), (page) => page, ['color-contrast']);
-  assert.deepEqual(broken, []);
+  const { violations, passes } = await checkHtml(reportPage(await largeReport()), desktop, ['color-contrast']);
+  assert.deepEqual(violations, []);
   assert.deepEqual(
-    essential.filter((rule) => rule !== 'color-contrast' && !held.includes(rule)),
+    essential.filter((rule) => rule !== 'color-contrast' && !passes.includes(rule)),
     [],
   );
 });
@@ -70,6 +80,6 @@ test('the page of a large run (16 nodes, 300 guests) must be readable for everyb
 test('a page that is hard to read must be found out', { skip }, async () => {
   const page = reportPage(runReport((await sampleRuns['finished']?.()) ?? []));
   const faint = (text: string) => text.replace('--soft: #525c69', '--soft: #b9bfc7').replaceAll('scope="col"', 'scope="nonsense"');
-  const { broken } = await judged(page, faint);
-  assert.deepEqual(broken.map((text) => text.split(':')[0]).sort(), ['color-contrast', 'scope-attr-valid']);
+  const { violations } = await checkHtml(faint(page), desktop);
+  assert.deepEqual(violations.map((text) => text.split(':')[0]).sort(), ['color-contrast', 'scope-attr-valid']);
 });
