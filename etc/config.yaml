@@ -74,8 +74,8 @@
 #backups:
 
 #   How old the newest backup of a running guest may be, such as `2d`: otherwise its node is not patched, and
-#   neither is the guest. `any`: `proxroll check` only names guests without a backup of the last 8 days. A
-#   backup that failed last counts as none.
+#   neither is the guest. The backup must exist on its storage, and the last backup of the guest must not have
+#   failed. `any`: `proxroll check` only names guests without a backup of the last 8 days.
 #   (text)
 #  newest: any
 

@@ -206,7 +206,18 @@ const guest = z.strictObject({
   'start-time': span.optional(),
   'up-for': span.optional(),
   backup: z
-    .union([z.literal('none'), z.strictObject({ age: span.optional(), failed: z.boolean().optional() }).transform(renamed)])
+    .union([
+      z.literal('none'),
+      z
+        .strictObject({
+          age: span.optional(),
+          failed: z.boolean().optional(),
+          storage: z.string().optional(),
+          deleted: z.boolean().optional(),
+          'of-destroyed': z.enum(['qemu', 'lxc']).optional(),
+        })
+        .transform(renamed),
+    ])
     .optional(),
   replicas: z
     .record(

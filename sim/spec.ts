@@ -371,7 +371,17 @@ export interface GuestSpec {
   readonly shutdownMs?: number | 'never';
   readonly startMs?: number;
   /** Its last backup; of the last night, and made, when missing. */
-  readonly backup?: 'none' | { readonly ageMs?: number; readonly failed?: boolean };
+  readonly backup?:
+    | 'none'
+    | {
+        readonly ageMs?: number;
+        readonly failed?: boolean;
+        readonly storage?: string;
+        /** It was removed from its storage; its log is still there. */
+        readonly deleted?: boolean;
+        /** It was made of a guest of this kind that had the same VMID and has been destroyed since. */
+        readonly ofDestroyed?: 'qemu' | 'lxc';
+      };
   /** How long it has run when the world begins; a day when missing. */
   readonly upForMs?: number;
   /** Replicas of its volumes, by node. */

@@ -96,7 +96,7 @@ const blank = '[[:space:]]';
 function matching(name: string, text: string, pattern: string, withName: boolean): string {
   const start = withName ? `${name}:` : '';
   const lines = text.endsWith('\n') ? text.slice(0, -1).split('\n') : text === '' ? [] : text.split('\n');
-  const expression = pattern.includes(blank) ? new RegExp(pattern.replaceAll(blank, '\\s')) : undefined;
+  const expression = pattern.includes(blank) || pattern.startsWith('^UPID:') ? new RegExp(pattern.replaceAll(blank, '\\s')) : undefined;
   const isWanted = (line: string): boolean => expression?.test(line) ?? (pattern === '.' ? line !== '' : line.includes(pattern));
   const wanted = pattern === '' ? lines : lines.filter((line) => isWanted(line));
   return wanted.map((line) => `${start}${line}\n`).join('');

@@ -1,4 +1,5 @@
 /** `pvesh get PATH [--type T] --output-format json` for the paths that clients read (recorded: `pvesh-`). */
+import { storedBackups } from '../backup-logs.ts';
 import { haResources, managerStatus, statusCurrent } from '../ha-status.ts';
 import { resourceRows } from '../metrics.ts';
 import type { SimNode } from '../node.ts';
@@ -26,12 +27,22 @@ export function pvesh(process: Process): number {
   }
   const [, upid] = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/log$/.exec(path) ?? [];
   if (verb === 'get' && upid !== undefined) return taskLog(process, upid, options);
+  const [, node, storage] = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/.exec(path) ?? [];
+  if (verb === 'get' && node === process.node.name && storage !== undefined) return storageContent(process, storage);
   const read = verb === 'get' ? readers[path] : undefined;
   if (read === undefined) return (verb === 'get' ? preconditions(process, path) : undefined) ?? notThere(process, verb, path);
   const type = options.includes('--type') ? options[options.indexOf('--type') + 1] : undefined;
   const answer = read(process.world, process.node, type);
   if ('error' in answer) return process.fail(answer.exitCode, answer.error);
   process.out(JSON.stringify(answer.value));
+  return 0;
+}
+
+/** Only backups are listed, as nothing else is ever asked for. */
+function storageContent(process: Process, storage: string): number {
+  const { world, node } = process;
+  if (!world.storages.availableOn(storage, node)) return process.fail(255, `storage '${storage}' is not online`);
+  process.out(JSON.stringify(storedBackups(storage, node, world)));
   return 0;
 }
 

@@ -133,6 +133,7 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
       machine: mainPart(named.get('machine') ?? '', 'type'),
       hugepages: named.get('hugepages'),
       agent: kind === 'qemu' ? named.get('agent') : undefined,
+      createdAtMs: numberIn(optionIn(named.get('meta') ?? '', 'ctime'), 1000),
       balloonBytes: numberIn(named.get('balloon'), 1024 ** 2),
       startOrder: numberIn(/(?:^|,)\s*(?:order=)?(\d+)(?=\s*(?:,|$))/.exec(startup)?.[1]),
       shutdownS: numberIn(optionIn(startup, 'down')),

@@ -107,7 +107,7 @@ const keys = z.strictObject({
         .refine((text) => text === 'any' || (quantityIn(text, 'minutes') ?? 0) > 0, 'must be a time such as 2d or 36h, or any')
         .default('any')
         .describe(
-          'How old the newest backup of a running guest may be, such as `2d`: otherwise its node is not patched, and neither is the guest. `any`: `proxroll check` only names guests without a backup of the last 8 days. A backup that failed last counts as none.',
+          'How old the newest backup of a running guest may be, such as `2d`: otherwise its node is not patched, and neither is the guest. The backup must exist on its storage, and the last backup of the guest must not have failed. `any`: `proxroll check` only names guests without a backup of the last 8 days.',
         ),
     })
     .prefault({})

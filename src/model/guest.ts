@@ -68,6 +68,8 @@ export interface GuestConfig {
   readonly bridges: readonly string[];
   readonly cpuType: string;
   readonly onBoot: boolean;
+  /** When a VM was created. Containers, and VMs from before Proxmox VE 7.1, do not record it. */
+  readonly createdAtMs?: number;
   /** Those of `pinnedBy` that are resource mappings: a stopped VM can move to the nodes of the mapping. */
   readonly mapped?: readonly MappedDevice[];
   /** Names of its snapshots, oldest first. */

@@ -1,4 +1,5 @@
 /** What is known of one node. Optional fields are missing if there was no need to ask, and in snapshots of older releases. */
+import type { BackupAttempt, VmidChange } from './backup.ts';
 import type { PackageSet } from './packages.ts';
 import type { Reading } from './reading.ts';
 
@@ -44,6 +45,8 @@ export interface HostFacts {
   readonly unattended?: Reading<boolean>;
   /** What this node has backed up, or tried to. */
   readonly backups?: Reading<readonly BackupAttempt[]>;
+  /** Missing if there are none, or if the task list is unreadable, which makes `backups` unknown. */
+  readonly vmidChanges?: readonly VmidChange[];
   /** Running tasks of a backup server on this node. */
   readonly serverTasks?: Reading<readonly ServerTask[]>;
   /** Processes whose program was replaced on disk. */
@@ -143,14 +146,6 @@ export interface MemoryFacts {
 }
 
 /** The last backup of one guest, or a job that failed before it came to its guests. */
-export interface BackupAttempt {
-  /** Missing for a job of several guests. */
-  readonly vmid?: number;
-  /** Its end. */
-  readonly atMs: number;
-  readonly made: boolean;
-}
-
 export interface KernelFacts {
   readonly running: string;
   /** The kernel of the next boot: next-boot pin, else pin, else what was chosen in GRUB, else the newest with an initrd. */

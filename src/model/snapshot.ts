@@ -1,4 +1,5 @@
 /** The whole site as seen at one moment. Plain data: it is saved with the run, printed, compared and replayed. */
+import type { BackupListing } from './backup.ts';
 import type { GuestFacts } from './guest.ts';
 import type { NodeFacts, TaskFacts } from './node.ts';
 import type { Reading } from './reading.ts';
@@ -13,6 +14,8 @@ export interface Snapshot {
   /** Sorted by vmid. */
   readonly guests: Reading<readonly GuestFacts[]>;
   readonly storages: Reading<readonly StorageFacts[]>;
+  /** Only read where `backups.newest` is set, and only until every guest has a recent backup. */
+  readonly backupListings?: readonly BackupListing[];
   readonly ha: Reading<HaFacts>;
   readonly tasks: Reading<readonly TaskFacts[]>;
   readonly ceph: Reading<CephFacts>;

@@ -85,6 +85,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   requestQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],
   restartedContainersQuery: () => ['docker', ['web']],
   snapshotsQuery: () => [guest],
+  storedBackupsQuery: () => ['pve1', 'local'],
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };
 

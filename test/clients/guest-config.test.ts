@@ -24,6 +24,7 @@ test('a config of a real VM gives its disks, bridges and processor', () => {
     bridges: ['vmbr0'],
     cpuType: 'kvm64',
     onBoot: false,
+    createdAtMs: 1_795_253_548_000,
   };
   assert.deepEqual(parseGuestConfig('qemu', lines), expected);
 });

@@ -29,6 +29,7 @@ import { pveshGet } from '../../src/clients/pvesh.ts';
 import { serviceLogQuery } from '../../src/clients/service.ts';
 import { smartHealthQuery } from '../../src/stages/machines/tools/disks.ts';
 import * as systemd from '../../src/clients/systemd.ts';
+import { storedBackupsQuery } from '../../src/stages/pve/tools/stored-backups.ts';
 import { taskLogQuery } from '../../src/stages/pve/tools/tasks.ts';
 import type { Argv, Command } from '../../src/ports/shell.ts';
 import { everyClient } from './every-client.ts';
@@ -55,6 +56,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unusedQuery: [(word) => aptSimulation.unusedQuery([word])],
   ownersOf: [(word) => ownersOf([word])],
   toldArgv: [],
+  storedBackupsQuery: [(word) => storedBackupsQuery(word, 'local'), (word) => storedBackupsQuery('pve1', word)],
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],
   installArgv: [(word) => apt.installArgv(word)],
   removeArgv: [(word) => apt.removeArgv([word])],

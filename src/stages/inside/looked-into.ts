@@ -2,11 +2,10 @@
 import { updateArgv } from '../../clients/apt.ts';
 import { cleanUpInside, newestBackupMs } from '../../config/patched-machines.ts';
 import type { Config } from '../../config/schema.ts';
-import { lacksBackup } from '../../model/backups.ts';
+import { createBackupJudge } from '../../gates/backups.ts';
 import { counted, durationText } from '../../model/amounts.ts';
 import { guestTitle, type GuestFacts } from '../../model/guest.ts';
 import { settledNode, type LeftOut, type Reason } from '../../model/plan.ts';
-import { known } from '../../model/reading.ts';
 import type { Snapshot } from '../../model/snapshot.ts';
 import { stageStep } from '../../run/context.ts';
 import type { Site, PlannedMachine, Stage, StagePlan } from '../../run/site.ts';
@@ -90,12 +89,15 @@ export function stageInside(
 function withBackups({ machines, left }: Named, config: Config, seen: Snapshot): Named {
   const mostMs = newestBackupMs(config);
   if (mostMs === undefined) return { machines, left };
+  const judge = createBackupJudge(seen, config);
   const lacking = machines.flatMap(({ title: subject, guest }): readonly LeftOut[] => {
-    const lack = guest === undefined ? known(undefined) : lacksBackup(guest, seen, mostMs);
-    if (guest === undefined || (lack.known && lack.value === undefined)) return [];
-    const why = lack.known
-      ? `it has no backup of the last ${durationText(mostMs)}: ${lack.value ?? ''}`
-      : `whether it has a backup is not known: ${lack.why}`;
+    if (guest === undefined) return [];
+    const verdict = judge(guest);
+    if (verdict.kind === 'ok') return [];
+    const why =
+      verdict.kind === 'unknown'
+        ? `whether it has a backup is not known: ${verdict.why}`
+        : `it has no backup of the last ${durationText(mostMs)}: ${verdict.why}`;
     return [{ subject, why, lift: `on ${guest.node}: vzdump ${guest.vmid}` }];
   });
   return { machines: machines.filter(({ title }) => lacking.every(({ subject }) => subject !== title)), left: [...left, ...lacking] };

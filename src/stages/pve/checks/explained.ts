@@ -182,7 +182,7 @@ export const explainedChecks: Readonly<Record<CheckWord | 'approval', Explained>
     means:
       'Running guests have no backup of the last 8 days, or none as young as `backups: { newest: 2d }` wants it. Only then it keeps nodes and guests from being patched.',
     fix: 'Make the backups with the commands that are shown.',
-    more: 'What counts is the last backup of each guest with `vzdump`, to any storage, as the logs of its nodes tell; if that failed, there is none. Backups that other programs make are not known.',
+    more: 'A backup counts if `vzdump` made it of this guest, not of an earlier one with the same VMID, and no later backup of the guest has failed. With `backups.newest` it must also be listed by its storage; if the storage cannot be read, the answer is unknown and blocks too. Without that setting only the logs of the nodes are read. Backups that other programs make are not known.',
   },
   'guest-state': {
     means:

@@ -26,15 +26,17 @@ import { needsOf, storageIn } from '../../../model/node-files.ts';
 import { known, mapReading, unknown, type Reading } from '../../../model/reading.ts';
 import type { HaFacts, Membership, QuorumFacts, Snapshot } from '../../../model/snapshot.ts';
 import { ShellFailure, type Host, type Shell } from '../../../ports/shell.ts';
+import { withBackupListings } from './backup-listings.ts';
 import { withBackupServers } from './backup-servers.ts';
 import { observeHost } from './observe.ts';
 import type { Site } from '../../../run/site.ts';
 
 /**
+ * @param previous an earlier snapshot of the same run, from which expensive readings are reused.
  * @returns everything that could be read; the rest says why not
  * @throws ShellFailure, CommandFailed or Unparsable when not even the own cluster file system answers
  */
-export async function discover(site: Pick<Site, 'ports' | 'config'>): Promise<Snapshot> {
+export async function discover(site: Pick<Site, 'ports' | 'config'>, previous?: Snapshot): Promise<Snapshot> {
   const { shell, clock } = site.ports;
   const members = await askMembers({ shell, host: { name: 'this node', own: true } });
   const own: At = { shell, host: { name: members.ownNode, own: true } };
@@ -64,7 +66,7 @@ export async function discover(site: Pick<Site, 'ports' | 'config'>): Promise<Sn
     ceph,
     lock,
   };
-  return withBackupServers(seen, site);
+  return withBackupServers(await withBackupListings(seen, site, previous), site);
 }
 
 /** Clusters in which a node did not report its tasks at the last look: there the cluster is asked at once. */

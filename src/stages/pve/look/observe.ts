@@ -2,7 +2,7 @@
 import { allRepositories } from '../../../clients/apt.ts';
 import { chosenFetchBytesQuery, chosenSimulationQuery, fetchBytesQuery } from '../../../clients/apt-simulation.ts';
 import { activeTasksQuery } from '../tools/tasks.ts';
-import { backupAttempts, backupLogsQuery, failedBackupsQuery, madeBackupsQuery } from '../tools/backups.ts';
+import { backupAttempts, backupLogsQuery, madeBackupsQuery, taskHistoryQuery } from '../tools/backups.ts';
 import type { At } from '../../../clients/at.ts';
 import { backupServerPackage, serverTasksQuery } from '../../../clients/backup-server.ts';
 import { changedSinceBoot, compatibilityVersions, type InstalledVersions, type InstallTimes } from '../../../clients/dpkg.ts';
@@ -110,7 +110,7 @@ async function observeFacts(at: At, config: Config, { clock, store }: Asked): Pr
     active: activeTasksQuery,
     backupLogs: backupLogsQuery,
     madeBackups: madeBackupsQuery,
-    failedBackups: failedBackupsQuery,
+    taskHistory: taskHistoryQuery,
   });
   const { runningKernel, bootableKernels, kernelPins, bootLoader, knowsOneShot, ownDefault, grubFolder, grubDefault, savedEntry, ...rest } =
     said;
@@ -127,7 +127,7 @@ async function observeFacts(at: At, config: Config, { clock, store }: Asked): Pr
     active,
     backupLogs,
     madeBackups,
-    failedBackups,
+    taskHistory,
     upFor,
     ...facts
   } = rest;
@@ -143,7 +143,8 @@ async function observeFacts(at: At, config: Config, { clock, store }: Asked): Pr
     kernelErrors: kernelErrorsOf(facts.kernelErrors, kernelBuffer),
     changedSinceBoot: changed,
     tasks: ofThisBoot(active, hostMs, uptimeS),
-    backups: backupAttempts(backupLogs, madeBackups, failedBackups),
+    backups: backupAttempts(backupLogs, madeBackups, taskHistory),
+    ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
     ...(await restartsOf(at, installed, changed)),
     ...(wantedRestart(at.host.name, config) === 'normal' ? {} : { fastRestarts: await fastRestartsOf(at, store, said) }),
     ...(installed.known && installed.value[backupServerPackage] !== undefined ? await askNamed(at, { serverTasks: serverTasksQuery }) : {}),

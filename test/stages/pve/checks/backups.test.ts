@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { BackupAttempt, NodeFacts } from '../../../../src/model/node.ts';
+import type { BackupAttempt, BackupListing } from '../../../../src/model/backup.ts';
+import type { NodeFacts } from '../../../../src/model/node.ts';
 import { known, unknown } from '../../../../src/model/reading.ts';
-import { config, guest, node, snapshot } from '../../../builders.ts';
+import { config, guest, node, packageSet, snapshot } from '../../../builders.ts';
 import { kernelPending, said, testCheck, turnOf, type Asked } from './findings.ts';
 
 const hourMs = 3_600_000;
@@ -38,17 +39,8 @@ testCheck('backups', [
     ['warning', /^ct 102 \(dns\) has no backup/, /the last one failed/],
   ],
   ['a later one that was made counts', site({ pve1: [failed(20, 102)], pve2: [made(101, 20), made(102, 3)] }), 'nothing'],
-  [
-    'a job that failed as a whole last night is none',
-    site({ pve2: [made(101, 30), made(102, 3), failed(4)] }),
-    ['warning', /^vm 101 \(web\)/, /failed/],
-  ],
+  ['a failed job that names no guest counts for none', site({ pve2: [made(101, 30), made(102, 3), failed(4)] }), 'nothing'],
   ['a job of another node says nothing', site({ pve2: [made(101, 30), made(102, 3)], pve1: [failed(4)] }), 'nothing'],
-  [
-    'with a condition a guest without one keeps its node',
-    site({ pve2: [made(101, 50), made(102, 20)] }, '2d'),
-    ['blocker', /^vm 101 \(web\) has no backup of the last 2 d/, /2 d 2 h old/],
-  ],
 ]);
 
 const [first, ...others] = site({ pve2: [made(101, 20), made(102, 20)] }).snapshot.nodes;
@@ -70,4 +62,39 @@ testCheck('backups', [
 
 test('a run that takes longer than a backup stays young goes on', () => {
   assert.deepEqual(said('backups', { ...site({}, '2d'), scope: turnOf('pve2') }), []);
+});
+
+const stored = (hours: number): BackupListing => ({
+  storage: 'pbs',
+  backups: known([{ vmid: 101, kind: 'qemu', atMs: takenAtMs - hours * hourMs }]),
+});
+const offline: BackupListing = { storage: 'usb', backups: unknown('storage usb is not available on pve2') };
+
+/** `backups.newest` is 2d, and VM 101 runs on pve2. */
+function required(backupListings: readonly BackupListing[], pending = kernelPending, lock?: string): Asked {
+  const nodes = ['pve1', 'pve2', 'pve3'].map((name) => node(name, { facts: { pending, backups: known([]) } }));
+  const guests = known([guest(101, { name: 'web', node: 'pve2', ...(lock === undefined ? {} : { lock }) })]);
+  return { snapshot: { ...snapshot({ nodes, guests }), backupListings }, config: config({ backups: { newest: '2d' } }) };
+}
+
+testCheck('backups', [
+  ['accepts a recent backup beside an offline storage', required([offline, stored(20)]), 'nothing'],
+  ['blocks a node that reboots', required([stored(50)]), ['blocker', /^vm 101 \(web\) has no backup of the last 2 d/, /2 d 2 h old/]],
+  ['blocks a node that is patched without a reboot', required([stored(50)], known(packageSet('curl'))), ['blocker']],
+  ['only warns about a node with nothing to do', required([stored(50)], known(packageSet())), ['warning']],
+  [
+    'blocks when the state of a backup is unknown',
+    required([offline, stored(50)]),
+    ['unknown', /^whether vm 101 \(web\) has a backup is not known/, /usb is not available/, /on pve2: vzdump 101/],
+  ],
+  ['blocks a node without a reboot when the state is unknown', required([offline], known(packageSet('curl'))), ['unknown']],
+  ['only warns about an unknown state on a node with nothing to do', required([offline], known(packageSet())), ['warning']],
+]);
+
+test('marks a backup that is being made as a blocker that ends by itself', () => {
+  const findings = said('backups', required([stored(50)], kernelPending, 'backup'));
+  assert.deepEqual(
+    findings.map(({ severity, seen, passes }) => ({ severity, seen, passes })),
+    [{ severity: 'blocker', seen: 'one is being made', passes: true }],
+  );
 });

@@ -1,16 +1,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../../sim/random.ts';
-import { backupAttempts, backupLogsQuery, failedBackupsQuery, madeBackupsQuery } from '../../../../src/stages/pve/tools/backups.ts';
+import { backupAttempts, backupLogsQuery, madeBackupsQuery, taskHistoryQuery } from '../../../../src/stages/pve/tools/backups.ts';
 import { known } from '../../../../src/model/reading.ts';
 import { parsed } from '../../../clients/said.ts';
 
+const noTasks = { failedBackups: [], vmidChanges: [] };
 const missing = { exitCode: 2, stdout: '', stderr: 'grep: /var/log/vzdump: No such file or directory\n', tookMs: 1 };
 
 test('a node that never made a backup has none', () => {
   assert.deepEqual(madeBackupsQuery.parse(missing, 'pve1'), []);
-  assert.deepEqual(backupLogsQuery.parse({ ...missing, exitCode: 1 }, 'pve1'), {});
-  assert.deepEqual(failedBackupsQuery.parse({ ...missing, exitCode: 1, stderr: '' }, 'pve1'), []);
+  assert.deepEqual(backupLogsQuery.parse({ ...missing, exitCode: 1 }, 'pve1'), []);
+  assert.deepEqual(taskHistoryQuery.parse({ ...missing, exitCode: 1, stderr: '' }, 'pve1'), noTasks);
   assert.throws(() => madeBackupsQuery.parse({ ...missing, stderr: 'grep: /var/log/vzdump: Input/output error\n' }, 'pve1'));
 });
 
@@ -22,30 +23,47 @@ test('what a container has in its files is not taken for the end of a backup', (
 test('backups are read as vzdump left them, whichever were made', () => {
   const chance = new SeededRandom(2_026).stream('backups');
   for (let trial = 0; trial < 500; trial++) {
-    const all = Array.from({ length: chance.int(6) }, (_, at) => {
-      return { vmid: 100 + at, atMs: 1_790_000_000_000 + chance.int(1e9), made: chance.chance(0.7), kind: chance.pick(['qemu', 'lxc']) };
-    });
+    // Each VMID has the logs of both kinds, as after a container was replaced by a VM.
+    const all = chance.shuffled(
+      Array.from({ length: chance.int(8) }, (_, at) => {
+        const kind = at % 2 === 0 ? 'qemu' : 'lxc';
+        return { vmid: 100 + Math.floor(at / 2), atMs: 1_790_000_000_000 + chance.int(1e9), made: chance.chance(0.7), kind };
+      }),
+    );
     const logs = all.map(({ vmid, kind, atMs }) => `${kind}-${vmid}.log ${(atMs / 1000).toFixed(10)}\n`).join('');
     const ends = all.flatMap(({ vmid, kind, made }) =>
       made ? [`/var/log/vzdump/${kind}-${vmid}.log:2026-12-18 16:38:35 INFO: Finished Backup of VM ${vmid} (00:00:12)\n`] : [],
     );
-    const found = backupAttempts(known(parsed(backupLogsQuery, logs)), known(parsed(madeBackupsQuery, ends.join(''))), known([]));
-    assert.deepEqual(found, known(all.map(({ vmid, atMs, made }) => ({ vmid, atMs, made }))));
+    const found = backupAttempts(known(parsed(backupLogsQuery, logs)), known(parsed(madeBackupsQuery, ends.join(''))), known(noTasks));
+    assert.deepEqual(found, known(all));
   }
 });
 
-test('a job that failed counts, and one in which only some guests failed is told by their logs', () => {
-  const task = (id: string, outcome: string) => `UPID:pve1:0000A1B2:00C3D4E5:6B016B00:vzdump:${id}:root@pam: 6B016B43 ${outcome}\n`;
-  const atMs = 0x6b016b43 * 1000;
+const task = (type: string, id: string, outcome: string) =>
+  `UPID:pve1:0000A1B2:00C3D4E5:6B016B00:${type}:${id}:root@pam: 6B016B43 ${outcome}\n`;
+const atMs = 1_795_255_107_000;
+
+test('counts a failed job only for the guest that it names', () => {
   const text = [
-    task('', 'OK'),
-    task('101', 'WARNINGS: 1'),
-    task('', 'job errors'),
-    task('', "could not activate storage 'nas'"),
-    task('102', 'unexpected status'),
+    task('vzdump', '', 'OK'),
+    task('vzdump', '101', 'WARNINGS: 1'),
+    task('vzdump', '103', 'job errors'),
+    task('vzdump', '', "could not activate storage 'nas'"),
+    task('vzdump', '102', 'unexpected status'),
   ];
-  assert.deepEqual(parsed(failedBackupsQuery, text.join('')), [
-    { atMs, made: false },
-    { vmid: 102, atMs, made: false },
-  ]);
+  assert.deepEqual(parsed(taskHistoryQuery, text.join('')), { failedBackups: [{ vmid: 102, atMs, made: false }], vmidChanges: [] });
+});
+
+test('reports guests that were created or destroyed, unless that failed', () => {
+  const text = [
+    task('qmcreate', '101', 'OK'),
+    task('vzcreate', '102', 'WARNINGS: 1'),
+    task('qmdestroy', '103', 'OK'),
+    task('vzdestroy', '104', 'OK'),
+    task('vzdestroy', '105', 'CT is locked (backup)'),
+  ];
+  assert.deepEqual(parsed(taskHistoryQuery, text.join('')), {
+    failedBackups: [],
+    vmidChanges: [101, 102, 103, 104].map((vmid) => ({ vmid, atMs })),
+  });
 });

@@ -1,0 +1,82 @@
+/** Decides whether a guest has a recent backup. */
+import { newestBackupMs } from '../config/patched-machines.ts';
+import type { Config } from '../config/schema.ts';
+import { durationText } from '../model/amounts.ts';
+import type { BackupAttempt, StoredBackup, VmidChange } from '../model/backup.ts';
+import { needsPlace, type GuestFacts } from '../model/guest.ts';
+import { valueOr } from '../model/reading.ts';
+import type { Snapshot } from '../model/snapshot.ts';
+
+export type BackupVerdict =
+  /** The guest has a recent backup, or needs none because it does not run. */
+  | { readonly kind: 'ok' }
+  /** `running`: there is no recent backup yet, but one is being made. */
+  | { readonly kind: 'missing' | 'running' | 'unknown'; readonly why: string };
+
+type BackupState = Pick<Snapshot, 'nodes' | 'takenAtMs' | 'backupListings'>;
+
+/** Without `backups.newest`, a weekly job and the night after it are enough to avoid the warning. */
+const defaultMaxAgeMs = 8 * 86_400_000;
+
+export function maxBackupAgeMs(config: Pick<Config, 'backups'>): number {
+  return newestBackupMs(config) ?? defaultMaxAgeMs;
+}
+
+/**
+ * Where `backups.newest` makes a backup a condition, only a backup that a storage lists counts. Otherwise the verdict only leads to a warning, and
+ * vzdump's logs are enough, so that no storage has to be woken up.
+ *
+ * @returns a function that judges one guest in constant time.
+ */
+export function createBackupJudge(state: BackupState, config: Pick<Config, 'backups'>): (guest: GuestFacts) => BackupVerdict {
+  const isRequired = newestBackupMs(config) !== undefined;
+  const maxAgeMs = maxBackupAgeMs(config);
+  const hosts = state.nodes.flatMap(({ host }) => (host.answered ? [host.facts] : []));
+  const attempts = hosts.flatMap(({ backups }) => (backups?.known === true ? backups.value : []));
+  const existing: readonly (BackupAttempt | StoredBackup)[] = isRequired
+    ? (state.backupListings ?? []).flatMap(({ backups }) => valueOr(backups, []))
+    : attempts.filter(({ made }) => made);
+  const backups = groupByVmid(existing);
+  const failures = groupByVmid(attempts.filter(({ made }) => !made));
+  const changes = groupByVmid<VmidChange>(hosts.flatMap(({ vmidChanges }) => vmidChanges ?? []));
+  const unreadable = isRequired ? findUnreadableStorage(state) : findUnreadableLog(state);
+
+  return (guest) => {
+    if (!needsPlace(guest)) return { kind: 'ok' };
+    const createdAtMs = Math.max(
+      (guest.config.known ? guest.config.value.createdAtMs : undefined) ?? 0,
+      ...(changes.get(guest.vmid) ?? []).map(({ atMs }) => atMs),
+    );
+    const newestOwnMs = (entries: readonly (BackupAttempt | StoredBackup)[] = []) =>
+      Math.max(...entries.filter(({ kind = guest.kind, atMs }) => kind === guest.kind && atMs >= createdAtMs).map(({ atMs }) => atMs));
+    const backupAtMs = newestOwnMs(backups.get(guest.vmid));
+    // The log of a running backup has no final line yet, so it looks like that of a failed one.
+    const isRunning = guest.lock === 'backup';
+    const hasFailed = !isRunning && newestOwnMs(failures.get(guest.vmid)) > backupAtMs;
+    const ageMs = state.takenAtMs - backupAtMs;
+    if (ageMs <= maxAgeMs && !hasFailed) return { kind: 'ok' };
+    if (isRunning) return { kind: 'running', why: 'one is being made' };
+    if (unreadable !== undefined) return { kind: 'unknown', why: unreadable };
+    if (hasFailed) return { kind: 'missing', why: 'the last one failed' };
+    return { kind: 'missing', why: Number.isFinite(ageMs) ? `${durationText(ageMs)} old` : 'none' };
+  };
+}
+
+function findUnreadableStorage({ backupListings }: BackupState): string | undefined {
+  if (backupListings === undefined) return 'the storages were not asked';
+  return backupListings.flatMap(({ backups }) => (backups.known ? [] : [backups.why]))[0];
+}
+
+/** Every node counts, because the guest may have been on any of them when it was backed up. */
+function findUnreadableLog({ nodes }: BackupState): string | undefined {
+  return nodes.flatMap(({ name, host }) => {
+    if (!host.answered) return [`${name} does not answer`];
+    return host.facts.backups?.known === false ? [host.facts.backups.why] : [];
+  })[0];
+}
+
+function groupByVmid<T extends { readonly vmid?: number }>(entries: readonly T[]): ReadonlyMap<number | undefined, readonly T[]> {
+  const groups = new Map<number | undefined, T[]>();
+  for (const entry of entries) groups.set(entry.vmid, [...(groups.get(entry.vmid) ?? []), entry]);
+  return groups;
+}

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createBackupJudge } from '../../src/gates/backups.ts';
+import type { BackupAttempt, BackupListing, StoredBackup } from '../../src/model/backup.ts';
+import type { GuestKind } from '../../src/model/guest.ts';
+import type { HostFacts, NodeFacts } from '../../src/model/node.ts';
+import { known, unknown } from '../../src/model/reading.ts';
+import { guest, node } from '../builders.ts';
+
+const takenAtMs = Date.UTC(2026, 11, 25);
+const ago = (hours: number) => takenAtMs - hours * 3_600_000;
+const backup = (hours: number, kind: GuestKind = 'qemu', vmid = 101): StoredBackup => ({ vmid, kind, atMs: ago(hours) });
+const log = (hours: number, made: boolean, kind: GuestKind = 'qemu'): BackupAttempt => ({ ...backup(hours, kind), made });
+const holds = (...backups: readonly StoredBackup[]): BackupListing => ({ storage: 'pbs', backups: known(backups) });
+const logs = (...attempts: readonly BackupAttempt[]): Partial<HostFacts> => ({ backups: known(attempts) });
+const offline: BackupListing = { storage: 'usb', backups: unknown('usb is off') };
+const silent: NodeFacts = { ...node('pve3'), host: { answered: false, code: 'no-answer', why: 'timeout' } };
+
+interface Case {
+  readonly listings?: readonly BackupListing[];
+  readonly facts?: Partial<HostFacts>;
+  readonly others?: readonly NodeFacts[];
+  readonly vm?: Parameters<typeof guest>[1];
+}
+
+/** The guest is VM 101 on pve1, and the facts are those of pve2. */
+function testVerdicts(newest: string, rows: readonly (readonly [title: string, given: Case, expected: string])[]): void {
+  for (const [title, { listings, facts = {}, others = [], vm }, expected] of rows)
+    test(`backups.newest ${newest}: ${title}`, () => {
+      const nodes = [node('pve1'), node('pve2', { facts }), ...others];
+      const state = { takenAtMs, nodes, ...(listings === undefined ? {} : { backupListings: listings }) };
+      const verdict = createBackupJudge(state, { backups: { newest } })(guest(101, vm));
+      assert.equal(Object.values(verdict).join(': '), expected);
+    });
+}
+
+testVerdicts('2d', [
+  ['accepts a backup exactly as old as the limit', { listings: [holds(backup(48))] }, 'ok'],
+  ['refuses an older backup', { listings: [holds(backup(49))] }, 'missing: 2 d 1 h old'],
+  ['takes the newest of several storages', { listings: [holds(backup(3)), holds(backup(90))] }, 'ok'],
+  ['refuses a backup that only a log knows', { listings: [holds()], facts: logs(log(3, true)) }, 'missing: none'],
+  ['refuses a backup of another kind', { listings: [holds(backup(3, 'lxc'))] }, 'missing: none'],
+  ['refuses a backup of another VMID', { listings: [holds(backup(3, 'qemu', 102))] }, 'missing: none'],
+  ['refuses a backup older than the VM', { listings: [holds(backup(3))], vm: { configFacts: { createdAtMs: ago(2) } } }, 'missing: none'],
+  ['accepts a backup as old as the VM', { listings: [holds(backup(3))], vm: { configFacts: { createdAtMs: ago(3) } } }, 'ok'],
+  [
+    'refuses a backup from before the VMID was last reused',
+    { listings: [holds(backup(3))], facts: { vmidChanges: [9, 2].map((hours) => ({ vmid: 101, atMs: ago(hours) })) } },
+    'missing: none',
+  ],
+  ['ignores the reuse of another VMID', { listings: [holds(backup(3))], facts: { vmidChanges: [{ vmid: 102, atMs: ago(2) }] } }, 'ok'],
+  ['judges a guest whose configuration is unreadable', { listings: [holds(backup(3))], vm: { config: unknown('damaged') } }, 'ok'],
+  ['refuses after a later failure', { listings: [holds(backup(3))], facts: logs(log(2, false)) }, 'missing: the last one failed'],
+  [
+    'refuses after a later failed task, which has no kind',
+    { listings: [holds(backup(3))], facts: logs({ vmid: 101, atMs: ago(2), made: false }) },
+    'missing: the last one failed',
+  ],
+  ['ignores a failure that is not later', { listings: [holds(backup(3))], facts: logs(log(3, false)) }, 'ok'],
+  ['ignores a failure of another kind', { listings: [holds(backup(3))], facts: logs(log(2, false, 'lxc')) }, 'ok'],
+  ['ignores a failed job that names no guest', { listings: [holds(backup(30))], facts: logs({ atMs: ago(2), made: false }) }, 'ok'],
+  ['does not take the end of a backup for a failure', { listings: [holds(backup(3))], facts: logs(log(2, true)) }, 'ok'],
+  ['is unknown when a storage is unreadable', { listings: [holds(backup(90)), offline] }, 'unknown: usb is off'],
+  ['ignores an unreadable storage when another has the backup', { listings: [offline, holds(backup(3))] }, 'ok'],
+  ['is unknown when no storage was asked', { facts: logs(log(3, true)) }, 'unknown: the storages were not asked'],
+  ['does not count a running backup', { listings: [holds()], vm: { lock: 'backup' } }, 'running: one is being made'],
+  [
+    'does not take a running backup for a failure',
+    { listings: [holds(backup(3))], facts: logs(log(0, false)), vm: { lock: 'backup' } },
+    'ok',
+  ],
+  ['needs no backup of a stopped guest', { listings: [], vm: { status: known({ kind: 'stopped' }) } }, 'ok'],
+  ['needs no backup of a template', { listings: [], vm: { template: true } }, 'ok'],
+  ['needs a backup of a guest in an unknown state', { listings: [], vm: { status: unknown('no metrics') } }, 'missing: none'],
+]);
+
+testVerdicts('any', [
+  ['accepts a log of 8 days', { facts: logs(log(192, true)) }, 'ok'],
+  ['refuses an older log', { facts: logs(log(193, true)) }, 'missing: 8 d 1 h old'],
+  ['ignores an old log of another kind', { facts: logs(log(3, true), log(9000, true, 'lxc')) }, 'ok'],
+  ['does not let another kind hide a failure', { facts: logs(log(3, false), log(2, true, 'lxc')) }, 'missing: the last one failed'],
+  ['ignores the storages', { listings: [offline, holds(backup(3))] }, 'missing: none'],
+  ['is unknown when logs are unreadable', { facts: { backups: unknown('I/O error') } }, 'unknown: I/O error'],
+  ['is unknown when a node does not answer', { others: [silent] }, 'unknown: pve3 does not answer'],
+  ['ignores such a node when another has the log', { others: [silent], facts: logs(log(3, true)) }, 'ok'],
+]);
