@@ -122,7 +122,7 @@ await writeFile('dist/third-party.copyright', libraries.map((text) => `\n${text}
 /** The `Files` paragraph of one bundled library, its licence word for word. @throws when it names no licence: we could not ship it */
 async function library(folder) {
   const { name, version: itsVersion, author, license, licenses } = JSON.parse(await readFile(`${folder}/package.json`, 'utf8'));
-  const file = (await readdir(folder)).find((entry) => /^licen[cs]e(\.(md|txt))?$/i.test(entry));
+  const file = (await readdir(folder)).find((entry) => /^licen[cs]e(-mit)?(\.(md|txt))?$/i.test(entry));
   const id = license ?? licenses?.[0]?.type;
   if (file === undefined || id === undefined) throw new Error(`${folder} says nothing of its licence: proxroll cannot ship it`);
   const lines = (await readFile(`${folder}/${file}`, 'utf8')).trim().split(/\r?\n/);
