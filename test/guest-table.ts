@@ -154,8 +154,8 @@ const ruleCases: readonly RuleCase[] = [
   { title: 'Locked by a backup', rules: [], guest: { lock: 'backup' } },
 ];
 
-/** @param isWanted which rows, by their place in their table @returns the page as the simulator has it now */
-export async function guestTable(isWanted: (at: number) => boolean = () => true): Promise<string> {
+/** @returns the page as the simulator has it now */
+export async function guestTable(): Promise<string> {
   const notes: string[] = [];
   const rowsFor = async (title: string, releases: readonly (8 | 9)[], outcome: (major: 8 | 9, policy: GuestPolicy) => Promise<string>) => {
     const rows = new Map<string, (8 | 9)[]>();
@@ -168,14 +168,14 @@ export async function guestTable(isWanted: (at: number) => boolean = () => true)
     return [...rows].map(([row, on]) => `| ${title}${on.length === releases.length ? '' : `, Proxmox VE ${on.join()}`} | ${row} |`);
   };
   const alone: string[] = [];
-  for (const { title, guest, world } of kinds.filter((_kind, at) => isWanted(at)))
+  for (const { title, guest, world } of kinds)
     alone.push(
       ...(await rowsFor(title, [9, 8], (major, policy) =>
         happened(worldFor(major, guest, world ?? {}), { guests: { by_vmid: { '102': policy } } }, notes),
       )),
     );
   const managed: string[] = [];
-  for (const { title, rules, guest, guests, only } of ruleCases.filter((_rule, at) => isWanted(at)))
+  for (const { title, rules, guest, guests, only } of ruleCases)
     managed.push(
       ...(await rowsFor(title, only === undefined ? [9, 8] : [only], (major, policy) => {
         const world = worldFor(major, { ha: { state: 'started' }, ...guest }, {}, guests);

@@ -1,5 +1,5 @@
 /**
- * What a change's tests see of a planted bug. All golden logs are compared each time; of the saved seeds, new worlds and places of the sweep each change
+ * What a change's tests see of a planted bug. Golden logs and saved seeds run each time; of the new worlds and places of the sweep each change
  * draws a part (`build.sh`), and whether these alone would see the bug is tried for several changes.
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -7,7 +7,6 @@ import { rehearse } from '../sim/run-scenario.ts';
 import type { AgentMain } from '../sim/run-scenario.ts';
 import { readScenario } from '../sim/scenario.ts';
 import type { Scenario } from '../sim/scenario.ts';
-import { isOfShare } from './in-shares.ts';
 import { withHandlers } from './plant.ts';
 import type { PlantedBug } from './planted-bugs.ts';
 import { runSeed } from './seed-runs.ts';
@@ -16,7 +15,7 @@ import { sweepFaults, sweepOne } from './sweep-places.ts';
 import { hasLog, logOf, momentsOf, readSwept, sweptNames } from './swept.ts';
 
 /** As many as `./build.sh test` takes for a change. */
-const part = { series: 3, worlds: 30, sweep: 4 } as const;
+const part = { worlds: 30, sweep: 4 } as const;
 
 export const drawnKinds = ['saved seeds', 'new worlds', 'places of the sweep'] as const;
 
@@ -39,10 +38,9 @@ export async function seenBy(bug: PlantedBug, changes: number): Promise<SeenBy> 
     const { log, problems } = await rehearse(readSwept(name).scenario, main);
     return problems.length > 0 || log.map((line) => `${line}\n`).join('') !== readFileSync(logOf(name), 'utf8');
   });
-  const drawn = { 'saved seeds': 0, 'new worlds': 0, 'places of the sweep': 0 };
+  const savedSeed = await first(savedSeeds(), async (scenario) => (await rehearse(scenario, main)).problems.length > 0);
+  const drawn = { 'saved seeds': savedSeed === undefined ? 0 : changes, 'new worlds': 0, 'places of the sweep': 0 };
   for (let change = 1; change <= changes; change++) {
-    const saved = savedSeeds().filter((_scenario, at) => isOfShare(at, { mine: (change % part.series) + 1, of: part.series }));
-    if (await first(saved, async (scenario) => (await rehearse(scenario, main)).problems.length > 0)) drawn['saved seeds']++;
     const worlds = Array.from({ length: part.worlds }, (_, at) => change * 1_000_000 + at);
     if (await first(worlds, async (seed) => (await runSeed(seed, main)).wrong.length > 0)) drawn['new worlds']++;
     const wanted = { size: 1, seed: change, faults: sweepFaults.map(({ title }) => title) };

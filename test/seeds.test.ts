@@ -7,7 +7,6 @@ import { readScenario } from '../sim/scenario.ts';
 import { orderReboot } from './planted-bugs.ts';
 import { withHandlers } from './plant.ts';
 import { seedText } from './seed-text.ts';
-import { isTried } from './seeds-to.ts';
 import { proxroll } from './sim/rehearsed-agent.ts';
 
 test('a seed must give the same log every time', async () => {
@@ -44,8 +43,8 @@ test('a seed that was saved as a scenario must be replayed to the same log', asy
 
 const found = new URL('seeds/', import.meta.url);
 
-for (const [at, name] of readdirSync(found).sort().entries()) {
-  if (!isTried(at)) continue;
+// Each of these is the only test of some bug, so no change skips any of them.
+for (const name of readdirSync(found).sort()) {
   test(`what chance found once must stay mended: ${name}`, async () => {
     const { problems } = await rehearse(readScenario(readFileSync(new URL(name, found), 'utf8'), `test/seeds/${name}`), proxroll);
     assert.deepEqual(problems, []);
