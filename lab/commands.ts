@@ -1,14 +1,18 @@
 /** The commands that need hosts, run inside the lab's namespaces. */
 import { proveApt } from './apt/prove.ts';
+import { isProofName, type ProofName } from './catalog.ts';
 import { proveCertificates } from './certificates/prove.ts';
 import { LabCluster } from './cluster.ts';
 import { proveDevices } from './devices/prove.ts';
 import { proveExporters } from './exporters/prove.ts';
 import { proveGuests } from './guests/prove.ts';
+import { proveLoaders } from './loaders/prove.ts';
 import { proveMachines } from './machines/prove.ts';
 import { provePage } from './page/prove.ts';
 import { proveSystems } from './patching/other-systems.ts';
 import { provePatching } from './patching/prove.ts';
+import { proveHandover, provePatchedGuests } from './patching/with-nodes.ts';
+import { proveQuickBoots } from './quick-boot/prove.ts';
 import { proveRehearsal } from './rehearsal.ts';
 import { proveRun } from './run.ts';
 import { selfcheck } from './selfcheck.ts';
@@ -19,41 +23,35 @@ import type { LabRun } from './lab-run.ts';
 import type { Request } from './request.ts';
 import type { Verdict } from './verdict.ts';
 
+/** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
+const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: Request) => Promise<readonly Verdict[]>>> = {
+  machines: proveMachines,
+  patching: provePatching,
+  systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
+  'patched-guests': provePatchedGuests,
+  handover: proveHandover,
+  guests: (labRun, { deb, suite, record }) => proveGuests(labRun, deb, suite, record === true),
+  'quick-boot': (_labRun, { suite, record }) => proveQuickBoots(suite, record === true),
+  run: proveRun,
+  apt: (labRun, { deb, suite, only, record }) => proveApt(labRun, deb, suite, only, record === true),
+  trouble: (labRun, { deb, only, seed }) => proveHere(only[0] ?? '', labRun, deb, seed),
+  page: provePage,
+  loaders: (_labRun, { suite, record }) => proveLoaders(suite, record === true),
+  'soft-reboot': proveSoftReboot,
+  devices: proveDevices,
+  certificates: proveCertificates,
+  exporters: proveExporters,
+  rehearse: proveRehearsal,
+};
+
 /** @returns the exit code, or `undefined` for a command that is not one of these */
 export async function command(request: Request, labRun: LabRun): Promise<number | undefined> {
+  if (isProofName(request.command)) return counted(await implementations[request.command](labRun, request));
   const { suite, nodes } = request;
   switch (request.command) {
     case 'selfcheck':
       await selfcheck(labRun, suite, nodes);
       return 0;
-    case 'run':
-      return counted(await proveRun(labRun, request));
-    case 'rehearse':
-      return counted(await proveRehearsal(labRun, request));
-    case 'apt':
-      return counted(await proveApt(labRun, request.deb, suite, request.only, request.record === true));
-    case 'guests':
-      return counted(await proveGuests(labRun, request.deb, suite, request.record === true));
-    case 'patching':
-      return counted(await provePatching(labRun, request));
-    case 'machines':
-      return counted(await proveMachines(labRun, request));
-    case 'soft-reboot':
-      return counted(await proveSoftReboot(labRun, request));
-    case 'devices':
-      return counted(await proveDevices(labRun, request));
-    case 'certificates':
-      return counted(await proveCertificates(labRun, request));
-    case 'exporters':
-      return counted(await proveExporters(labRun, request));
-    case 'page':
-      return counted(await provePage(labRun, request));
-    case 'systems':
-      return counted(await proveSystems(labRun, request.deb, suite));
-    case 'trouble': {
-      const verdicts = await proveHere(request.only[0] ?? '', labRun, request.deb, request.seed);
-      return verdicts.every(({ held }) => held) ? 0 : 1;
-    }
     case 'up': {
       const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
       await cluster.start();

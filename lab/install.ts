@@ -26,11 +26,15 @@ export async function install(cluster: LabCluster, plan: Installation, bring = i
   await tellMust(cluster, 'proxroll config check && proxroll --version && systemctl is-enabled proxroll-resume.service');
 }
 
-/** Installs the package by apt on one node. @throws Error when that fails */
+/** Installs the package by apt on one node, keeping its configuration. @throws Error when that fails */
 export async function installPackage(cluster: LabCluster, deb: string, node: string): Promise<void> {
   const name = basename(deb);
   await cp(deb, join(cluster.node(node).host.root, 'root', name));
-  await tellMust(cluster, `cd /root && DEBIAN_FRONTEND=noninteractive apt-get -q -y install ./${name}`, node);
+  await tellMust(
+    cluster,
+    `cd /root && DEBIAN_FRONTEND=noninteractive apt-get -q -y -o Dpkg::Options::=--force-confold install ./${name}`,
+    node,
+  );
 }
 
 /** The account on every node, with the sudo rules that proxroll prints, and root's own way in closed to all but the lab. */

@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { verdictsText } from '../proof-text.ts';
 import type { Suite } from '../suite.ts';
+import type { Verdict } from '../verdict.ts';
 import { freshVariables, grubDisk, grubLayouts, systemdBootDisk } from './disk.ts';
 import { powerCycle } from './machine.ts';
 import { loaderOutcomes, type LoaderRow } from './outcomes.ts';
 import { loaderTools, type LoaderTools } from './tools.ts';
 
-/** Prints a line for each loader. @returns 0 when all is as on record, or is put there */
-export async function proveLoaders(suite: Suite, record: boolean): Promise<number> {
+/** Prints a line for each loader. The verdicts say whether that is what `outcomes.json` has. */
+export async function proveLoaders(suite: Suite, record: boolean): Promise<readonly Verdict[]> {
   const tools = await loaderTools(suite);
   const rows: LoaderRow[] = [await inFolder((folder) => systemdBoot(folder, tools))];
   for (const layout of grubLayouts)
@@ -25,7 +26,7 @@ export async function proveLoaders(suite: Suite, record: boolean): Promise<numbe
   if (record) await loaderOutcomes.record(suite, rows);
   const verdicts = await loaderOutcomes.compare(suite, rows);
   console.log(verdictsText(verdicts));
-  return verdicts.every(({ held }) => held) ? 0 : 1;
+  return verdicts;
 }
 
 /** The variable is set by the firmware's own shell, in the place of the system that runs. */

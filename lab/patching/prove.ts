@@ -14,9 +14,10 @@ import { heading, section, seconds, verdictsText } from '../proof-text.ts';
 import { memoryIn, memoryScript, serviceRun, untilOver } from '../service.ts';
 import { verdict } from '../verdict.ts';
 import { giveWorld } from '../world.ts';
-import { cases, stranger, type Case, type Outcome } from './cases.ts';
+import { cases, stranger, type Case } from './cases.ts';
 import { babblers, leftByNonsense, listed, turn } from './nonsense.ts';
-import { guestPackages, shopPort, shopVersion } from './packages.ts';
+import { guestPackages, shopPort } from './packages.ts';
+import { verifyGuest } from './verify-guest.ts';
 import { bootSystems, type GuestSystem } from './systems.ts';
 import type { LabRun } from '../lab-run.ts';
 import type { Request } from '../request.ts';
@@ -106,10 +107,10 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: Reque
     verdict('root has a mail that names the guest that failed', /\(mail\).* failed/.test(subjects) ? [] : [subjects]),
     sane,
     ...left.verdicts,
-    ...(await runs(of(stranger.vmid), { release: 'v1', boots: 1 }, inside)),
+    ...(await verifyGuest(of(stranger.vmid), { release: 'v1', boots: 1 }, inside)),
   ];
   for (const [vmid, { first: outcome, told: words }] of named) {
-    verdicts.push(...(await runs(of(vmid), outcome, inside)));
+    verdicts.push(...(await verifyGuest(of(vmid), outcome, inside)));
     if (words !== undefined)
       verdicts.push(verdict(`${of(vmid).guest.name} is named with its trouble`, words.test(said) ? [] : [words.source]));
   }
@@ -117,7 +118,7 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: Reque
   heading('the troubles are over, and the next run takes those that were left');
   for (const [vmid, { mended }] of named) if (mended !== undefined) await inside(of(vmid), `${mended}; apt-get -q update`);
   await serviceRun(cluster);
-  for (const [vmid, { second }] of named) verdicts.push(...(await runs(of(vmid), second, inside)));
+  for (const [vmid, { second }] of named) verdicts.push(...(await verifyGuest(of(vmid), second, inside)));
   await tell(cluster, 'proxroll status; proxroll loans; proxroll guests');
   const journal = 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short';
   section('journalctl -u proxroll', await cluster.ssh.run(first(cluster), journal));
@@ -190,24 +191,4 @@ async function moveWhilePatched(cluster: LabCluster, { address }: GuestSystem): 
     const { exitCode } = await cluster.ssh.try(address, 'pgrep -f "[s]hop.postinst configure" >/dev/null');
     if (exitCode === 0) return void (await told(cluster, 'qm migrate 160 pve1 --online 1', 'pve3'));
   }
-}
-
-/** It has this release whole and serves with it, and was switched on so often. */
-async function runs(
-  system: GuestSystem,
-  { release, boots }: Outcome,
-  inside: (system: GuestSystem, script: string) => Promise<string>,
-): Promise<readonly Verdict[]> {
-  const { name } = system.guest;
-  const pending = release === 'v2' ? 'apt-get -s dist-upgrade | grep ^Inst || true' : 'true';
-  const left = await inside(system, `dpkg --audit; ${pending}`);
-  const served = await inside(system, `curl --silent --max-time 10 http://127.0.0.1:${shopPort}/ || true`);
-  const what = release === 'v2' ? 'all that is new' : 'what it had before';
-  return [
-    verdict(`${name} is whole, with ${what}, and serves with it`, [
-      ...left.split('\n').filter((line) => line !== ''),
-      ...(served === `shop ${shopVersion(release)}\n` ? [] : [`it serves ${served}`]),
-    ]),
-    verdict(`${name} was switched on as often as it must be: ${boots}`, system.boots === boots ? [] : [`${system.boots} times`]),
-  ];
 }

@@ -4,12 +4,13 @@ import { inFolder } from '../loaders/prove.ts';
 import { loaderTools, type LoaderTools } from '../loaders/tools.ts';
 import { verdictsText } from '../proof-text.ts';
 import type { Suite } from '../suite.ts';
+import type { Verdict } from '../verdict.ts';
 import { nodeDisk, type NodeDisk } from './disk.ts';
 import { machineWith } from './machine.ts';
 import { quickBootOutcomes, type QuickBootRow } from './outcomes.ts';
 
-/** Prints what happened. @returns 0 when all is as on record, or is put there */
-export async function proveQuickBoots(suite: Suite, record: boolean): Promise<number> {
+/** Prints what happened. The verdicts say whether that is what `outcomes.json` has. */
+export async function proveQuickBoots(suite: Suite, record: boolean): Promise<readonly Verdict[]> {
   const [tools, node] = [await loaderTools(suite), await nodeDisk(suite)];
   const rows: readonly QuickBootRow[] = await Promise.all([
     inFolder(async (folder) => ({ what: 'a kernel that works', course: await works(folder, node, tools) })),
@@ -19,7 +20,7 @@ export async function proveQuickBoots(suite: Suite, record: boolean): Promise<nu
   if (record) await quickBootOutcomes.record(suite, rows);
   const verdicts = await quickBootOutcomes.compare(suite, rows);
   console.log(verdictsText(verdicts));
-  return verdicts.every(({ held }) => held) ? 0 : 1;
+  return verdicts;
 }
 
 /** The plug is pulled after the first loading; then comes a quick boot, and with another kernel loaded a normal reboot. */

@@ -85,7 +85,6 @@ async function verdictsOf(labRun: LabRun, exitCode: number): Promise<readonly Ve
   return [verdict('it could be carried out', [`it broke off with exit code ${exitCode}`])];
 }
 
-/** Ends with the counts that build.sh adds up. */
 function report(proved: readonly Proved[], tookMs: number): void {
   heading(`troubles, ${seconds(tookMs)} in all`);
   const held = (verdicts: readonly Verdict[]) => verdicts.filter((each) => each.held).length;
@@ -99,8 +98,6 @@ function report(proved: readonly Proved[], tookMs: number): void {
     verdicts.filter((each) => !each.held).map((each) => ({ ...each, obligation: `${name}: ${each.obligation}` })),
   );
   if (broken.length > 0) section('what did not hold', lines(broken));
-  const all = proved.flatMap(({ verdicts }) => verdicts);
-  console.log(`\n# pass ${held(all)}\n# fail ${all.length - held(all)}`);
 }
 
 function lines(verdicts: readonly Verdict[]): string {

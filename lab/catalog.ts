@@ -1,0 +1,137 @@
+/** Every proof of the lab. The usage text, the commands and `prove-all` are all derived from this table. */
+import type { Suite } from './suite.ts';
+import { proofs as troubles } from './trouble/proofs.ts';
+
+type Variant = readonly [suite: Suite, ...options: readonly string[]];
+
+interface Proof {
+  readonly usage: string;
+  readonly summary: string;
+  /** What a release runs. The type does not allow none. */
+  readonly variants: readonly [Variant, ...Variant[]];
+}
+
+const bothSuites: Proof['variants'] = [['trixie'], ['bookworm']];
+const [firstTrouble = ['trixie'], ...otherTroubles] = troubles.map(({ name }): Variant => ['trixie', '--only', name]);
+
+/** The longest come first, so that the last ones to finish are short. */
+export const catalog = {
+  machines: {
+    usage: 'DEB',
+    summary: 'a backup server at work, a NAS on which a client writes, and another host, after nodes and guests',
+    variants: [['trixie'], ['trixie', '--nodes', '1']],
+  },
+  patching: {
+    usage: 'DEB',
+    summary: 'guests with a real Debian in them, patched from inside while proxroll is killed again and again',
+    variants: [['bookworm'], ['trixie', '--nodes', '1']],
+  },
+  systems: { usage: 'DEB', summary: "a VM in QEMU behind Debian's own guest agent, and a guest with dnf", variants: [['trixie']] },
+  'patched-guests': { usage: 'DEB', summary: 'three nodes and their guests, patched in one run', variants: bothSuites },
+  handover: {
+    usage: 'DEB [--previous DEB]',
+    summary: 'the same run, paused by the previous release and finished by this package',
+    variants: [['trixie']],
+  },
+  guests: { usage: 'DEB [--record]', summary: 'what becomes of each kind of guest under each policy', variants: bothSuites },
+  'quick-boot': {
+    usage: '[--record]',
+    summary: 'real kernels that are started by kexec as proxroll does it, good and broken ones, in an emulated machine',
+    variants: bothSuites,
+  },
+  run: {
+    usage: 'DEB [--ssh-user USER] [--figures FILE]',
+    summary: 'one whole run of the nodes, in which proxroll itself is upgraded',
+    variants: [...bothSuites, ['trixie', '--ssh-user', 'proxroll'], ['bookworm', '--ssh-user', 'proxroll'], ['trixie', '--nodes', '1']],
+  },
+  apt: {
+    usage: 'DEB [--only NAME,...] [--record]',
+    summary: "what can become of an upgrade, made real with the lab's repository",
+    variants: bothSuites,
+  },
+  trouble: {
+    usage: 'DEB [--only NAME,...] [--seed N] [--at-once N]',
+    summary: `runs that meet with trouble: ${troubles.map(({ name }) => name).join(', ')}`,
+    variants: [firstTrouble, ...otherTroubles],
+  },
+  page: {
+    usage: 'DEB',
+    summary: "a plan approved in the browser, a run paused, resumed and watched there over its own node's reboot",
+    variants: [['bookworm']],
+  },
+  loaders: {
+    usage: '[--record]',
+    summary: 'which boot loaders forget an entry for one boot before they start it, in an emulated machine',
+    variants: bothSuites,
+  },
+  'soft-reboot': {
+    usage: 'DEB',
+    summary: 'a new libc6 alone: the nodes restart all programs, and their kernels keep running',
+    variants: [['trixie']],
+  },
+  devices: {
+    usage: 'DEB',
+    summary: 'a site of UniFi whose switches carry the links of the hosts',
+    variants: [['trixie'], ['bookworm', '--nodes', '1']],
+  },
+  certificates: {
+    usage: 'DEB',
+    summary: 'certificates signed by a real openssl and served by a real nginx, some of which does not reload',
+    variants: [['bookworm'], ['trixie', '--nodes', '1']],
+  },
+  exporters: {
+    usage: 'DEB',
+    summary: "Debian's own exporter on a node and another machine, asked by a real Prometheus",
+    variants: [['trixie'], ['bookworm', '--nodes', '1']],
+  },
+  rehearse: {
+    usage: 'DEB',
+    summary: 'what proxroll rehearse says of the booted cluster, and that it changes nothing',
+    variants: [['trixie']],
+  },
+} as const satisfies Readonly<Record<string, Proof>>;
+
+export type ProofName = keyof typeof catalog;
+
+export interface ProofRun {
+  readonly proof: ProofName;
+  readonly suite: Suite;
+  readonly options: readonly string[];
+}
+
+export function isProofName(name: string): name is ProofName {
+  return Object.hasOwn(catalog, name);
+}
+
+/** @param only The proofs to run; empty means all. */
+export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun[] {
+  return Object.keys(catalog)
+    .filter(isProofName)
+    .filter((proof) => only.length === 0 || only.includes(proof))
+    .flatMap((proof) => catalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
+}
+
+/** A change runs one proof of each row, so a fault that only one of them shows may be found a change or two later. */
+const changeRows: readonly (readonly ProofRun[])[] = [
+  [toRun('machines', 'trixie', '--nodes', '1'), toRun('patching', 'trixie', '--nodes', '1')],
+  [toRun('run', 'trixie'), toRun('run', 'bookworm', '--ssh-user', 'proxroll')],
+  [
+    toRun('devices', 'bookworm', '--nodes', '1'),
+    toRun('certificates', 'trixie', '--nodes', '1'),
+    toRun('exporters', 'bookworm', '--nodes', '1'),
+  ],
+];
+
+/** The seed is read as a number with one digit per row, so that the choices are independent of each other. */
+export function drawChangeRuns(seed: number): readonly ProofRun[] {
+  let rest = seed;
+  return changeRows.flatMap((row) => {
+    const run = row[rest % row.length];
+    rest = Math.floor(rest / row.length);
+    return run ?? [];
+  });
+}
+
+function toRun(proof: ProofName, suite: Suite, ...options: readonly string[]): ProofRun {
+  return { proof, suite, options };
+}

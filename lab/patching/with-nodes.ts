@@ -1,0 +1,152 @@
+/** The proofs `patched-guests` and `handover`: one run that patches three nodes and the real Debian systems in their guests. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { MiB, type GuestSpec } from '../../sim/spec.ts';
+import type { World } from '../../sim/world.ts';
+import { again, putBack } from '../afterwards.ts';
+import { LabCluster } from '../cluster.ts';
+import { gather } from '../gather.ts';
+import { install, installPackage, publishUpgrade } from '../install.ts';
+import type { LabRun } from '../lab-run.ts';
+import { first, tell, tellMust } from '../operator.ts';
+import { laterVersion } from '../own-repository.ts';
+import { previousPackage } from '../previous-release.ts';
+import { guestsText, heading, section, verdictsText } from '../proof-text.ts';
+import type { Request } from '../request.ts';
+import { serviceRun, untilOver } from '../service.ts';
+import type { Suite } from '../suite.ts';
+import { startService, statusOf } from '../trouble/carry-on.ts';
+import { begins, entriesOn, journalsOn, untilNoted } from '../trouble/journal.ts';
+import { journalsWhole, nothingOnLoan } from '../trouble/obligations.ts';
+import { judge, verdict, type Verdict } from '../verdict.ts';
+import { giveWorld } from '../world.ts';
+import type { Outcome } from './cases.ts';
+import { guestPackages, shopPort } from './packages.ts';
+import { bootSystems, type GuestSystem } from './systems.ts';
+import { verifyGuest } from './verify-guest.ts';
+
+const vm = { memoryBytes: 512 * MiB, config: { agent: '1' } };
+
+const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expected: Outcome }>> = {
+  // A container restarts when it leaves its node and when it returns.
+  110: { spec: { on: 'pve2', name: 'dns1', kind: 'lxc', memoryBytes: 512 * MiB }, expected: { release: 'v2', boots: 3 } },
+  // It migrates live, and restarts once for its new kernel.
+  120: { spec: { ...vm, on: 'pve3', name: 'web' }, expected: { release: 'v2', boots: 2 } },
+  // It is shut down for the reboot of the node that runs proxroll, which is also the restart for its new kernel.
+  130: { spec: { ...vm, on: 'pve1', name: 'mail' }, expected: { release: 'v2', boots: 2 } },
+  // The configuration does not name it.
+  140: { spec: { ...vm, on: 'pve2', name: 'wiki', ha: { state: 'started' } }, expected: { release: 'v1', boots: 1 } },
+};
+
+const config = `guests:
+  by_vmid: { 130: shutdown }
+  patch:
+    110: { name: dns1, checks: ['http://:${shopPort}/'] }
+    120: { name: web, snapshot: true, checks: ['http://:${shopPort}/'] }
+    130: { name: mail, snapshot: true, checks: ['http://:${shopPort}/'] }
+`;
+
+interface Setup {
+  readonly cluster: LabCluster;
+  readonly world: World;
+  readonly systems: ReadonlyMap<number, GuestSystem>;
+  readonly beganMs: number;
+}
+
+export async function provePatchedGuests(labRun: LabRun, { deb, suite }: Request): Promise<readonly Verdict[]> {
+  heading(`nodes and guests in one run, ${suite}`);
+  const setup = await setUp(labRun, suite, deb);
+  const { phase } = await serviceRun(setup.cluster);
+  return judgeRun(setup, phase, []);
+}
+
+/** The previous release pauses while a node is drained and a guest is upgraded but not yet restarted. */
+export async function proveHandover(labRun: LabRun, { deb, suite, previous }: Request): Promise<readonly Verdict[]> {
+  heading(`a run that the previous release paused, ${suite}`);
+  const setup = await setUp(labRun, suite, previous ?? (await previousPackage()));
+  const { cluster } = setup;
+  const carrier = cluster.node('pve1');
+  await startService(cluster);
+  await untilNoted(carrier, 'the upgrade of pve2', 15 * 60_000, begins('pve/pve2/upgrade'));
+  await tellMust(cluster, 'proxroll pause');
+  await untilOver(cluster);
+  const paused = await statusOf(cluster);
+  const done = (await entriesOn(carrier)).flatMap(({ event }) => (event.type === 'step.done' ? [event.step] : []));
+  const mailSteps = done.filter((step) => step.startsWith('guests/vm 130 (mail)/'));
+
+  // Until the version is raised for a release, only a suffix tells the two packages apart in the journal.
+  const current = await laterVersion(cluster, deb);
+  await installPackage(cluster, current.deb, carrier.name);
+  await tell(cluster, 'proxroll --version; proxroll status');
+  await tell(cluster, 'proxroll resume');
+  const { phase } = await untilOver(cluster);
+  const runs = (await journalsOn(carrier)).map(({ run }) => run);
+  const resumedBy = (await entriesOn(carrier)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
+  return judgeRun(setup, phase, [
+    verdict('the previous release paused with temporary changes in place', [
+      ...(paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),
+      ...(paused.loans.length > 0 ? [] : ['there are none']),
+    ]),
+    verdict(
+      'the previous release paused between the upgrade and the restart of a guest',
+      mailSteps.at(-1)?.endsWith('/upgrade') === true ? [] : [`done: ${mailSteps.join(', ')}`],
+    ),
+    verdict('this package continued the same run', [
+      ...(runs.length === 1 && runs[0] === paused.run ? [] : [`runs: ${runs.join(', ')}`]),
+      ...(resumedBy.length > 0 && resumedBy.every((version) => version === current.version) ? [] : [`resumed by: ${resumedBy.join(', ')}`]),
+    ]),
+  ]);
+}
+
+async function setUp(labRun: LabRun, suite: Suite, deb: string): Promise<Setup> {
+  const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
+  await cluster.start();
+  const world = await giveWorld(cluster, Object.fromEntries(Object.entries(guests).map(([vmid, { spec }]) => [vmid, spec])));
+  const systems = await bootSystems(cluster, world, labRun);
+  const beganMs = Date.now();
+  await install(cluster, { deb });
+  await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
+  await publishUpgrade(cluster);
+  await cluster.repository.add(guestPackages('v2'));
+  for (const { address } of systems.values()) await cluster.ssh.run(address, 'apt-get -q update');
+  await tell(cluster, 'proxroll plan');
+  return { cluster, world, systems, beganMs };
+}
+
+async function judgeRun({ cluster, world, systems, beganMs }: Setup, phase: string, more: readonly Verdict[]): Promise<readonly Verdict[]> {
+  const exitCode = await tell(cluster, 'proxroll status');
+  const gathered = await gather(cluster, world, beganMs);
+  const evidence = {
+    ...gathered,
+    // How often a patched guest restarts is verified on its own system below.
+    guests: gathered.guests.map((guest) => ({
+      ...guest,
+      home: guests[guest.vmid]?.spec.on ?? '',
+      mayStop: guests[guest.vmid]?.expected.release === 'v2',
+    })),
+  };
+  const verdicts = [
+    ...more,
+    verdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
+    verdict('proxroll status exits with 0', exitCode === 0 ? [] : [`exit code ${exitCode}`]),
+    ...judge(evidence),
+    verdict(
+      'no snapshot is left',
+      world.guests.all.flatMap(({ name, snapshots }) => snapshots.map((snapshot) => `${name}: ${snapshot}`)),
+    ),
+    ...(await putBack(cluster)),
+    await nothingOnLoan(cluster),
+    await journalsWhole(cluster),
+  ];
+  for (const [vmid, { expected }] of Object.entries(guests)) {
+    const system = systems.get(Number(vmid));
+    if (system === undefined) throw new Error(`the lab has no guest ${vmid}`);
+    verdicts.push(...(await verifyGuest(system, expected, ({ address }, script) => cluster.ssh.run(address, script))));
+  }
+  if (phase === 'finished') verdicts.push(...(await again(cluster, world, evidence)));
+  section('guests', guestsText(evidence));
+  const log = await cluster.ssh.run(first(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short');
+  section('journalctl -u proxroll', log);
+  section('obligations', verdictsText(verdicts));
+  return verdicts;
+}

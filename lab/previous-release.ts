@@ -1,0 +1,37 @@
+/** The package of the previous release, built from its commit by its own `build.sh`. */
+import { mkdir, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { attempt, run } from './command.ts';
+import { exists, LabImpossible } from './tools.ts';
+
+/** Update both after a release. */
+const previous = { version: '0.3.0', commit: '1bbcca3144fa7614fc89bdc7291ecaf789374b14' };
+
+const root = fileURLToPath(new URL('..', import.meta.url));
+
+/**
+ * The first call needs the network, so it must be made before the lab's namespaces are entered.
+ *
+ * @returns The path of the package.
+ */
+export async function previousPackage(): Promise<string> {
+  const name = `proxroll_${previous.version}_all.deb`;
+  const folder = join(root, 'build/previous-release');
+  const deb = join(folder, name);
+  if (await exists(deb)) return deb;
+  const [tree, archive] = [join(folder, 'tree'), join(folder, 'tree/source.tar')];
+  await rm(tree, { recursive: true, force: true });
+  await mkdir(tree, { recursive: true });
+  const { exitCode, stderr } = await attempt(['git', 'archive', `--output=${archive}`, previous.commit], { cwd: root });
+  if (exitCode !== 0)
+    throw new LabImpossible(
+      `Cannot read commit ${previous.commit} (release ${previous.version}): ${stderr.trim()}. Fetch the full history, or pass --previous DEB.`,
+    );
+  console.log(`building the package of ${previous.version}`);
+  await run(['tar', '--extract', `--file=${archive}`], { cwd: tree });
+  await run(['./build.sh', 'package'], { cwd: tree });
+  await rename(join(tree, name), deb);
+  await rm(tree, { recursive: true });
+  return deb;
+}
