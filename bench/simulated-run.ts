@@ -47,6 +47,7 @@ export async function simulatedRun(spec: WorldSpec, seed: number, keys: unknown 
         { ports, config, version: 'bench', stages },
         {
           only: [],
+          trigger: { kind: 'operator' },
           stop: new AbortController().signal,
           onFindings: () => undefined,
           onEvent: (entry) => void journal.push(entry),

@@ -325,7 +325,8 @@
 #   (whole number, 1 to 1440)
 #  maintenance: 10
 
-#   For emptying a node, in minutes.
+#   For emptying a node, and for a backup or other work to end before a node or a start by the timer, in
+#   minutes.
 #   (whole number, 1 to 1440)
 #  drain: 120
 

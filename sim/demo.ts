@@ -54,6 +54,7 @@ async function runOnce({ seed, speed, version }: DemoRun, watcher: DemoWatcher):
         { ports, config, version, stages },
         {
           only: [],
+          trigger: { kind: 'operator' },
           stop: new AbortController().signal,
           onFindings: () => undefined,
           onEvent: (entry, state) => watcher.entry(entry, state),

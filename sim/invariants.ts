@@ -2,6 +2,7 @@
  * What must never happen, whatever goes wrong. Each is a pure function over the log of the world and the
  * journal of the run, and names the first moment at which it was broken.
  */
+import { admittedFirst } from './invariants/admission.ts';
 import { boundsKept } from './invariants/bounds.ts';
 import { certificatesKept } from './invariants/certificates.ts';
 import { briefly } from './invariants/downtime.ts';
@@ -42,6 +43,7 @@ export const invariants: readonly Invariant[] = [
   { number: 18, name: 'no guest is down for longer than it must', broken: briefly },
   { number: 19, name: 'no healthy guest is undone', broken: neverUndoneInVain },
   { number: 20, name: 'no node reboots that would not come back', broken: comesBack },
+  { number: 21, name: 'nothing changes without admission', broken: admittedFirst },
 ];
 
 /** Every broken one, in a line. */

@@ -1,6 +1,8 @@
 /** Running an agent through a scenario: the log as it is read, how it ended, and whatever should not have been so. */
 import { configSchema } from '../src/config/schema.ts';
+import { defined } from '../src/model/defined.ts';
 import type { RunEvent } from '../src/model/event.ts';
+import type { Plan } from '../src/model/plan.ts';
 import { forgetWish, tellRun } from '../src/run/control.ts';
 import type { Ports } from '../src/ports/ports.ts';
 import { actsOf } from './acts.ts';
@@ -10,7 +12,7 @@ import { CallFaults } from './call-faults.ts';
 import { type Scene, strike } from './faults/fault.ts';
 import type { PersonAct } from './faults/fault.ts';
 import { brokenInvariants } from './invariants.ts';
-import type { History, Journaled } from './invariants/history.ts';
+import type { Approved, History, Journaled } from './invariants/history.ts';
 import { stepOf } from './invariants/journal.ts';
 import { SeededRandom } from './random.ts';
 import type { Deed, Scenario } from './scenario.ts';
@@ -27,8 +29,11 @@ export interface AgentLife {
   readonly config: Readonly<Record<string, unknown>>;
   /** The nodes a person asked for; empty means all. */
   readonly only: readonly string[];
-  /** The plan as it is now is shown first, and only it may be carried out. */
-  readonly approved?: 'shown';
+  /** The plan as it is now is approved first. */
+  readonly approved?: NonNullable<Scenario['approved']>;
+  readonly trigger?: NonNullable<Scenario['trigger']>;
+  /** Called with each plan that is approved for the timer. */
+  readonly onApproval?: (plan: Plan) => void;
   /** A line of its own, as the service writes where there is no run: why nothing was started. */
   readonly say: (line: string) => void;
   readonly stop: AbortSignal;
@@ -71,6 +76,8 @@ export async function rehearse(scenario: Scenario, main: AgentMain, given: Rehea
     noout: [...world.ceph.nooutHosts],
   };
   const startsMs: number[] = [];
+  const approvals: Approved[] = [];
+  const onApproval = (plan: Plan): void => void approvals.push({ journalLength: journal.length, plan });
   const calls = new CallFaults();
   const print = (subject: string, text: string): void => void log.push(`T+${clockText(clock.elapsed())}  ${subject.padEnd(8)} ${text}`);
   const triggers = new Triggers(scenario.do);
@@ -131,8 +138,8 @@ export async function rehearse(scenario: Scenario, main: AgentMain, given: Rehea
       stop = new AbortController();
       away = false;
       startsMs.push(clock.now());
-      const { only, approved } = scenario;
-      const life: AgentLife = { config, only, stop: stop.signal, say, onEvent, ...(approved === undefined ? {} : { approved }) };
+      const { only, approved, trigger } = scenario;
+      const life: AgentLife = { config, only, stop: stop.signal, say, onEvent, onApproval, ...defined({ approved, trigger }) };
       const ending = await main(ports, life).catch((error: unknown): Ending => {
         const why = error instanceof Error ? error.message : String(error);
         say(`ended with an error: ${why}`);
@@ -257,6 +264,7 @@ export async function rehearse(scenario: Scenario, main: AgentMain, given: Rehea
     endMs: clock.now(),
     stuck: ending.kind === 'stuck',
     startsMs,
+    admission: { isTimer: scenario.trigger === 'timer', approvals },
     config: configSchema.parse(scenario.config),
     onDisk: {
       by: scenario.ownNode,

@@ -25,8 +25,10 @@ export interface Scenario {
   readonly ownNode: string;
   /** The nodes a person asked for (`proxroll run --node`); empty means all. */
   readonly only: readonly string[];
-  /** `shown`: the plan of the beginning was shown and approved (`proxroll run --plan DIGEST`). */
-  readonly approved?: 'shown';
+  /** The plan of the beginning was approved: `shown` as by `proxroll run --plan DIGEST`, `stored` as by `proxroll approve`. */
+  readonly approved?: 'shown' | 'stored';
+  /** Who begins the run; an operator if missing. */
+  readonly trigger?: 'timer' | 'operator';
   readonly seed: number;
   /** proxroll's configuration, as its file would say it. */
   readonly config: Readonly<Record<string, unknown>>;
@@ -84,7 +86,8 @@ export const scenarioSchema = z.strictObject({
   /** Where something is pending; the others have nothing to do. All of the world's when missing. */
   due: z.array(z.string()).optional(),
   only: z.array(z.string()).default([]),
-  approved: z.literal('shown').optional(),
+  approved: z.enum(['shown', 'stored']).optional(),
+  trigger: z.enum(['timer', 'operator']).optional(),
   seed: z.number().int().min(0).default(0),
   config: z.record(z.string(), z.unknown()).default({}),
   do: z.array(deedWords).default([]),
@@ -95,7 +98,7 @@ export const scenarioSchema = z.strictObject({
 /** @throws SpecProblem naming file, line and word */
 export function readScenario(text: string, file: string): Scenario {
   const { said, lineOf } = readYaml(text, file, scenarioSchema);
-  const { intent, world, seed, only, approved, config: written, expect, do: deeds, chance, due, 'own-node': own, ...diff } = said;
+  const { intent, world, seed, only, approved, trigger, config: written, expect, do: deeds, chance, due, 'own-node': own, ...diff } = said;
   const spec = withDifferences(onlyDue(worlds[world] ?? { nodes: {} }, due), diff);
   const ownNode = own ?? Object.keys(spec.nodes)[0] ?? '';
   if (spec.nodes[ownNode] === undefined) throw new SpecProblem(`${file}: own-node: ${world} has no node ${ownNode}`);
@@ -118,6 +121,7 @@ export function readScenario(text: string, file: string): Scenario {
     do: strikes,
     ...(chance === undefined ? {} : { chance }),
     ...(approved === undefined ? {} : { approved }),
+    ...(trigger === undefined ? {} : { trigger }),
     expect,
   };
 }

@@ -10,15 +10,13 @@ import type { Outcome } from '../src/run/carry-out.ts';
 import type { EventListener } from '../src/run/context.ts';
 import { discover } from '../src/stages/pve/look/discover.ts';
 import { check } from '../src/stages/pve/checks/preflight.ts';
-import { wholePlan } from '../src/run/every-stage.ts';
-import { findUnfinished } from '../src/run/runs.ts';
-import { keepPlan } from '../src/run/seen-plans.ts';
 import type { Site } from '../src/run/site.ts';
 import type { RunState } from '../src/run/state.ts';
 import type { SameBeginning } from './same-beginning.ts';
 import { simulatedLogins } from './controllers.ts';
 import { usedMemory } from './memory.ts';
-import { rehearse, type AgentLife, type AgentMain, type Rehearsal } from './run-scenario.ts';
+import { rehearse, type AgentMain, type Rehearsal } from './run-scenario.ts';
+import { prepareTrigger } from './run-trigger.ts';
 import type { AgentEnding } from './rehearsal.ts';
 import type { Scenario } from './scenario.ts';
 import type { World } from './world.ts';
@@ -80,13 +78,11 @@ export async function play(scenario: Scenario, options: PlayOptions): Promise<Pl
       };
       const config = configSchema.parse(life.config);
       const site = { ports, config, logins: simulatedLogins(config), version: options.version, stages, onBug: showBug };
-      approvedPlan(site, life)
-        .then((approved) => {
-          if (approved !== undefined)
-            acts.push({ atMs: elapsed(), subject: 'proxroll', text: `plan ${approved} is shown and approved`, level: 'info' });
+      prepareTrigger(site, life, (text) => acts.push({ atMs: elapsed(), subject: 'proxroll', text, level: 'info' }))
+        .then((trigger) => {
           return startOrResume(site, {
             only: life.only,
-            ...(approved === undefined ? {} : { approved }),
+            trigger,
             stop: life.stop,
             onEvent,
             onFindings: (found) => {
@@ -137,14 +133,10 @@ export async function play(scenario: Scenario, options: PlayOptions): Promise<Pl
   };
 }
 
-/** What `proxroll plan` does before a person approves what it printed. @returns the digest; nothing where no plan needs an approval */
-export async function approvedPlan(site: Site, { approved, only }: Pick<AgentLife, 'approved' | 'only'>): Promise<string | undefined> {
-  if (approved !== 'shown' || (await findUnfinished(site.ports.store)) !== undefined) return undefined;
-  return keepPlan(site.ports.store, await wholePlan(site, await discover(site), only));
-}
-
-function endingOf(outcome: Outcome): AgentEnding {
-  if (outcome.kind !== 'paused') return { kind: outcome.kind };
+/** A scenario expects `blocked` of every start that leads to no run, unless another run holds the cluster. */
+export function endingOf(outcome: Outcome): AgentEnding {
+  if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
+  if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
   const { code = '', what = '' } = outcome.state.paused ?? {};
   return { kind: 'paused', code, what };
 }

@@ -474,6 +474,34 @@ config: { limits: { guests_at_once: 1 }, guests: { patch: { 120: web, 121: mail 
       return withAnswers(real, (_command, { stdout }) => told(stdout));
     },
   },
+  {
+    invariant: 21,
+    bug: 'the newest plan is taken for an approved one',
+    scenario: `${three}trigger: timer\nconfig: { timer: approved-plans }`,
+    ports: withNewestPlanApproved,
+  },
+  {
+    invariant: 21,
+    bug: 'an approval is taken to cover a plan that has changed since',
+    scenario: `${three}trigger: timer
+approved: stored
+config: { timer: approved-plans }
+do:
+  - { when: start, person: starts-backup, guest: 102, takes: 10m }
+  - { when: +5m after start, guest: 130, appears-on: pve2 }`,
+    ports: withNewestPlanApproved,
+  },
+  {
+    invariant: 21,
+    bug: 'the timer does not see the hold of the cluster',
+    scenario: `${three}trigger: timer\nnodes: { pve1: { files: { /etc/proxroll/maintenance: new switches } } }`,
+    ports: (real) =>
+      withShell(real, (host, command, inner) =>
+        command.argv.includes('/etc/proxroll/maintenance')
+          ? inner.run(host, { ...command, argv: command.argv.map((word) => word.replace('/maintenance', '/none')) as unknown as Argv })
+          : inner.run(host, command),
+      ),
+  },
 ];
 
 function anExporter(more: string): string {
@@ -611,4 +639,16 @@ function firstAnswers(of: RegExp): (command: Command, answer: Answer) => string 
     said.set(words, first);
     return first;
   };
+}
+
+function withNewestPlanApproved(real: Ports): Ports {
+  const read = async (path: string): Promise<string | undefined> => {
+    if (path !== 'approved.json') return real.store.read(path);
+    const [, digest] = /-(\w+)\.json$/.exec((await real.store.list('plans')).at(-1) ?? '') ?? [];
+    return JSON.stringify({ digest, atMs: 0 });
+  };
+  const store = new Proxy(real.store, {
+    get: (target, key: keyof Ports['store']) => (key === 'read' ? read : target[key].bind(target)),
+  });
+  return { ...real, store };
 }

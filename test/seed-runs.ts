@@ -4,6 +4,7 @@
  * the run must finish, or say why not for a reason that the world confirms.
  */
 import { stringify } from 'yaml';
+import { defined } from '../src/model/defined.ts';
 import { SeededRandom } from '../sim/random.ts';
 import { rehearse } from '../sim/run-scenario.ts';
 import type { AgentMain, Rehearsal } from '../sim/run-scenario.ts';
@@ -31,13 +32,14 @@ export async function runSeed(seed: number, main: AgentMain): Promise<SeedResult
 /** What a seed chooses, as a scenario file: its world and policy stay when seeds draw otherwise some day. */
 export function savedSeed(seed: number): string {
   const { scenario, drawn } = scenarioOf(seed);
-  const { world, ownNode, config, chance, intent, expect } = scenario;
+  const { world, ownNode, config, chance, intent, expect, trigger, approved } = scenario;
   const file = {
     intent,
     world: 'empty',
     'own-node': ownNode,
     seed,
     ...worldWords(world),
+    ...defined({ trigger, approved }),
     config,
     ...(chance === undefined ? {} : { chance: swarmWords(chance) }),
     expect,
@@ -48,10 +50,29 @@ export function savedSeed(seed: number): string {
 function scenarioOf(seed: number): { readonly scenario: Scenario; readonly drawn: readonly string[] } {
   const drawn = drawWorld(seed);
   const chance = drawSwarm(new SeededRandom(seed));
+  const { world, ownNode } = drawn;
+  const { timer, ...start } = drawStart(seed);
+  const config = { ...drawn.config, ...defined({ timer }) };
   return {
-    scenario: { ...quiet, file: `seed ${seed}`, world: drawn.world, ownNode: drawn.ownNode, config: drawn.config, seed, chance },
-    drawn: [...worldText(drawn), `swarm: ${swarmText(chance)}`],
+    scenario: { ...quiet, file: `seed ${seed}`, world, ownNode, config, seed, chance, ...start },
+    drawn: [
+      ...worldText({ ...drawn, config }),
+      ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
+      `swarm: ${swarmText(chance)}`,
+    ],
   };
+}
+
+type Start = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };
+
+/** The timer starts a quarter of the worlds. Few of those lack the approval that they need, because nothing else is tested there. */
+function drawStart(seed: number): Start {
+  const stream = new SeededRandom(seed).stream('start');
+  if (!stream.chance(0.25)) return {};
+  if (stream.chance(0.4)) return { trigger: 'timer' };
+  if (stream.chance(0.7)) return { trigger: 'timer', timer: 'approved-plans', approved: 'stored' };
+  const intent = 'Whatever goes wrong, the timer must start nothing without an approval';
+  return { trigger: 'timer', timer: 'approved-plans', intent, expect: { run: 'blocked' } };
 }
 
 const quiet: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | 'chance'> = {

@@ -1,6 +1,7 @@
 /** All that an invariant may look at: what happened in the world, what the run journaled, and the world as it is in the end. */
 import type { Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/event.ts';
+import type { Plan } from '../../src/model/plan.ts';
 import { misdeed, type WorldEvent, type WorldFact } from '../facts.ts';
 import type { World } from '../world.ts';
 
@@ -17,11 +18,19 @@ export interface History {
   readonly stuck: boolean;
   /** When the agent of the own node was started, each time, on the clock of `atMs`. */
   readonly startsMs: readonly number[];
+  /** Whether the timer begins the runs of the own node, and what an operator approved for it. */
+  readonly admission: { readonly isTimer: boolean; readonly approvals: readonly Approved[] };
   readonly config: Config;
   /** Everything that was printed or written to the state folder. */
   readonly printed: string;
   /** The journals as they lie on the disk of the own node, whose agent is named here. */
   readonly onDisk: { readonly by: string; readonly text: string };
+}
+
+export interface Approved {
+  /** How many entries `journal` had at that moment. */
+  readonly journalLength: number;
+  readonly plan: Plan;
 }
 
 export interface Journaled {

@@ -2,6 +2,7 @@
 import type { LoadedConfig } from '../config/load.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterResources } from '../model/cluster-resources.ts';
+import type { Trigger } from '../gates/admission.ts';
 import type { DoingNow } from '../model/doing.ts';
 import type { Entry } from '../model/event.ts';
 import type { Finding } from '../model/finding.ts';
@@ -20,6 +21,7 @@ import type { Terminal } from '../report/terminal.ts';
 import type { Approval } from '../run/approval.ts';
 import type { Outcome as Conducted } from '../run/carry-out.ts';
 import type { Wish } from '../run/control.ts';
+import type { LastStart } from '../run/last-start.ts';
 import type { Request } from '../run/request.ts';
 import type { RunState } from '../run/state.ts';
 import type { DeviceList } from '../stages/unifi/list.ts';
@@ -111,14 +113,12 @@ export interface Actions {
   nextStart(): Promise<{ readonly startsMs: number; readonly isTold: boolean } | undefined>;
   /** Tells people what the timer is about to do, unless there is nothing to tell. This start is not told again. */
   tellAhead(startsMs: number, coming?: { readonly run: ComingRun; readonly snapshot: Snapshot }): Promise<void>;
-  /** Tells people why the timer has started nothing. */
-  tellBlocked(findings: readonly Finding[]): void;
   /** The whole look of `plan`, through a shell that refuses every change. */
   observe(): Promise<Planned>;
   /** Begins a run or takes up the one that is not over, here and now: what the unit does. With `dryRun` every change is refused. */
   startOrResume(options: RunOptions): Promise<Outcome>;
-  /** Tells people that the timer has started nothing, because this run waits for one of them. */
-  tellWaiting(state: RunState): void;
+  /** The start that waits or was refused, unless a run has begun or resumed since. */
+  lastStart(): Promise<LastStart | undefined>;
   /**
    * Starts the systemd unit that conducts, and returns once systemd has accepted it. The config file, `--debug` and the nodes
    * asked for reach the unit. @throws Refused when systemd does not accept it
@@ -210,9 +210,10 @@ export interface Planned {
 
 export interface RunOptions {
   readonly nodes: readonly string[];
-  /** The digest of the plan a person approved. */
-  readonly plan?: string;
+  readonly trigger: Trigger;
   readonly dryRun: boolean;
+  /** Called when the timer begins to wait for blockers to pass, and when they change. */
+  readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
   /** The first look, told before a run exists; not called when a run is taken up. */
   readonly onFindings: (findings: readonly Finding[]) => void;
   readonly onEvent: (entry: Entry, state: RunState) => void;

@@ -82,6 +82,10 @@ function reportEnd(session: Session, state: RunState, json: boolean): ExitCode {
   if (json) session.json(statusJson(state));
   else if (!isLeaving) session.say(`\n${statusText(state, state.lastAtMs, session.textOptions())}`);
   if (state.phase === 'paused' || (state.phase === 'abandoned' && state.loans.length > 0)) return Exit.paused;
+  if (state.refused !== undefined) {
+    session.remark(`proxroll: the run was refused: ${state.refused}; what to do: proxroll status`);
+    return Exit.blocked;
+  }
   if (state.phase !== 'running') return exitOfFinished(state);
   if (isLeaving) {
     session.remark(`\n${leavingText(state)}`);

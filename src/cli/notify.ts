@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { needsOperator, requiresApproval } from '../gates/admission.ts';
 import { blocks } from '../model/finding.ts';
 import { holdLine } from '../model/hold.ts';
 import { isIdle } from '../model/plan.ts';
@@ -11,7 +12,7 @@ import { approvalOf } from './approve.ts';
 import { Exit } from './exit-codes.ts';
 import { Refused } from './refused.ts';
 import type { Session } from './session.ts';
-import { standingRun, waitsForYou } from './standing-run.ts';
+import { standingRun } from './standing-run.ts';
 
 /** How one receiver took the test message. */
 interface TestResult {
@@ -93,7 +94,7 @@ async function tellAhead(session: Session): Promise<string> {
   const standing = await standingRun(actions);
   if (standing?.exit === Exit.busy) return `${start}; its plan is told after the present run`;
   // Otherwise the timer continues it, with the plan that it has.
-  const isNew = standing === undefined || standing.state === undefined || waitsForYou(standing.state);
+  const isNew = standing === undefined || standing.state === undefined || needsOperator(standing.state);
   const { findings, plan, snapshot } = await actions.plan({
     nodes: [],
     ...(standing === undefined ? { onRefresh: () => undefined } : {}),
@@ -110,7 +111,7 @@ async function tellAhead(session: Session): Promise<string> {
     ...(closed ? [outsideOfWindows] : []),
     ...findings.filter((finding) => !passing.includes(finding)),
   ];
-  const approval = isNew && config.timer === 'approved-plans' ? { approval: await approvalOf(actions, config, plan) } : {};
+  const approval = isNew && requiresApproval({ kind: 'timer' }, config) ? { approval: await approvalOf(actions, config, plan) } : {};
   const run = { startsMs, plan, findings: against, ...approval, earlier: await actions.readEarlier('') };
   await actions.tellAhead(startsMs, { run, snapshot });
   await actions.settled();

@@ -1,4 +1,5 @@
 /** How a run ended, told to a person and to the shell. */
+import { holdLine } from '../model/hold.ts';
 import { findingsText } from '../report/findings.ts';
 import { statusJson, statusText } from '../report/status.ts';
 import type { RunState } from '../run/state.ts';
@@ -14,10 +15,13 @@ export function exitOf(outcome: Outcome): ExitCode {
     case 'nothing-to-do':
     case 'leaving':
     case 'dry-run':
+    case 'held':
+    case 'wait-cancelled':
       return Exit.ok;
     case 'blocked':
       return Exit.blocked;
     case 'paused':
+    case 'needs-operator':
       return Exit.paused;
     case 'abandoned':
       return outcome.state.loans.length === 0 ? Exit.ok : Exit.paused;
@@ -46,6 +50,7 @@ function outcomeText(session: Session, outcome: Outcome): string {
     case 'finished':
     case 'paused':
     case 'abandoned':
+    case 'needs-operator':
       return statusText(outcome.state, outcome.state.lastAtMs, options);
     case 'leaving':
       return leavingText(outcome.state);
@@ -55,6 +60,10 @@ function outcomeText(session: Session, outcome: Outcome): string {
       return findingsText(outcome.findings, options);
     case 'busy':
       return `Nothing was started: ${outcome.holder} holds the cluster.`;
+    case 'held':
+      return holdLine(outcome.hold);
+    case 'wait-cancelled':
+      return 'Nothing was started: the wait was cancelled.';
     case 'dry-run':
       return `${plannedText(outcome.findings, outcome.plan, options)}\nDry run: nothing was changed. Package lists were not refreshed either: more may be pending.`;
     default:

@@ -1,9 +1,9 @@
 /** Does what a person has asked for on the page: with the power of root, and only with the rights that Proxmox VE gives them. */
+import { admitRun } from '../gates/admission.ts';
 import { defined } from '../model/defined.ts';
-import { blocks } from '../model/finding.ts';
+import { blocks, type Finding } from '../model/finding.ts';
 import { oneLine } from '../model/foreign.ts';
 import { holdLine, holdWords, isOwnText, stillHolds } from '../model/hold.ts';
-import { planDigest } from '../model/plan-facts.ts';
 import { requestIn, rightFor, type RootFacts, type Wish, type WishAnswer } from '../page/wish.ts';
 import { dateTime } from '../report/clock-time.ts';
 import { endTexts } from '../report/rehearsal.ts';
@@ -54,7 +54,7 @@ async function fulfil(session: Session, wish: Wish): Promise<WishAnswer> {
     case 'resume':
       return resume(session, wish);
     case 'start':
-      return start(await session.actions(), wish.plan);
+      return start(session, wish.plan);
     case 'approve':
       return approve(session, wish.plan);
     case 'what-if': {
@@ -123,18 +123,29 @@ async function resume(session: Session, { run, pausedAtMs }: Extract<Wish, { wis
   return { said: ['The run continues', ...acceptedTexts(state)].join('. ') };
 }
 
-/** The same look as `proxroll run` takes before it starts. @throws Refused when something else would be done now */
-async function start(actions: Actions, approved: string): Promise<WishAnswer> {
+/**
+ * Previews the admission, so that the page can answer with a reason. The service asks the gate again, under the cluster lock.
+ *
+ * @throws Refused
+ */
+async function start(session: Session, digest: string): Promise<WishAnswer> {
+  const actions = await session.actions();
   const standing = await standingRun(actions);
-  const { findings, plan } = standing === undefined ? await newPlan(actions) : { findings: [standing.finding], plan: undefined };
-  const blocker = findings.find(blocks);
-  if (blocker !== undefined) throw new Refused(`nothing was started: ${blocker.what}`, blocker.seen, blocker.next);
-  if (plan !== undefined && planDigest(plan) !== approved) {
-    const { what, seen } = await movedPlan(actions, approved, plan, { nodes: [] }, false);
+  if (standing !== undefined) throw refusalFor(standing.finding);
+  const { findings, plan } = await newPlan(actions);
+  const preview = admitRun({ trigger: { kind: 'operator', plan: digest }, config: await session.config(), findings, plan });
+  const blocker = preview.kind === 'blocked' ? preview.findings.find(blocks) : undefined;
+  if (blocker !== undefined) throw refusalFor(blocker);
+  if (preview.kind === 'plan-changed') {
+    const { what, seen } = await movedPlan(actions, digest, plan, { nodes: [] }, false);
     throw new Refused(what, seen, 'look at the new plan, then start that');
   }
-  await actions.startService({ nodes: [], plan: approved });
+  await actions.startService({ nodes: [], plan: digest });
   return { said: 'The run starts' };
+}
+
+function refusalFor({ what, seen, next }: Finding): Refused {
+  return new Refused(`nothing was started: ${what}`, seen, next);
 }
 
 async function approve(session: Session, plan: string): Promise<WishAnswer> {

@@ -1,6 +1,7 @@
 import { Option, type Command } from 'commander';
 import { loadConfig } from '../config/load.ts';
 import { defaultConfigFile } from '../config/places.ts';
+import { admitRun } from '../gates/admission.ts';
 import { defined } from '../model/defined.ts';
 import { blocks, type Finding, type Fix } from '../model/finding.ts';
 import { planDigest } from '../model/plan-facts.ts';
@@ -52,14 +53,18 @@ export function addRun(program: Command, session: Session): void {
 async function dryRun(session: Session, { node = [], plan: approved, json }: RunOptions): Promise<void> {
   const view = plainView(session.entrance.err, session.globals.debug);
   const actions = await session.actions();
+  const trigger = { kind: 'operator', ...defined({ plan: approved }) } as const;
   const outcome = await actions.startOrResume({
     nodes: node,
+    trigger,
     dryRun: true,
     onFindings: () => undefined,
     onEvent: (entry, state) => view.entry(entry, state),
   });
-  if (approved !== undefined && 'plan' in outcome && planDigest(outcome.plan) !== approved)
-    throw await movedPlan(actions, approved, outcome.plan, session.asked(node), false);
+  if ('plan' in outcome) {
+    const preview = admitRun({ trigger, config: await session.config(), findings: outcome.findings, plan: outcome.plan });
+    if (preview.kind === 'plan-changed') throw await movedPlan(actions, preview.requested, outcome.plan, session.asked(node), false);
+  }
   session.exit = reportOutcome(session, outcome, json === true);
   // A run that stands in the way has exit codes of its own, as it has for whoever checks or plans.
   if (outcome.kind === 'blocked') session.exit = (await standingRun(actions))?.exit ?? session.exit;
@@ -84,19 +89,21 @@ async function startAndFollow(session: Session, { node = [], plan: approved, yes
   }
   const { findings, plan } = await actions.plan({ nodes: node, onRefresh: (machines) => session.remark(refreshingText(machines)) });
   const earlier = await actions.readEarlier('');
-  const isBlocked = findings.some(blocks);
+  // This only spares the operator a pointless start. The service asks the gate again, under the cluster lock.
+  const trigger = { kind: 'operator', ...defined({ plan: approved }) } as const;
+  const preview = admitRun({ trigger, config: await session.config(), findings, plan });
   if (!yes && (await offeredShutdown(session, findings, earlier))) return startAndFollow(session, { node });
   const text = plannedText(findings, plan, session.textOptions(), earlier);
   if (json) session.remark(text);
   else session.say(text);
-  if (isBlocked) {
+  if (preview.kind === 'blocked') {
     if (json) session.json({ outcome: 'blocked', findings });
     session.exit = Exit.blocked;
     return;
   }
-  if (approved !== undefined && planDigest(plan) !== approved) {
+  if (preview.kind === 'plan-changed') {
     if (json) session.json({ outcome: 'blocked', findings, digest: planDigest(plan) });
-    throw await movedPlan(actions, approved, plan, session.asked(node), true);
+    throw await movedPlan(actions, preview.requested, plan, session.asked(node), true);
   }
   if (!yes && (isIdle(plan) || !(await session.agrees('Start this run?')))) {
     session.remark('Nothing was started.');

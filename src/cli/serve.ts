@@ -5,52 +5,28 @@ import { blocks } from '../model/finding.ts';
 import { holdLine } from '../model/hold.ts';
 import { isSettled, type Plan } from '../model/plan.ts';
 import { findingLines } from '../report/findings.ts';
+import { formatWait } from '../report/last-start.ts';
 import { statusLine, statusText } from '../report/status.ts';
 import { prioritised, transcriptLines, type Level } from '../report/transcript.ts';
 import type { RunState } from '../run/state.ts';
 import type { Outcome } from './actions.ts';
-import { planForTimer } from './approve.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 import { exitOf } from './outcome.ts';
 import type { Session } from './session.ts';
-import { unfinishedRun, waitsForYou } from './standing-run.ts';
 
 export async function serve(session: Session, nodes: readonly string[], plan?: string): Promise<ExitCode> {
   const write = (level: Level, text: string) => session.say(prioritised({ level, text }));
   const actions = await session.actions();
-  const hold = session.entrance.startedByTimer ? await actions.clusterHold() : undefined;
-  if (hold !== undefined) {
-    write('warning', holdLine(hold));
-    actions.tellStatus('the cluster is on hold');
-    return Exit.ok;
-  }
-  const waiting = session.entrance.startedByTimer ? await unfinishedRun(actions) : undefined;
-  if (waiting !== undefined && waitsForYou(waiting)) {
-    write(
-      'err',
-      `nothing was started by the timer: run ${waiting.run} waits for you (${waiting.paused?.what ?? 'no reason is known'}); continue: proxroll resume; or cancel it: proxroll cancel`,
-    );
-    actions.tellStatus(statusLine(waiting));
-    actions.tellWaiting(waiting);
-    await actions.settled();
-    write('info', exitText(Exit.paused));
-    return Exit.paused;
-  }
   actions.tellStatus('looking at the cluster');
-  const config = await session.config();
-  const isNewByTimer = session.entrance.startedByTimer && waiting === undefined;
-  const due = isNewByTimer && config.timer === 'approved-plans' ? await planForTimer(actions, config) : { plan };
-  if ('finding' in due) {
-    for (const { level, text } of findingLines([due.finding])) write(level, text);
-    actions.tellStatus(due.finding.what);
-    actions.tellBlocked([due.finding]);
-    await actions.settled();
-    return Exit.blocked;
-  }
   const outcome = await actions.startOrResume({
     nodes,
-    ...defined({ plan: due.plan }),
+    trigger: session.entrance.startedByTimer ? { kind: 'timer' } : { kind: 'operator', ...defined({ plan }) },
     dryRun: false,
+    onWait: (findings, remainingMs) => {
+      const text = formatWait(findings, remainingMs);
+      write('warning', text);
+      actions.tellStatus(text);
+    },
     onFindings: (findings) =>
       findingLines(findings.filter(({ severity }) => severity !== 'info')).forEach(({ level, text }) => write(level, text)),
     onEvent: (entry, state) => {
@@ -99,6 +75,17 @@ function lastWord(outcome: Outcome): { readonly level: Level; readonly text: str
       };
     case 'busy':
       return { level: 'err', text: `nothing was started: ${outcome.holder} holds the cluster` };
+    case 'held':
+      return { level: 'warning', text: holdLine(outcome.hold) };
+    case 'needs-operator': {
+      const { run, paused } = outcome.state;
+      return {
+        level: 'err',
+        text: `nothing was started by the timer: run ${run} waits for you (${paused?.what ?? 'no reason is known'}); continue: proxroll resume; or cancel it: proxroll cancel`,
+      };
+    }
+    case 'wait-cancelled':
+      return { level: 'warning', text: 'nothing was started: the wait was cancelled' };
     case 'dry-run':
       return { level: 'info', text: `dry run, refused: ${outcome.refused}` };
     default:

@@ -15,6 +15,7 @@ import { withChangelogs } from '../run/changelogs.ts';
 import { clusterHold } from '../run/cluster-hold.ts';
 import { askedNow, cancellingNow, forgetWish, leaveCaller, takeCaller, tellRun } from '../run/control.ts';
 import { journalPath, parseJournal } from '../run/journal.ts';
+import { readLastStart } from '../run/last-start.ts';
 import { keepTold, wasTold } from '../run/next-start.ts';
 import { dropRequest, isPlainWord, writeRequest } from '../run/request.ts';
 import {
@@ -36,6 +37,7 @@ import { discover } from '../stages/pve/look/discover.ts';
 import { holdsNow } from '../stages/pve/look/holds-now.ts';
 import { listDevices } from '../stages/unifi/list.ts';
 import type { Actions, Globals, Outcome, RunOptions, StoredRun } from './actions.ts';
+import { Exit } from './exit-codes.ts';
 import { followRun } from './follow-run.ts';
 import { figuresNow, withRunNow } from './outward-figures.ts';
 import { listResources } from './page-resources.ts';
@@ -110,13 +112,12 @@ export function siteActions(
       await keepTold(store, startsMs);
       if (coming !== undefined) outward.ahead(coming.run, coming.snapshot);
     },
-    tellBlocked: (findings) => outward.ended({ kind: 'blocked', findings }),
     observe: () => planNow(changingNothing(site), []),
     startOrResume: async (options) =>
       options.dryRun
         ? dryRun(site, options, await standingRun(actions))
         : conductHere(site, options, { stop: heedStop(), outward, redact, ...defined({ by: (await takeCaller(store)) ?? caller }) }),
-    tellWaiting: (state) => outward.waiting(state),
+    lastStart: () => readLastStart(store),
     settled: () => outward.settled(heedStop().aborted),
     metrics: async () => metricsText(await figuresNow(site, await isCarried())),
     writeMetrics: async () => writeTextfile(await metricsText(await figuresNow(site, await isCarried()))),
@@ -144,6 +145,7 @@ export function siteActions(
           '',
           'name it by its absolute path, without blanks and quotes',
         );
+      await assertTimerIsNotWaiting();
       await writeRequest(store, { nodes, ...asked, ...defined({ plan }) });
       // What a run was asked for before its process died is over when somebody wants it to go on.
       await forgetWish(store);
@@ -241,6 +243,18 @@ export function siteActions(
     throw meant.kind === 'none' ? noSuchRun(name) : severalRuns(name, meant.runs);
   }
 
+  /** systemd would ignore the start of a service that is active, and the timer's run would be mistaken for the one that was asked for. */
+  async function assertTimerIsNotWaiting(): Promise<void> {
+    const start = await readLastStart(store);
+    if (start?.state !== 'waiting' || !(await isCarried())) return;
+    throw new Refused(
+      'nothing was started: the timer has started proxroll, which waits for something to pass',
+      start.findings.map(({ what }) => what).join('; '),
+      'let it continue and watch it: proxroll status --follow; or end the wait: proxroll cancel',
+      Exit.busy,
+    );
+  }
+
   /** @throws Refused when systemd does not accept it */
   async function startUnit(): Promise<void> {
     try {
@@ -291,7 +305,8 @@ async function conductHere(
     { ...site, told: () => outward.caughtUp() },
     {
       only: options.nodes,
-      ...defined({ approved: options.plan, by }),
+      trigger: options.trigger,
+      ...defined({ by, onWait: options.onWait }),
       stop,
       onEvent: (entry, state) => {
         options.onEvent(entry, state);
@@ -308,9 +323,11 @@ async function conductHere(
     await outward.settled(stop.aborted);
     throw error;
   });
-  outward.ended(outcome);
-  const goesOn = outcome.kind === 'leaving' || outcome.kind === 'paused';
-  if (!goesOn && outcome.kind !== 'busy') await dropRequest(site.ports.store);
+  if (outcome.kind === 'needs-operator') outward.waiting(outcome.state);
+  else outward.ended(outcome);
+  // The request belongs to a run that is not over, or may do so.
+  const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
+  if (!keepsRequest) await dropRequest(site.ports.store);
   if (outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned') {
     const written = await writeReport(site.ports.store, outcome.state.run, redact);
     options.onReport?.(written);

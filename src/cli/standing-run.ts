@@ -1,6 +1,5 @@
 /** An unfinished run keeps a new one from starting. */
 import type { Finding } from '../model/finding.ts';
-import { awaited } from '../model/pause.ts';
 import { JournalDamaged } from '../run/journal.ts';
 import { recentRuns } from '../run/runs.ts';
 import { isOver, type RunState } from '../run/state.ts';
@@ -38,11 +37,6 @@ function notOver(runs: readonly StoredRun[]): RunState | undefined {
 function readable(run: StoredRun | undefined): RunState | undefined {
   if (run === undefined || run.kind === 'read') return run?.state;
   throw new JournalDamaged(run.run, run.detail, run.before);
-}
-
-/** Whether the timer leaves it alone; otherwise it continues it. */
-export function waitsForYou({ phase, paused, cancelling }: RunState): boolean {
-  return phase === 'paused' && cancelling === undefined && (paused === undefined || awaited(paused.code) === 'you');
 }
 
 /** What keeps a new run from starting on this node, whatever the cluster looks like. */

@@ -320,7 +320,7 @@ const keys = z.strictObject({
       refresh: minutes(10, 'For `apt-get update`'),
       fetch: minutes(60, 'For the download of packages'),
       maintenance: minutes(10, 'For the HA manager to put a node into maintenance mode, or take it out'),
-      drain: minutes(120, 'For emptying a node'),
+      drain: minutes(120, 'For emptying a node, and for a backup or other work to end before a node or a start by the timer'),
       guest: minutes(30, 'For moving, stopping or starting one guest (at least 50 s for each GB of memory, and the same for its disks)'),
       upgrade: minutes(120, 'For `apt-get dist-upgrade`'),
       reboot: minutes(30, 'For a node to reboot and answer again'),

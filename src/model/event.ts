@@ -21,6 +21,8 @@ export type RunEvent =
       readonly stages?: readonly string[];
       /** The digest of the plan a person approved; no other is carried out. */
       readonly approved?: string;
+      /** Missing if an operator began the run, and in journals of 0.3.0 and earlier. */
+      readonly trigger?: 'timer';
       /** Nothing is installed: `all` nodes reboot (`--reboot-only`), or those where a reboot is `due` (`upgrade: none`). */
       readonly rebootOnly?: 'all' | 'due';
       readonly findings?: readonly Finding[];
@@ -127,7 +129,8 @@ export type RunEvent =
     })
   /** `after`: where guests are at the end. */
   | { readonly type: 'run.finished'; readonly patched: readonly string[]; readonly left: readonly string[]; readonly after?: GuestsAfter }
-  | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string };
+  /** `refused`: nobody cancelled the run, but the admission gate refused its plan for this reason. */
+  | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string; readonly refused?: string };
 
 /** Of the cluster: present now, needed for quorum, and left if the node with the most votes fails as well. */
 export interface Votes {

@@ -87,6 +87,20 @@ export function planDifferences(before: Plan, after: Plan): readonly PlanDiffere
   ]);
 }
 
+const maxDifferencesShown = 5;
+
+/**
+ * Says in one line how a plan differs from the one with that digest.
+ *
+ * @param before the plan with that digest, if it is still kept.
+ */
+export function describeDifferences(digest: string, before: Plan | undefined, plan: Plan): string {
+  if (before === undefined) return `plan ${digest} was not made on this node, or is not kept any more; now it is ${planDigest(plan)}`;
+  const differences = planDifferences(before, plan).map(({ about, change, what }) => `${change}: ${about}: ${what}`);
+  const omitted = differences.length - maxDifferencesShown;
+  return [...differences.slice(0, maxDifferencesShown), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('; ');
+}
+
 function keyOf({ about, what, exactly }: PlanFact): string {
   return `${about}\t${exactly ?? what}`;
 }

@@ -57,6 +57,8 @@ export function messageOf({ event, at }: Entry, state: RunState): Message | unde
       };
     }
     case 'run.abandoned':
+      // A refused start has a notification of its own.
+      if (event.refused !== undefined && event.outstanding.length === 0) return undefined;
       return {
         ...about(state, at),
         kind: 'abandoned',

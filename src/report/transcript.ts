@@ -118,6 +118,8 @@ function lineOf(event: RunEvent, state: RunState): TranscriptLine {
       return odd ? warning(text) : info(text);
     }
     case 'run.abandoned':
+      if (event.refused !== undefined && event.outstanding.length === 0)
+        return warning(`run ended before it patched anything: ${event.refused}`);
       return event.outstanding.length === 0
         ? warning(`run cancelled${byText(event)}: all temporary changes are undone`)
         : { level: 'err', text: `run cancelled${byText(event)}; undo by hand: ${event.outstanding.join('; ')}` };

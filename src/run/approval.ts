@@ -1,6 +1,9 @@
 /** The plan that a person has approved for the timer; below the state folder. */
 import { z } from 'zod';
+import type { StoredApproval } from '../gates/admission.ts';
+import { defined } from '../model/defined.ts';
 import type { Store } from '../ports/store.ts';
+import { keptPlan } from './seen-plans.ts';
 
 const path = 'approved.json';
 
@@ -24,8 +27,14 @@ export async function approvalNow(store: Store): Promise<Approval | undefined> {
   }
 }
 
-/** @param beganAtMs of the run that it was for; a later approval is for another one */
-export async function dropApproval(store: Store, beganAtMs = Number.POSITIVE_INFINITY): Promise<void> {
+/** The approval together with the plan that it names, for the admission gate. */
+export async function readApprovedPlan(store: Store): Promise<StoredApproval | undefined> {
+  const approval = await approvalNow(store);
+  return approval === undefined ? undefined : { digest: approval.digest, ...defined({ plan: await keptPlan(store, approval.digest) }) };
+}
+
+/** @param usedAtMs when a run used the approval; a later one is for another run */
+export async function dropApproval(store: Store, usedAtMs = Number.POSITIVE_INFINITY): Promise<void> {
   const { atMs = 0 } = (await approvalNow(store)) ?? {};
-  if (atMs <= beganAtMs) await store.remove(path);
+  if (atMs <= usedAtMs) await store.remove(path);
 }

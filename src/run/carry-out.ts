@@ -3,8 +3,10 @@ import { setMaxListeners } from 'node:events';
 import { askNamed } from '../clients/query.ts';
 import { stoppingQuery, unitStateQuery } from '../clients/systemd.ts';
 import { rebootUnit } from '../clients/unit-names.ts';
+import type { Trigger } from '../gates/admission.ts';
 import { defined } from '../model/defined.ts';
-import type { Finding } from '../model/finding.ts';
+import { blocks, type Finding } from '../model/finding.ts';
+import type { ClusterHold } from '../model/hold.ts';
 import { outstandingText } from '../model/loan.ts';
 import { Pause } from '../model/pause.ts';
 import type { Snapshot } from '../model/snapshot.ts';
@@ -16,7 +18,7 @@ import { endingOf, everyStage } from './every-stage.ts';
 import { pauseFor } from './failures.ts';
 import type { Journal } from './journal.ts';
 import { keepLock, type ClusterLock } from './lock.ts';
-import { planRun } from './plan-run.ts';
+import { AdmissionRefusedError, planRun } from './plan-run.ts';
 import { closeRun, putBack } from './put-back.ts';
 import { unmarkUnfinished } from './runs.ts';
 import type { Site } from './site.ts';
@@ -30,18 +32,26 @@ export type Outcome =
   /** A person asked the run to stop: its temporary changes are undone as far as possible, and it is over. */
   | { readonly kind: 'abandoned'; readonly state: RunState }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
-  | { readonly kind: 'busy'; readonly holder: string };
+  | { readonly kind: 'busy'; readonly holder: string }
+  /** The timer started nothing, because the cluster is on hold. */
+  | { readonly kind: 'held'; readonly hold: ClusterHold }
+  /** The timer left this paused run alone. */
+  | { readonly kind: 'needs-operator'; readonly state: RunState }
+  /** The timer waited for a blocker to pass, and somebody ended the wait. */
+  | { readonly kind: 'wait-cancelled' };
 
 export interface RunOptions {
   /** The nodes a person asked for; empty means all. Ignored when a run is resumed. */
   readonly only: readonly string[];
-  /** The digest of the plan a person approved; no other is carried out. Ignored when a run is resumed. */
-  readonly approved?: string;
+  /** Who is asking. The admission gate decides what that allows. */
+  readonly trigger: Trigger;
   /** Who starts or resumes it, if known. */
   readonly by?: string;
   readonly stop: AbortSignal;
   readonly onEvent: EventListener;
-  /** Called with the findings of the first look, before a run exists. */
+  /** Called when a start begins to wait before a run exists, and when its reasons change. */
+  readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
+  /** Called with the findings of the first look, before a run exists, and with those that refuse its plan. */
   readonly onFindings: (findings: readonly Finding[], snapshot: Snapshot) => void;
   /** Called with every look at the whole site during the run. */
   readonly onLook?: (snapshot: Snapshot) => void;
@@ -77,17 +87,27 @@ export async function carryOut(
   });
   try {
     if (from === 'cancelled') throw new StopWished('asked to cancel it');
-    await everyStage(context, from === 'pause', (seen) => planRun(seen, context));
+    await everyStage(context, from === 'pause', (seen) => planRun(seen, context, options.trigger));
     await journal.record({ type: 'run.finished', ...(await endingOf(context)) });
     await unmarkUnfinished(site.ports.store);
     return { kind: 'finished', state: journal.state };
   } catch (error) {
+    if (error instanceof AdmissionRefusedError) return await refused(error, context, options);
     return await stopped(lostTo !== undefined && error instanceof StopAsked ? lockLost(lostTo) : error, context, journal);
   } finally {
     options.stop.removeEventListener('abort', stopAsked);
     over.abort();
     await kept;
   }
+}
+
+/** A paused run would keep the timer from starting next week, and there is nothing to resume. */
+async function refused({ verdict }: AdmissionRefusedError, context: Context, options: RunOptions): Promise<Outcome> {
+  const blockers = verdict.kind === 'held' ? [] : verdict.findings.filter(blocks);
+  if (blockers.length > 0) options.onFindings(blockers, context.seen());
+  const reason = verdict.kind === 'held' ? 'the cluster is on hold' : blockers.map(({ what }) => what).join('; ');
+  const closed = await cancelled(context, reason);
+  return closed.kind === 'abandoned' ? verdict : closed;
 }
 
 function lockLost(holder: string): Pause {
@@ -123,9 +143,9 @@ async function stopped(error: unknown, context: Context, journal: Journal): Prom
 }
 
 /** The wish and the marker stay until all is undone, so that any later process goes on with it, also after a reboot. */
-async function cancelled(context: Context): Promise<Outcome> {
+async function cancelled(context: Context, refusal?: string): Promise<Outcome> {
   try {
-    await closeRun(context);
+    await closeRun(context, refusal);
     return { kind: 'abandoned', state: context.state() };
   } catch (error) {
     if (!(error instanceof StopAsked)) throw error;

@@ -14,15 +14,16 @@ import { unmarkUnfinished } from './runs.ts';
 
 /**
  * Undoes what can be undone and ends the run, `by` whom if known; its last entry names what is still in place.
+ * @param refused why the admission gate refused the run, if nobody cancelled it
  * @throws StopAsked when this process is stopped meanwhile: the next one goes on
  */
-export async function closeRun(context: Context): Promise<void> {
+export async function closeRun(context: Context, refused?: string): Promise<void> {
   const { store } = context.site.ports;
   const by = await whoWishes(store);
   await tellRun(store, 'cancel', by);
   await putBack(context.site.stages.nodes.stepsBack(context.state().loans), context, true);
   await dropOwnUnits(context);
-  await context.record({ type: 'run.abandoned', outstanding: context.state().loans.map(outstandingText), ...defined({ by }) });
+  await context.record({ type: 'run.abandoned', outstanding: context.state().loans.map(outstandingText), ...defined({ by, refused }) });
   await forgetWish(store);
   await unmarkUnfinished(store);
 }

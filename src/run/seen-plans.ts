@@ -1,7 +1,6 @@
 /** Plans that were shown to a person, by their digest, below `plans` in the state folder: an approved plan is compared with the one of its run. */
 import type { Finding } from '../model/finding.ts';
-import { planDifferences, planDigest } from '../model/plan-facts.ts';
-import { Pause } from '../model/pause.ts';
+import { describeDifferences, planDigest } from '../model/plan-facts.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Store } from '../ports/store.ts';
 import { requestWords, type Request } from './request.ts';
@@ -56,28 +55,11 @@ async function readPlan(store: Store, name: string): Promise<{ readonly plan: Pl
   return findings === undefined ? { plan } : { plan, findings };
 }
 
-const told = 5;
-
-/** @param asked what the run was asked for @throws Pause when the plan is not the approved one; only package lists have been changed by then */
-export async function demandApproved(store: Store, approved: string | undefined, plan: Plan, asked: Request): Promise<void> {
-  if (approved === undefined || planDigest(plan) === approved) return;
-  const now = await keepPlan(store, plan);
-  throw new Pause('plan.moved', {
-    what: `the cluster is not as it was when plan ${approved} was approved`,
-    seen: await differenceText(store, approved, plan),
-    next: `proxroll cancel; look at what would be done now: ${commandFor('plan', asked)}; then: ${commandFor('run', { ...asked, plan: now })}`,
-  });
-}
-
 export function commandFor(command: 'plan' | 'run', asked: Request): string {
   return ['proxroll', command, ...requestWords(asked)].join(' ');
 }
 
 /** @returns the differences in one line, or that the approved plan is not kept any more */
 export async function differenceText(store: Store, approved: string, plan: Plan): Promise<string> {
-  const before = await keptPlan(store, approved);
-  if (before === undefined) return `plan ${approved} was not made on this node, or is not kept any more; now it is ${planDigest(plan)}`;
-  const differences = planDifferences(before, plan);
-  const words = differences.slice(0, told).map(({ about, change, what }) => `${change}: ${about}: ${what}`);
-  return `${words.join('; ')}${differences.length > told ? `; and ${differences.length - told} more` : ''}`;
+  return describeDifferences(approved, await keptPlan(store, approved), plan);
 }

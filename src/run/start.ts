@@ -3,18 +3,22 @@ import { isDeepStrictEqual } from 'node:util';
 import { lockHolderQuery } from '../clients/cluster-lock.ts';
 import { attempt } from '../clients/query.ts';
 import { changedSettings } from '../config/show.ts';
+import { admitRun } from '../gates/admission.ts';
 import { defined } from '../model/defined.ts';
-import { blocks, type Finding } from '../model/finding.ts';
+import type { Finding } from '../model/finding.ts';
 import { Pause, type PauseReason } from '../model/pause.ts';
 import { stepWord } from '../model/step.ts';
 import { bootIdOf, type Snapshot } from '../model/snapshot.ts';
 import type { Store } from '../ports/store.ts';
-import { dropApproval } from './approval.ts';
+import { awaitAdmission } from './await-admission.ts';
 import { carryOut, type RunOptions, type Outcome } from './carry-out.ts';
-import { forgetWish, wishNow } from './control.ts';
+import { readHoldFor } from './cluster-hold.ts';
+import { cancellingNow, forgetWish, wishNow } from './control.ts';
 import { Journal, JournalDamaged } from './journal.ts';
+import { clearLastStart, saveLastStart } from './last-start.ts';
 import { holderText, takeLock, type ClusterLock, type TakenLock } from './lock.ts';
-import { dropStaleMarker, findUnfinished, forgetOldRuns, markUnfinished, newRunId, unmarkUnfinished } from './runs.ts';
+import { dropUsedApproval } from './plan-run.ts';
+import { dropStaleMarker, findUnfinished, forgetOldRuns, markUnfinished, unmarkUnfinished } from './runs.ts';
 import { briefOnceStopped } from './silence.ts';
 import { onlyStages, rebootOnly, type Site, type Stages } from './site.ts';
 import type { RunState, StepState } from './state.ts';
@@ -32,14 +36,36 @@ export async function startOrResume(given: Site, options: RunOptions): Promise<O
   const local = await site.ports.store.lock('run');
   if (local === 'busy') return { kind: 'busy', holder: 'another proxroll on this node' };
   try {
-    const unfinished = await findUnfinished(site.ports.store);
-    if (unfinished !== undefined && (await isCancelled(site.ports.store, unfinished))) return await resume(site, options, unfinished, true);
-    const ended = await dropStaleMarker(site.ports.store);
-    if (ended !== undefined) return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
-    return unfinished === undefined ? await beginRun(site, options) : await resume(asItBegan(site, unfinished), options, unfinished, false);
+    const startedAtMs = ports.clock.now();
+    const outcome = await startOrResumeLocked(site, options);
+    if (outcome.kind === 'blocked' || outcome.kind === 'busy') {
+      const findings = outcome.kind === 'blocked' ? outcome.findings : [createBusyFinding(outcome.holder)];
+      await saveLastStart(ports.store, 'refused', options.trigger, startedAtMs, findings);
+    }
+    return outcome;
   } finally {
     await local.release();
   }
+}
+
+async function startOrResumeLocked(site: Site, options: RunOptions): Promise<Outcome> {
+  const { store } = site.ports;
+  const { trigger } = options;
+  const hold = await readHoldFor(trigger, site);
+  const unfinished = await findUnfinished(store);
+  const run = unfinished === undefined ? undefined : { ...unfinished, cancelling: await cancellingNow(store) };
+  const verdict = admitRun({ trigger, config: site.config, hold, run });
+  if (verdict.kind === 'held') return verdict;
+  if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
+  if (unfinished !== undefined && (await isCancelled(store, unfinished))) return resume(site, options, unfinished, true);
+  const ended = await dropStaleMarker(store);
+  if (ended !== undefined) return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
+  return unfinished === undefined ? beginRun(site, options) : resume(asItBegan(site, unfinished), options, unfinished, false);
+}
+
+function createBusyFinding(holder: string): Finding {
+  const next = 'wait for the end of that run, then start again';
+  return { check: 'lock', severity: 'blocker', subject: 'cluster', what: `${holder} holds the cluster`, seen: '', next };
 }
 
 /** After `stop` an interrupted run ends its step first. */
@@ -55,19 +81,18 @@ function asItBegan(site: Site, { rebootOnly: reboots, stages }: RunState): Site 
 }
 
 async function beginRun(site: Site, options: RunOptions): Promise<Outcome> {
-  const { store, clock, random, shell } = site.ports;
-  const first = await site.stages.nodes.look(site);
-  const names = new Set(await store.list('runs'));
-  const run = newRunId(clock, random, (name) => names.has(name));
-  const findings = site.stages.nodes.check(first, site.config, { run, only: options.only });
-  if (findings.some(blocks)) {
+  const { store, clock, shell } = site.ports;
+  const decision = await awaitAdmission(site, options);
+  if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
+  const { run, snapshot: first, findings } = decision;
+  if (decision.kind === 'blocked') {
     // Another node may have started a run meanwhile: then its work causes these findings, and it is the one to name.
     const wasFree = first.lock.known && first.lock.value === 'free';
     const rival = await attempt({ shell, host: { name: first.ownNode, own: true } }, lockHolderQuery);
     if (wasFree && rival.known && rival.value !== 'free') return { kind: 'busy', holder: holderText(rival.value) };
   }
   options.onFindings(findings, first);
-  if (findings.some(blocks)) return { kind: 'blocked', findings };
+  if (decision.kind === 'blocked') return { kind: 'blocked', findings };
   const taken = await lockOrFindings(site, options.stop, first, run);
   if (taken.kind === 'blocked') options.onFindings(taken.findings, first);
   if (taken.kind !== 'taken') return taken;
@@ -80,7 +105,8 @@ async function beginRun(site: Site, options: RunOptions): Promise<Outcome> {
       version: site.version,
       cluster: first.membership.kind === 'cluster' ? first.membership.name : first.ownNode,
       only: options.only,
-      ...defined({ stages: site.onlyStages, approved: options.approved, by: options.by }),
+      ...defined({ stages: site.onlyStages, approved: decision.approved, by: options.by }),
+      ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
       ...(site.config.upgrade === 'none' ? { rebootOnly: site.config.reboot === 'always' ? ('all' as const) : ('due' as const) } : {}),
       findings,
       settings: changedSettings(site.config),
@@ -89,9 +115,8 @@ async function beginRun(site: Site, options: RunOptions): Promise<Outcome> {
     journal.listen(options.onEvent);
     options.onEvent({ v: 1, seq: 0, at: clock.now(), event: began }, journal.state);
     await forgetWish(store);
-    // It is for one run.
-    if (options.approved !== undefined) await dropApproval(store);
     await markUnfinished(store, run);
+    await clearLastStart(store);
     await forgetOldRuns(store, { keep: site.config.keep_runs, beforeMs: clock.now() - site.config.keep_days * 86_400_000 });
     return carryOut(site, options, journal, first, taken.lock, 'beginning');
   });
@@ -103,8 +128,7 @@ async function resume(site: Site, options: RunOptions, unfinished: RunState, toC
   const journal = await Journal.open(store, clock, unfinished.run);
   if (!toCancel) demandKnownSteps(journal, site.stages);
   journal.listen(options.onEvent);
-  // Its first process may have ended before it did this.
-  if (unfinished.approved !== undefined) await dropApproval(store, unfinished.beganAtMs);
+  await dropUsedApproval(site, unfinished, options.trigger);
   // A person who resumes a paused run takes back `pause`. An interrupted run has not read yet what it was asked for.
   if (unfinished.phase === 'paused' && !toCancel) await forgetWish(store);
   let ready: { readonly first: Snapshot; readonly taken: TakenLock };
@@ -121,6 +145,7 @@ async function resume(site: Site, options: RunOptions, unfinished: RunState, toC
   if (taken.kind === 'busy') return taken;
   return underLock(taken.lock, async () => {
     await markUnfinished(store, unfinished.run);
+    await clearLastStart(store);
     if (toCancel) return carryOut(site, options, journal, first, taken.lock, 'cancelled');
     const settings = changedSettings(site.config);
     await journal.record({

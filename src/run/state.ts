@@ -42,6 +42,8 @@ export interface RunState extends Omit<EventOf<'run.began'>, 'findings'> {
   /** Stopped guests a person has accepted by resuming, by vmid. */
   readonly acceptedDown: readonly number[];
   readonly after?: GuestsAfter;
+  /** Why the admission gate refused the plan, if that ended the run. */
+  readonly refused?: string;
   /** Of this moment, and not from the journal: only shown. */
   readonly doing?: DoingNow;
   /** The same: somebody has asked to cancel it. */
@@ -246,7 +248,7 @@ function changeOf(
     case 'run.finished':
       return { phase: 'finished', pauses: pausesUntil(state, at), ...defined({ after: event.after }) };
     case 'run.abandoned':
-      return { phase: 'abandoned', pauses: pausesUntil(state, at) };
+      return { phase: 'abandoned', pauses: pausesUntil(state, at), ...defined({ refused: event.refused }) };
     default:
       throw new Error(`unknown event ${(event satisfies never as RunEvent).type}; a later release may have written it`);
   }

@@ -157,6 +157,11 @@ export class AService {
     }
   }
 
+  /** Starts the service and returns at once, so that commands can be typed while it works. */
+  startsInBackground(): void {
+    this.#carried = this.#start();
+  }
+
   /** Waits for the service that a command has started. */
   async ends(): Promise<ExitCode | undefined> {
     return this.#carried === undefined ? undefined : this.#driven(this.#carried.done);

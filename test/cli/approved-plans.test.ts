@@ -55,7 +55,7 @@ test('what was added since must be named, and wait', async () => {
   assert.equal(isPatched(service), true);
 });
 
-test('moved_packages: go-on must accept other packages, and no other reboots', async () => {
+test('moved_packages: go-on accepts other packages', async () => {
   const service = await cluster('moved_packages: go-on\n');
   await approved(service);
   publish(service.world.node('pve3'), [anotherPackage]);
@@ -63,8 +63,20 @@ test('moved_packages: go-on must accept other packages, and no other reboots', a
   assert.equal(isPatched(service), true);
 });
 
+test('moved_packages: go-on refuses a reboot that was not approved', async () => {
+  const service = await cluster('moved_packages: go-on\n');
+  const { apt } = service.world.node('pve3');
+  const pending = apt.pending.splice(0);
+  publish(service.world.node('pve3'), [anotherPackage]);
+  await approved(service);
+  apt.unseen.push(...pending);
+  assert.equal(await service.runs(), Exit.blocked);
+  assert.equal(isPatched(service), false);
+  assert.match(inOneLine(service.log), /not as it was when plan \w+ was approved.*gone: pve3: steps: /);
+});
+
 test('an approval must count for one run, wherever the first one was killed as it took it', async () => {
-  for (let place = 1; place <= 9; place++) {
+  for (let place = 1; place <= 12; place++) {
     const service = await cluster('moved_packages: go-on\n');
     await approved(service);
     const pending = new Map(

@@ -39,7 +39,7 @@ function stored(state: RunState | undefined, carried = false): Partial<Actions> 
     readRuns: () => Promise.resolve(state === undefined ? [] : [{ kind: 'read', state }]),
     isCarried: () => Promise.resolve(carried),
     holds: () => Promise.resolve([]),
-    clusterHold: () => Promise.resolve(undefined),
+    lastStart: () => Promise.resolve(undefined),
   };
 }
 
@@ -742,22 +742,19 @@ test('demo must run with its options, be watched, and end with its report', asyn
   assert.equal(exit, 0);
 });
 
-test('a timer must not take up a run that waits for a person', async () => {
-  const told: RunState[] = [];
+test('logs an error and exits 4 when the timer leaves a paused run alone', async () => {
   const { exit, out } = await call(['run', '--service'], {
-    actions: { ...stored(paused), tellStatus: () => undefined, tellWaiting: (state) => void told.push(state) },
+    actions: ending({ kind: 'needs-operator', state: paused }),
     entrance: { startedByTimer: true },
   });
-  assert.match(out, /^<3>nothing was started by the timer: run \S+ waits for you /);
+  assert.match(out, /^<3>nothing was started by the timer: run \S+ waits for you /m);
   assert.equal(exit, 4);
-  assert.deepEqual(told, [paused], 'people hear of it too');
 });
 
 test('a timer must start nothing while the cluster is on hold, and that is no failure', async () => {
   const path = '/etc/proxroll/maintenance';
-  const clusterHold: Actions['clusterHold'] = () => Promise.resolve({ known: true, path, text: 'new switches\nuntil: 2026-12-01' });
   const { exit, out } = await call(['run', '--service'], {
-    actions: { clusterHold, tellStatus: () => undefined },
+    actions: ending({ kind: 'held', hold: { known: true, path, text: 'new switches\nuntil: 2026-12-01' } }),
     entrance: { startedByTimer: true },
   });
   assert.equal(
@@ -782,15 +779,6 @@ test('hold and unhold must be about one node or the whole cluster', async () => 
   assert.equal(out, 'the cluster is on hold. Take it away with: proxroll unhold --cluster\n');
   assert.equal((await call(['unhold', '--cluster'], { actions })).out, 'the cluster was not on hold.\n');
   assert.deepEqual(held, [[undefined, { reason: 'new switches' }], undefined]);
-});
-
-test('a timer must go on with a run that has paused because its window closed', async () => {
-  const waits: RunState = { ...paused, paused: { atMs: 0, code: 'window.closed', what: 'pve2 is not begun', seen: '', next: '' } };
-  const { exit } = await call(['run', '--service'], {
-    actions: { ...ending({ kind: 'finished', state: finished }), ...stored(waits) },
-    entrance: { startedByTimer: true },
-  });
-  assert.equal(exit, 0);
 });
 
 test('history verify must name every journal that cannot be trusted and exit 3', async () => {

@@ -1,128 +1,124 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differsInPackagesOnly, planDifferences, planDigest } from '../../src/model/plan-facts.ts';
+import { describeDifferences, differsInPackagesOnly, planDifferences, planDigest } from '../../src/model/plan-facts.ts';
 import type { MachineTrack, Plan, Track } from '../../src/model/plan.ts';
-import type { StageStep, Step } from '../../src/model/step.ts';
+import { machineStep, machineTrack, nodeStep, nodeTrack, packagesOf, planOf } from '../plan-builders.ts';
 
-const upgrade = { id: 'pve/pve2/upgrade', kind: 'upgrade', node: 'pve2', why: '' } as Step;
-const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
-const guestStep = (word: string) => ({ id: `guests/web/${word}`, kind: `guests:${word}`, node: 'web', why: '' }) as StageStep;
-const libc = { name: 'libc6', from: '1', to: '2', origin: 'Debian' };
-const db = { vmid: 102, title: 'vm 102 (db)', way: 'live-migration', memoryBytes: 2 ** 32 } as const;
+const GiB = 1024 ** 3;
+const db = { vmid: 102, title: 'vm 102 (db)', way: 'live-migration', memoryBytes: 8 * GiB } as const;
+const kernel = { name: 'proxmox-kernel-6.17', to: '6.17.4-2', origin: 'Proxmox' };
 
-const node: Track = {
-  node: 'pve2',
-  steps: [upgrade, { ...reboot, by: 'soft' }],
-  set: { changes: [libc, { name: 'zstd', to: '3', origin: 'Debian' }], removals: ['old'], keptBack: ['held'] },
-  rebootReasons: ['new libc6'],
-  drained: true,
-  guests: [db, { vmid: 103, title: 'vm 103 (gpu)', way: 'shutdown' }],
-};
-const guest: MachineTrack = {
-  stage: 'guests',
-  node: 'web',
-  steps: [guestStep('upgrade'), guestStep('restart')],
-  gets: ['1 package'],
-  set: { changes: [libc], removals: [], keptBack: [] },
-};
-const certificate: MachineTrack = { stage: 'certificates', node: 'certificate web', steps: [], gets: ['a new certificate'] };
-const plan: Plan = { takenAtMs: 1, tracks: [node], machines: [guest, certificate], left: [{ subject: 'nas', why: 'no answer' }] };
-const empty: Plan = { takenAtMs: 1, tracks: [], left: [] };
-
-const withNode = (change: Partial<Track>): Plan => ({ ...plan, tracks: [{ ...node, ...change }] });
-const withGuest = (change: Partial<MachineTrack>): Plan => ({ ...plan, machines: [{ ...guest, ...change }, certificate] });
-const differences = (before: Plan, after: Plan) =>
+const fullPlan = planOf({
+  tracks: [
+    nodeTrack({
+      steps: [nodeStep('drain'), nodeStep('upgrade'), nodeStep('reboot', { by: 'quick' })],
+      set: packagesOf({ changes: [...packagesOf().changes, kernel], removals: ['libold1'], keptBack: ['zfsutils-linux'] }),
+      rebootReasons: ['a new kernel'],
+      drained: true,
+      guests: [db, { vmid: 103, title: 'ct 103 (ca)', way: 'shutdown' }],
+    }),
+    nodeTrack({ node: 'pve1', steps: [nodeStep('upgrade'), nodeStep('reboot')] }),
+  ],
+  machines: [
+    machineTrack({ steps: [machineStep('guests:upgrade'), machineStep('guests:restart')], set: packagesOf({ removals: ['libold2'] }) }),
+    machineTrack({ node: 'web', steps: [machineStep('certificates:issue')], gets: ['a new certificate'] }),
+  ],
+  left: [{ subject: 'pve3', why: 'it does not answer' }],
+});
+const emptyPlan = planOf({ tracks: [] });
+const describe = (before: Plan, after: Plan) =>
   planDifferences(before, after).map(({ change, about, what }) => `${change}: ${about}: ${what}`);
 
-test('keeps the digests of 0.3.0, which stored approvals refer to', () => {
-  assert.equal(planDigest(plan), '8f7fa12812ef');
-  assert.equal(planDigest(empty), '67dc26fb6874');
+test('computes the digests that 0.3.0 computed, so that stored approvals still match', () => {
+  assert.deepEqual([emptyPlan, planOf(), fullPlan].map(planDigest), ['67dc26fb6874', '6997dc66aed2', 'e60bafbfadff']);
 });
 
 test('lists every fact of a plan, machine by machine', () => {
-  assert.deepEqual(differences(empty, plan), [
+  assert.deepEqual(describe(emptyPlan, fullPlan), [
     'gone: order: ',
-    'new: order: pve2, web, certificate web',
-    'new: pve2: steps: upgrade, reboot',
-    'new: pve2: libc6 from 1 to 2',
-    'new: pve2: installs zstd 3',
-    'new: pve2: removes old',
-    'new: pve2: keeps back held',
-    'new: pve2: reboots: new libc6',
-    'new: pve2: reboots as a soft reboot',
+    'new: order: pve2, pve1, ct 201 (dns), web',
+    'new: pve2: steps: drain, upgrade, reboot',
+    'new: pve2: nano from 8.4-1 to 8.4-2',
+    'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
+    'new: pve2: removes libold1',
+    'new: pve2: keeps back zfsutils-linux',
+    'new: pve2: reboots: a new kernel',
+    'new: pve2: reboots as a quick boot',
     'new: pve2: is emptied before its packages change',
-    'new: pve2: vm 102 (db): live-migration, 4 GiB',
-    'new: pve2: vm 103 (gpu): shutdown',
-    'new: web: steps: upgrade, restart',
-    'new: web: gets 1 package',
-    'new: web: libc6 from 1 to 2',
-    'new: certificate web: steps: ',
-    'new: certificate web: gets a new certificate',
-    'new: nas: not planned: no answer',
+    'new: pve2: vm 102 (db): live-migration, 8 GiB',
+    'new: pve2: ct 103 (ca): shutdown',
+    'new: pve1: steps: upgrade, reboot',
+    'new: pve1: nano from 8.4-1 to 8.4-2',
+    'new: pve1: is patched with its guests on it',
+    'new: ct 201 (dns): steps: upgrade, restart',
+    'new: ct 201 (dns): gets 1 package',
+    'new: ct 201 (dns): nano from 8.4-1 to 8.4-2',
+    'new: ct 201 (dns): removes libold2',
+    'new: web: steps: issue',
+    'new: web: gets a new certificate',
+    'new: pve3: not planned: it does not answer',
   ]);
 });
 
-const equivalent: Readonly<Record<string, Plan>> = {
-  'the time of planning': { ...plan, takenAtMs: 2 },
-  'the target of a migration': withNode({ out: [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve3', bytes: 1 }] }),
-  'the reason why a machine is skipped': { ...plan, left: [{ subject: 'nas', why: 'connection refused' }] },
-};
-for (const [what, other] of Object.entries(equivalent))
-  test(`ignores ${what}`, () => {
-    assert.equal(planDigest(other), '8f7fa12812ef');
-    assert.deepEqual(differences(plan, other), []);
+test('lists what is gone before what is new, for each machine, and nothing that both plans have', () => {
+  const before = planOf({ tracks: [nodeTrack(), nodeTrack({ node: 'pve1' })] });
+  const set = packagesOf({ changes: [kernel] });
+  assert.deepEqual(describe(before, planOf({ tracks: [nodeTrack({ set }), nodeTrack({ node: 'pve1', set })] })), [
+    'gone: pve2: nano from 8.4-1 to 8.4-2',
+    'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
+    'gone: pve1: nano from 8.4-1 to 8.4-2',
+    'new: pve1: installs proxmox-kernel-6.17 6.17.4-2',
+  ]);
+});
+
+const variant = (node: Partial<Track> = {}, machine: Partial<MachineTrack> = {}, more: Partial<Plan> = {}): Plan =>
+  planOf({
+    tracks: [nodeTrack({ guests: [db], ...node })],
+    machines: [machineTrack({ set: packagesOf(), ...machine })],
+    left: [{ subject: 'pve3', why: 'it does not answer' }],
+    ...more,
   });
 
-const changes: readonly [what: string, other: Plan, packagesOnly: boolean, differences: readonly string[]][] = [
-  ['another removal', withNode({ set: { ...node.set, removals: ['old', 'pve-manager'] } }), true, ['new: pve2: removes pve-manager']],
-  ['a package that is no longer kept back', withNode({ set: { ...node.set, keptBack: [] } }), true, ['gone: pve2: keeps back held']],
-  ['another reason for the reboot', withNode({ rebootReasons: ['new libc6', 'new dbus'] }), true, ['new: pve2: reboots: new dbus']],
-  [
-    'other packages of a guest',
-    withGuest({ gets: ['1 security update'], set: { changes: [{ ...libc, to: '3' }], removals: [], keptBack: [] } }),
-    true,
-    ['gone: web: gets 1 package', 'gone: web: libc6 from 1 to 2', 'new: web: gets 1 security update', 'new: web: libc6 from 1 to 3'],
-  ],
-  ['a normal reboot instead of a soft one', withNode({ steps: [upgrade, reboot] }), false, ['gone: pve2: reboots as a soft reboot']],
-  [
-    'a node that does not reboot',
-    withNode({ steps: [upgrade] }),
-    false,
-    ['gone: pve2: steps: upgrade, reboot', 'gone: pve2: reboots as a soft reboot', 'new: pve2: steps: upgrade'],
-  ],
-  [
-    'a node that is not drained',
-    withNode({ drained: false }),
-    false,
-    ['gone: pve2: is emptied before its packages change', 'new: pve2: is patched with its guests on it'],
-  ],
-  [
-    'a change of memory that rounding hides',
-    withNode({ guests: [{ ...db, memoryBytes: 2 ** 32 + 1 }, ...node.guests.slice(1)] }),
-    false,
-    ['gone: pve2: vm 102 (db): live-migration, 4 GiB', 'new: pve2: vm 102 (db): live-migration, 4 GiB'],
-  ],
-  [
-    'a guest that does not restart',
-    withGuest({ steps: [guestStep('upgrade')] }),
-    false,
-    ['gone: web: steps: upgrade, restart', 'new: web: steps: upgrade'],
-  ],
-  [
-    'another order',
-    { ...plan, machines: [certificate, guest] },
-    false,
-    ['gone: order: pve2, web, certificate web', 'new: order: pve2, certificate web, web'],
-  ],
-  ['a machine that is no longer skipped', { ...plan, left: [] }, false, ['gone: nas: not planned: no answer']],
+const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
+  ['the time of the plan', variant({}, {}, { takenAtMs: 1 }), 'nothing'],
+  ['the reason why a machine is skipped', variant({}, {}, { left: [{ subject: 'pve3', why: 'timeout' }] }), 'nothing'],
+  ['the target of a guest', variant({ out: [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve1', bytes: 1 }] }), 'nothing'],
+  ['a package of a node', variant({ set: packagesOf({ changes: [kernel] }) }), 'packages only'],
+  ['a removal on a node', variant({ set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
+  ['a package that is kept back', variant({ set: packagesOf({ keptBack: ['libc6'] }) }), 'packages only'],
+  ['the reason for a reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
+  ['a package of a guest', variant({}, { set: packagesOf({ changes: [kernel] }), gets: ['2 packages'] }), 'packages only'],
+  ['a removal in a guest', variant({}, { set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
+  ['a reboot of a node', variant({ steps: [nodeStep('upgrade'), nodeStep('reboot')] }), 'more than packages'],
+  ['a restart of a guest', variant({}, { steps: [machineStep('guests:upgrade'), machineStep('guests:restart')] }), 'more than packages'],
+  ['a drain', variant({ drained: true }), 'more than packages'],
+  ['a shutdown instead of a migration', variant({ guests: [{ ...db, way: 'shutdown' }] }), 'more than packages'],
+  ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'more than packages'],
+  ['another node', variant({ node: 'pve1' }), 'more than packages'],
+  ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'more than packages'],
+  ['a machine that is no longer skipped', variant({}, {}, { left: [] }), 'more than packages'],
 ];
-for (const [what, other, packagesOnly, expected] of changes)
-  test(`changes the digest for ${what}, which is ${packagesOnly ? 'only' : 'more than'} a change of packages`, () => {
-    assert.notEqual(planDigest(other), '8f7fa12812ef');
-    assert.deepEqual(differences(plan, other), expected);
-    assert.equal(differsInPackagesOnly(plan, other), packagesOnly);
+for (const [change, plan, result] of variants)
+  test(`counts ${change} as a difference in ${result}`, () => {
+    assert.equal(planDigest(plan) === planDigest(variant()), result === 'nothing');
+    assert.equal(differsInPackagesOnly(variant(), plan), result !== 'more than packages');
   });
 
-test('treats a plan without a list of machines like one with an empty list', () => {
-  assert.equal(differsInPackagesOnly(empty, { ...empty, machines: [] }), true);
+test('treats a plan without machines like one with an empty list of them', () => {
+  assert.equal(differsInPackagesOnly(planOf(), planOf({ machines: [] })), true);
+});
+
+test('describes up to five differences and counts the rest', () => {
+  const removing = (names: string) => planOf({ tracks: [nodeTrack({ set: packagesOf({ removals: names.split(' ') }) })] });
+  const five = 'new: pve2: removes a; new: pve2: removes b; new: pve2: removes c; new: pve2: removes d; new: pve2: removes e';
+  assert.equal(describeDifferences('6997dc66aed2', planOf(), removing('a')), 'new: pve2: removes a');
+  assert.equal(describeDifferences('6997dc66aed2', planOf(), removing('a b c d e')), five);
+  assert.equal(describeDifferences('6997dc66aed2', planOf(), removing('a b c d e f')), `${five}; and 1 more`);
+});
+
+test('says so when the earlier plan is not kept', () => {
+  assert.equal(
+    describeDifferences('0123456789ab', undefined, planOf()),
+    'plan 0123456789ab was not made on this node, or is not kept any more; now it is 6997dc66aed2',
+  );
 });

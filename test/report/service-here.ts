@@ -49,6 +49,7 @@ async function run(seed: number, atMs: number, pace?: number): Promise<ReadonlyM
         },
         {
           only: [],
+          trigger: { kind: 'operator' },
           stop: new AbortController().signal,
           onFindings: () => undefined,
           onEvent: ({ event }) => void (event.type === 'step.started' && event.step.endsWith('/reboot') && reboots()),

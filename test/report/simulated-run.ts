@@ -33,6 +33,7 @@ export async function simulatedRun({ world: spec, ownNode, seed = 1, config = {}
         { ports, config: configSchema.parse(config), version: '0.1.0', stages },
         {
           only: [],
+          trigger: { kind: 'operator' },
           stop: new AbortController().signal,
           onFindings: () => undefined,
           onEvent: (entry) => {

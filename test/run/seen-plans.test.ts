@@ -1,10 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Pause } from '../../src/model/pause.ts';
 import { planDigest, planDifferences } from '../../src/model/plan-facts.ts';
 import type { Plan } from '../../src/model/plan.ts';
 import { known } from '../../src/model/reading.ts';
-import { demandApproved, keepPlan, keptPlan, newestPlan } from '../../src/run/seen-plans.ts';
+import { keepPlan, keptPlan, newestPlan } from '../../src/run/seen-plans.ts';
 import { SimDisk } from '../../sim/store.ts';
 import { makePlan } from '../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, snapshot } from '../builders.ts';
@@ -54,20 +53,9 @@ for (const [what, other, difference] of changes)
     assert.match(told.join('\n'), difference);
   });
 
-test('an approved plan must be carried out while it is the same, and a changed one must pause and say what is new', async () => {
+test('finds a kept plan by its digest', async () => {
   const store = folder();
-  const digest = await keepPlan(store, plan);
-  assert.deepEqual(await keptPlan(store, digest), plan);
-  await demandApproved(store, undefined, plan, { nodes: [] });
-  await demandApproved(store, digest, plan, { nodes: [] });
-  const [, changed] = changes[1] ?? [];
-  assert.ok(changed !== undefined);
-  await assert.rejects(demandApproved(store, digest, changed, { nodes: ['pve1'], stages: ['pve'] }), (error) => {
-    assert.ok(error instanceof Pause && error.code === 'plan.moved');
-    assert.match(error.reason.seen, /new: pve1: vm 104: live-migration/);
-    assert.match(error.reason.next, new RegExp(`proxroll run --node pve1 --stage pve --plan ${planDigest(changed)}$`));
-    return true;
-  });
+  assert.deepEqual(await keptPlan(store, await keepPlan(store, plan)), plan);
 });
 
 test('the fifty newest plans must be kept, one of each', async () => {

@@ -177,6 +177,7 @@ function history(one: Omit<Planted, 'bug' | 'invariant'>): History {
     endMs: startMs + endHours * 3_600_000,
     stuck: endHours > 0,
     startsMs: [startMs],
+    admission: { isTimer: false, approvals: [] },
     onDisk: {
       by: 'pve1',
       text: journal

@@ -1,12 +1,15 @@
 /** The product itself as the agent of a rehearsal, saying what its service says. */
 import { configSchema } from '../../src/config/schema.ts';
 import { blocks } from '../../src/model/finding.ts';
+import { holdLine } from '../../src/model/hold.ts';
 import { findingLines } from '../../src/report/findings.ts';
+import { formatWait } from '../../src/report/last-start.ts';
 import { transcriptLine } from '../../src/report/transcript.ts';
 import { startOrResume } from '../../src/run/start.ts';
 import type { EventListener } from '../../src/run/context.ts';
 import { simulatedLogins } from '../../sim/controllers.ts';
-import { approvedPlan, showBug } from '../../sim/simulated-run.ts';
+import { prepareTrigger } from '../../sim/run-trigger.ts';
+import { endingOf, showBug } from '../../sim/simulated-run.ts';
 import { rehearsedOutward } from './rehearsed-outward.ts';
 import type { AgentMain } from '../../sim/run-scenario.ts';
 import { stages } from '../../src/stages/index.ts';
@@ -21,11 +24,11 @@ export const proxroll: AgentMain = async (ports, life) => {
     life.onEvent(entry.event, transcriptLine(entry.event, state).text);
     outward.event(entry, state);
   };
-  const approved = await approvedPlan(site, life);
-  if (approved !== undefined) life.say(`plan ${approved} is shown and approved`);
+  const trigger = await prepareTrigger(site, life, life.say);
   const outcome = await startOrResume(site, {
     only: life.only,
-    ...(approved === undefined ? {} : { approved }),
+    trigger,
+    onWait: (findings, remainingMs) => life.say(formatWait(findings, remainingMs)),
     stop: life.stop,
     onEvent,
     onLook: (snapshot) => outward.seen(snapshot),
@@ -36,18 +39,8 @@ export const proxroll: AgentMain = async (ports, life) => {
   });
   outward.ended(outcome);
   await outward.settled(life.stop.aborted);
-  switch (outcome.kind) {
-    case 'paused': {
-      const { code = '', what = '' } = outcome.state.paused ?? {};
-      return { kind: 'paused', code, what };
-    }
-    case 'busy':
-      life.say(`nothing was started: ${outcome.holder} holds the cluster`);
-      return { kind: 'busy' };
-    case 'blocked':
-      life.say(`nothing was started: ${outcome.findings.filter(blocks).length} findings against it`);
-      return { kind: 'blocked' };
-    default:
-      return { kind: outcome.kind };
-  }
+  if (outcome.kind === 'busy') life.say(`nothing was started: ${outcome.holder} holds the cluster`);
+  if (outcome.kind === 'blocked') life.say(`nothing was started: ${outcome.findings.filter(blocks).length} findings against it`);
+  if (outcome.kind === 'held') life.say(holdLine(outcome.hold));
+  return endingOf(outcome);
 };

@@ -32,6 +32,8 @@ function inUse(node: string, audit: string, scope: CheckScope): Said {
     what: `another program is changing packages on ${node}`,
     seen: `dpkg's database is locked, and these are not finished yet: ${inWords(auditedPackages(audit)) || 'unnamed packages'}`,
     next: `wait until that is over; on ${node} look for apt-get, dpkg or unattended-upgrade among its processes`,
+    // Before a node's turn the run waits only briefly, because the other program may be changing what was planned.
+    ...(scope.when === 'start' ? { passes: true } : {}),
   };
 }
 

@@ -5,6 +5,7 @@ import type { Step } from '../../../model/step.ts';
 import type { Context } from '../../../run/context.ts';
 import { executeStep } from '../../../run/execute.ts';
 import { takesNewPackages } from '../../../run/state.ts';
+import { minutesMs } from '../../../run/step-limits.ts';
 import { check } from '../checks/preflight.ts';
 import { makePlan } from '../plan/plan.ts';
 import { askAheadFor } from '../steps/drain.ts';
@@ -19,14 +20,16 @@ import { balancerOffSteps, balancerOnSteps, fetchSteps, refreshSteps, runWave } 
 /** @returns the last look, which the plan is made from @throws Pause, StopAsked */
 export async function ready(context: Context, wasPaused: boolean): Promise<Snapshot> {
   const { config } = context.site;
-  const { run, node, only, plan, approved } = context.state();
+  const { run, node, only, plan, approved, trigger } = context.state();
   // A run that paused before it had a plan gets fresh package lists: an old one may have been the reason.
   const anew = wasPaused && (plan === undefined || takesNewPackages(context.state()));
   const isDue = ({ node: name }: Step) => plan === undefined || tracksLeft(context).some((track) => track.node === name);
   const steps = () => (approved === undefined || anew ? refreshSteps(context.seen(), config, only).filter(isDue) : []);
   await runWave('refresh', steps, context, anew);
   if (plan !== undefined) return context.seen();
-  return untilClear(context, node, (seen) => check(seen, config, { when: 'start', run, only, refreshed: true }));
+  // A backup job that is scheduled for the same minute as the timer shows only now.
+  const workMs = trigger === 'timer' ? minutesMs(config.deadlines.drain) : 0;
+  return untilClear(context, node, (seen) => check(seen, config, { when: 'start', run, only, refreshed: true }), 0, workMs);
 }
 
 export async function carryOut(context: Context, wasPaused: boolean): Promise<void> {

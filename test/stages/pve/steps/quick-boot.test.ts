@@ -24,7 +24,13 @@ test('a node comes back normally in its first run, quickly in the next, and norm
       main: (ports) =>
         startOrResume(
           { ports, config: configSchema.parse({ upgrade: 'none', reboot_by: 'quick' }), version: '0.1.0', stages },
-          { only: [], stop: new AbortController().signal, onFindings: () => undefined, onEvent: () => undefined },
+          {
+            only: [],
+            trigger: { kind: 'operator' },
+            stop: new AbortController().signal,
+            onFindings: () => undefined,
+            onEvent: () => undefined,
+          },
         ),
     });
     disk = agent.disk;

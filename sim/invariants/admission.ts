@@ -1,0 +1,49 @@
+/** Nothing changes without admission. The approved and the executed plan are compared here by their parts, not by the product's digest. */
+import { isDeepStrictEqual } from 'node:util';
+import { clusterHoldPath, stillHolds } from '../../src/model/hold.ts';
+import type { Plan } from '../../src/model/plan.ts';
+import type { History } from './history.ts';
+
+export function admittedFirst({ journal, onDisk, admission, config, world }: History): string | undefined {
+  // Steps outside of any run are not a question of admission.
+  if (!onDisk.text.includes('"type":"run.began"')) return undefined;
+  const holdText = world.spec.nodes[onDisk.by]?.files?.[clusterHoldPath];
+  let plan: Plan | undefined;
+  for (const [index, { by, event, wallMs }] of journal.entries()) {
+    if (by !== onDisk.by) continue;
+    if (event.type === 'run.began') {
+      plan = undefined;
+      if (admission.isTimer && holdText !== undefined && stillHolds(holdText, wallMs)) return 'the timer began a run during a cluster hold';
+    }
+    if (event.type === 'plan.made') plan = event.plan;
+    if (event.type !== 'step.started' || event.step.endsWith('/refresh')) continue;
+    // A process that was killed while it journaled the plan, or a run of an earlier release, has it only on the disk.
+    plan ??= findPlanOnDisk(onDisk.text);
+    if (plan === undefined) return `${event.step} began before the run had a plan`;
+    if (!admission.isTimer || config.timer !== 'approved-plans') continue;
+    const approved = admission.approvals.filter(({ journalLength }) => journalLength <= index).at(-1)?.plan;
+    if (approved === undefined) return `${event.step} began in a timer run, and no plan was approved`;
+    const withPackages = config.moved_packages !== 'go-on';
+    if (!isDeepStrictEqual(summarize(approved, withPackages), summarize(plan, withPackages)))
+      return `${event.step} began in a timer run whose plan is not the approved one`;
+  }
+  return undefined;
+}
+
+function findPlanOnDisk(journalText: string): Plan | undefined {
+  const line = journalText
+    .split('\n')
+    .filter((text) => text.includes('"type":"plan.made"') && text.endsWith('}'))
+    .at(-1);
+  return line === undefined ? undefined : (JSON.parse(line) as { readonly event: { readonly plan: Plan } }).event.plan;
+}
+
+function summarize({ tracks, machines = [] }: Plan, withPackages: boolean): unknown {
+  return [...tracks, ...machines].map((track) => ({
+    machine: track.node,
+    steps: track.steps.map(({ kind }) => kind),
+    guests: 'guests' in track ? track.guests.map(({ vmid, way }) => `${vmid} ${way}`) : [],
+    packages: withPackages ? track.set?.changes.map(({ name, to }) => `${name} ${to}`) : undefined,
+    removals: withPackages ? track.set?.removals : undefined,
+  }));
+}

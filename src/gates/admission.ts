@@ -1,0 +1,163 @@
+/**
+ * The admission gate: may this trigger run this plan now?
+ *
+ * The engine asks again each time it has learned more, and last under the cluster lock, with the plan that it will execute. Only `admit`
+ * allows a change, and only a request with findings and a plan, or a run that was admitted earlier, can get that verdict.
+ */
+import type { Config } from '../config/schema.ts';
+import { blocks, type Finding } from '../model/finding.ts';
+import type { ClusterHold } from '../model/hold.ts';
+import { awaited, type PauseCode } from '../model/pause.ts';
+import { describeDifferences, differsInPackagesOnly, planDigest } from '../model/plan-facts.ts';
+import { isIdle, type Plan } from '../model/plan.ts';
+import type { WindowNow } from '../model/window.ts';
+
+/**
+ * Who is asking. `operator` is everything but the timer: the command line, the web page, `systemctl start`, and the boot unit that
+ * resumes an interrupted run. Its `plan` is the digest of the only plan that it wants.
+ */
+export type Trigger = { readonly kind: 'timer' } | { readonly kind: 'operator'; readonly plan?: string };
+
+/** What the gate needs to know of a run that has begun and is not over. */
+export interface UnfinishedRun {
+  readonly phase: string;
+  readonly paused?: { readonly code: PauseCode };
+  readonly cancelling?: object | undefined;
+  /** Missing if an operator began the run. */
+  readonly trigger?: 'timer';
+  /** The digest of the plan that the run was begun for. */
+  readonly approved?: string;
+  /** A plan is journaled only after it was admitted. */
+  readonly plan?: Plan;
+}
+
+export interface StoredApproval {
+  readonly digest: string;
+  /** Missing if the approved plan is no longer kept. */
+  readonly plan?: Plan;
+}
+
+/** How long a start has been waiting. */
+export interface WaitProgress {
+  readonly elapsedMs: number;
+  /** Since transient work such as a backup was last seen, or since the start if none was. */
+  readonly sinceTransientMs: number;
+  readonly window: WindowNow;
+}
+
+export interface AdmissionRequest {
+  readonly trigger: Trigger;
+  readonly config: Pick<Config, 'timer' | 'moved_packages'> & { readonly deadlines: Pick<Config['deadlines'], 'drain'> };
+  readonly hold?: ClusterHold | undefined;
+  readonly run?: UnfinishedRun | undefined;
+  /** The results of the checks. A closed maintenance window and another node's run are among them. */
+  readonly findings?: readonly Finding[] | undefined;
+  readonly plan?: Plan | undefined;
+  readonly approval?: StoredApproval | undefined;
+  /** Missing if the caller cannot wait. */
+  readonly wait?: WaitProgress | undefined;
+}
+
+export type Verdict =
+  | { readonly kind: 'admit' }
+  /** Nothing speaks against the run so far, but findings or plan are missing. Only package lists may change. */
+  | { readonly kind: 'undecided' }
+  | { readonly kind: 'wait'; readonly findings: readonly Finding[]; readonly isTransient: boolean; readonly remainingMs: number }
+  | { readonly kind: 'held'; readonly hold: ClusterHold }
+  | { readonly kind: 'needs-operator' }
+  /** `findings` are all findings, and at least one of them blocks. */
+  | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
+  /** The operator asked for the plan with this digest, and the plan is now another one. */
+  | { readonly kind: 'plan-changed'; readonly requested: string };
+
+/** Any blocker gets this long to clear: an HA master may be changing, or a lock may outlast its backup for a moment. */
+const gracePeriodMs = 120_000;
+const minuteMs = 60_000;
+
+export function admitRun(request: AdmissionRequest): Verdict {
+  const { trigger, config, hold, run, findings, plan, approval } = request;
+  if (trigger.kind === 'timer') {
+    if (hold !== undefined) return { kind: 'held', hold };
+    if (run !== undefined && needsOperator(run)) return { kind: 'needs-operator' };
+  }
+  // From here on such a run checks the window and the blockers itself, before each machine.
+  if (run?.plan !== undefined) return { kind: 'admit' };
+  if (findings === undefined) return { kind: 'undecided' };
+
+  const origin = getOrigin(trigger, run);
+  const obstacle = judgeFindings(origin, findings, request);
+  if (obstacle !== undefined) return obstacle;
+  if (plan === undefined) return { kind: 'undecided' };
+
+  if (origin.kind === 'operator' && origin.plan !== undefined && origin.plan !== planDigest(plan))
+    return { kind: 'plan-changed', requested: origin.plan };
+  if (requiresApproval(origin, config) && !isIdle(plan) && !isApproved(plan, approval, config))
+    return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
+  return { kind: 'admit' };
+}
+
+/** Whoever began a run decides which plan it may execute, no matter who resumes it. */
+export function getOrigin(trigger: Trigger, run: UnfinishedRun | undefined): Trigger {
+  if (run === undefined) return trigger;
+  if (run.trigger === 'timer') return { kind: 'timer' };
+  return run.approved === undefined ? { kind: 'operator' } : { kind: 'operator', plan: run.approved };
+}
+
+export function requiresApproval(origin: Trigger, config: Pick<Config, 'timer'>): boolean {
+  return origin.kind === 'timer' && config.timer !== 'any-plan';
+}
+
+/** Whether the timer must leave this run alone instead of resuming it. */
+export function needsOperator({ phase, paused, cancelling }: UnfinishedRun): boolean {
+  return phase === 'paused' && cancelling === undefined && (paused === undefined || awaited(paused.code) === 'you');
+}
+
+export function isApproved(plan: Plan, approval: StoredApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
+  if (approval === undefined) return false;
+  if (approval.digest === planDigest(plan)) return true;
+  return config.moved_packages === 'go-on' && approval.plan !== undefined && differsInPackagesOnly(approval.plan, plan);
+}
+
+/** An operator is refused at once and can try again. The timer would lose a week, so it waits. */
+function judgeFindings(origin: Trigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): Verdict | undefined {
+  if (origin.kind === 'operator') return findings.some(blocks) ? { kind: 'blocked', findings } : undefined;
+
+  // A busy apt is only a warning at first, but it would pause the run minutes later, when nobody is watching.
+  const escalated = findings.map((finding): Finding => (isAptBusy(finding) ? { ...finding, severity: 'blocker' } : finding));
+  const blockers = escalated.filter(blocks);
+  if (blockers.length === 0) return undefined;
+  if (wait === undefined) return { kind: 'blocked', findings: escalated };
+
+  // Transient work causes other blockers too, such as the lock of a guest, so those are judged once it has ended.
+  const isTransient = blockers.some(({ passes }) => passes === true);
+  const remainingMs = Math.min(
+    config.deadlines.drain * minuteMs - wait.elapsedMs,
+    getWindowRemainingMs(wait.window),
+    isTransient ? Infinity : gracePeriodMs - wait.sinceTransientMs,
+  );
+  return remainingMs > 0 ? { kind: 'wait', findings: blockers, isTransient, remainingMs } : { kind: 'blocked', findings: escalated };
+}
+
+function isAptBusy({ check, passes }: Finding): boolean {
+  return check === 'dpkg' && passes === true;
+}
+
+function getWindowRemainingMs(window: WindowNow): number {
+  if (window.kind === 'always') return Infinity;
+  return window.kind === 'open' ? window.leftMinutes * minuteMs : 0;
+}
+
+function createApprovalFinding(plan: Plan, approval: StoredApproval | undefined): Finding {
+  return {
+    check: 'approval',
+    severity: 'blocker',
+    subject: 'cluster',
+    ...(approval === undefined
+      ? { what: 'no plan is approved for the timer', seen: '' }
+      : {
+          what: `the cluster is not as it was when plan ${approval.digest} was approved`,
+          seen: describeDifferences(approval.digest, approval.plan, plan),
+        }),
+    next: `look at the plan: proxroll plan; then: proxroll approve ${planDigest(plan)}`,
+  };
+}

@@ -1,0 +1,53 @@
+/** A start that has not led to a run, because it waits or was refused. It has no journal, so `status` reads it from this file. */
+import { z } from 'zod';
+import type { Trigger } from '../gates/admission.ts';
+import { blocks, type Finding } from '../model/finding.ts';
+import { ifRoom, type Store } from '../ports/store.ts';
+
+const path = 'last-start.json';
+
+const lastStartSchema = z.object({
+  state: z.enum(['waiting', 'refused']),
+  trigger: z.enum(['timer', 'operator']),
+  atMs: z.number(),
+  /** Only those that block. */
+  findings: z.array(
+    z.object({
+      check: z.string(),
+      severity: z.enum(['blocker', 'unknown']),
+      subject: z.string(),
+      what: z.string(),
+      seen: z.string(),
+      next: z.string(),
+    }),
+  ),
+});
+
+export type LastStart = Readonly<z.infer<typeof lastStartSchema>>;
+
+/** A full disk is ignored: the reason is in the log and in the notification too. */
+export async function saveLastStart(
+  store: Store,
+  state: LastStart['state'],
+  trigger: Trigger,
+  atMs: number,
+  findings: readonly Finding[],
+): Promise<void> {
+  await ifRoom(store.write(path, `${JSON.stringify({ state, trigger: trigger.kind, atMs, findings: findings.filter(blocks) })}\n`));
+}
+
+/** @returns `undefined` also if the file is damaged. No decision depends on it. */
+export async function readLastStart(store: Store): Promise<LastStart | undefined> {
+  const text = await store.read(path);
+  if (text === undefined) return undefined;
+  try {
+    return lastStartSchema.safeParse(JSON.parse(text)).data;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+export async function clearLastStart(store: Store): Promise<void> {
+  if ((await store.read(path)) !== undefined) await store.remove(path);
+}

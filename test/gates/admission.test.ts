@@ -1,0 +1,165 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { admitRun, getOrigin, type AdmissionRequest, type Verdict, type WaitProgress } from '../../src/gates/admission.ts';
+import type { Finding } from '../../src/model/finding.ts';
+import { nodeStep, nodeTrack, packagesOf, planOf } from '../plan-builders.ts';
+
+const minuteMs = 60_000;
+const timer = { kind: 'timer' } as const;
+const operator = { kind: 'operator' } as const;
+const anyPlan = { timer: 'any-plan', moved_packages: 'pause', deadlines: { drain: 120 } } as const;
+const approvedPlans = { ...anyPlan, timer: 'approved-plans' } as const;
+const goOn = { ...approvedPlans, moved_packages: 'go-on' } as const;
+const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as const;
+
+const plan = planOf();
+const digest = '6997dc66aed2';
+const approval = { digest, plan };
+const otherPackages = planOf({ tracks: [nodeTrack({ set: packagesOf({ removals: ['libold1'] }) })] });
+const withReboot = planOf({ tracks: [nodeTrack({ steps: [nodeStep('upgrade'), nodeStep('reboot')] })] });
+
+const finding = (check: string, severity: Finding['severity']): Finding => ({ check, severity, subject: '', what: '', seen: '', next: '' });
+const warning = finding('subscription', 'warning');
+const blocker = finding('quorum', 'blocker');
+const backup: Finding = { ...finding('tasks', 'blocker'), passes: true };
+const aptBusy: Finding = { ...finding('dpkg', 'warning'), passes: true };
+const aptBusyBlocker: Finding = { ...finding('dpkg', 'blocker'), passes: true };
+
+const running = { phase: 'running' };
+const pausedForOperator = { phase: 'paused', paused: { code: 'reboot.deadline' }, plan } as const;
+const pausedForWindow = { phase: 'paused', paused: { code: 'window.closed' }, plan } as const;
+
+/** By default the timer asks, needs no approval, and has a plan with nothing against it. */
+const decide = (request: Partial<AdmissionRequest>) => admitRun({ trigger: timer, config: anyPlan, findings: [], plan, ...request });
+
+const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Verdict['kind']]>> = {
+  'the timer with any-plan': [{}, 'admit'],
+  'the timer with any-plan and an approval of another plan': [{ approval, plan: withReboot }, 'admit'],
+  'a warning': [{ findings: [warning] }, 'admit'],
+  'a warning about dpkg that does not pass': [{ findings: [finding('dpkg', 'warning')] }, 'admit'],
+  'a passing warning that is not about dpkg': [{ findings: [{ ...warning, passes: true }] }, 'admit'],
+  'a request without findings': [{ findings: undefined }, 'undecided'],
+  'a request without a plan': [{ plan: undefined }, 'undecided'],
+  'an operator without a plan': [{ trigger: operator, plan: undefined }, 'undecided'],
+  'a blocker': [{ findings: [warning, blocker] }, 'blocked'],
+  'an unknown state': [{ findings: [finding('quorum', 'unknown')] }, 'blocked'],
+  'a blocker and no plan yet': [{ findings: [blocker], plan: undefined }, 'blocked'],
+  'a blocker and an approval': [{ config: approvedPlans, approval, findings: [blocker] }, 'blocked'],
+
+  'no approval': [{ config: approvedPlans }, 'blocked'],
+  'no approval with go-on': [{ config: goOn }, 'blocked'],
+  'no approval and nothing to do': [{ config: approvedPlans, plan: planOf({ tracks: [] }) }, 'admit'],
+  'the approved plan': [{ config: approvedPlans, approval }, 'admit'],
+  'the approved plan when it is no longer kept': [{ config: approvedPlans, approval: { digest } }, 'admit'],
+  'other packages than approved': [{ config: approvedPlans, approval, plan: otherPackages }, 'blocked'],
+  'other packages with go-on': [{ config: goOn, approval, plan: otherPackages }, 'admit'],
+  'other packages with go-on when the approved plan is lost': [{ config: goOn, approval: { digest }, plan: otherPackages }, 'blocked'],
+  'an unapproved reboot with go-on': [{ config: goOn, approval, plan: withReboot }, 'blocked'],
+
+  'an operator without an approval': [{ trigger: operator, config: approvedPlans }, 'admit'],
+  'an operator during a hold': [{ trigger: operator, hold }, 'admit'],
+  'an operator while apt is busy': [{ trigger: operator, findings: [aptBusy] }, 'admit'],
+  'an operator and a blocker': [{ trigger: operator, findings: [warning, blocker] }, 'blocked'],
+  'an operator who names this plan': [{ trigger: { ...operator, plan: digest } }, 'admit'],
+  'an operator who names other packages, even with go-on': [
+    { trigger: { ...operator, plan: digest }, config: goOn, approval, plan: otherPackages },
+    'plan-changed',
+  ],
+
+  'the timer during a hold': [{ hold, config: approvedPlans, approval }, 'held'],
+  'the timer resuming during a hold': [{ hold, run: pausedForWindow }, 'held'],
+  'the timer and a run that waits for an operator': [{ run: pausedForOperator }, 'needs-operator'],
+  'the timer and a pause without a reason': [{ run: { phase: 'paused', plan } }, 'needs-operator'],
+  'the timer and a run that waits for its window': [{ run: pausedForWindow, config: approvedPlans }, 'admit'],
+  'the timer and a run that is being cancelled': [{ run: { ...pausedForOperator, cancelling: {} } }, 'admit'],
+  'the timer and an interrupted run that paused earlier': [{ run: { ...pausedForOperator, ...running } }, 'admit'],
+  'an operator resuming': [{ trigger: operator, run: pausedForOperator, findings: undefined, plan: undefined }, 'admit'],
+
+  'an operator resuming an unplanned timer run without an approval': [
+    { trigger: operator, config: approvedPlans, run: { ...running, trigger: 'timer', approved: digest } },
+    'blocked',
+  ],
+  'an operator resuming an unplanned timer run with its approval': [
+    { trigger: operator, config: approvedPlans, approval, run: { ...running, trigger: 'timer' } },
+    'admit',
+  ],
+  'the timer resuming an unplanned run of an operator': [{ config: approvedPlans, run: running }, 'admit'],
+  'an unplanned run that was begun for this plan': [{ config: approvedPlans, run: { ...running, approved: digest } }, 'admit'],
+  'an unplanned run that was begun for another plan': [{ run: { ...running, approved: digest }, plan: withReboot }, 'plan-changed'],
+};
+for (const [what, [request, kind]] of Object.entries(verdicts))
+  test(`answers ${kind} to ${what}`, () => assert.equal(decide(request).kind, kind));
+
+test('passes on the hold, the requested digest and the findings', () => {
+  assert.deepEqual(decide({ hold }), { kind: 'held', hold });
+  assert.deepEqual(decide({ trigger: { ...operator, plan: '0123456789ab' } }), { kind: 'plan-changed', requested: '0123456789ab' });
+  assert.deepEqual(decide({ trigger: operator, findings: [warning, blocker] }), { kind: 'blocked', findings: [warning, blocker] });
+  assert.deepEqual(decide({ findings: [warning, aptBusy] }), { kind: 'blocked', findings: [warning, aptBusyBlocker] });
+});
+
+test('takes the origin of a resumed run from its journal', () => {
+  assert.deepEqual(getOrigin(timer, running), { kind: 'operator' });
+  assert.deepEqual(getOrigin(timer, { ...running, approved: digest }), { kind: 'operator', plan: digest });
+  assert.deepEqual(getOrigin(operator, { ...running, trigger: 'timer' }), { kind: 'timer' });
+});
+
+test('says how to approve, and what has changed since an approval', () => {
+  const refusal = {
+    check: 'approval',
+    severity: 'blocker',
+    subject: 'cluster',
+    next: 'look at the plan: proxroll plan; then: proxroll approve 6997dc66aed2',
+  };
+  assert.deepEqual(decide({ config: approvedPlans, findings: [warning] }), {
+    kind: 'blocked',
+    findings: [warning, { ...refusal, what: 'no plan is approved for the timer', seen: '' }],
+  });
+  assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: otherPackages } }), {
+    kind: 'blocked',
+    findings: [
+      { ...refusal, what: 'the cluster is not as it was when plan 0123456789ab was approved', seen: 'gone: pve2: removes libold1' },
+    ],
+  });
+});
+
+const waited = (progress: Partial<WaitProgress>): WaitProgress => ({
+  elapsedMs: 0,
+  sinceTransientMs: 0,
+  window: { kind: 'always' },
+  ...progress,
+});
+
+const waits: readonly [what: string, findings: readonly Finding[], Partial<WaitProgress>, Verdict][] = [
+  ['a backup', [warning, backup], {}, { kind: 'wait', findings: [backup], isTransient: true, remainingMs: 7_200_000 }],
+  ['a busy apt', [aptBusy], {}, { kind: 'wait', findings: [aptBusyBlocker], isTransient: true, remainingMs: 7_200_000 }],
+  [
+    'a backup with another blocker',
+    [backup, blocker],
+    { elapsedMs: 119 * minuteMs, sinceTransientMs: 5 * minuteMs },
+    { kind: 'wait', findings: [backup, blocker], isTransient: true, remainingMs: 60_000 },
+  ],
+  ['a backup at the deadline', [warning, backup], { elapsedMs: 120 * minuteMs }, { kind: 'blocked', findings: [warning, backup] }],
+  ['a busy apt at the deadline', [aptBusy], { elapsedMs: 121 * minuteMs }, { kind: 'blocked', findings: [aptBusyBlocker] }],
+  [
+    'a backup near the end of the window',
+    [backup],
+    { window: { kind: 'open', leftMinutes: 10 } },
+    { kind: 'wait', findings: [backup], isTransient: true, remainingMs: 600_000 },
+  ],
+  ['a backup outside the window', [backup], { window: { kind: 'closed', opensInMinutes: 1 } }, { kind: 'blocked', findings: [backup] }],
+  [
+    'another blocker just after a backup',
+    [blocker],
+    { elapsedMs: 30 * minuteMs, sinceTransientMs: 30_000 },
+    { kind: 'wait', findings: [blocker], isTransient: false, remainingMs: 90_000 },
+  ],
+  ['another blocker after two minutes', [blocker], { sinceTransientMs: 120_000 }, { kind: 'blocked', findings: [blocker] }],
+  ['a warning', [warning], {}, { kind: 'admit' }],
+];
+for (const [what, findings, progress, verdict] of waits)
+  test(`answers ${verdict.kind} to a timer that can wait and meets ${what}`, () =>
+    assert.deepEqual(decide({ findings, wait: waited(progress) }), verdict));
+
+test('never makes an operator wait', () => {
+  assert.deepEqual(decide({ trigger: operator, findings: [backup], wait: waited({}) }), { kind: 'blocked', findings: [backup] });
+});
