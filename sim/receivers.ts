@@ -114,6 +114,8 @@ export function simNtfy(token?: string): SimReceiver {
       if (pathname !== '/') return json(200, { event: 'message', message: request.body });
       const parsed = ntfyBody.safeParse(parsedJson(request));
       if (!parsed.success) return json(400, { code: 40017, http: 400, error: 'invalid request: body must be message JSON' });
+      if (Buffer.byteLength(parsed.data.message ?? '') >= 4096)
+        return json(400, { code: 40014, http: 400, error: 'invalid request: attachments not allowed' });
       kept.push({ title: parsed.data.title ?? '', text: parsed.data.message ?? '', body: parsed.data });
       return json(200, { id: 'sPs71M8A2T28', time: 1, event: 'message', ...parsed.data });
     },

@@ -7,8 +7,8 @@ import type { Delivery, NtfyReceiver } from '../model/receiver.ts';
 import type { HttpAnswer, HttpRequest } from '../ports/http.ts';
 import { answeredJson, cutTo, deliveryOf, jsonPost, probe } from './web-service.ts';
 
-/** In bytes. A longer message becomes an attachment, or is refused. */
-const longestMessage = 4096;
+/** In bytes. ntfy takes a message of 4096 bytes or more for an attachment, which a default server refuses. */
+const longestMessage = 4095;
 const longestTitle = 250;
 /** Source: ntfy's server/actions.go. */
 const mostActions = 3;

@@ -152,7 +152,12 @@ describe('ntfy', async () => {
   test('a message beyond its limits must be kept as a message', async () => {
     assert.deepEqual(await deliver(receiver, huge, post), { kind: 'delivered' });
     const { message: text } = ntfy.kept.at(-1)?.body as { message: string };
-    assert.ok(Buffer.byteLength(text) <= 4096 && text.endsWith('…') && !text.includes('\ufffd'));
+    assert.ok(Buffer.byteLength(text) <= 4095 && text.endsWith('…') && !text.includes('\ufffd'));
+  });
+
+  test('cuts a long ASCII message below the size that ntfy takes for an attachment', async () => {
+    assert.deepEqual(await deliver(receiver, { ...message, text: 'x'.repeat(9000) }, post), { kind: 'delivered' });
+    assert.equal(Buffer.byteLength(ntfy.kept.at(-1)?.text ?? ''), 4095);
   });
 
   test('429 and 500 must pass, a wrong token must not', async () => {
