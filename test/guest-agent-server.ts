@@ -21,6 +21,8 @@ export interface Agent {
   readonly answers: () => boolean;
   /** Whoever asked before has not read its answer to the end: the rest comes first. */
   readonly left?: () => string;
+  /** Why it refuses this command, if it does. A backup freezes the file systems; some distributions forbid `guest-exec`. */
+  readonly refuses?: (command: string) => 'frozen' | 'forbidden' | undefined;
 }
 
 interface Question {
@@ -38,7 +40,12 @@ export async function serveAgent(path: string, agent: Agent): Promise<Server> {
   const programs = new Map<number, Ended | 'runs'>();
   let lastPid = 1000;
   const answer = ({ execute, arguments: given = {} }: Question): object => {
+    const refusal = agent.refuses?.(execute);
+    if (refusal !== undefined && execute.startsWith('guest-exec'))
+      return { error: { class: 'CommandNotFound', desc: `Command ${execute} has been disabled` } };
     switch (execute) {
+      case 'guest-fsfreeze-status':
+        return { return: refusal === 'frozen' ? 'frozen' : 'thawed' };
       case 'guest-sync':
         return { return: given.id };
       case 'guest-exec': {

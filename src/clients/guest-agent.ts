@@ -17,6 +17,11 @@ export type AgentSaid =
   /** Nothing was run: the VM is down or elsewhere, or its agent does not answer. */
   | { readonly kind: 'refused'; readonly why: string };
 
+const frozen: AgentSaid = {
+  kind: 'refused',
+  why: 'its file systems are frozen for a backup or snapshot; if none is running, thaw them on its node: qm guest cmd VMID fsfreeze-thaw',
+};
+
 export const programSchema = z.looseObject({
   pid: maybe(foreignNumber),
   exited: maybe(foreignFlag),
@@ -31,6 +36,7 @@ export const programSchema = z.looseObject({
 /** The output of `qm guest exec`, whose exit code says nothing about the program's. Source: recordings `qm-guest-exec`. */
 export function agentAnswer({ exitCode, stdout, stderr, tookMs }: Answer): AgentSaid {
   const parsed = programSchema.safeParse(jsonIn(stdout));
+  if (exitCode !== 0 && stderr.includes('guest-exec has been disabled: the agent is in frozen state')) return frozen;
   if (exitCode !== 0 || !parsed.success)
     return { kind: 'refused', why: causeIn(stderr) || stdout.trim() || `qm ended with exit code ${exitCode}` };
   return ofProgram(parsed.data, asPrinted, tookMs);
@@ -72,6 +78,9 @@ function causeIn(stderr: string): string {
  * `guest-sync` must be answered first: otherwise an agent that is down would run the program once it is back. Before that answer, the unread rest of
  * an older one may arrive, however long. Prints `begun` as soon as the program runs, and at the end one word for the result, with the agent's
  * answer. Perl is on every node, because Proxmox VE is written in it.
+ *
+ * While a backup or snapshot has the file systems frozen, the agent refuses `guest-exec` and `guest-exec-status` in the same words as when they are
+ * forbidden. The program then waits for the thaw. One refusal after "thawed" proves nothing, because the thaw may have come just before the question.
  */
 const program = `
 use strict;
@@ -107,14 +116,23 @@ sub ask {
   print $socket $question;
   return $line->();
 }
-my $said = eval { ask(join '', <STDIN>) } or print($@), exit;
+my $order = join '', <STDIN>;
+my ($said, $thawed);
+while (1) {
+  $said = eval { ask($order) } or print($@), exit;
+  last if $said !~ /has been disabled/ || $thawed;
+  $thawed = (eval { ask(qq({"execute":"guest-fsfreeze-status"}\\n)) } // '"frozen"') !~ /"frozen"/;
+  next if $thawed;
+  print("frozen\\n"), exit if time + 1 >= $end;
+  select undef, undef, undef, 0.5;
+}
 my ($pid) = $said =~ /"pid": ?(\\d+)/ or print("refused $said"), exit;
 print "begun\\n";
 for (my $pause = 0.03; time < $end; $pause *= 1.5) {
   select undef, undef, undef, $pause < 1 ? $pause : 1;
   $said = eval { ask(qq({"execute":"guest-exec-status","arguments":{"pid":$pid}}\\n)) };
   print($@), exit if $@ eq "long\\n";
-  next if !defined $said;
+  next if !defined $said || $said =~ /^\\{"error".*has been disabled/;
   print("forgotten\\n"), exit if $said !~ /"exited"/;
   print("ended $said"), exit if $said =~ /"exited": ?true/;
 }
@@ -159,6 +177,7 @@ export function socketAnswer({ stdout, tookMs }: Answer): AgentSaid | undefined 
       ? { kind: 'forgotten' }
       : ofProgram(data.return, (text) => Buffer.from(text, 'base64').toString('utf8'), tookMs);
   }
+  if (word === 'frozen') return frozen;
   if (word === 'long') return { kind: 'cut' };
   if (word === 'late') return { kind: 'goes-on' };
   if (begun || word === 'forgotten') return { kind: 'forgotten' };
