@@ -16,6 +16,8 @@ interface Device {
   /** What `cat /proc/uptime` prints. */
   readonly uptime: () => string;
   readonly reboot: () => void;
+  /** Like an old dropbear, it signs only with SHA-1. */
+  readonly isOld?: boolean;
 }
 
 export interface ServedDevice {
@@ -27,43 +29,47 @@ export interface ServedDevice {
 export const deviceKey = ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 }).private;
 
 /** As controllers tell it. */
-export function deviceFingerprint(): string {
+export function deviceFingerprint(hash: 'md5' | 'sha256' = 'md5'): string {
   const key = ssh2.utils.parseKey(deviceKey);
   if (key instanceof Error) throw key;
+  if (hash === 'sha256') return `SHA256:${createHash('sha256').update(key.getPublicSSH()).digest('base64').slice(0, 43)}`;
   return (createHash('md5').update(key.getPublicSSH()).digest('hex').match(/../g) ?? []).join(':');
 }
 
-export async function serveDevice({ address, port = 0, user, password, uptime, reboot }: Device): Promise<ServedDevice> {
+export async function serveDevice({ address, port = 0, user, password, uptime, reboot, isOld }: Device): Promise<ServedDevice> {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-device-'));
   const [uptimeFile, order] = [join(folder, 'uptime'), join(folder, 'order')];
   writeFileSync(join(folder, 'cat'), `#!/bin/sh\nexec /bin/cat '${uptimeFile}'\n`, { mode: 0o755 });
   writeFileSync(join(folder, 'reboot'), `#!/bin/sh\n: >'${order}'\n`, { mode: 0o755 });
-  const server = new ssh2.Server({ hostKeys: [deviceKey] }, (client) => {
-    client.on('error', () => undefined);
-    client.on('authentication', (asked) => {
-      if (asked.method === 'password' && asked.username === user && asked.password === password) asked.accept();
-      else asked.reject(['password']);
-    });
-    client.on('session', (accept) =>
-      accept().on('exec', (acceptExec, _reject, { command }) => {
-        const channel = acceptExec();
-        writeFileSync(uptimeFile, uptime());
-        // Its programs come first.
-        const child = spawn('/bin/sh', ['-c', command.replace('PATH=', `PATH=${folder}:`)], { stdio: 'pipe' });
-        channel.pipe(child.stdin);
-        child.stdin.on('error', () => undefined);
-        child.stdout.on('data', (chunk: Buffer) => channel.write(chunk));
-        child.stderr.on('data', (chunk: Buffer) => channel.stderr.write(chunk));
-        child.on('close', (code) => {
-          channel.exit(code ?? 255);
-          channel.end();
-          if (!existsSync(order)) return;
-          rmSync(order);
-          reboot();
-        });
-      }),
-    );
-  });
+  const server = new ssh2.Server(
+    { hostKeys: [deviceKey], ...(isOld === true ? { algorithms: { serverHostKey: ['ssh-rsa'] } } : {}) },
+    (client) => {
+      client.on('error', () => undefined);
+      client.on('authentication', (asked) => {
+        if (asked.method === 'password' && asked.username === user && asked.password === password) asked.accept();
+        else asked.reject(['password']);
+      });
+      client.on('session', (accept) =>
+        accept().on('exec', (acceptExec, _reject, { command }) => {
+          const channel = acceptExec();
+          writeFileSync(uptimeFile, uptime());
+          // Its programs come first.
+          const child = spawn('/bin/sh', ['-c', command.replace('PATH=', `PATH=${folder}:`)], { stdio: 'pipe' });
+          channel.pipe(child.stdin);
+          child.stdin.on('error', () => undefined);
+          child.stdout.on('data', (chunk: Buffer) => channel.write(chunk));
+          child.stderr.on('data', (chunk: Buffer) => channel.stderr.write(chunk));
+          child.on('close', (code) => {
+            channel.exit(code ?? 255);
+            channel.end();
+            if (!existsSync(order)) return;
+            rmSync(order);
+            reboot();
+          });
+        }),
+      );
+    },
+  );
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, address, resolve);

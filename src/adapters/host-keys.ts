@@ -18,7 +18,7 @@ export interface KnownKeys {
   readonly files: readonly string[];
   readonly trusted: readonly HostKey[];
   readonly revoked: readonly HostKey[];
-  /** An MD5 fingerprint from elsewhere; missing if a file knows the host. */
+  /** An MD5 or SHA256 fingerprint from elsewhere; missing if a file knows the host. */
   readonly told?: string;
   readonly advice: Advice;
 }
@@ -65,11 +65,15 @@ export async function knownHostKeys(node: string, files: HostKeyFiles = clusterH
   };
 }
 
-/** The algorithms to offer, so that the host shows a known key. SHA-1 signatures (`ssh-rsa`) are never used. */
-export function hostKeyAlgorithms({ trusted, told }: KnownKeys): readonly ServerHostKeyAlgorithm[] {
+/**
+ * The algorithms to offer, so that the host shows a known key.
+ *
+ * @param allowSha1 also offers `ssh-rsa`, after the better RSA signatures. The firmware of older network devices knows nothing else.
+ */
+export function hostKeyAlgorithms({ trusted, told }: KnownKeys, allowSha1 = false): readonly ServerHostKeyAlgorithm[] {
   // Controllers tell the oldest key of a device.
-  if (told !== undefined) return Object.values(ALGORITHMS).reverse().flat();
-  return Object.entries(ALGORITHMS).flatMap(([type, algorithms]) => (trusted.some((key) => key.type === type) ? algorithms : []));
+  const types = told === undefined ? hostKeyTypes.filter((type) => trusted.some((key) => key.type === type)) : [...hostKeyTypes].reverse();
+  return types.flatMap((type) => [...(ALGORITHMS[type] ?? []), ...(allowSha1 && type === 'ssh-rsa' ? ([type] as const) : [])]);
 }
 
 const ALGORITHMS: Readonly<Record<string, readonly ServerHostKeyAlgorithm[]>> = {
@@ -90,7 +94,7 @@ export function whyRefused(known: KnownKeys, shown: Buffer): string | undefined 
   if (trusted.some(({ blob }) => blob.equals(shown))) return undefined;
   if (told !== undefined) {
     const md5 = createHash('md5').update(shown).digest('hex');
-    if (md5 === told.replaceAll(':', '').toLowerCase()) return undefined;
+    if (md5 === told.replaceAll(':', '').toLowerCase() || fingerprint(shown) === told.replace(/=$/, '')) return undefined;
     return `it shows the host key ${fingerprint(shown)}, which is not the one that its controller knows; ${advice.hostKey(node)}`;
   }
   const expected = trusted.map(({ type, blob }) => `${type} ${fingerprint(blob)}`).join(', ');

@@ -14,6 +14,7 @@ interface SshTarget {
   readonly keys: PrivateKeys;
   /** Tried after the keys. */
   readonly password?: string;
+  readonly allowSha1?: boolean;
   readonly connectTimeoutMs: number;
   readonly keepaliveMs: number;
   /** Unanswered keepalives after which the connection counts as lost. */
@@ -57,7 +58,7 @@ export class SshConnection {
 
   static async open(target: SshTarget, signal: AbortSignal): Promise<SshConnection> {
     const { known, keys, user: username, password } = target;
-    const algorithms = hostKeyAlgorithms(known);
+    const algorithms = hostKeyAlgorithms(known, target.allowSha1);
     if (algorithms.length === 0) throw new ConnectFailure('host-key', whyUnknown(known));
     if (keys.usable.length === 0 && password === undefined)
       throw new ConnectFailure('login', `no private key to log in with: ${keys.unusable.join(', ')}`);

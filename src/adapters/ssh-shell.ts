@@ -31,8 +31,10 @@ export interface SshShellOptions {
   readonly keyFiles?: readonly string[];
   readonly hostKeyFiles?: HostKeyFiles;
   readonly password?: string;
-  /** The MD5 fingerprint of a host key that somebody trustworthy told; files that know the host count more. */
+  /** The fingerprint of a host key that somebody trustworthy told; files that know the host count more. */
   readonly toldHostKey?: string;
+  /** Accepts a host key signature with SHA-1. This is only set for network devices. */
+  readonly allowSha1?: boolean;
   readonly port?: number;
   readonly connectTimeoutMs?: number;
   readonly keepaliveMs?: number;
@@ -165,7 +167,7 @@ function optionsFor(device: DeviceLogin | undefined, logins: Logins): Partial<Ss
   const login = logins[device.password ?? ''];
   // A few wrong keys, and a small server lets nobody in.
   const password = login !== undefined && 'password' in login ? { password: login.password, keyFiles: [] } : {};
-  return { elevation: 'none', ...password, ...defined({ toldHostKey: device.hostKey }) };
+  return { elevation: 'none', allowSha1: true, ...password, ...defined({ toldHostKey: device.hostKey }) };
 }
 
 async function openConnection(

@@ -154,7 +154,7 @@ export interface SshWay {
 export interface DeviceLogin {
   /** Where the password is among the logins of the configuration; without one proxroll's own key opens it. */
   readonly password?: string;
-  /** The MD5 fingerprint of its host key, as its controller knows it. */
+  /** The MD5 or SHA256 fingerprint of its host key, as its controller knows it. */
   readonly hostKey?: string;
 }
 

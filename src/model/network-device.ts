@@ -17,7 +17,7 @@ export interface NetworkDevice {
   readonly everyS: number;
   readonly uplink?: string;
   readonly address?: string;
-  /** The MD5 fingerprint of its ssh host key. */
+  /** The MD5 or SHA256 fingerprint of its ssh host key. */
   readonly hostKey?: string;
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { hostKeyAlgorithms } from '../../src/adapters/host-keys.ts';
 import { machineHostKeyFiles } from '../../src/adapters/machine-keys.ts';
 import { machineSsh } from '../../src/adapters/ssh-shell.ts';
 import { systemClock, systemRandom } from '../../src/adapters/system-clock.ts';
@@ -8,6 +9,7 @@ import { ShellFailure, type Host, type ShellFailureKind } from '../../src/ports/
 import { deviceFingerprint, serveDevice, type ServedDevice } from '../device-ssh.ts';
 
 const password = 'only the devices know this';
+const uptime = { argv: ['cat', '/proc/uptime'], deadlineMs: 20_000, effect: 'reads' } as const;
 const reboot = { argv: ['reboot'], deadlineMs: 20_000, effect: 'changes' } as const;
 
 describe('a network device over ssh', () => {
@@ -36,15 +38,38 @@ describe('a network device over ssh', () => {
 
   test('must be entered with the password of the configuration and the host key that its controller knows', async () => {
     const ssh = shell();
-    const uptime = await ssh.run(device(login), { argv: ['cat', '/proc/uptime'], deadlineMs: 20_000, effect: 'reads' });
-    assert.equal(uptime.stdout, '86400.00 80000.00\n');
+    assert.equal((await ssh.run(device(login), uptime)).stdout, '86400.00 80000.00\n');
     assert.equal((await ssh.run(device(login), reboot)).exitCode, 0);
     assert.equal(reboots, 1);
     await ssh.disconnect(device(login));
   });
 
+  test('accepts a SHA256 fingerprint from the controller, with or without padding', async () => {
+    for (const padding of ['', '=']) {
+      const [ssh, host] = [shell(), device({ ...login, hostKey: deviceFingerprint('sha256') + padding })];
+      assert.equal((await ssh.run(host, uptime)).exitCode, 0);
+      await ssh.disconnect(host);
+    }
+  });
+
+  test('logs in to a device that signs only with ssh-rsa', async (t) => {
+    const old = await serveDevice({ address: '127.0.0.1', user: 'admin', password, uptime: () => '1 1\n', reboot: () => {}, isOld: true });
+    t.after(() => old.close());
+    const host: Host = { name: 'attic', own: false, ssh: { user: 'admin', address: '127.0.0.1', port: old.port, device: login } };
+    const ssh = shell();
+    assert.equal((await ssh.run(host, uptime)).stdout, '1 1\n');
+    await ssh.disconnect(host);
+  });
+
+  test('never offers ssh-rsa to a node or another machine', () => {
+    const trusted = [{ type: 'ssh-rsa', blob: Buffer.alloc(0) }];
+    const known = { node: 'nas', files: [], trusted, revoked: [], advice: { hostKey: String, login: String } };
+    assert.deepEqual(hostKeyAlgorithms(known), ['rsa-sha2-512', 'rsa-sha2-256']);
+  });
+
   const refusals: readonly [what: string, login: DeviceLogin, password: string, kind: ShellFailureKind][] = [
     ['a host key that its controller does not know', { ...login, hostKey: login.hostKey.replace(/^../, 'zz') }, password, 'host-key'],
+    ['another SHA256 fingerprint', { ...login, hostKey: `SHA256:${'A'.repeat(43)}` }, password, 'host-key'],
     ['a host key that nobody knows', { password: login.password }, password, 'host-key'],
     ['another password', login, 'another one', 'login'],
   ];

@@ -270,6 +270,18 @@ test('what a controller calls its devices stays one short line, also in the conf
   }
 });
 
+test('takes MD5 and SHA256 fingerprints of host keys, and nothing else', async () => {
+  const fingerprints = ['9B:5e:00:12:34:56:78:9a:bc:de:f0:12:34:56:78:9a', `SHA256:${'aB3+/'.repeat(8)}xyz`];
+  const data = [...fingerprints, 'SHA256:short', ''].map((fingerprint, index) => {
+    return { mac: `00:11:22:00:00:0${index}`, type: 'usw', adopted: true, state: 1, x_ssh_hostkey_fingerprint: fingerprint };
+  });
+  const devices = await devicesOf(answering(JSON.stringify({ meta: { rc: 'ok' }, data })));
+  assert.deepEqual(
+    devices.map(({ hostKey }) => hostKey),
+    [...fingerprints, undefined, undefined],
+  );
+});
+
 test('a MAC address or a version that is none is refused, and the field is named', async () => {
   const own = { mac: '00:11:22:00:00:01', type: 'usw', adopted: true, state: 1, version: '7.0.1', upgradable: true };
   for (const odd of [{ mac: "x': {}" }, { version: '7\n8' }, { upgrade_to_firmware: '--x' }, { uplink: { uplink_mac: 'x' } }]) {

@@ -98,7 +98,7 @@ function deviceIn(one: Row, macs: ReadonlySet<string>): NetworkDevice {
     condition: conditionOf(one),
     ...defined({ version, startedAtS, seenAtS: one.last_seen, uplink }),
     ...(one.ip === undefined || isIP(one.ip) === 0 ? {} : { address: one.ip }),
-    ...(/^([0-9a-f]{2}:){15}[0-9a-f]{2}$/i.test(hostKey) ? { hostKey } : {}),
+    ...(/^(([0-9a-fA-F]{2}:){15}[0-9a-fA-F]{2}|SHA256:[A-Za-z0-9+/]{43}=?)$/.test(hostKey) ? { hostKey } : {}),
     ...(one.upgradable === true && newer !== undefined && version !== undefined && isNewer(newer, version) ? { newer } : {}),
     // They report every 23 to 60 s.
     everyS: Math.min(Math.max(one.next_interval ?? 30, 1), 120),
