@@ -97,15 +97,31 @@ export function minuteOf(text: string): number | undefined {
 export function windowNow(windows: readonly MaintenanceWindow[], nowMs: number, timeZone: string): WindowNow {
   if (windows.length === 0) return { kind: 'always' };
   const wallClock = weekMinutes(timeZone);
-  const now = wallClock(nowMs);
-  if (!isOpen(windows, now)) {
-    for (let wait = 1; wait <= 7 * dayMinutes; wait += 1) if (isOpen(windows, now + wait)) return { kind: 'closed', opensInMinutes: wait };
-    return { kind: 'closed', opensInMinutes: 7 * dayMinutes };
-  }
+  if (!isOpen(windows, wallClock(nowMs)))
+    return { kind: 'closed', opensInMinutes: minutesUntilOpen(windows, (minutes) => wallClock(nowMs + minutes * 60_000)) };
   // In real time: the wall clock may skip an hour.
   let left = 1;
   while (left < 7 * dayMinutes && isOpen(windows, wallClock(nowMs + left * 60_000))) left += 1;
   return { kind: 'open', leftMinutes: left };
+}
+
+/** A weekly window inside the hour that summer time skips opens only in the week after. */
+const maxWaitMinutes = 15 * dayMinutes;
+
+/**
+ * Counts real minutes. Reading the wall clock of a zone is slow, so it is read once an hour, and every minute only in an hour in which it is changed.
+ *
+ * @param wallClockIn gives the minute of the week after so many real minutes.
+ */
+function minutesUntilOpen(windows: readonly MaintenanceWindow[], wallClockIn: (minutes: number) => number): number {
+  for (let hour = 0, start = wallClockIn(0); hour < maxWaitMinutes; hour += 60) {
+    const end = wallClockIn(hour + 60);
+    const isSteady = end === (start + 60) % (7 * dayMinutes);
+    for (let minute = 1; minute <= 60; minute += 1)
+      if (isOpen(windows, isSteady ? start + minute : wallClockIn(hour + minute))) return hour + minute;
+    start = end;
+  }
+  return maxWaitMinutes;
 }
 
 function isOpen(windows: readonly MaintenanceWindow[], minute: number): boolean {

@@ -57,9 +57,6 @@ export function windowOf(config: Config, nowMs: number): WindowNow {
 
 /** The first moment from now on at which a window is open; now if one is, or if there are none. */
 export function nextOpeningMs(config: Config, nowMs: number): number {
-  let atMs = nowMs;
-  // The wait is counted on the wall clock; if that is changed meanwhile, the first answer is an hour early.
-  for (let window = windowOf(config, atMs); window.kind === 'closed'; window = windowOf(config, atMs))
-    atMs = Math.floor(atMs / 60_000 + window.opensInMinutes) * 60_000;
-  return atMs;
+  const window = windowOf(config, nowMs);
+  return window.kind === 'closed' ? Math.floor(nowMs / 60_000 + window.opensInMinutes) * 60_000 : nowMs;
 }
