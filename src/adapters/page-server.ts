@@ -2,11 +2,9 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { PageAnswer, PageRequest } from '../page/request.ts';
+import { ConnectionTracker, defaultLimits, type ConnectionLimits } from './page-connections.ts';
 
 const longestBody = 4096;
-const mostConnections = 100;
-/** For a request, and before it for the first byte. */
-const patienceMs = 10_000;
 /** The first byte of every TLS connection. */
 const handshake = 22;
 
@@ -23,6 +21,7 @@ export async function servePage(
   certificate: { readonly key: string; readonly cert: string },
   answer: (request: PageRequest) => Promise<PageAnswer>,
   onBug: (error: unknown) => void,
+  limits: ConnectionLimits = defaultLimits,
 ): Promise<PageServer> {
   const [{ createServer }, { createServer: createPlain }, { createServer: createDoor }] = await Promise.all([
     import('node:https'),
@@ -31,39 +30,42 @@ export async function servePage(
   ]);
   let underWay = 0;
   let lastAtMs = performance.now();
-  const secure = createServer(
-    { ...certificate, minVersion: 'TLSv1.2', requestTimeout: patienceMs, handshakeTimeout: patienceMs },
-    (request, response) => {
-      underWay += 1;
-      response.once('close', () => {
-        underWay -= 1;
-        lastAtMs = performance.now();
-      });
-      respond(request, response, answer).catch((error: unknown) => {
+  const connections = new ConnectionTracker(limits);
+  const secure = createServer({ ...certificate, minVersion: 'TLSv1.2' }, (request, response) => {
+    const { socket: client } = request;
+    underWay += 1;
+    response.once('close', () => connections.awaitNextRequest(client));
+    const handle = async (): Promise<void> => {
+      const body = await readBody(request);
+      if (body === 'too-long') response.writeHead(413, { connection: 'close' }).end();
+      else if (body !== 'aborted') await connections.whileAnswering(client, () => respond(request, body.text, response, answer));
+    };
+    void handle()
+      .catch((error: unknown) => {
         onBug(error);
         if (!response.headersSent) response.writeHead(500, { 'content-type': 'text/plain' });
         response.end('This page has failed. The reason is in the log of its node: journalctl -u proxroll-page\n');
+      })
+      .finally(() => {
+        underWay -= 1;
+        lastAtMs = performance.now();
       });
-    },
-  );
+  });
   // People type http://, and some leave it away.
-  const plain = createPlain({ requestTimeout: patienceMs }, ({ headers: { host = '' }, url = '/' }, response) => {
+  const plain = createPlain(({ headers: { host = '' }, url = '/' }, response) => {
     const isAddress = /^[\w.:[\]-]+$/.test(host) && url.startsWith('/');
     response.writeHead(isAddress ? 301 : 400, { connection: 'close', ...(isAddress ? { location: `https://${host}${url}` } : {}) }).end();
   });
-  const open = new Set<Socket>();
   const server = createDoor((socket: Socket) => {
-    open.add(socket);
-    const giveUp = (): void => void socket.destroy();
-    socket.once('close', () => open.delete(socket)).once('error', giveUp);
-    socket.setTimeout(patienceMs, giveUp).once('data', (first: Buffer) => {
-      socket.setTimeout(0).off('timeout', giveUp).pause().unshift(first);
+    socket.on('error', () => socket.destroy());
+    if (!connections.admit(socket)) return;
+    socket.once('data', (first: Buffer) => {
+      socket.pause().unshift(first);
       if (first[0] === handshake) return secure.emit('connection', socket);
       plain.emit('connection', socket);
       return socket.resume();
     });
   });
-  server.maxConnections = mostConnections;
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(socket, resolve);
@@ -82,7 +84,7 @@ export async function servePage(
         );
       }),
     close: () => {
-      for (const socket of open) socket.destroy();
+      connections.closeAll();
       return new Promise((resolve) => server.close(() => resolve()));
     },
   };
@@ -90,14 +92,10 @@ export async function servePage(
 
 async function respond(
   request: IncomingMessage,
+  body: string,
   response: ServerResponse,
   answer: (request: PageRequest) => Promise<PageAnswer>,
 ): Promise<void> {
-  const body = await bodyOf(request);
-  if (body === undefined) {
-    response.writeHead(413, { connection: 'close' }).end();
-    return;
-  }
   const headers = Object.fromEntries(
     Object.entries(request.headers).map(([name, value]) => [name, Array.isArray(value) ? value.join(', ') : value]),
   );
@@ -114,22 +112,35 @@ async function respond(
     return;
   }
   const gone = new AbortController();
-  response.once('close', () => gone.abort());
-  response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store', 'x-accel-buffering': 'no' });
+  // A pipelined response gets no event of its own when the connection closes.
+  request.socket.once('close', () => gone.abort());
+  // A client that has left during the login check causes no further event.
+  if (request.socket.destroyed) return;
+  response.writeHead(200, {
+    connection: 'close',
+    'content-type': 'text/event-stream',
+    'cache-control': 'no-store',
+    'x-accel-buffering': 'no',
+  });
   await answered.live((event, data) => {
     response.write(`event: ${event}\n${data.replaceAll(/^/gm, 'data: ')}\n\n`);
   }, gone.signal);
   response.end();
 }
 
-/** @returns nothing if it is too long */
-async function bodyOf(request: IncomingMessage): Promise<string | undefined> {
+async function readBody(request: IncomingMessage): Promise<{ readonly text: string } | 'too-long' | 'aborted'> {
   const chunks: Buffer[] = [];
   let bytes = 0;
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    bytes += chunk.length;
-    if (bytes > longestBody) return undefined;
-    chunks.push(chunk);
+  try {
+    for await (const chunk of request as AsyncIterable<Buffer>) {
+      bytes += chunk.length;
+      if (bytes > longestBody) return 'too-long';
+      chunks.push(chunk);
+    }
+  } catch (error) {
+    // The client has disconnected, or its deadline has passed.
+    if ((error as NodeJS.ErrnoException).code === 'ECONNRESET') return 'aborted';
+    throw error;
   }
-  return Buffer.concat(chunks).toString('utf8');
+  return { text: Buffer.concat(chunks).toString('utf8') };
 }
