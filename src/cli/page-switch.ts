@@ -1,7 +1,8 @@
 /** Turns the page in the browser on and off on this node. */
 import type { At } from '../clients/at.ts';
 import { CommandFailed } from '../clients/at.ts';
-import { isFilteredQuery, pageStateQuery, startPage, stopPage } from '../clients/service.ts';
+import { firewallEnabledQuery, hasManagementSetQuery, localNetworkQuery } from '../clients/firewall.ts';
+import { pageStateQuery, startPage, stopPage } from '../clients/service.ts';
 import { askMembers } from '../clients/pmxcfs.ts';
 import { ask, attempt } from '../clients/query.ts';
 import { defined } from '../model/defined.ts';
@@ -35,9 +36,17 @@ export async function turnPageOn(own: At, http: Http, set: string): Promise<Page
     await stopPage(own);
     throw new Refused('the page does not answer, so it was turned off again', silence, next);
   }
-  const [facts, { ownNode }, isFiltered] = await Promise.all([pageFacts(own, set), askMembers(own), attempt(own, isFilteredQuery)]);
-  const rule = `pvesh create /nodes/${ownNode}/firewall/rules --type in --action ACCEPT --proto tcp --dport ${pagePort} --enable 1`;
-  return { ...facts, ...defined({ rule: valueOr(isFiltered, false) ? rule : undefined, silence: await silenceAt(http, facts.address) }) };
+  const [facts, rule] = await Promise.all([pageFacts(own, set), suggestFirewallRule(own)]);
+  return { ...facts, ...defined({ rule, silence: await silenceAt(http, facts.address) }) };
+}
+
+/** Returns the command that admits to the page whom the firewall admits to the web interface, or nothing if the firewall is off. */
+async function suggestFirewallRule(own: At): Promise<string | undefined> {
+  if (!valueOr(await attempt(own, firewallEnabledQuery), false)) return undefined;
+  const [{ ownNode }, hasManagementSet] = await Promise.all([askMembers(own), attempt(own, hasManagementSetQuery)]);
+  // The firewall adds the local network to the set by itself. Proxmox VE rejects the placeholder, so pasting it opens nothing.
+  const source = valueOr(hasManagementSet, false) ? '+management' : valueOr(await attempt(own, localNetworkQuery), 'YOUR_NETWORK');
+  return `pvesh create /nodes/${ownNode}/firewall/rules --type in --action ACCEPT --source ${source} --proto tcp --dport ${pagePort} --enable 1`;
 }
 
 async function webAddress(own: At, set: string): Promise<string> {

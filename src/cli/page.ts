@@ -64,7 +64,9 @@ function onText({ address, silence, rule }: PageFacts, isGuessed: boolean): stri
       : isGuessed
         ? [`If that is another one, ${toSet}. Links of messages have it then, too.`]
         : []),
-    ...(rule === undefined ? [] : ['', 'The firewall of Proxmox VE is on. This lets browsers through:', `  ${rule}`]),
+    ...(rule === undefined
+      ? []
+      : ['', 'The Proxmox VE firewall is on. This rule admits your management network; change --source for another:', `  ${rule}`]),
     '',
     'For the Notes of the datacenter, so that everybody finds it:',
     `  [Updates of this cluster](${address})`,

@@ -1,6 +1,6 @@
 /** proxroll's own units: the service, its timer, and the page in the browser. */
 import { mustRun, changes, reads, deadlines, type At } from './at.ts';
-import { answerQuery, filledLines, textQuery, unparsable, partsOf, type Query } from './query.ts';
+import { answerQuery, filledLines, textQuery, unparsable, type Query } from './query.ts';
 import { propertiesIn } from './systemd.ts';
 
 const service = 'proxroll.service';
@@ -95,9 +95,3 @@ export async function stopPage(at: At): Promise<void> {
     changes(deadlines.file, 'find', ...itsFiles, '-exec', 'chmod', 'g=,g-s', '{}', '+', '-exec', 'chgrp', 'root', '{}', '+'),
   );
 }
-
-/** Whether Proxmox VE's firewall filters on this cluster. Source: `pve-firewall status` in PVE/Service/pve_firewall.pm. */
-export const isFilteredQuery: Query<boolean> = textQuery(
-  reads(deadlines.pvesh, 'pve-firewall', 'status'),
-  (text, source) => partsOf(text, /^Status: (enabled|disabled)\//m, 'Status', source)[0] === 'enabled',
-);

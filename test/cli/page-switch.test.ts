@@ -8,7 +8,10 @@ import { AService } from './a-service.ts';
 const page: SimService = () => ({ status: 401, headers: {}, body: '' });
 
 /** @param refusal of systemd, when the sockets are to be started */
-async function node(services: Readonly<Record<string, SimService>>, { firewall = 'disabled', refusal = '', config = '{}' } = {}) {
+async function node(
+  services: Readonly<Record<string, SimService>>,
+  { firewall = 'disabled', refusal = '', config = '{}', ipsets = '[]', localnet = '' } = {},
+) {
   let isOn = false;
   const typed: string[] = [];
   const service = await AService.make({
@@ -25,6 +28,8 @@ async function node(services: Readonly<Record<string, SimService>>, { firewall =
           if (line.startsWith('systemctl show proxroll-page.socket'))
             return answer(`ActiveState=${isOn ? 'active' : 'inactive'}\nUnitFileState=${isOn ? 'enabled' : 'disabled'}\n`);
           if (line === 'pve-firewall status') return answer(`Status: ${firewall}/running\n`);
+          if (line === 'pve-firewall localnet') return answer(`local hostname: pve1\nnetwork auto detect: 10.0.0.0/24\n${localnet}\n`);
+          if (line.startsWith('pvesh get /cluster/firewall/ipset')) return answer(ipsets);
           if (!/proxroll-page/.test(line)) return undefined;
           typed.push(line.split(' ').slice(0, 2).join(' '));
           if (line.startsWith('systemctl enable')) isOn = refusal === '';
@@ -58,6 +63,20 @@ test('the page must be turned on with its address, the line for the Notes and th
   await calls('off');
   assert.deepEqual(JSON.parse((await calls('--json')).out), { on: false });
 });
+
+for (const [source, ipsets, localnet] of [
+  ['10.0.0.0/24', '[{"name":"backup"}]', 'using detected local_network: 10.0.0.0/24'],
+  ['2001:db8::/64', '[]', 'using user defined local_network: 2001:db8::/64'],
+  ['+management', '[{"name":"management","digest":"0a"}]', 'using detected local_network: 10.0.0.0/24'],
+  ['YOUR_NETWORK', 'not JSON', 'using detected local_network: 10.0.0.0/24; reboot'],
+] as const)
+  test(`limits the suggested firewall rule to the source ${source}`, async () => {
+    const { calls } = await node({ [here]: page }, { firewall: 'enabled', ipsets, localnet });
+    assert.equal(
+      (JSON.parse((await calls('on', '--json')).out) as { rule: string }).rule,
+      `pvesh create /nodes/pve1/firewall/rules --type in --action ACCEPT --source ${source} --proto tcp --dport 8016 --enable 1`,
+    );
+  });
 
 test('an address at which nobody answers must be told, while the page stays on', async () => {
   const { out } = await (await node({ [here]: page }, { config: 'web_address: https://pve.example.org\n' })).calls('on');
