@@ -18,7 +18,7 @@ import { readSecrets, secretsInText } from './config/secrets.ts';
 import { defined } from './model/defined.ts';
 import { redactor } from './model/redact.ts';
 import { writtenLike, writtenText } from './model/written-text.ts';
-import { askLogin } from './page/login.ts';
+import { verifyLogin } from './page/login.ts';
 
 /** Set by the build; missing if it runs from its sources. */
 declare const __PROXROLL_VERSION__: string | undefined;
@@ -73,7 +73,7 @@ const entrance: Entrance = {
   page: {
     serve: async () => void (await import('./page-main.ts')),
     readLine: () => firstLine(process.stdin),
-    login: (ticket, from) => askLogin({ http: nodeHttp(), clock }, ticket, from),
+    login: (ticket, from, listResources) => verifyLogin({ http: nodeHttp(), clock }, ticket, from, listResources),
   },
   demo: async (options, watcher) => {
     const { demo } = await import('../sim/demo.ts');

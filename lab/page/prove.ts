@@ -91,8 +91,11 @@ function flat(text: string): string {
 async function givePvedaemon(cluster: LabCluster, root: string): Promise<void> {
   const source = await readFile(new URL('../../test/page/proxmox-login.ts', import.meta.url), 'utf8');
   const { code } = await transform(source, { loader: 'ts', format: 'esm' });
-  const rights = "{ 'anna@pam': { 'Sys.Audit': 1, 'Sys.PowerMgmt': 1, 'Sys.Modify': 1 } }";
-  await writeFile(join(root, 'usr/local/lib/pvedaemon.mjs'), `${code}\nawait proxmoxLogin(${rights}, 3000, 85);\n`);
+  // Like the real one, it lists the guests that exist.
+  const start = `import { readFileSync } from 'node:fs';
+const guests = Object.keys(JSON.parse(readFileSync('/etc/pve/.vmlist', 'utf8')).ids ?? {}).map((vmid) => ({ vmid: Number(vmid) }));
+await proxmoxLogin({ accounts: { 'anna@pam': { '/': administrator } }, guests, port: 85 });`;
+  await writeFile(join(root, 'usr/local/lib/pvedaemon.mjs'), `${code}\n${start}\n`);
   await tellMust(
     cluster,
     `cd /etc/pve/local && openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=pve1 -keyout pve-ssl.key -out pve-ssl.pem 2>/dev/null && chmod 640 pve-ssl.key

@@ -2,7 +2,8 @@
 import { connect } from 'node:net';
 import type { Readable } from 'node:stream';
 
-const longest = 256 * 1024;
+/** The list of 10,000 guests takes up to 900 KB, depending on the length of the node names. */
+const longest = 1024 * 1024;
 
 /** @throws a Node.js system error when nothing listens there */
 export async function askOverSocket(path: string, line: string): Promise<string> {

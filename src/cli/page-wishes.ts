@@ -4,13 +4,13 @@ import { defined } from '../model/defined.ts';
 import { blocks, type Finding } from '../model/finding.ts';
 import { oneLine } from '../model/foreign.ts';
 import { holdLine, holdWords, isOwnText, stillHolds } from '../model/hold.ts';
-import { requestIn, rightFor, type RootFacts, type Wish, type WishAnswer } from '../page/wish.ts';
+import { requestIn, type RootFacts, type Wish, type WishAnswer } from '../page/wish.ts';
 import { dateTime } from '../report/clock-time.ts';
 import { endTexts } from '../report/rehearsal.ts';
 import type { RunState } from '../run/state.ts';
 import type { Actions, PageEdge, Planned } from './actions.ts';
 import { actionsForLater, approveKept } from './approve.ts';
-import { troubleOf } from './errors.ts';
+import { performAuthorized } from './page-authorize.ts';
 import { movedPlan } from './planned-text.ts';
 import { Refused } from './refused.ts';
 import { rehearsed } from './rehearse.ts';
@@ -22,24 +22,13 @@ import { standingRun, unfinishedRun } from './standing-run.ts';
 export async function fulfilWish(session: Session, line: string, login: PageEdge['login']): Promise<WishAnswer> {
   const request = requestIn(line);
   if (request === undefined) return { refused: 'this is nothing that the page can ask for', next: 'reload the page' };
-  const { ticket, from, wish } = request;
-  const who = await login(ticket, from, async () => (await session.control()).listResources());
-  if (who.kind === 'silent')
-    return { refused: 'Proxmox VE does not say whether you may do that', seen: who.why, next: 'try again in a minute' };
-  if (who.kind !== 'person') return { refused: 'Proxmox VE does not confirm your login', next: 'log in there again' };
-  const { name, rights } = who.person;
-  if (!rights.includes(rightFor(wish.wish))) return { refused: `${name} may not do that`, next: 'ask for the right in Proxmox VE' };
-  session.globals = { ...session.globals, caller: name };
-  try {
-    return await fulfil(session, wish);
-  } catch (error) {
-    const { what, seen, next } = troubleOf(error);
-    return { refused: what, ...(seen === '' ? {} : { seen }), next };
-  }
+  return performAuthorized(session, request, login, () => fulfil(session, request.wish));
 }
 
 async function fulfil(session: Session, wish: Wish): Promise<WishAnswer> {
   switch (wish.wish) {
+    case 'resources':
+      return { resources: await (await session.control()).listResources() };
     case 'facts':
       return { facts: await facts(await session.records(), session.entrance.clock.now()) };
     case 'look':

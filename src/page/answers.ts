@@ -15,14 +15,20 @@ import { isOver, type RunState } from '../run/state.ts';
 import type { Viewer } from './buttons.ts';
 import { markOf, readFacts, type Facts, type Seen } from './facts.ts';
 import { closed, page } from './frame.ts';
-import { homeParts } from './home.ts';
-import { keptLogins, ticketIn } from './login.ts';
+import { homeParts, type Parts } from './home.ts';
+import { cacheLogins } from './login-cache.ts';
+import { verifyLogin, type Person } from './login.ts';
+import { describePhase, renderPartialHome, renderPartialPlan, renderPartialReport } from './partial-view.ts';
+import { findMissingPrivileges, formatMissingPrivileges, getVisibility, hasLostVisibility } from './permissions.ts';
 import { planView } from './plan-view.ts';
 import { guards, html, type PageAnswer, type PageRequest } from './request.ts';
+import { cacheResources } from './resource-cache.ts';
 import { rootOf } from './root.ts';
+import { getPlanScope, getRunScope, type Scope } from './scope.ts';
 import { script } from './script.ts';
 import { style } from './style.ts';
-import { wishIn, type WishAnswer, type WishRequest } from './wish.ts';
+import { extractTicket } from './ticket.ts';
+import { wishIn, type Wish, type WishAnswer, type WishRequest } from './wish.ts';
 
 export interface PageWorld {
   readonly store: Store;
@@ -37,6 +43,14 @@ export interface PageWorld {
   readonly api?: string;
 }
 
+/** There is one set of views for accounts that may audit the whole cluster, and one for all others. */
+interface Views {
+  readonly home: (seen: Seen, viewer: Viewer) => Parts;
+  readonly plan: (seen: Seen, viewer: Viewer) => Markup | Promise<Markup>;
+  readonly headline: (state: RunState) => string;
+  readonly report: (run: string, seen: Seen, viewer: Viewer) => Promise<PageAnswer | undefined>;
+}
+
 /** How long something takes is shown anew. */
 const everyMs = 2000;
 /** Whether something was written is looked at. */
@@ -47,7 +61,8 @@ const mostWatchers = 20;
 
 export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise<PageAnswer> {
   const { store, clock, secret } = world;
-  const loginOf = keptLogins(world);
+  const listResources = cacheResources(clock, world.ask);
+  const getLogin = cacheLogins(clock, (ticket, from) => verifyLogin(world, ticket, from, () => listResources(ticket, from)));
   const root = rootOf(world);
   let facts: Facts = {};
   let looked: { readonly atMs: number; readonly mark: string; readonly seen: Promise<Seen> } | undefined;
@@ -60,35 +75,51 @@ export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise
     if (method === 'GET' && path === '/script.js')
       return { status: 200, headers: { ...guards, 'content-type': 'text/javascript' }, body: script };
     const host = hostIn(request.headers['host']);
-    const ticket = ticketIn(request.headers['cookie']);
-    const login = await loginOf(ticket, request.from);
-    if (login.kind !== 'person' || ticket === undefined)
-      return html(
-        login.kind === 'silent' ? 503 : 401,
-        closed(login.kind === 'person' ? 'none' : login.kind, host, login.kind === 'silent' ? login.why : ''),
-      );
-    const viewer: Viewer = { ...login.person, token: tokenFor(login.person.name) };
-    if (!viewer.rights.includes('look')) return html(403, closed('no-right', host, viewer.name));
+    const ticket = extractTicket(request.headers['cookie']);
+    if (ticket === undefined) return html(401, closed('none', host, ''));
+    const login = await getLogin(ticket, request.from);
+    if (login.kind === 'silent') return html(503, closed('silent', host, login.why));
+    if (login.kind !== 'person') return html(401, closed(login.kind, host, ''));
+    const { person } = login;
+    if (getVisibility(person.permissions) === 'none') return html(403, closed('no-right', host, person.name));
+    if (method === 'GET' && path === '/live') return live(ticket, request.from, person);
+    const { seen, viewer, views } = await openView(person, ticket, request.from);
     if (method === 'POST' && path === '/wish') return fulfil(request, viewer, ticket);
     if (method !== 'GET') return html(405, notThere(viewer));
-    if (path === '/') return html(200, home(await seenNow(ticket, request.from), viewer));
-    if (path === '/plan') return html(200, framed('The plan', viewer, await thePlan(await seenNow(ticket, request.from), viewer), path));
-    if (path === '/runs') return html(200, framed('Runs', viewer, runsView((await seenNow(ticket, request.from)).facts), path));
-    if (path === '/live') return live(ticket, request.from, viewer);
+    if (path === '/') return html(200, home(views.home(seen, viewer), viewer));
+    if (path === '/plan') return html(200, framed('The plan', viewer, await views.plan(seen, viewer), path));
+    if (path === '/runs') return html(200, framed('Runs', viewer, runsView(seen.facts, views.headline), path));
     const [, run] = /^\/runs\/(\d{8}-\d{4}-[0-9a-f]{1,8})$/.exec(path) ?? [];
-    const report = run === undefined ? undefined : await reportOf(run, (await seenNow(ticket, request.from)).facts);
+    const report = run === undefined ? undefined : await views.report(run, seen, viewer);
     return report ?? html(404, notThere(viewer));
   };
 
-  function tokenFor(name: string): string {
-    return createHmac('sha256', secret).update(name).digest('hex').slice(0, 32);
+  /** Every route gets its data and its views here, so that none of them decides for itself what an account may see. */
+  async function openView(person: Person, ticket: string, from: string): Promise<{ seen: Seen; viewer: Viewer; views: Views }> {
+    const shared = await seenNow();
+    const viewer: Viewer = {
+      ...person,
+      token: createHmac('sha256', secret).update(person.name).digest('hex').slice(0, 32),
+      findMissing: (action) => findMissingPrivileges(person.permissions, action, getShownScope(action, shared.facts)),
+    };
+    if (getVisibility(person.permissions) !== 'full')
+      return {
+        seen: { ...shared, ...defined({ look: root.look }) },
+        viewer,
+        views: { home: renderPartialHome, plan: renderPartialPlan, headline: describePhase, report: partialReport },
+      };
+    return {
+      seen: { ...shared, ...defined({ root: root.facts(ticket, from), look: root.look, whatIf: root.whatIf }) },
+      viewer,
+      views: { home: homeParts, plan: thePlan, headline: headlineText, report: fullReport },
+    };
   }
 
   /** Shared by all who watch. */
-  async function seenNow(ticket: string, from: string): Promise<Seen> {
+  async function seenNow(): Promise<Seen> {
     const mark = await markNow();
     if (looked?.mark === mark && clock.elapsed() - looked.atMs < everyMs / 2) return looked.seen;
-    const seen = look(ticket, from);
+    const seen = look();
     looked = { atMs: clock.elapsed(), mark, seen };
     return seen;
   }
@@ -106,11 +137,11 @@ export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise
     }
   }
 
-  async function look(ticket: string, from: string): Promise<Seen> {
+  async function look(): Promise<Seen> {
     facts = await readFacts(store, facts);
     const isUnfinished = facts.run !== undefined && !isOver(facts.run.state);
     const isCarried = isUnfinished && (await world.isCarried());
-    return { nowMs: clock.now(), facts, isCarried, ...defined({ root: root.facts(ticket, from), look: root.look, whatIf: root.whatIf }) };
+    return { nowMs: clock.now(), facts, isCarried };
   }
 
   /** Beside the one that is approved, or else the one before it. */
@@ -131,36 +162,45 @@ export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise
     const { token = '', ...fields } = Object.fromEntries(new URLSearchParams(body));
     const isOurs = headers['origin'] === `https://${headers['host'] ?? ''}` && sameText(token, viewer.token);
     const wish = isOurs ? wishIn(fields) : undefined;
-    if (wish === undefined)
+    if (wish === undefined || wish.wish === 'facts' || wish.wish === 'resources')
       return told(viewer, 400, { refused: 'this did not come from a button of this page', next: 'go back and reload it' });
-    const answer = await root.ask({ ticket, from, wish }, viewer.name);
+    const missing = viewer.findMissing(wish.wish);
+    if (missing.length > 0) {
+      const seen = `it needs ${formatMissingPrivileges(missing)}`;
+      return told(viewer, 403, { refused: `${viewer.name} may not do that`, seen, next: 'ask an administrator' });
+    }
+    const answer = await root.ask({ ticket, from, wish }, viewer);
     looked = undefined;
     return told(viewer, 'refused' in answer ? 409 : 200, answer);
   }
 
-  function live(ticket: string, from: string, viewer: Viewer): PageAnswer {
+  function live(ticket: string, from: string, person: Person): PageAnswer {
     if (watchers >= mostWatchers) {
       const text = markup`<h1>${mostWatchers} others watch already</h1><p>Reload the page to see what is new.</p>`;
-      return html(503, framed('Too many watch', viewer, text), { 'retry-after': '60' });
+      return html(503, framed('Too many watch', person, text), { 'retry-after': '60' });
     }
     return {
       live: async (send, gone) => {
         watchers += 1;
         try {
           let before: Partial<Record<string, string>> = {};
+          let { permissions } = person;
           let sentMs = clock.elapsed();
           const tell = (event: string, data: string) => {
             sentMs = clock.elapsed();
             send(event, data);
           };
           while (!gone.aborted) {
-            if ((await loginOf(ticket, from)).kind !== 'person') return send('login', '');
-            const now = await seenNow(ticket, from);
-            const parts = Object.entries(homeParts(now, viewer)).map(([id, { source }]) => [id, source] as const);
+            const login = await getLogin(ticket, from);
+            // The browser reloads on this event, which also removes what the account may no longer see.
+            if (login.kind !== 'person' || hasLostVisibility(permissions, login.person.permissions)) return send('login', '');
+            ({ permissions } = login.person);
+            const { seen, viewer, views } = await openView(login.person, ticket, from);
+            const parts = Object.entries(views.home(seen, viewer)).map(([id, { source }]) => [id, source] as const);
             for (const [id, source] of parts) if (before[id] !== source) tell(id, source);
             if (clock.elapsed() - sentMs >= aliveMs) tell('alive', '');
             before = Object.fromEntries(parts);
-            await news(now.facts.mark, gone);
+            await news(seen.facts.mark, gone);
           }
         } finally {
           watchers -= 1;
@@ -169,7 +209,7 @@ export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise
     };
   }
 
-  async function reportOf(run: string, { run: shown }: Facts): Promise<PageAnswer | undefined> {
+  async function fullReport(run: string, { facts: { run: shown } }: Seen): Promise<PageAnswer | undefined> {
     const now = shown?.state.run === run && !isOver(shown.state) ? shown : undefined;
     const written = now === undefined ? await store.read(`runs/${run}/report.html`) : undefined;
     const body = written ?? (await reportNow(run, now?.earlier ?? []));
@@ -180,10 +220,20 @@ export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise
 
   /** Of a run that is not over, or that an older release has left without a page. */
   async function reportNow(run: string, earlier: readonly RunState[]): Promise<string | undefined> {
+    const journal = await readJournal(run);
+    return journal === undefined ? undefined : reportPage(runReport(journal.entries, earlier));
+  }
+
+  async function partialReport(run: string, _seen: Seen, viewer: Viewer): Promise<PageAnswer | undefined> {
+    const journal = await readJournal(run);
+    return journal === undefined ? undefined : html(200, framed(`Run ${run}`, viewer, renderPartialReport(journal.state, viewer)));
+  }
+
+  async function readJournal(run: string): Promise<ReturnType<typeof parseJournal> | undefined> {
     const text = await store.read(journalPath(run));
     if (text === undefined) return undefined;
     try {
-      return reportPage(runReport(parseJournal(run, text).entries, earlier));
+      return parseJournal(run, text);
     } catch (error) {
       if (error instanceof JournalDamaged) return undefined;
       throw error;
@@ -191,12 +241,18 @@ export function pageAnswers(world: PageWorld): (request: PageRequest) => Promise
   }
 }
 
-function home(seen: Seen, viewer: Viewer): string {
-  const parts = Object.entries(homeParts(seen, viewer)).map(([id, part]) => markup`<section id="${id}" data-live>${part}</section>\n`);
+/** The scope of an action on the plan or run that the page shows. The root process checks the one that the request names. */
+function getShownScope(action: Wish['wish'], { planned, run }: Facts): Scope {
+  if (action === 'start' || action === 'approve') return getPlanScope(planned?.plan);
+  return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunScope(run?.state) : 'cluster';
+}
+
+function home(all: Parts, viewer: Viewer): string {
+  const parts = Object.entries(all).map(([id, part]) => markup`<section id="${id}" data-live>${part}</section>\n`);
   return framed('proxroll', viewer, markup`${parts}`, '/');
 }
 
-function framed(title: string, { name }: Viewer, content: Markup, at?: string): string {
+function framed(title: string, { name }: Person, content: Markup, at?: string): string {
   return page({ title, who: name, ...defined({ at }) }, content);
 }
 
@@ -222,7 +278,8 @@ function told(viewer: Viewer, status: number, answer: WishAnswer): PageAnswer {
 }
 
 function sameText(a: string, b: string): boolean {
-  return a.length === b.length && timingSafeEqual(Buffer.from(a), Buffer.from(b));
+  const [first, second] = [Buffer.from(a), Buffer.from(b)];
+  return first.length === second.length && timingSafeEqual(first, second);
 }
 
 /** The name by which this page was opened, for links to Proxmox VE beside it. */
@@ -231,13 +288,13 @@ function hostIn(header = ''): string {
 }
 
 /** Runs of the past, newest first, each with its report. */
-function runsView({ run }: Facts): Markup {
+function runsView({ run }: Facts, headline: Views['headline']): Markup {
   const states = run === undefined ? [] : [run.state, ...[...run.earlier].reverse()];
   if (states.length === 0) return markup`<h1>There has been no run yet</h1>`;
   return markup`<h1>Runs</h1>
     <ol class="runs">
       ${states.map(
-        (state) => markup`<li><time>${dateTime(state.beganAtMs)}</time><a href="/runs/${state.run}">${headlineText(state)}</a></li>`,
+        (state) => markup`<li><time>${dateTime(state.beganAtMs)}</time><a href="/runs/${state.run}">${headline(state)}</a></li>`,
       )}
     </ol>
     <p class="soft">Older ones: <code>proxroll history</code></p>`;

@@ -1,11 +1,15 @@
 /** What a person can ask for, as forms: they work without a script too. */
 import { markup, nothing, type Markup } from '../report/page/markup.ts';
+import type { RunState } from '../run/state.ts';
+import { formatMissingPrivileges, type MissingPrivileges } from './permissions.ts';
 import type { Person } from './login.ts';
-import { rightFor, type Wish } from './wish.ts';
+import type { Wish } from './wish.ts';
 
 export interface Viewer extends Person {
   /** In every form of theirs: another page of the same browser does not know it. */
   readonly token: string;
+  /** Lists what the account lacks to perform an action on the plan or run that is shown. */
+  findMissing(action: Wish['wish']): readonly MissingPrivileges[];
 }
 
 interface Look {
@@ -25,14 +29,26 @@ export function button(wish: Wish['wish'], label: string, fields: Button['fields
   return { wish, label, fields, ...look };
 }
 
-/** Those that this person may press; if there is none, the reason. */
-export function buttons(person: Viewer, ...all: readonly Button[]): Markup {
-  const allowed = all.filter(({ wish }) => person.rights.includes(rightFor(wish)));
-  if (allowed.length === 0) {
-    const needed = all.some(({ wish }) => rightFor(wish) === 'pause') ? 'Sys.PowerMgmt' : 'Sys.PowerMgmt and Sys.Modify';
-    return markup`<p class="soft">${person.name} may look, but not decide: that needs ${needed} on /nodes.</p>`;
-  }
-  return markup`<div class="buttons">${allowed.map((one) => shown(one, person))}</div>`;
+export function startButton(digest: string): Button {
+  return button('start', 'Start now', { plan: digest }, { isMain: true });
+}
+
+export function cancelButton({ run, phase }: RunState): Button {
+  const when = phase === 'running' ? 'The run ends at the next safe point. ' : '';
+  const asks = `${when}Its temporary changes are undone, and guests move back. Machines that are done stay patched, all others stay as they are.`;
+  return button('cancel', 'Cancel run', { run }, { asks });
+}
+
+/** Renders the buttons that the account may press, and names the privileges that the first of the others needs. */
+export function buttons(viewer: Viewer, ...all: readonly Button[]): Markup {
+  const checked = all.map((one) => ({ one, missing: viewer.findMissing(one.wish) }));
+  const allowed = checked.filter(({ missing }) => missing.length === 0).map(({ one }) => shown(one, viewer));
+  const denied = checked.find(({ missing }) => missing.length > 0);
+  return markup`${allowed.length === 0 ? nothing : markup`<div class="buttons">${allowed}</div>`}${
+    denied === undefined
+      ? nothing
+      : markup`<p class="soft">For &ldquo;${denied.one.label}&rdquo;, ${viewer.name} needs ${formatMissingPrivileges(denied.missing)}.</p>`
+  }`;
 }
 
 function shown(one: Button, person: Viewer): Markup {

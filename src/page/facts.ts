@@ -108,6 +108,8 @@ export interface WhatIf {
 export interface Look {
   readonly sinceMs: number;
   readonly by: string;
+  /** The account had partial visibility when it asked, so the root process names no node or guest in its answer. */
+  readonly isRedacted: boolean;
   /** Why there is no plan. */
   readonly failed?: Extract<WishAnswer, { refused: string }>;
 }

@@ -51,7 +51,7 @@ export function closed(login: 'none' | 'half' | 'over' | 'refused' | 'silent' | 
       'Proxmox VE does not answer',
       markup`It checks your login. Seen: ${detail}. Next: <code>systemctl status pvedaemon</code>. This page continues by itself.`,
     ],
-    'no-right': ['You may not look at the nodes', markup`${detail} needs Sys.Audit on /nodes in Proxmox VE.`],
+    'no-right': ['You may not audit any node or guest', markup`${detail} needs Sys.Audit on a node or VM.Audit on a guest in Proxmox VE.`],
   };
   const [title, text] = texts[login];
   const waits = login !== 'refused' && login !== 'no-right';

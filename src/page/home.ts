@@ -17,7 +17,7 @@ import { guestsDown, headlineText, outcomeText, quorumText } from '../report/res
 import { lostText } from '../report/status.ts';
 import { transcriptLines } from '../report/transcript.ts';
 import { isOver, type PausedAt, type RunState } from '../run/state.ts';
-import { button, buttons, type Viewer } from './buttons.ts';
+import { button, buttons, cancelButton, type Viewer } from './buttons.ts';
 import type { Seen, ShownRun } from './facts.ts';
 import { machineList } from './machines.ts';
 import { lookNote, reasonsIn } from './plan-view.ts';
@@ -100,7 +100,7 @@ function paused(state: RunState, why: PausedAt, person: Viewer): Markup {
     <h1>${sentence(what, state)}</h1>
     <p>${sentence(seen, state)}</p>
     <p class="do">${sentence(next, state)}</p>
-    ${buttons(person, button('resume', 'Resume', { run, pausedAtMs: String(atMs) }, isYours ? { isMain: true } : {}), cancel(state))}
+    ${buttons(person, button('resume', 'Resume', { run, pausedAtMs: String(atMs) }, isYours ? { isMain: true } : {}), cancelButton(state))}
     <p class="soft">Paused since ${dateTime(atMs)}${by === undefined ? '' : ` by ${by}`}. ${capital(outcomeOfNodes(state))}.</p>`;
 }
 
@@ -122,7 +122,7 @@ function interrupted(state: RunState, { nowMs }: Seen, person: Viewer): Markup {
     ${answers(downNow(state), ['Can it wait?', guestsDown(state).length === 0 ? 'yes' : 'no', 'nothing works on the run now'])}
     <h1>The run was ${lostText(state)}</h1>
     <p>${capital(outcomeOfNodes(state))}. It continues where it stopped.</p>
-    ${buttons(person, button('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isMain: true }), cancel(state))}`;
+    ${buttons(person, button('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isMain: true }), cancelButton(state))}`;
 }
 
 const rebootMs = 15 * 60_000;
@@ -144,7 +144,7 @@ function running(shown: ShownRun, seen: Seen, person: Viewer): Markup {
     <p class="soft">${rows.length === 0 ? nothing : [endText(progress), ...movesText(progress)].map((text) => markup`${capital(text)}. `)}</p>
     ${asked === undefined ? nothing : markup`<p class="note warn">${asked.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${asked.by === undefined ? '' : `, as ${asked.by} has asked`}.</p>`}
     ${leaving(state, rows)}${elsewhere(seen)}
-    ${asked?.wish === 'cancel' ? nothing : buttons(person, ...(asked === undefined ? [button('pause', `Pause after ${after}`, { run })] : []), cancel(state))}`;
+    ${asked?.wish === 'cancel' ? nothing : buttons(person, ...(asked === undefined ? [button('pause', `Pause after ${after}`, { run })] : []), cancelButton(state))}`;
 }
 
 /** Nothing if the run has been resumed since. */
@@ -180,12 +180,6 @@ function elsewhere({ root }: Seen): Markup {
     .slice(0, 4)
     .map(({ name, address }) => markup` <a href="https://${address.includes(':') ? `[${address}]` : address}:8006/">${name}</a>`);
   return markup`<p class="elsewhere">Meanwhile, Proxmox VE on the other nodes:${links}</p>`;
-}
-
-function cancel({ run, phase }: RunState) {
-  const when = phase === 'running' ? 'The run ends at the next safe point. ' : '';
-  const asks = `${when}Its temporary changes are undone, and guests move back. Machines that are done stay patched, all others stay as they are.`;
-  return button('cancel', 'Cancel run', { run }, { asks });
 }
 
 function over(state: RunState, seen: Seen, person: Viewer): Markup {

@@ -11,9 +11,8 @@ import { markup, nothing, type Markup } from '../report/page/markup.ts';
 import { capital } from '../report/paragraph.ts';
 import { machineTurn, movesSentences, nodeTurn, readyText, type Turn } from '../report/plan.ts';
 import { isOver, type RunState } from '../run/state.ts';
-import { button, buttons, formWith, type Viewer } from './buttons.ts';
+import { button, buttons, formWith, startButton, type Viewer } from './buttons.ts';
 import type { Seen } from './facts.ts';
-import { rightFor } from './wish.ts';
 
 /** Packages of yesterday are not those of today. */
 const oldMs = 24 * 3_600_000;
@@ -42,7 +41,7 @@ export function planView(seen: Seen, viewer: Viewer, before?: Plan): Markup {
   const earlier = run === undefined ? [] : [...run.earlier, run.state];
   const reasons = reasonsIn(findings);
   const approved = root?.approved?.digest === digest ? root.approved : undefined;
-  const isOld = nowMs - plan.takenAtMs > oldMs;
+  const isOld = isOutdated(plan, nowMs);
   const when = root?.nextRunAtMs === undefined ? 'the timer' : weekdayTime(root.nextRunAtMs);
   const down = expectedDown(plan, earlier).length;
   const isReady = reasons.length === 0 && !isIdle(plan);
@@ -57,7 +56,7 @@ export function planView(seen: Seen, viewer: Viewer, before?: Plan): Markup {
     ${isIdle(plan) ? nothing : markup`<dl class="answers"><div><dt>Guests down</dt><dd>${down <= fewGuests ? downText(plan, earlier) : markup`${counted(down, 'guest')} <small>${downText(plan, earlier)}</small>`}</dd></div></dl>`}
     ${buttons(
       viewer,
-      ...(isReady && !isOld ? [button('start', 'Start now', { plan: digest }, { isMain: true })] : []),
+      ...(isReady && !isOld ? [startButton(digest)] : []),
       ...(isIdle(plan) || root === undefined
         ? []
         : [
@@ -71,6 +70,10 @@ export function planView(seen: Seen, viewer: Viewer, before?: Plan): Markup {
     ${turns(plan, earlier)}
     ${remarks(findings)}
     ${whatIf(seen, plan, viewer)}`;
+}
+
+export function isOutdated(plan: Plan, nowMs: number): boolean {
+  return nowMs - plan.takenAtMs > oldMs;
 }
 
 /** Of a new plan, or of a start, that somebody waits for. */
@@ -150,7 +153,7 @@ function differences(before: Plan, plan: Plan, isApproved: boolean): Markup {
 /** What a run would do if a node did not come back from its reboot. */
 function whatIf({ whatIf: last }: Seen, { tracks }: Plan, viewer: Viewer): Markup {
   const nodes = tracks.flatMap(({ node, rebootReasons }) => (rebootReasons.length === 0 ? [] : [node]));
-  if (nodes.length === 0 || !viewer.rights.includes(rightFor('what-if'))) return nothing;
+  if (nodes.length === 0 || viewer.findMissing('what-if').length > 0) return nothing;
   const options = nodes.map((node) => markup`<option${node === last?.node ? markup` selected` : nothing}>${node}</option>`);
   return markup`<h2>What if a node does not come back?</h2>
     <p class="soft">A rehearsal on a copy of this cluster. It changes nothing.</p>

@@ -1,7 +1,9 @@
 /** What the page asks of the part that has power: facts that only root can read, and whatever a person wishes. */
 import { defined } from '../model/defined.ts';
-import type { PageWorld } from './answers.ts';
+import type { Clock } from '../ports/clock.ts';
 import type { Look, WhatIf } from './facts.ts';
+import type { Person } from './login.ts';
+import { getVisibility } from './permissions.ts';
 import type { RootFacts, WishAnswer, WishRequest } from './wish.ts';
 
 const factsMs = 5 * 60_000;
@@ -14,11 +16,15 @@ export interface Root {
   /** The look at the cluster that goes on, or that has failed last. */
   readonly look: Look | undefined;
   readonly whatIf: WhatIf | undefined;
-  /** @param by who wishes it */
-  ask(request: WishRequest, by: string): Promise<WishAnswer>;
+  ask(request: WishRequest, by: Person): Promise<WishAnswer>;
 }
 
-export function rootOf({ ask, clock }: Pick<PageWorld, 'ask' | 'clock'>): Root {
+interface RootPorts {
+  readonly ask: (request: WishRequest) => Promise<WishAnswer>;
+  readonly clock: Clock;
+}
+
+export function rootOf({ ask, clock }: RootPorts): Root {
   let known: { readonly askedMs: number; readonly facts?: RootFacts } | undefined;
   let look: Look | undefined;
 
@@ -30,10 +36,10 @@ export function rootOf({ ask, clock }: Pick<PageWorld, 'ask' | 'clock'>): Root {
   };
 
   /** It takes up to a minute with many nodes: nobody waits for that, and a second person does not start another one. */
-  const startLook = async (request: WishRequest, by: string): Promise<WishAnswer> => {
+  const startLook = async (request: WishRequest, by: Person): Promise<WishAnswer> => {
     if (look !== undefined && look.failed === undefined)
       return { refused: `proxroll looks at the cluster already, as ${look.by} has asked for`, next: 'wait for the plan' };
-    const mine = { sinceMs: clock.now(), by };
+    const mine = { sinceMs: clock.now(), by: by.name, isRedacted: getVisibility(by.permissions) !== 'full' };
     look = mine;
     const asked = ask(request);
     const soon = await Promise.race([asked, clock.sleep(soonMs)]);
@@ -72,7 +78,9 @@ export function rootOf({ ask, clock }: Pick<PageWorld, 'ask' | 'clock'>): Root {
       if (request.wish.wish === 'look' || request.wish.wish === 'start') return startLook(request, by);
       if (request.wish.wish === 'what-if') return rehearse(request, request.wish.node);
       const answer = await ask(request);
-      void refresh(request.ticket, request.from);
+      // Only an account with full visibility may read the facts; otherwise the next such account refreshes them.
+      if (getVisibility(by.permissions) === 'full') void refresh(request.ticket, request.from);
+      else known &&= { ...known, askedMs: -Infinity };
       return answer;
     },
   };

@@ -1,6 +1,5 @@
 /** What a person can ask for on the page: handed from the part that faces the network to the part that may do it. */
 import { z } from 'zod';
-import type { Right } from './login.ts';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
@@ -8,6 +7,8 @@ const plan = z.string().regex(/^[0-9a-f]{12}$/);
 const pausedAtMs = z.coerce.number().positive();
 
 const wishSchema = z.discriminatedUnion('wish', [
+  /** The list of nodes and guests, which only root can read. */
+  z.strictObject({ wish: z.literal('resources') }),
   /** Facts that only root can read. */
   z.strictObject({ wish: z.literal('facts') }),
   /** Looks at the cluster and makes a plan. */
@@ -25,12 +26,6 @@ const wishSchema = z.discriminatedUnion('wish', [
 ]);
 
 export type Wish = Readonly<z.infer<typeof wishSchema>>;
-
-/** What may ask for it. */
-export function rightFor(wish: Wish['wish']): Right {
-  if (wish === 'facts') return 'look';
-  return wish === 'pause' || wish === 'resume' ? 'pause' : 'change';
-}
 
 /** @returns nothing for anything else */
 export function wishIn(fields: unknown): Wish | undefined {
@@ -64,7 +59,13 @@ const factsSchema = z.strictObject({
 
 export type RootFacts = Readonly<z.infer<typeof factsSchema>>;
 
+const resourcesSchema = z.strictObject({
+  nodes: z.array(z.string()).readonly(),
+  guests: z.array(z.strictObject({ vmid: z.number(), node: z.string() })).readonly(),
+});
+
 const answerSchema = z.union([
+  z.strictObject({ resources: resourcesSchema }),
   z.strictObject({ said: z.string() }),
   z.strictObject({ refused: z.string(), seen: z.string().optional(), next: z.string() }),
   z.strictObject({ facts: factsSchema }),

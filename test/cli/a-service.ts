@@ -15,7 +15,6 @@ import { siteActions } from '../../src/cli/site-actions.ts';
 import { secretProblemText, tellingOf } from '../../src/cli/ready-receivers.ts';
 import { pageNow } from '../../src/cli/written-report.ts';
 import { loadConfig } from '../../src/config/load.ts';
-import type { Right } from '../../src/page/login.ts';
 import { answerIn, type Wish, type WishAnswer } from '../../src/page/wish.ts';
 import { readSecrets, secretsInText, type ReadSecrets, type SecretPlaces } from '../../src/config/secrets.ts';
 import type { Config } from '../../src/config/schema.ts';
@@ -41,7 +40,9 @@ import { SimDisk } from '../../sim/store.ts';
 import { Stuck, VirtualClock } from '../../sim/virtual-clock.ts';
 import { World } from '../../sim/world.ts';
 import { stages } from '../../src/stages/index.ts';
+import { administrator, type Acl } from '../page/proxmox-login.ts';
 import { noPage } from './fake-entrance.ts';
+import { loginWith } from './page-login.ts';
 
 export const configFile = '/etc/proxroll/config.yaml';
 
@@ -207,12 +208,12 @@ export class AService {
     return { exit, out, err };
   }
 
-  /** What a person with these rights in Proxmox VE asks for on the page, as its unit hears it. */
-  async wishes(wish: Wish, rights: readonly Right[] = ['look', 'pause', 'change'], name = 'anna@pam'): Promise<WishAnswer> {
+  /** What a person with this ACL in Proxmox VE asks for on the page, as its unit hears it. */
+  async wishes(wish: Wish, acl: Acl = { '/': administrator }, name = 'anna@pam'): Promise<WishAnswer> {
     const page: Entrance['page'] = {
       ...noPage,
       readLine: () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish })),
-      login: () => Promise.resolve({ kind: 'person', person: { name, rights } }),
+      login: loginWith(name, acl),
     };
     const { out } = await this.calls(['page', 'act'], undefined, page);
     return answerIn(out);

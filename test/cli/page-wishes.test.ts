@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import type { Right } from '../../src/page/login.ts';
-import { rightFor, type RootFacts, type Wish, type WishAnswer } from '../../src/page/wish.ts';
+import type { RootFacts, Wish, WishAnswer } from '../../src/page/wish.ts';
 import { clusterHoldPath } from '../../src/model/hold.ts';
 import { worlds } from '../../sim/worlds.ts';
+import { administrator, auditor, noAccess, type Acl } from '../page/proxmox-login.ts';
 import { AService } from './a-service.ts';
 import { call, noPage } from './fake-entrance.ts';
 
@@ -28,6 +28,7 @@ const refusal = (answer: WishAnswer) => ('refused' in answer ? answer.refused : 
 const run = '20261122-0400-3fa9';
 const plan = '0123456789ab';
 const all: readonly Wish[] = [
+  { wish: 'resources' },
   { wish: 'facts' },
   { wish: 'look' },
   { wish: 'pause', run },
@@ -42,7 +43,7 @@ const all: readonly Wish[] = [
 ];
 
 for (const wish of all)
-  test(`${wish.wish}: nothing must be touched without its right, or without a login`, async () => {
+  test(`${wish.wish}: touches nothing without a confirmed login`, async () => {
     const ask = async (login: Awaited<ReturnType<typeof noPage.login>>) => {
       const readLine = () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish }));
       // An action of any kind fails the call.
@@ -52,12 +53,85 @@ for (const wish of all)
       assert.equal(exit, 0);
       return JSON.parse(out) as WishAnswer;
     };
-    const others = (['look', 'pause', 'change'] as const).filter((right: Right) => right !== rightFor(wish.wish));
-    assert.equal(refusal(await ask({ kind: 'person', person: { name: 'eve@pve', rights: others } })), 'eve@pve may not do that');
     for (const kind of ['none', 'half', 'over', 'refused'] as const)
       assert.equal(refusal(await ask({ kind })), 'Proxmox VE does not confirm your login');
     assert.match(refusal(await ask({ kind: 'silent', why: 'no answer' })), /does not say whether you may/);
   });
+
+const without = (privilege: string): Acl => ({
+  '/': Object.fromEntries(Object.entries(administrator).filter(([name]) => name !== privilege)),
+});
+const managing = 'look pause resume cancel hold unhold start approve withdraw what-if';
+
+for (const [title, acl, denied] of [
+  ['no privileges', {}, `facts ${managing}`],
+  ['only the privileges to audit', { '/': auditor }, managing],
+  ['Sys.Modify but no Sys.PowerMgmt', without('Sys.PowerMgmt'), managing],
+  ['Sys.PowerMgmt that does not propagate', { '/': administrator, '/nodes': { ...administrator, 'Sys.PowerMgmt': 0 } }, managing],
+  ['Sys.PowerMgmt but no Sys.Modify', without('Sys.Modify'), 'look resume cancel hold unhold start approve withdraw what-if'],
+  ['no privileges on guests', { '/nodes': administrator }, `facts ${managing}`],
+] as const)
+  test(`refuses an account with ${title} in the root process, and changes nothing`, async () => {
+    const service = await make();
+    const digest = await lookedAt(service);
+    service.commands.length = 0;
+    const refused: string[] = [];
+    for (const wish of all) {
+      const answer = await service.wishes('plan' in wish ? { ...wish, plan: digest } : wish, acl, 'eve@pve');
+      if (refusal(answer) === 'eve@pve may not do that') refused.push(wish.wish);
+    }
+    assert.equal(refused.join(' '), denied);
+    assert.deepEqual(
+      service.commands.filter(({ command }) => command.effect !== 'reads'),
+      [],
+    );
+    assert.equal(await service.disk.open().read('approved.json'), undefined);
+  });
+
+test('checks the privileges on the nodes and guests that a plan or run affects, and on no others', async () => {
+  const guests = { 101: { kind: 'qemu', on: 'pve2' }, 102: { kind: 'qemu', on: 'pve1' } } as const;
+  const world = { ...(worlds['three-nodes'] ?? { nodes: {} }), guests };
+  const service = await AService.make({ world, ownNode: 'pve1', config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n' });
+  const plan = await lookedAt(service);
+  const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
+  const assertRefused = async (wish: Wish) => {
+    for (const [acl, seen] of [
+      [{ '/nodes/pve2': noAccess }, 'it needs Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
+      [{ '/vms/101': noAccess }, 'it needs VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
+      [{ '/vms/101': auditor }, 'it needs VM.PowerMgmt, VM.Migrate on /vms/101'],
+    ] as const)
+      assert.deepEqual(await service.wishes(wish, { ...allowed, ...acl }), {
+        refused: 'anna@pam may not do that',
+        seen,
+        next: 'ask an administrator',
+      });
+  };
+  await assertRefused({ wish: 'approve', plan });
+  await assertRefused({ wish: 'start', plan });
+  assert.equal(service.log, '');
+  assert.equal(refusal(await service.wishes({ wish: 'start', plan: '0123456789ab' }, allowed)), 'anna@pam may not do that');
+  assert.deepEqual(await service.wishes({ wish: 'start', plan }, allowed), { said: 'The run starts' });
+  await service.ends();
+  const { run, paused } = await runOf(service);
+  const resume = { wish: 'resume', run, pausedAtMs: paused?.atMs ?? 0 } as const;
+  await assertRefused(resume);
+  await assertRefused({ wish: 'cancel', run });
+  assert.deepEqual(await service.wishes({ ...resume, pausedAtMs: 1 }, allowed), {
+    refused: 'proxroll has refused the request',
+    seen: 'the reason may name nodes or guests that you may not audit',
+    next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+  });
+  assert.deepEqual(await service.wishes(resume, allowed), { said: 'The run continues' });
+  await service.ends();
+});
+
+test('passes the digest of the started plan on to the service', async () => {
+  const service = await make('after_first_node: wait\n');
+  const plan = await lookedAt(service);
+  await service.wishes({ wish: 'start', plan });
+  assert.equal(await service.disk.open().read('request.env'), `PROXROLL_ARGS=--plan ${plan}\n`);
+  await service.ends();
+});
 
 test('a line that is no wish must be refused before anybody is asked', async () => {
   const page = { ...noPage, readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}') };
@@ -76,7 +150,9 @@ test('a plan must be looked at, started and carried out in the name of who press
   assert.equal(refusal(await service.wishes({ wish: 'start', plan })), `nothing was started: run ${run} is paused`);
   assert.equal(refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })), 'the run has paused again since then');
   assert.equal(refusal(await service.wishes({ wish: 'pause', run })), 'nothing carries the run now');
-  assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, ['look', 'pause'], 'bob@pve'), { said: 'The run continues' });
+  assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, { '/': administrator }, 'bob@pve'), {
+    said: 'The run continues',
+  });
   // It may be over by then.
   assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs })), /The run goes on already|is over/);
   await service.ends();
@@ -134,7 +210,7 @@ test('an approved plan must be told with its name and the next start, and only o
   service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The timer carries out this plan at \d.*, and no other/);
   const facts = async (): Promise<Partial<RootFacts>> => {
-    const answer = await service.wishes({ wish: 'facts' }, ['look']);
+    const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
     return 'facts' in answer ? answer.facts : {};
   };
   const { approved, nextRunAtMs } = await facts();

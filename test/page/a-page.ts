@@ -16,6 +16,15 @@ import { journalPath } from '../../src/run/journal.ts';
 import { selfSigned } from '../certificate.ts';
 import { proxmoxLogin, ticketOf, type Accounts } from './proxmox-login.ts';
 
+/** The cluster of the run in `test/report/a-run.ts`, with one more guest that the run does not touch. */
+const nodes = ['pve1', 'pve2', 'pve3'];
+const guests = [
+  { vmid: 101, node: 'pve2' },
+  { vmid: 102, node: 'pve2', pool: 'office' },
+  { vmid: 200, node: 'pve2', pool: 'office' },
+  { vmid: 300, node: 'pve3' },
+];
+
 interface Options {
   readonly accounts?: Accounts;
   readonly answer?: (request: WishRequest) => WishAnswer;
@@ -51,7 +60,7 @@ export async function answering(entries: readonly Entry[], options: Options = {}
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-page-'));
   const store = fileStore(folder);
   await writeRun(store, entries);
-  const login = await proxmoxLogin(options.accounts, 50);
+  const login = await proxmoxLogin({ accounts: options.accounts, guests, wrongTicketMs: 50 });
   const asked: WishRequest[] = [];
   const clock = systemClock();
   let aheadMs = (entries.at(-1)?.at ?? Date.now()) + (options.sinceMs ?? 40_000) - Date.now();
@@ -64,6 +73,7 @@ export async function answering(entries: readonly Entry[], options: Options = {}
     secret: 'secret',
     ask: (request) => {
       if (request.wish.wish === 'facts') return Promise.resolve({ facts: options.root ?? { holds: [] } });
+      if (request.wish.wish === 'resources') return Promise.resolve({ resources: { nodes, guests } });
       asked.push(request);
       return Promise.resolve(options.answer?.(request) ?? { said: 'Done' });
     },

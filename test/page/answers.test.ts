@@ -6,7 +6,7 @@ import { planDigest } from '../../src/model/plan-facts.ts';
 import { keepPlan } from '../../src/run/seen-plans.ts';
 import { began, entriesOf, plan, untilFinished, untilPaused, untilReboot } from '../report/a-run.ts';
 import { answering, aPage, type Answering } from './a-page.ts';
-import { ticketOf } from './proxmox-login.ts';
+import { auditor, ticketOf } from './proxmox-login.ts';
 
 const running = entriesOf(untilReboot);
 
@@ -53,14 +53,14 @@ test('an account without the right to look must hear that, and one that may only
     async ({ get, press, asked }) => {
       const closed = await get('/', 'guest@pve');
       assert.equal(closed.status, 403);
-      assert.match(textOf(closed.body), /guest@pve needs Sys.Audit on \/nodes/);
+      assert.match(textOf(closed.body), /guest@pve needs Sys.Audit on a node or VM.Audit on a guest/);
       const { body } = await get('/', 'viewer@pve');
-      assert.match(body, /viewer@pve may look, but not decide: that needs Sys.PowerMgmt on \/nodes/);
+      assert.match(body, /Pause after pve2&rdquo;, viewer@pve needs Sys.PowerMgmt on \/nodes\/pve2; /);
       assert.doesNotMatch(body, /<button/);
       assert.equal((await press({ wish: 'pause', run: '20261122-0400-3fa9' }, {}, 'viewer@pve')).status, 400);
       assert.deepEqual(asked, []);
     },
-    { accounts: { 'viewer@pve': { 'Sys.Audit': 1 }, 'guest@pve': {} } },
+    { accounts: { 'viewer@pve': { '/': auditor }, 'guest@pve': {} } },
   ));
 
 test('a form that is not ours, or asks for what there is not, must change nothing', () =>
@@ -71,7 +71,10 @@ test('a form that is not ours, or asks for what there is not, must change nothin
       press(pause, { origin: 'null' }),
       press({ ...pause, token: 'guessed' }),
       press({ wish: 'pause', run: '../../etc/shadow' }),
+      press({ ...pause, token: 'é'.repeat(32) }),
       press({ wish: 'destroy' }),
+      press({ wish: 'facts' }),
+      press({ wish: 'resources' }),
       press({ ...pause, more: 'x' }),
     ];
     for (const answer of await Promise.all(wrong)) {

@@ -1,22 +1,22 @@
 /** Proxmox VE must not be kept busy through the page, and whoever it has confirmed must not suffer from strangers or from its upgrade. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { PageWorld } from '../../src/page/answers.ts';
-import { keptLogins } from '../../src/page/login.ts';
-import { HttpFailure, type HttpAnswer } from '../../src/ports/http.ts';
+import { cacheLogins } from '../../src/page/login-cache.ts';
+import { verifyLogin } from '../../src/page/login.ts';
+import { HttpFailure, type Http, type HttpAnswer } from '../../src/ports/http.ts';
 import { ticketOf } from './proxmox-login.ts';
 
 const rights: HttpAnswer = { status: 200, headers: {}, body: '{"data":{"/nodes":{"Sys.Audit":1}}}' };
+const noGuests: HttpAnswer = { status: 200, headers: {}, body: '{"data":[]}' };
 
 function logins() {
   let nowMs = 1_000_000;
   let answer: () => Promise<HttpAnswer> = () => Promise.resolve(rights);
   let asked = 0;
-  const world = {
-    clock: { now: () => nowMs, elapsed: () => nowMs },
-    http: { send: () => ((asked += 1), answer()) },
-  } as unknown as PageWorld;
-  const loginOf = keptLogins(world);
+  const clock = { now: () => nowMs, elapsed: () => nowMs };
+  const http: Http = { send: ({ url }) => (url.includes('/cluster/resources') ? Promise.resolve(noGuests) : ((asked += 1), answer())) };
+  const listResources = () => Promise.resolve({ nodes: [], guests: [] });
+  const loginOf = cacheLogins(clock, (ticket, from) => verifyLogin({ http, clock }, ticket, from, listResources));
   return {
     kindOf: async (name: string, from = '192.0.2.7') => (await loginOf(ticketOf(name, nowMs - (nowMs % 10_000_000)), from)).kind,
     pass: (ms: number) => (nowMs += ms),
@@ -51,4 +51,23 @@ test('who was confirmed must go on watching while Proxmox VE is upgraded, but no
   assert.equal(await kindOf('bob@pam'), 'silent');
   pass(10 * 60_000);
   assert.equal(await kindOf('anna@pam'), 'silent');
+});
+
+test('does not let a rejected ticket back in during an outage', async () => {
+  const { kindOf, pass, answers } = logins();
+  assert.equal(await kindOf('anna@pam'), 'person');
+  answers(() => Promise.resolve({ status: 401, headers: {}, body: '' }));
+  pass(30_000);
+  assert.equal(await kindOf('anna@pam'), 'refused');
+  answers(() => Promise.resolve({ status: 503, headers: {}, body: '' }));
+  pass(30_000);
+  assert.equal(await kindOf('anna@pam'), 'silent');
+});
+
+test('grants nothing when the nodes and guests cannot be listed', async () => {
+  const ports = { http: { send: () => Promise.resolve(rights) }, clock: { now: () => 0 } };
+  assert.deepEqual(await verifyLogin(ports, ticketOf('anna@pam', 0), '', () => Promise.resolve({ unavailable: 'pmxcfs is down' })), {
+    kind: 'silent',
+    why: 'cannot list the nodes and guests: pmxcfs is down',
+  });
 });
