@@ -49,11 +49,13 @@ function conflictsIn(text: string): readonly string[] {
   const start = lines.findIndex((line) => /^(The following packages have unmet dependencies|Unsatisfied dependencies):$/.test(line));
   const below = start === -1 ? [] : lines.slice(start + 1);
   const end = below.findIndex((line) => !line.startsWith(' '));
-  return below.slice(0, end === -1 ? undefined : end).reduce<readonly string[]>((conflicts, line) => {
-    const last = conflicts.at(-1);
-    if (/ : /.test(line) || last === undefined) return [...conflicts, line.trim()];
-    return [...conflicts.slice(0, -1), `${last}${last.endsWith(' or') ? '' : ','} ${line.trim()}`];
-  }, []);
+  const conflicts: string[][] = [];
+  for (const line of below.slice(0, end === -1 ? undefined : end)) {
+    const parts = conflicts.at(-1);
+    if (line.includes(' : ') || parts === undefined) conflicts.push([line.trim()]);
+    else parts.push(`${parts.at(-1)?.endsWith(' or') === true ? '' : ','} ${line.trim()}`);
+  }
+  return conflicts.map((parts) => parts.join(''));
 }
 
 /** Packages that were installed as dependencies and are no longer needed. @param kept these and what they need count as needed */
@@ -131,7 +133,7 @@ function change(line: string, source: Source): PackageChange {
 function summary(text: string, source: Source): { readonly changes: number; readonly removals: number } {
   const line = text.split('\n').find((one) => / to remove and \d+ not upgraded\.$/.test(one) && /\d upgraded, /.test(one));
   if (line === undefined) throw unparsable(source, 'the summary line', text.slice(-200));
-  const count = (what: string) => Number(new RegExp(`(\\d+) ${what}`).exec(line)?.[1] ?? 0);
+  const count = (what: string) => Number(new RegExp(`(?<!\\d)(\\d+) ${what}`).exec(line)?.[1] ?? 0);
   return {
     changes: count('upgraded,') + count('newly installed') + count('reinstalled') + count('downgraded'),
     removals: count('to remove'),

@@ -127,7 +127,7 @@ function refusedSignatures(lines: readonly string[]): readonly string[] {
       /^[WE]: .*OpenPGP signature verification failed: (.+?): Sub-process \S*sqv returned an error code \(\d+\), error message is: (.+)/.exec(
         line,
       ) ?? [];
-    const [what = '', ...reasons] = (words ?? '').split(/\s+because: /);
+    const [what = '', ...reasons] = (words ?? '').split(/(?<!\s)\s+because: /);
     const reason = reasons.at(-1);
     if (repository === undefined) return [];
     return [`${repository}: ${reason === undefined ? what : `${what.replace(/:\s.*/, '')}: ${reason}`}`];

@@ -3,9 +3,12 @@ import { ShellFailure, type Answer, type Argv, type Command } from '../ports/she
 import { known, unknown, type Reading } from '../model/reading.ts';
 import { withoutSecrets } from '../model/redact.ts';
 import { CommandFailed, Unparsable, type At } from './at.ts';
+import { withShortLines } from './long-lines.ts';
 
 export interface Query<T> {
   readonly command: Command;
+  /** The output is JSON, or is kept as it is, so no pattern reads it and long lines must stay whole. */
+  readonly keepsLongLines?: true;
   /** @throws CommandFailed if the command failed, Unparsable if its output has another form */
   parse(answer: Answer, host: string): T;
 }
@@ -20,7 +23,7 @@ export type Readings<Q> = { readonly [K in keyof Q]: Q[K] extends Query<infer T>
 
 /** @throws ShellFailure without an answer, CommandFailed, Unparsable */
 export async function ask<T>(at: At, query: Query<T>): Promise<T> {
-  return parsed(query, await at.shell.run(at.host, query.command), at.host.name);
+  return parsed(query, bounded(at, query, await at.shell.run(at.host, query.command)), at.host.name);
 }
 
 /** Asks several questions in one round trip. An answer that failed is unknown, with the reason. @throws ShellFailure if there is no answer at all */
@@ -31,7 +34,10 @@ export async function askAll<const Q extends readonly Query<unknown>[]>(at: At, 
     at.host,
     queries.map((query) => query.command),
   );
-  const readings = queries.map((query, index) => read(query, answers[index], at.host.name));
+  const readings = queries.map((query, index) => {
+    const answer = answers[index];
+    return read(query, answer && bounded(at, query, answer), at.host.name);
+  });
   return readings as unknown as Readings<Q>;
 }
 
@@ -45,11 +51,21 @@ export async function askNamed<const Q extends Readonly<Record<string, Query<unk
 /** Unknown if it failed or had no answer. */
 export async function attempt<T>(at: At, query: Query<T>): Promise<Reading<T>> {
   try {
-    return read(query, await at.shell.run(at.host, query.command), at.host.name);
+    return read(query, bounded(at, query, await at.shell.run(at.host, query.command)), at.host.name);
   } catch (error) {
     if (error instanceof ShellFailure) return unknown(error.message);
     throw error;
   }
+}
+
+/** Nodes are trusted, and the files of their cluster have long lines. Guests, other machines and devices are not. */
+function bounded({ host }: At, query: Query<unknown>, answer: Answer): Answer {
+  if (host.through === undefined && host.ssh === undefined) return answer;
+  return query.keepsLongLines === true ? { ...withShortLines({ ...answer, stdout: '' }), stdout: answer.stdout } : withShortLines(answer);
+}
+
+export function keepingLongLines<T>(query: Query<T>): Query<T> {
+  return { ...query, keepsLongLines: true };
 }
 
 export function read<T>(query: Query<T>, answer: Answer | undefined, host: string): Reading<T> {

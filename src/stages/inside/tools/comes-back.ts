@@ -46,7 +46,7 @@ export function restartedContainersQuery(program: 'docker' | 'podman', names: re
     ({ exitCode, stdout }, source, fail) => {
       if (exitCode > 1) throw fail();
       return filledLines(stdout).flatMap((line) => {
-        const [name, policy] = partsOf(line, /^\/?(\S+) ?(\S*)$/, 'a container', source);
+        const [name, policy] = partsOf(line, /^\/?(\S+)(?: (\S*))?$/, 'a container', source);
         return /^(always|unless-stopped)$/.test(policy) ? [name] : [];
       });
     },
