@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import { bundle, takenText, tar } from '../report/bundle.ts';
+import { bundle, takenText } from '../report/bundle.ts';
+import { tar } from '../report/tar.ts';
 import { writeNamed } from './named-files.ts';
 import type { Session } from './session.ts';
 

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { configSchema } from '../../src/config/schema.ts';
-import { bundle, type Bundle, tar } from '../../src/report/bundle.ts';
+import { bundle, type Bundle } from '../../src/report/bundle.ts';
+import { tar } from '../../src/report/tar.ts';
 import { beganAtMs, entriesOf, untilPaused, type Told } from './a-run.ts';
 
 const run = '20261122-0400-3fa9';
@@ -126,6 +127,57 @@ test('names of guests in the names of logs, and hosts of the configuration, must
   assert.match(textOf(made), /see upgrade-ct-110\.log in .*\n.*deb\.debian\.org/);
   assert.ok(made.files.some(({ path }) => path === `${run}/upgrade-ct-110.log`));
   assert.ok(tar(made.files, beganAtMs).length > 0);
+});
+
+const logOf = (lines: readonly string[], told: readonly Told[] = untilPaused) =>
+  bundled(told, { 'upgrade-pve2.log': lines.join('\n') })
+    .files.find(({ path }) => path.endsWith('.log'))
+    ?.text.split('\n');
+
+test('removes host names that the configuration does not know', () => {
+  const rows = [
+    ['Get:1 http://aptcache:3142/debian trixie InRelease', 'Get:1 http://[address 1]:3142/debian trixie InRelease'],
+    ["Temporary failure resolving 'aptcache'", "Temporary failure resolving '[address 1]'"],
+    ['Could not connect to proxy.smith.family:3142', 'Could not connect to [address 2]:3142'],
+    ['proxy.smith.family is down', '[address 2] is down'],
+    ['ssh: connect to host vault port 22', 'ssh: connect to host [address 3] port 22'],
+    ['relayhost = Mail.Example.DE, nas.fritz.box.', 'relayhost = [address 4], [address 5].'],
+  ];
+  assert.deepEqual(
+    logOf(rows.map(([line = '']) => line)),
+    rows.map(([, line]) => line),
+  );
+});
+
+test('keeps public repositories, and names of files, units and packages', () => {
+  const lines = [
+    'Get:1 http://deb.debian.org/debian and https://enterprise.proxmox.com/debian/pve',
+    'libc.so.6 libfoo.so zfs.ko.xz changelog.Debian.gz postinst.sh main.cf QemuServer.pm ssh.service initrd.img python3.13 docker.io',
+    'no connection to pve2, pve-container@101.service, started by root@pam',
+  ];
+  assert.deepEqual(logOf(lines.slice(0, 2)), lines.slice(0, 2));
+  assert.match(logOf(lines)?.[2] ?? '', /^no connection to pve2, .* started by root@pam$/);
+});
+
+test('removes the logins of people from the journal and from texts', () => {
+  const told: readonly Told[] = [...untilPaused, [1600, { type: 'run.abandoned', outstanding: [], by: 'jsmith from 10.0.0.7' }]];
+  const task = 'UPID:pve1:0000A1B2:00C3D4E5:6B016B00:vzdump:101:anna@ldap:';
+  const text = textOf(
+    bundled(told, {
+      'snapshot.json': JSON.stringify({ upid: task, user: 'anna@ldap' }),
+      'report.txt': 'cancelled by\n  jsmith; held by jörg@pve.',
+    }),
+  );
+  assert.doesNotMatch(text, /jsmith|anna|rg@pve|jö/);
+  assert.match(text, /"by":"\[login 1\] from \[address \d\]"/);
+  assert.match(text, /cancelled by\n {2}\[login 1\]; held by \[login 3\]\./);
+});
+
+test('removes names, ssh logins and hosts of patched guests from the configuration', () => {
+  const guests = { default: 'shutdown', patch: { 110: 'payroll', 111: { name: 'wiki', ssh: 'jsmith@192.0.2.9' } } };
+  const text = textOf(bundled(untilPaused, {}, { guests }));
+  assert.doesNotMatch(text, /payroll|wiki|jsmith|192\.0\.2\.9/);
+  assert.match(text, /"default": "shutdown"/);
 });
 
 test('a run of a thousand guests must be ready in seconds', () => {
