@@ -3,10 +3,11 @@
  * whose content is safe.
  */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { mkdir, open, readdir, readFile, rename, rm, stat, type FileHandle } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm, stat, type FileHandle } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { basename, dirname, join } from 'node:path';
 import { StoreFull, type Store, type StoreLock } from '../ports/store.ts';
+import { readFileUpTo } from './bounded-file.ts';
 import { COMMAND_ENV } from './environment.ts';
 
 const FOLDER_MODE = 0o700;
@@ -14,6 +15,8 @@ const FILE_MODE = 0o600;
 /** Below a folder that its group may read: the page in the browser, where it is on. Folders inherit the group and the bit that makes them do so. */
 const SHARED_FOLDER_MODE = 0o750;
 const SHARED_FILE_MODE = 0o640;
+/** The journal of a very large cluster has some tens of megabytes. */
+const MAX_FILE_BYTES = 256 * 1024 ** 2;
 // Files that are being replaced; a killed process may leave one.
 const TEMPORARY = /^\..*\.tmp$/;
 
@@ -38,7 +41,7 @@ export function fileStore(folder: string, onLockLost: (name: string) => void = (
   return {
     append: (path, text) => inTurn(path, () => append(inside(folder, path), text)),
     write: (path, text, passing) => inTurn(path, () => replace(inside(folder, path), text, passing === undefined)),
-    read: (path) => unlessMissing(readFile(inside(folder, path), 'utf8'), undefined),
+    read: (path) => unlessMissing(readFileUpTo(inside(folder, path), MAX_FILE_BYTES).then(String), undefined),
     readPart: (path, part, bytes) => unlessMissing(readPart(inside(folder, path), part, bytes), undefined),
     async list(path) {
       const names = await unlessMissing(readdir(path === '' ? folder : inside(folder, path)), []);

@@ -1,9 +1,9 @@
 /** One ssh connection to one machine. It is not opened again after its end; `sshShell` makes a new one. */
-import { readFile } from 'node:fs/promises';
 import { Socket } from 'node:net';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ParsedKey, PasswordAuthMethod, PublicKeyAuthMethod } from 'ssh2';
 import type { ShellFailureKind } from '../ports/shell.ts';
+import { readFileUpTo } from './bounded-file.ts';
 import { hostKeyAlgorithms, whyRefused, whyUnknown, type KnownKeys } from './host-keys.ts';
 
 interface SshTarget {
@@ -242,10 +242,12 @@ export async function readPrivateKeys(files: readonly string[]): Promise<Private
   };
 }
 
+const maxKeyFileBytes = 1024 ** 2;
+
 async function readPrivateKey(file: string): Promise<PrivateKeys['usable'][number] | { readonly file: string; readonly why: string }> {
   let content: Buffer;
   try {
-    content = await readFile(file);
+    content = await readFileUpTo(file, maxKeyFileBytes);
   } catch (error) {
     return { file, why: (error as NodeJS.ErrnoException).code === 'ENOENT' ? 'missing' : (error as Error).message };
   }

@@ -58,6 +58,17 @@ async function demandRoom(session: Session, file: string): Promise<void> {
   if (!text.startsWith(savedBeginning)) throw new Refused(`${file} is there already, and no rehearsal`, '', 'give --save another name');
 }
 
+/** Parsing YAML takes many times its size in memory. The twin of a cluster with thousands of guests is well below this. */
+const maxScenarioLength = 8 * 1024 ** 2;
+
+/** @throws Refused */
+async function readScenario(session: Session, file: string): Promise<string> {
+  const wanted = 'a file that --save has written';
+  const text = await readNamed(session.entrance, file, wanted);
+  if (text.length > maxScenarioLength) throw new Refused(`${file} could not be read`, 'it is larger than 8 MiB', `name ${wanted}`);
+  return text;
+}
+
 /** As the first comment of every saved rehearsal begins. */
 const savedBeginning = '# The twin of ';
 
@@ -76,7 +87,7 @@ export async function rehearsed(
     const stand =
       scenario === undefined
         ? await twinStand(await (await session.actions()).observe(), await session.config(), seed ?? 0)
-        : await scenarioStand(await readNamed(session.entrance, scenario, 'a file that --save has written'), scenario, seed);
+        : await scenarioStand(await readScenario(session, scenario), scenario, seed);
     const { nodes, guests = {} } = stand.scenario.world;
     if (Object.keys(guests).length > manyGuests)
       session.remark(`Rehearsing ${Object.keys(nodes).length} nodes with ${Object.keys(guests).length} guests.`);

@@ -35,8 +35,11 @@ export async function loadConfigFile(named: string | undefined, readText: (file:
   return loadConfig(text, file);
 }
 
+const tooLarge = 'is larger than 1 MiB: is it the right file?';
+
 function unreadable(code: string | undefined, message: string): string {
   if (code === 'ENOENT') return 'does not exist';
+  if (code === 'EFBIG') return tooLarge;
   if (code === 'EACCES' || code === 'EPERM') return 'may not be read by this user; try as root';
   return code === 'EISDIR' ? 'is a folder, not a file' : `cannot be read: ${message}`;
 }
@@ -46,7 +49,7 @@ const wideSpaces = /[\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]/g;
 
 /** @param text as `writtenText` gives it @param file only for the messages */
 export function loadConfig(text: string, file: string): LoadedConfig {
-  if (text.length > largestConfig) return { problems: [{ file, what: 'is larger than 1 MiB: is it the right file?' }] };
+  if (text.length > largestConfig) return { problems: [{ file, what: tooLarge }] };
   if (text.trim() === '') return { problems: [{ file, what: 'is empty: remove it to run with the defaults, or write at least one key' }] };
   const read = readYaml(text.replaceAll(wideSpaces, ' '), adjusted);
   if (!('value' in read)) return { problems: listed(read.problems, file) };

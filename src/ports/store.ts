@@ -2,7 +2,7 @@
 export interface Store {
   /** Creates the file and its folders if missing. When it resolves, the bytes are on the disk (fsync of file and folder). @throws StoreFull */
   append(path: string, text: string): Promise<void>;
-  /** Nothing if there is no such file. */
+  /** Nothing if there is no such file. @throws FileTooLargeError */
   read(path: string): Promise<string | undefined>;
   /** So many bytes from its beginning or before its end; a character at the cut may be broken. */
   readPart(path: string, part: 'beginning' | 'end', bytes: number): Promise<string | undefined>;
@@ -27,6 +27,18 @@ export interface StoreLock {
 /** The disk is full: nothing was written. */
 export class StoreFull extends Error {
   override readonly name = 'StoreFull';
+}
+
+/** It has a `code` and a `path`, so whatever reports errors of the operating system reports it too. */
+export class FileTooLargeError extends Error {
+  override readonly name = 'FileTooLargeError';
+  readonly code = 'EFBIG';
+  constructor(
+    readonly path: string,
+    maxBytes: number,
+  ) {
+    super(`it is larger than ${maxBytes / 1024 ** 2} MiB`);
+  }
 }
 
 /** For what is only kept for readers: a full disk is reported by the journal, and ends nothing here. @returns whether there was room */

@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { Entry, RunEvent } from '../model/event.ts';
 import type { Clock } from '../ports/clock.ts';
-import { StoreFull, type Store } from '../ports/store.ts';
+import { FileTooLargeError, StoreFull, type Store } from '../ports/store.ts';
 import { adding, apply, type RunState } from './state.ts';
 
 /** Raised when an entry means something else than before. A journal of another version is refused. */
@@ -44,7 +44,7 @@ export class Journal {
 
   /** Opens the journal of a run that is resumed. @throws JournalDamaged */
   static async open(store: Store, clock: Clock, run: string): Promise<Journal> {
-    const text = await store.read(journalPath(run));
+    const text = await readJournalText(store, run);
     if (text === undefined) throw new JournalDamaged(run, 'it is missing');
     const read = parseJournal(run, text);
     // A torn last line must go before anything is appended behind it.
@@ -140,6 +140,18 @@ export class NoRoomToBegin extends StoreFull {}
 
 export function journalPath(run: string): string {
   return `runs/${run}/journal.jsonl`;
+}
+
+/**
+ * @returns `undefined` if the run has no journal.
+ * @throws JournalDamaged if it is larger than any that a run writes.
+ */
+export async function readJournalText(store: Store, run: string): Promise<string | undefined> {
+  try {
+    return await store.read(journalPath(run));
+  } catch (error) {
+    throw error instanceof FileTooLargeError ? new JournalDamaged(run, error.message) : error;
+  }
 }
 
 class Damage extends Error {}

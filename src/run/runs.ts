@@ -6,7 +6,7 @@ import type { Random } from '../ports/ports.ts';
 import { ifRoom, type Store } from '../ports/store.ts';
 import { cancellingNow } from './control.ts';
 import { readDoing } from './doing.ts';
-import { JournalDamaged, journalPath, parseJournal } from './journal.ts';
+import { JournalDamaged, journalPath, parseJournal, readJournalText } from './journal.ts';
 import { isOver, type RunState } from './state.ts';
 
 /** A name that sorts by time and is valid in unit names and paths: `20261122-0400-3fa9` (UTC). */
@@ -26,7 +26,7 @@ const markerPath = 'unfinished';
 export async function findUnfinished(store: Store): Promise<RunState | undefined> {
   for (const run of (await listRuns(store)).slice(-recentRuns).reverse()) {
     if (await isSeenOver(store, run)) continue;
-    const { state } = parseJournal(run, (await store.read(journalPath(run))) ?? '');
+    const { state } = parseJournal(run, (await readJournalText(store, run)) ?? '');
     if (!isOver(state)) return state;
   }
   return undefined;
@@ -80,7 +80,7 @@ export type RunOnDisk =
 
 export async function readRun(store: Store, run: string): Promise<RunOnDisk> {
   try {
-    const text = await store.read(journalPath(run));
+    const text = await readJournalText(store, run);
     if (text === undefined) return { run, readable: false, why: 'it has no journal' };
     const { state } = parseJournal(run, text);
     const works = state.phase === 'running' && [...state.steps.values()].some(({ status }) => status === 'in-flight');

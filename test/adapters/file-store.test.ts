@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
-import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { open, readlink, type FileHandle } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
@@ -8,6 +8,7 @@ import { after, describe, test } from 'node:test';
 import { fileStore } from '../../src/adapters/file-store.ts';
 import { systemClock } from '../../src/adapters/system-clock.ts';
 import { StoreFull } from '../../src/ports/store.ts';
+import { readRun } from '../../src/run/runs.ts';
 import { descendants } from './sshd.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'proxroll-store-'));
@@ -264,4 +265,12 @@ test('of a long file its beginning and its end can be read alone', async () => {
   assert.equal(await store.readPart('long', 'end', 3), 'end');
   assert.equal(await store.readPart('long', 'end', 1000), 'beginning, middle and end');
   assert.equal(await store.readPart('none', 'end', 3), undefined);
+});
+
+test('reports a journal of 3 GB as damaged without reading it', async () => {
+  const folder = newFolder();
+  const store = fileStore(folder);
+  await store.append('runs/1/journal.jsonl', '');
+  truncateSync(join(folder, 'runs/1/journal.jsonl'), 3e9);
+  assert.deepEqual(await readRun(store, '1'), { run: '1', readable: false, why: 'it is larger than 256 MiB' });
 });
