@@ -1,6 +1,7 @@
 /** Starts proxroll: the only file besides `connect.ts` that knows real adapters, the environment, arguments and signals. */
-import { appendFile, readFile, stat, writeFile } from 'node:fs/promises';
+import { appendFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
+import { readFileUpTo } from './adapters/bounded-file.ts';
 import { callingPerson, startedByTimer } from './adapters/caller.ts';
 import { firstLine } from './adapters/line-socket.ts';
 import { nodeHttp } from './adapters/node-http.ts';
@@ -25,6 +26,10 @@ declare const __PROXROLL_VERSION__: string | undefined;
 
 const stateFolder = '/var/lib/proxroll';
 const keyFolder = `${stateFolder}/ssh`;
+/** This holds the largest configuration in any encoding, and any secret. */
+const maxConfigBytes = 4 * 1024 ** 2;
+/** A saved plan or rehearsal of a very large cluster has a few megabytes. */
+const maxNamedFileBytes = 64 * 1024 ** 2;
 const clock = systemClock();
 const version = typeof __PROXROLL_VERSION__ === 'string' ? __PROXROLL_VERSION__ : 'from source';
 
@@ -66,9 +71,10 @@ const entrance: Entrance = {
     const caller = globals.caller ?? (entrance.startedByTimer ? 'the timer' : await callingPerson(process.env));
     return connect(globals, config, need, await receivers(config), { version, clock, stateFolder, keyFolder, ...defined({ caller }) });
   },
-  readText: readWritten,
+  readText: (file) => readWritten(file, maxNamedFileBytes),
   writeText: (file, text) => writeFile(file, secretsOut(text)),
-  addText: async (file, text) => appendFile(file, writtenLike(await readFile(file).catch(() => new Uint8Array()), text)),
+  addText: async (file, text) =>
+    appendFile(file, writtenLike(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
   page: {
     serve: async () => void (await import('./page-main.ts')),
@@ -96,8 +102,8 @@ process.stdout.write('', () => {
   });
 });
 
-async function readWritten(file: string): Promise<string> {
-  return writtenText(await readFile(file));
+async function readWritten(file: string, maxBytes = maxConfigBytes): Promise<string> {
+  return writtenText(await readFileUpTo(file, maxBytes));
 }
 
 /** The receivers with their secrets; what mail needs is loaded with the first letter. */
