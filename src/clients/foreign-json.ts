@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Command } from '../ports/shell.ts';
-import { keepingLongLines, textQuery, unparsable, type Query, type Source } from './query.ts';
+import { textQuery, unparsable, type Query, type Source } from './query.ts';
 
 /** A number, or a string with one. */
 export const foreignNumber = scalar('a number', (value) => {
@@ -74,7 +74,7 @@ export function parseJson<T>(schema: z.ZodType<T>, text: string, source: Source)
 
 /** @param change makes our type of it */
 export function jsonQuery<S, T>(command: Command, schema: z.ZodType<S>, change: (data: S, source: Source) => T): Query<T> {
-  return keepingLongLines(textQuery(command, (text, source) => change(parseJson(schema, text, source), source)));
+  return { ...textQuery(command, (text, source) => change(parseJson(schema, text, source), source)), keepsLongLines: true };
 }
 
 function pathText(path: readonly PropertyKey[]): string {

@@ -1,9 +1,9 @@
 /** A question to a host: the command, and how its answer is read. Many questions are asked in one round trip. */
 import { ShellFailure, type Answer, type Argv, type Command } from '../ports/shell.ts';
+import { shortenLines } from '../model/long-lines.ts';
 import { known, unknown, type Reading } from '../model/reading.ts';
 import { withoutSecrets } from '../model/redact.ts';
 import { CommandFailed, Unparsable, type At } from './at.ts';
-import { withShortLines } from './long-lines.ts';
 
 export interface Query<T> {
   readonly command: Command;
@@ -61,11 +61,8 @@ export async function attempt<T>(at: At, query: Query<T>): Promise<Reading<T>> {
 /** Nodes are trusted, and the files of their cluster have long lines. Guests, other machines and devices are not. */
 function bounded({ host }: At, query: Query<unknown>, answer: Answer): Answer {
   if (host.through === undefined && host.ssh === undefined) return answer;
-  return query.keepsLongLines === true ? { ...withShortLines({ ...answer, stdout: '' }), stdout: answer.stdout } : withShortLines(answer);
-}
-
-export function keepingLongLines<T>(query: Query<T>): Query<T> {
-  return { ...query, keepsLongLines: true };
+  const stdout = query.keepsLongLines === true ? answer.stdout : shortenLines(answer.stdout);
+  return { ...answer, stdout, stderr: shortenLines(answer.stderr) };
 }
 
 export function read<T>(query: Query<T>, answer: Answer | undefined, host: string): Reading<T> {

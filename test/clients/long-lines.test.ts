@@ -4,8 +4,8 @@ import * as fc from 'fast-check';
 import { z } from 'zod';
 import { reads, type At } from '../../src/clients/at.ts';
 import { jsonQuery } from '../../src/clients/foreign-json.ts';
-import { withShortLines } from '../../src/clients/long-lines.ts';
 import { answerQuery, ask, askAll, attempt } from '../../src/clients/query.ts';
+import { shortenLines } from '../../src/model/long-lines.ts';
 import { known } from '../../src/model/reading.ts';
 import type { Host } from '../../src/ports/shell.ts';
 import { assertProperty } from '../property.ts';
@@ -47,7 +47,7 @@ test('keeps every line, changes only long ones, and cuts no word in half', () =>
   assertProperty(
     fc.property(fc.array(line, { minLength: 1, maxLength: 4 }), (shapes) => {
       const lines = shapes.map(([fill, length]) => ''.padEnd(length, fill));
-      const shortened = withShortLines(said(lines.join('\n'))).stdout.split('\n');
+      const shortened = shortenLines(lines.join('\n')).split('\n');
       assert.equal(shortened.length, lines.length);
       for (const [index, text] of shortened.entries()) {
         const original = lines[index] ?? '';

@@ -2,16 +2,7 @@
 import { exporterPackage, type ExporterName } from '../../../model/exporter.ts';
 import type { Command } from '../../../ports/shell.ts';
 import { changes, reads, mustRun, noOption, deadlines, type At } from '../../../clients/at.ts';
-import {
-  answerQuery,
-  filledLines,
-  keepingLongLines,
-  partsOf,
-  unlessMissing,
-  textQuery,
-  unparsable,
-  type Query,
-} from '../../../clients/query.ts';
+import { answerQuery, filledLines, partsOf, unlessMissing, textQuery, unparsable, type Query } from '../../../clients/query.ts';
 
 import { propertiesIn } from '../../../clients/systemd.ts';
 
@@ -53,7 +44,7 @@ RestartSec=5s
 `;
 
 export function fileQuery(path: string): Query<string | undefined> {
-  return keepingLongLines(unlessMissing(reads(deadlines.file, 'cat', noOption(path)), undefined, (text) => text));
+  return { ...unlessMissing(reads(deadlines.file, 'cat', noOption(path)), undefined, (text) => text), keepsLongLines: true };
 }
 
 export interface ServiceFacts {

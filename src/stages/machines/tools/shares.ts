@@ -2,16 +2,7 @@
 import { z } from 'zod';
 import { reads, deadlines } from '../../../clients/at.ts';
 import { foreignText, maybe, parseJson } from '../../../clients/foreign-json.ts';
-import {
-  answerQuery,
-  filledLines,
-  keepingLongLines,
-  partsOf,
-  unlessMissing,
-  textQuery,
-  unparsable,
-  type Query,
-} from '../../../clients/query.ts';
+import { answerQuery, filledLines, partsOf, unlessMissing, textQuery, unparsable, type Query } from '../../../clients/query.ts';
 
 /** Stopping it closes connections properly, and clients reconnect by themselves. */
 export const sambaUnit = 'smbd.service';
@@ -43,8 +34,8 @@ const statusSchema = z.object({
  * Files that are open for writing; empty without Samba. Without root it prints an empty list and fails. Recorded with Samba 4.17 and 4.22. Nothing
  * if Samba is too old for JSON.
  */
-export const sambaWritersQuery: Query<readonly Writer[] | undefined> = keepingLongLines(
-  answerQuery(reads(deadlines.file, 'smbstatus', '-j'), ({ exitCode, stdout, stderr }, source, fail) => {
+export const sambaWritersQuery: Query<readonly Writer[] | undefined> = {
+  ...answerQuery(reads(deadlines.file, 'smbstatus', '-j'), ({ exitCode, stdout, stderr }, source, fail) => {
     if (exitCode === 127) return [];
     // Old versions reject the option, or ignore it and print tables.
     if (/-j: unknown option/.test(stderr) || /^\s*Samba version /.test(stdout)) return undefined;
@@ -62,7 +53,8 @@ export const sambaWritersQuery: Query<readonly Writer[] | undefined> = keepingLo
         .map(({ server_id }) => ({ ...clientOf(server_id.pid), file: `${service_path}/${filename}` })),
     );
   }),
-);
+  keepsLongLines: true,
+};
 
 /** FILE_WRITE_DATA and FILE_APPEND_DATA of an access mask. */
 const writing = 0x2 | 0x4;

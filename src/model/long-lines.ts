@@ -1,15 +1,10 @@
 /** A regular expression can take quadratic time on one line, so lines from machines that we do not trust are shortened before any parser sees them. */
-import type { Answer } from '../ports/shell.ts';
 
 /** The longest real lines, such as apt's `Inst` with its list of broken packages, have all that matters at their start. */
 const maxLineLength = 8192;
 
-export function withShortLines(answer: Answer): Answer {
-  return { ...answer, stdout: shortenLines(answer.stdout), stderr: shortenLines(answer.stderr) };
-}
-
 /** The ellipsis keeps a shortened line from matching a pattern for a whole one. A word that is cut is dropped, because half a secret is not redacted. */
-function shortenLines(text: string): string {
+export function shortenLines(text: string): string {
   if (text.length <= maxLineLength) return text;
   return text
     .split('\n')
