@@ -8,6 +8,7 @@ import type { ClusterHold } from '../model/hold.ts';
 import { planDigest } from '../model/plan-facts.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Snapshot } from '../model/snapshot.ts';
+import type { Store } from '../ports/store.ts';
 import { readApprovedPlan } from './approval.ts';
 import type { RunOptions } from './carry-out.ts';
 import { readHoldFor } from './cluster-hold.ts';
@@ -54,6 +55,8 @@ export async function awaitAdmission(site: Site, options: RunOptions): Promise<S
     return admitRun({ trigger, config: site.config, wait, ...facts });
   };
 
+  // A request to pause or cancel that is left from an earlier run is not meant for this start.
+  if (trigger.kind === 'timer') await forgetWish(store);
   let seen = await observe(site, options);
   for (;;) {
     let verdict = decide({ findings: seen.findings });
@@ -61,12 +64,11 @@ export async function awaitAdmission(site: Site, options: RunOptions): Promise<S
       seen = await observeWithPlan(site, options, seen);
       verdict = decide({ findings: seen.findings, plan: seen.plan, approval: await readApprovedPlan(store) });
     }
+    if (trigger.kind === 'timer' && (await isCancelled(store, options.stop))) return giveUp(store, { kind: 'wait-cancelled' });
     if (verdict.kind === 'blocked') return { ...seen, kind: 'blocked', findings: verdict.findings };
     if (verdict.kind !== 'wait') return { ...seen, kind: 'begin', approved: getRequestedDigest(trigger, seen.plan) };
 
     if (verdict.isTransient) transientMs = clock.elapsed();
-    // A request to pause or cancel that is left from an earlier run is not meant for this start.
-    if (reported === undefined) await forgetWish(store);
     const reasons = verdict.findings.map(({ what }) => what).join('; ');
     if (reasons !== reported) {
       reported = reasons;
@@ -75,13 +77,10 @@ export async function awaitAdmission(site: Site, options: RunOptions): Promise<S
     }
     // A blocker that showed only with the plan makes the next attempt refresh all package lists again.
     const intervalMs = seen.plan === undefined ? pauseMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
-    const isCancelled = await sleepUnlessCancelled(site, Math.min(verdict.remainingMs, intervalMs), options.stop);
-    const early = isCancelled ? ({ kind: 'wait-cancelled' } as const) : decide({ hold: await readHoldFor(trigger, site) });
-    if (early.kind === 'wait-cancelled' || early.kind === 'held') {
-      await forgetWish(store);
-      await clearLastStart(store);
-      return early;
-    }
+    await sleepUnlessCancelled(site, Math.min(verdict.remainingMs, intervalMs), options.stop);
+    if (await isCancelled(store, options.stop)) return giveUp(store, { kind: 'wait-cancelled' });
+    const early = decide({ hold: await readHoldFor(trigger, site) });
+    if (early.kind === 'held') return giveUp(store, early);
     seen = await observeAgain(site, options, seen);
   }
 }
@@ -119,12 +118,19 @@ async function observeWithPlan(site: Site, { only }: RunOptions, { run, snapshot
   return { run, snapshot, findings, plan };
 }
 
-/** @returns whether the service was stopped, or an operator asked to pause or cancel. */
-async function sleepUnlessCancelled({ ports: { store, clock } }: Site, ms: number, stop: AbortSignal): Promise<boolean> {
+async function sleepUnlessCancelled({ ports: { store, clock } }: Site, ms: number, stop: AbortSignal): Promise<void> {
   const untilMs = clock.elapsed() + ms;
-  do {
+  while (clock.elapsed() < untilMs && !(await isCancelled(store, stop)))
     await clock.sleep(Math.min(pollMs, untilMs - clock.elapsed()), stop);
-    if (stop.aborted || (await wishNow(store)) !== 'nothing') return true;
-  } while (clock.elapsed() < untilMs);
-  return false;
+}
+
+/** Without a run there is nothing to pause, so a request to pause ends the start as well. */
+async function isCancelled(store: Store, stop: AbortSignal): Promise<boolean> {
+  return stop.aborted || (await wishNow(store)) !== 'nothing';
+}
+
+async function giveUp(store: Store, decision: StartDecision): Promise<StartDecision> {
+  await forgetWish(store);
+  await clearLastStart(store);
+  return decision;
 }

@@ -172,6 +172,42 @@ test('shows a waiting start in status, refuses a second start, and lets cancel e
   assert.equal(service.disk.files.has('control'), false);
 });
 
+test('begins no run when cancel arrives while the timer makes its plan', async () => {
+  const service = await createCluster(approvedPlans);
+  await service.calls(['approve', '--yes']);
+  service.startsInBackground();
+  await passTime(service, 2000);
+  await service.calls(['cancel', '--no-follow']);
+  assert.equal(await service.ends(), 0);
+  assert.deepEqual(journals(service), []);
+  assert.deepEqual([service.disk.files.has('control'), service.disk.files.has('approved.json')], [false, true]);
+});
+
+test('ignores a request to cancel that is left from an earlier run', async () => {
+  const service = await createCluster();
+  service.disk.files.set('control', 'stop\n');
+  assert.equal(await service.runs(), 0);
+  assert.deepEqual(patchedNodes(service), ['pve1', 'pve2', 'pve3']);
+});
+
+test('exits 3 from resume when the timer run that it resumes has lost its approval', async () => {
+  const service = await createCluster(approvedPlans);
+  await service.calls(['approve', '--yes']);
+  const pauseOnceBegun = () =>
+    service.disk.files.has('unfinished')
+      ? inject(service, personFaults.startsBackup(102, 150 * minuteMs))
+      : void service.world.timers.after(1, pauseOnceBegun);
+  pauseOnceBegun();
+  assert.equal(await service.runs(), 4);
+  await passTime(service, 60 * minuteMs);
+  await service.calls(['approve', '--withdraw']);
+  service.startedByTimer = false;
+  const { exit, err } = await service.calls(['resume']);
+  assert.match(oneLine(err), /the run was refused: no plan is approved for the timer/);
+  assert.equal(exit, 3);
+  assert.deepEqual(patchedNodes(service), []);
+});
+
 test('shows a refused start in status until a run begins', async () => {
   const service = await createCluster(approvedPlans);
   await service.runs();
