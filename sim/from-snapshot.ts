@@ -7,6 +7,7 @@ import type { NodeFacts } from '../src/model/node.ts';
 import { valueOr } from '../src/model/reading.ts';
 import type { CephFacts, HaFacts, QuorumFacts, Snapshot, StorageFacts, HaRule } from '../src/model/snapshot.ts';
 import type { CephSpec, HaRuleSpec, HaSpec, QuorumSpec, StorageSpec, WorldSpec } from './spec.ts';
+import { backupSpecs } from './twin-backups.ts';
 import { guestSpec } from './twin-guest.ts';
 import { memoryUse, nodeSpec, type Missing } from './twin-node.ts';
 
@@ -32,6 +33,7 @@ export function twinOf(snapshot: Snapshot): Twin {
     snapshot.nodes.map(({ name }) => [name, sum(guests.filter((guest) => guest.node === name && isUp(guest)).map(memoryOf))]),
   );
   const memoryShares = new Map(snapshot.nodes.map((node) => [node.name, guestShareOn(node, guestBytes.get(node.name) ?? 0)]));
+  const backupOf = backupSpecs(snapshot);
   const world: WorldSpec = {
     ...(snapshot.membership.kind === 'cluster' ? { name: snapshot.membership.name } : {}),
     clustered: snapshot.membership.kind === 'cluster',
@@ -52,16 +54,19 @@ export function twinOf(snapshot: Snapshot): Twin {
     guests: Object.fromEntries(
       guests.map((guest) => [
         guest.vmid,
-        guestSpec(
-          guest,
-          {
-            isLocal: (storage) => isLocal(storage, guest.node, storages),
-            failback: !stays.has(serviceId(guest)),
-            takenAtMs: snapshot.takenAtMs,
-            memoryShare: memoryShares.get(guest.node) ?? 1,
-          },
-          missing,
-        ),
+        {
+          ...backupOf(guest),
+          ...guestSpec(
+            guest,
+            {
+              isLocal: (storage) => isLocal(storage, guest.node, storages),
+              failback: !stays.has(serviceId(guest)),
+              takenAtMs: snapshot.takenAtMs,
+              memoryShare: memoryShares.get(guest.node) ?? 1,
+            },
+            missing,
+          ),
+        },
       ]),
     ),
     storages: storageSpecs(snapshot, storages),

@@ -21,6 +21,10 @@ const cases: readonly (readonly [what: string, world: WorldSpec, keys?: unknown]
   ...Object.entries(worlds)
     .filter(([name]) => name !== 'empty')
     .map(([name, world]) => [`the world ${name}`, world] as const),
+  ...(['none', { ageMs: 3 * 86_400_000 }, { deleted: true }, { ofDestroyed: 'qemu' }] as const).map((backup) => {
+    const world: WorldSpec = { ...threeNodes, guests: { 102: { name: 'db', on: 'pve2', backup } } };
+    return [`a required backup that is ${JSON.stringify(backup)}`, world, { backups: { newest: '2d' } }] as const;
+  }),
   ['a node on hold', on('pve2', { hold: 'waits for a disk' })],
   ['a hold file of its own path', on('pve2', { files: { '/etc/site/hold': 'no' } }), { hold_paths: ['/etc/site/hold'] }],
   ['a pinned kernel', on('pve2', { kernel: '6.14.8-1-pve', kernels: ['6.14.11-4-pve'], pinnedKernel: '6.14.8-1-pve' })],
