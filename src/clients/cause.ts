@@ -13,10 +13,20 @@ export function causeIn(log: string): string {
     [packageCauses, taskCauses, parameterCauses, complaintsIn, packageUnderWay]
       .map((way) => way(lines))
       .find((found) => found.length > 0) ?? lastWords(lines, toldAtMost);
-  const each = [...new Set(causes.map((line) => shortened(withoutMark(line).replace(/\s+/g, ' '))))].filter((line) => line !== '');
+  const each = [...new Set(causes.map((line) => shortened(withoutMark(withAnnouncedCause(line, lines)).replace(/\s+/g, ' '))))].filter(
+    (line) => line !== '',
+  );
   if (each.length === 0) return lastWord(log) ?? 'it wrote nothing';
   const more = each.length > toldAtMost ? [`and ${each.length - toldAtMost} more`] : [];
   return [...each.slice(0, toldAtMost), ...more].join(' / ');
+}
+
+/** A line that ends in a colon only announces the cause, as dnf's "Transaction test error:" does. The cause is on the next line. */
+function withAnnouncedCause(cause: string, lines: readonly string[]): string {
+  const announcement = withoutMark(cause);
+  if (announcement !== '' && !announcement.endsWith(':')) return cause;
+  const at = lines.findIndex((line) => withoutMark(line) === announcement);
+  return at === -1 ? cause : `${announcement} ${withoutMark(lines[at + 1] ?? '')}`;
 }
 
 const clock =

@@ -533,6 +533,22 @@ const others: readonly [obligation: string, log: string, cause: string][] = [
 
 for (const [obligation, log, cause] of [...packages, ...tasks, ...others]) test(obligation, () => assert.equal(causeIn(log), cause));
 
+const announced = [
+  [
+    'Running transaction test\nError: Transaction test error:\n  file /usr/lib64/libdemo.so.1 from install of demo-libs-2.0-1.el9.x86_64 conflicts with file from package demo-1.4-3.el9.x86_64\n',
+    'Transaction test error: file /usr/lib64/libdemo.so.1 from install of demo-libs-2.0-1.el9.x86_64 conflicts with file from package demo-1.4-3.el9.x86_64',
+  ],
+  ['Error: \n Problem: package a-1 requires b\n  - conflicting requests\n', 'Problem: package a-1 requires b'],
+  [
+    'Failed to resolve the transaction:\nProblem: package a-1 requires b\n',
+    'Failed to resolve the transaction: Problem: package a-1 requires b',
+  ],
+  ['Error: Transaction test error:\n', 'Transaction test error:'],
+] as const;
+test('takes the cause from the line after one that ends in a colon', () => {
+  for (const [log, cause] of announced) assert.equal(causeIn(log), cause);
+});
+
 const ends: readonly [obligation: string, log: string, killed: boolean][] = [
   [
     'a full disk must not be taken for somebody who kills dpkg',
