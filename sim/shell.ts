@@ -128,7 +128,7 @@ export function simShell(world: World, { ownNode, hooks = [] }: SimShellOptions)
         if (dead || !world.reaches(own, node)) return;
         const machine = through === undefined ? node : insideOf(world, node, through, host.ssh);
         if (typeof machine === 'string') return fail('unreachable', machine);
-        void execute(world, machine, commands, costs, isConfined(machine, host)).then((answers) => {
+        void execute(world, machine, commands, costs, isConfined(machine, host), machine === own).then((answers) => {
           if (!world.reaches(own, node) && node !== own) return;
           world.timers.after(allMs / 2, () => finish(answers));
         });
@@ -211,6 +211,7 @@ async function execute(
   commands: readonly Command[],
   costs: readonly number[],
   confined: boolean,
+  sandboxed: boolean,
 ): Promise<readonly Answer[]> {
   const told = world.beginning?.({ atMs: world.timers.now(), host: node.name, commands });
   if (told !== undefined && 'answers' in told) return told.answers;
@@ -220,6 +221,11 @@ async function execute(
     const startedMs = world.timers.now();
     if (confined && /^(dnf|rpm)$/.test(argv[0])) {
       answers.push({ exitCode: 126, stdout: '', stderr: `sh: line 1: /usr/bin/${argv[0]}: Permission denied\n`, tookMs: costs[at] ?? 0 });
+      continue;
+    }
+    // proxroll.service has neither CAP_SYS_BOOT nor the system calls of @reboot (seen with systemd 257).
+    if (sandboxed && argv[0] === 'kexec') {
+      answers.push({ exitCode: 255, stdout: '', stderr: 'kexec_file_load failed: Operation not permitted\n', tookMs: costs[at] ?? 0 });
       continue;
     }
     const result = world.start(node, argv, stdin);

@@ -1,10 +1,10 @@
-/** `systemd-run`: a program as a transient unit, at once or after a while. It answers when the unit was started, not when it ended. */
+/** `systemd-run`: a program as a transient unit, at once or after a while. It answers when the unit was started, not when it ended, unless it is told to wait. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { Process } from '../process.ts';
 import { scheduleUnit, startUnit } from '../unit.ts';
 import type { Unit } from '../running.ts';
 
-export function systemdRun(process: Process): number {
+export function systemdRun(process: Process): number | Promise<number> {
   const words = process.argv.slice(1);
   const end = words.indexOf('--');
   const options = end < 0 ? words.filter((word) => word.startsWith('-')) : words.slice(0, end);
@@ -18,6 +18,7 @@ export function systemdRun(process: Process): number {
       1,
       `Failed to start transient service unit: Transaction for ${name}/start is destructive (shutdown.target has 'start' job queued, but 'stop' is included in transaction).`,
     );
+  if (options.includes('--wait')) return runAndWait(process, [program, ...rest]);
   const unit: Unit = {
     name,
     argv: [program, ...rest] as Argv,
@@ -34,6 +35,14 @@ export function systemdRun(process: Process): number {
   if (!made) return process.fail(1, `Failed to start transient ${kind} unit: Unit ${name} was already loaded or has a fragment file.`);
   if (!options.includes('--quiet')) process.err(`Running as unit: ${name}`);
   return 0;
+}
+
+/** `--wait --pipe` passes on the output and the exit code. */
+async function runAndWait(process: Process, argv: Argv): Promise<number> {
+  const { exitCode, stdout, stderr } = await process.world.execute(process.node, argv, process.stdin, () => undefined);
+  process.write(stdout);
+  process.stderr += stderr;
+  return exitCode;
 }
 
 function journalOf({ unitJournals }: Process['node'], name: string): string[] {

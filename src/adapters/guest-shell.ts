@@ -7,6 +7,7 @@ import { oneLine } from '../model/foreign.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { Random } from '../ports/ports.ts';
 import { ShellFailure, type Answer, type Argv, type Command, type Host, type Shell, type Through } from '../ports/shell.ts';
+import { outsideSandbox } from '../clients/sandbox.ts';
 import { endsAfterS, USUAL_OUTPUT_BYTES } from './environment.ts';
 import { BatchOutput, MarkedOutput, newMark, tooLongAnswer, tooLongText, untilAllAnswered, type SomeCommands } from './marked-output.ts';
 import { batchScript, singleScript } from './remote-script.ts';
@@ -21,14 +22,6 @@ const longestQuote = 300;
 
 /** A guest that hung is not asked again for so long: several stages look into the same one. */
 const hungMs = 60_000;
-
-/** The service's sandbox (`proxroll.service`) cannot enter the namespaces of a container, a unit of its own can (`man systemd-run`). */
-function outsideSandbox(words: Argv, deadlineMs: number): Argv {
-  const end = `--property=RuntimeMaxSec=${endsAfterS(deadlineMs)}`;
-  // systemd expands `${NAME}`, and reads two dollars as one (`man systemd.service`, "Command lines").
-  const written = words.map((word) => word.replaceAll('$', () => '$$'));
-  return ['systemd-run', '--pipe', '--wait', '--quiet', '--collect', end, '--', ...written];
-}
 
 /** First tries whether a shell starts at all, so that a container that hangs does not cost the whole deadline. */
 const entryScript = `
@@ -73,7 +66,11 @@ export function guestShell(onNode: (node: Host, command: Command) => Promise<Ans
   const inContainer = async (host: Host, { node, vmid }: Through, words: Argv, asked: Asked): Promise<Answer> => {
     const { script, mark, argv: asCalled, ...rest } = asked;
     const deadlineMs = asked.deadlineMs + toolMs;
-    const command = (argv: Argv): Command => ({ ...rest, argv: node.own ? outsideSandbox(argv, deadlineMs) : argv, deadlineMs });
+    const command = (argv: Argv): Command => ({
+      ...rest,
+      argv: node.own ? outsideSandbox(argv, endsAfterS(deadlineMs)) : argv,
+      deadlineMs,
+    });
     const isBegun = (answer: Answer | undefined) => answer?.stdout.includes(`${mark} 0\n`) === true;
     const way = `${node.name} lxc`;
     if (!longWay.has(way)) {

@@ -1,9 +1,11 @@
 /** A quick boot, from loading the next kernel to what the node has earned by it. */
-import { CommandFailed, mustRun, Unparsable } from '../../../clients/at.ts';
+import { CommandFailed, mustRun, Unparsable, type At } from '../../../clients/at.ts';
 import { bootIdQuery } from '../../../clients/host.ts';
 import { ask } from '../../../clients/query.ts';
+import { outsideSandbox } from '../../../clients/sandbox.ts';
 import { stepId, type RebootStep } from '../../../model/step.ts';
 import type { Snapshot } from '../../../model/snapshot.ts';
+import type { Command } from '../../../ports/shell.ts';
 import { at, type Context } from '../../../run/context.ts';
 import { answered, wantedRestart } from '../look/node-now.ts';
 import { earnQuickBoots, noteQuickBoot, quickBootsOf, quickBootsPath } from '../look/quick-boots.ts';
@@ -17,7 +19,7 @@ export async function loadNext({ node, trial }: RebootStep, snapshot: Snapshot, 
   const on = at(context, node);
   const next = trial?.kernel ?? kernel.value.expected;
   try {
-    await mustRun(on, loadCommand(next, await commandLineFor(on, next, kernel.value.loader), await ask(on, panicDelayQuery)));
+    await runKexec(on, loadCommand(next, await commandLineFor(on, next, kernel.value.loader), await ask(on, panicDelayQuery)));
   } catch (error) {
     if (!(error instanceof CommandFailed || error instanceof Unparsable)) throw error;
     await context.record({
@@ -42,7 +44,12 @@ export async function callOff(node: string, context: Context): Promise<void> {
   const on = at(context, node);
   const { store } = context.site.ports;
   if ((await quickBootsOf(store, node, await ask(on, bootIdQuery))) === 'earned') await earnQuickBoots(store, node);
-  if (await ask(on, isLoadedQuery)) await mustRun(on, unloadCommand);
+  if (await ask(on, isLoadedQuery)) await runKexec(on, unloadCommand);
+}
+
+/** On the node that runs proxroll, the sandbox of the service forbids the system calls of kexec. */
+async function runKexec(on: At, command: Command): Promise<void> {
+  await mustRun(on, { ...command, argv: outsideSandbox(command.argv, command.deadlineMs / 1000) });
 }
 
 /** When a node is healthy after its reboot it has earned quick boots, unless that should have been one and was not. */
