@@ -150,7 +150,7 @@ async function removed(process: Process, names: readonly string[]): Promise<numb
       process.out(`Removing ${name} (${node.apt.installed.get(name) ?? '0'}) ...`);
       removePackage(world, node, name);
     }
-    return 0;
+    return postInvoke(process);
   } finally {
     node.apt.unlock();
   }
@@ -262,7 +262,8 @@ async function upgraded(process: Process, fetchOnly: boolean): Promise<number> {
     }
     const asking = set.find(({ name }) => apt.askingConffile.has(name));
     if (asking !== undefined && !process.argv.join(' ').includes('--force-conf')) return endOfFile(process, asking);
-    return await installAll(process, set);
+    const exitCode = await installAll(process, set);
+    return exitCode === 0 ? postInvoke(process) : exitCode;
   } finally {
     apt.unlock();
   }
@@ -284,6 +285,13 @@ function notFetched(process: Process, { name, to }: Pending, says: string): numb
     `E: Failed to fetch ${uri}  ${says}`,
     'E: Unable to fetch some archives, maybe run apt-get update or try with --fix-missing?',
   );
+}
+
+/** A `DPkg::Post-Invoke` hook that runs `false` makes apt fail after dpkg has done all its work (seen with apt 2.6 and 3.0). */
+function postInvoke(process: Process): number {
+  const fails = [...process.node.files].some(([path, text]) => path.startsWith('/etc/apt/apt.conf.d/') && /Post-Invoke\W+false/.test(text));
+  if (!fails) return 0;
+  return process.fail(100, "E: Problem executing scripts DPkg::Post-Invoke 'false'", 'E: Sub-process returned an error code');
 }
 
 /** The hook that comes with proxmox-ve refuses before dpkg has touched anything. */

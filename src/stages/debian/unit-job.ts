@@ -1,5 +1,6 @@
 /** Long work as a transient unit, which runs on without a connection. It is removed once its result is known. */
 import { aptFailureOf, upgradeEnvironment, type AptFailure } from '../../clients/apt.ts';
+import { reportBootWarnings } from './apt-outcome.ts';
 import { aptStatusQuery } from './tools/apt-status.ts';
 import type { At } from '../../clients/at.ts';
 import { causeIn } from '../../clients/cause.ts';
@@ -125,10 +126,11 @@ export async function dropJob(on: At, unit: string, state: 'succeeded' | 'failed
   await (state === 'succeeded' ? dropUnit(on, unit) : forgetUnit(on, unit));
 }
 
-/** Saves the full log with the run, because the journal may be rotated. */
+/** Saves the full log with the run, because the journal may be rotated, and passes on its warnings about the next boot. */
 export async function keepLog(node: string, unit: string, context: Context, name: 'upgrade' | 'repair'): Promise<void> {
   const log = await ask(at(context, node), unitLogQuery(unit, wholeLog));
   await saveBeside(context.site.ports.store, context.state().run, logName(name, node), log);
+  await reportBootWarnings(node, log, context);
 }
 
 /** Reading a journal costs a node some of its processor. */

@@ -2,6 +2,7 @@
 import { distUpgradeArgv, holdsQuery } from '../../clients/apt.ts';
 import { chosenSimulationQuery } from '../../clients/apt-simulation.ts';
 import { toldArgv } from './tools/apt-status.ts';
+import { findFailedHook } from './tools/apt-warnings.ts';
 import type { At } from '../../clients/at.ts';
 import {
   auditedMeanwhile,
@@ -36,6 +37,7 @@ import { at, underWayMs, type Context, type Handler, type Satisfaction } from '.
 import { tellDoing } from '../../run/doing.ts';
 import { JustAsked } from '../../run/this-process.ts';
 import { valueOf } from '../../run/errors-that-pass.ts';
+import { acceptHookFailure, hookFix } from './apt-outcome.ts';
 import { demandNotHeld } from './held.ts';
 import { forgetRepair, mayRepair, repairOf, startRepair, toReinstall } from './repair.ts';
 import {
@@ -157,6 +159,12 @@ export const upgradeAfter = (
       }
       case 'failed': {
         await keepLog(step.node, unit, context, 'upgrade');
+        if (await acceptHookFailure(step.node, state.log, (installed) => isApplied(step.set, installed), context)) {
+          if (!isOver) afterwards();
+          const found = await verdict(step, remembered, context, 'succeeded');
+          await dropJob(on, unit, 'failed');
+          return found;
+        }
         await dropJob(on, unit, 'failed');
         if (state.failure.kind === 'locked') return lockedOut('dpkg', step.node, state.failure.by);
         if (state.killed && remembered.whole && context.site.config.repair_dpkg !== 'never')
@@ -166,10 +174,11 @@ export const upgradeAfter = (
             next: afterInterruption(step.node),
             again: true,
           };
+        const fix = findFailedHook(state.log) === undefined ? repairCommands('') : `${hookFix}; ${repairCommands('')}`;
         throw new Pause('upgrade.failed', {
           what: `apt-get dist-upgrade failed on ${step.node}`,
           seen: state.cause,
-          next: `on ${step.node}: ${repairCommands('')}; the full log is in the run's folder (${logName('upgrade', step.node)}); then: proxroll resume`,
+          next: `on ${step.node}: ${fix}; the full log is in the run's folder (${logName('upgrade', step.node)}); then: proxroll resume`,
         });
       }
       default:
@@ -269,6 +278,10 @@ async function verdict(
     seen,
     next: `on ${node}: ${held.length === 0 ? `${repairCommands(audit.value)}; apt-get dist-upgrade` : `${held.join(', ')} is on hold: apt-mark unhold, or proxroll cancel and plan anew`}; then: proxroll resume`,
   });
+}
+
+function isApplied({ changes, removals }: PackageSet, installed: InstalledVersions): boolean {
+  return !changes.some((change) => isOutstanding(change, installed)) && removals.every((name) => installed[bareName(name)] === undefined);
 }
 
 function missingText(missing: readonly PackageChange[], installed: InstalledVersions): string {
