@@ -194,6 +194,8 @@ export function install(world: Cluster, node: SimNode, pending: Pending): void {
   const kernel = kernelBrought(pending.name);
   if (kernel !== undefined && !node.kernels.includes(kernel)) node.kernels.push(kernel);
   world.log.tell({ type: 'package.changed', node: node.name, name: pending.name, to: pending.to });
+  // Debian's dbus.postinst asks for a reboot instead of restarting the bus.
+  if (pending.name === 'dbus' && !node.rebootRequired.includes('dbus')) node.rebootRequired.push('dbus');
   if (pending.name === 'corosync') world.restartCorosync(node);
   const exporter = exporterOf(pending.name);
   if (exporter !== undefined) exporterArrived(node, exporter, world);

@@ -33,7 +33,7 @@ export class Boot {
     node.power = 'stopping';
     const { total, needed } = this.#world.corosync.partition;
     const votesLeft = total - (node.joined ? node.votes : 0);
-    const hinderedBy = hindersReturn(node);
+    const hinderedBy = hindersReturn(node, how === 'soft-reboot');
     this.#world.log.tell({
       type: 'node.asked-to-reboot',
       node: node.name,

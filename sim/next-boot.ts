@@ -1,4 +1,5 @@
 /** What a boot reads from files of the node that may have been changed long before: its network, the disks that it waits for, its own name. */
+import { moduleLostByBoot } from './dkms.ts';
 import type { SimNode } from './node.ts';
 
 /** The one disk with a UUID that every simulated host has. */
@@ -21,7 +22,11 @@ export function fstabRows(text: string): readonly { readonly source: string; rea
 }
 
 /** Why a node would not come back if it were rebooted now. */
-export function hindersReturn(node: SimNode): string | undefined {
+export function hindersReturn(node: SimNode, isSoft: boolean): string | undefined {
+  const [device] = [...Object.keys(node.spec.blockDevices ?? {}), ...node.osds.map((id) => `osd.${id}`)];
+  if (isSoft && device !== undefined) return `a soft reboot does not activate ${device} again`;
+  const module = isSoft ? undefined : moduleLostByBoot(node);
+  if (module !== undefined) return `its next kernel had no module ${module}`;
   const place = mountWithoutDisk(node);
   if (place !== undefined) return `the disk of ${place} was gone`;
   return isNamedInVain(node) ? 'its name led to its loopback' : undefined;

@@ -59,6 +59,7 @@ const node = z.strictObject({
   kernels: z.array(z.string()).optional(),
   'pinned-kernel': z.string().optional(),
   'grub-default': z.string().optional(),
+  'block-devices': z.record(z.string(), z.string()).optional(),
   esps: z.array(z.string()).optional(),
   'stale-esp': z.boolean().optional(),
   loader: z.enum(['systemd-boot', 'grub']).optional(),

@@ -65,6 +65,8 @@ export interface NodeSpec {
   readonly pinnedKernel?: string;
   /** The kernel that somebody has chosen in `/etc/default/grub`, which proxmox-boot-tool knows nothing of. */
   readonly grubDefault?: string;
+  /** Block devices besides the disk and the volume group of `/`, with their type in lsblk: `{ 'data-dump': 'lvm', md0: 'raid1' }`. */
+  readonly blockDevices?: Readonly<Record<string, string>>;
   /** EFI partitions that proxmox-boot-tool manages, by UUID; plain GRUB when missing. With `staleEsp` all but the first keep only the running kernel. */
   readonly esps?: readonly string[];
   /** systemd-boot where there are EFI partitions, else GRUB. */

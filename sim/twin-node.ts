@@ -1,4 +1,6 @@
 /** One node of a real cluster as the spec of its twin: what it said of itself, in the simulator's words. */
+import { findDeactivatedDevice } from '../src/gates/soft-reboot.ts';
+import type { DkmsFacts } from '../src/model/boot.ts';
 import { ownHoldPath } from '../src/model/hold.ts';
 import type { HostFacts, KernelFacts, MemoryFacts, NodeFacts } from '../src/model/node.ts';
 import { bareVersion } from '../src/model/obstacles.ts';
@@ -78,6 +80,7 @@ function hostSpec(name: string, facts: HostFacts, around: NodeSurroundings, miss
   const services = fact(facts.services, 'its services') ?? {};
   const hold = fact(facts.hold, 'whether it is on hold') ?? 'none';
   const held = fact(facts.aptHolds, 'which packages are held') ?? [];
+  const dkms = facts.dkms === undefined ? undefined : fact(facts.dkms, 'its DKMS modules');
   const codename = fact(facts.codename, 'its Debian release');
   const pve = majorOfHost(facts, codename);
   if (codename !== undefined && codename !== (pve === 8 ? 'bookworm' : 'trixie'))
@@ -92,7 +95,8 @@ function hostSpec(name: string, facts: HostFacts, around: NodeSurroundings, miss
   const away = around.storages.filter((row) => !row.available).map((row) => row.storage);
   return {
     pve,
-    installed: installedOn(facts, pending),
+    installed: { ...installedOn(facts, pending), ...dkmsPackages(dkms) },
+    ...optional('blockDevices', otherBlockDevices(facts)),
     ...optional('cpuModel', fact(facts.cpuModel, 'its processor')),
     ...(memory === undefined ? {} : { memoryBytes: memory.totalBytes, otherMemoryBytes: memoryUse(memory, around.guestBytes).otherBytes }),
     ...(memory?.cachedBytes === undefined ? {} : { arcBytes: memory.cachedBytes + keptByArc(memory) }),
@@ -129,12 +133,42 @@ function hostSpec(name: string, facts: HostFacts, around: NodeSurroundings, miss
       ...(hold === 'none' || hold.path === ownHoldPath ? {} : { [hold.path]: hold.text }),
       ...neededFiles(name, facts, missing),
       ...restartFiles(facts),
+      ...dkmsFiles(dkms, kernel?.installed ?? []),
     },
     clock: {
       synchronised: fact(facts.clockSynchronised, 'whether its clock is synchronised') ?? true,
       ...(Math.abs(clock) < offsetMs ? {} : { offsetMs: clock }),
     },
   };
+}
+
+function dkmsPackages(dkms: DkmsFacts | undefined): Readonly<Record<string, string>> {
+  if (dkms === undefined) return {};
+  return Object.fromEntries([
+    ['dkms', '3.2.2-1'] as const,
+    ...dkms.builds.map(({ name, version }) => [`${name}-dkms`, `${version}-1`] as const),
+    ...dkms.headers.map((kernel) => [`proxmox-headers-${kernel}`, kernel] as const),
+  ]);
+}
+
+/** The loaded modules, and for each DKMS module the installed kernels that lack it. */
+function dkmsFiles(dkms: DkmsFacts | undefined, kernels: readonly string[]): Readonly<Record<string, string>> {
+  if (dkms === undefined) return {};
+  const { builds, loaded } = dkms;
+  const lacking = (name: string) =>
+    kernels.filter((kernel) => !builds.some((one) => one.name === name && one.kernel === kernel && one.installed));
+  return Object.fromEntries([
+    ['/proc/modules', loaded.map((name) => `${name} 4096 0 - Live 0x0 (O)\n`).join('')] as const,
+    ...builds.map(({ name }) => [`/var/lib/dkms/${name}/make.log`, lacking(name).join('\n')] as const),
+  ]);
+}
+
+/** One device that rules out a soft reboot is enough for the twin to boot like the real node. */
+function otherBlockDevices({ fastRestarts }: HostFacts): NodeSpec['blockDevices'] {
+  const devices = fastRestarts?.blockDevices;
+  if (devices === undefined) return undefined;
+  const device = devices.known ? findDeactivatedDevice(devices.value) : { name: 'unknown', type: 'dm' };
+  return device === undefined ? undefined : { [device.name]: device.type };
 }
 
 /** What speaks against a soft reboot or a quick boot, also where that is unknown: then it boots normally. */

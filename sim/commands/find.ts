@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { backupLogFolder, backupLogs } from '../backup-logs.ts';
+import { dkmsModuleFiles } from '../dkms.ts';
 import type { Process } from '../process.ts';
 
 const dayMs = 86_400_000;
@@ -32,6 +33,10 @@ export function find(process: Process): number {
   }
   if (folder === '/etc') {
     process.out(...[...process.node.apt.keptConffiles].map(([path, atMs]) => `${path} ${(atMs / 1000).toFixed(10)}`));
+    return 0;
+  }
+  if (folder === '/var/lib/dkms') {
+    process.out(...dkmsModuleFiles(process.node));
     return 0;
   }
   if (folder === '/etc/apt') return aptFiles(process);

@@ -1,6 +1,7 @@
 /** The files of a simulated host, whoever reads them: `cat`, `stat`, `grep`. */
 import { endedTasks } from '../backup-logs.ts';
 import { grubConfig } from '../boot-loader.ts';
+import { loadedModulesText } from '../dkms.ts';
 import { arcSize, leastArc, usedMemory } from '../memory.ts';
 import { routerAddress } from '../net.ts';
 import { macOf } from '../guest.ts';
@@ -47,6 +48,7 @@ const produced: Readonly<Record<string, ((node: SimNode, world: Cluster) => stri
     return `${seconds.toFixed(2)} ${(seconds * node.cpus * 0.9).toFixed(2)}\n`;
   },
   '/proc/net/arp': neighboursText,
+  '/proc/modules': loadedModulesText,
   '/proc/meminfo': memoryText,
   '/proc/spl/kstat/zfs/arcstats': arcText,
   '/proc/cpuinfo': cpuText,

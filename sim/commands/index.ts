@@ -15,6 +15,7 @@ import { ceph } from './ceph.ts';
 import { corosyncCfgtool } from './corosync-cfgtool.ts';
 import { corosyncQuorumtool } from './corosync-quorumtool.ts';
 import { df } from './df.ts';
+import { dkms } from './dkms.ts';
 import { dmesg } from './dmesg.ts';
 import { docker } from './docker.ts';
 import { pacman, zypper } from './counted.ts';
@@ -33,6 +34,7 @@ import { busctl, date, hostname, timedatectl, trueProgram, uname } from './host.
 import { ip } from './ip.ts';
 import { kexec } from './kexec.ts';
 import { journalctl } from './journalctl.ts';
+import { lsblk } from './lsblk.ts';
 import { openssl, runuser } from './openssl.ts';
 import { od } from './od.ts';
 import { pct } from './pct.ts';
@@ -72,6 +74,7 @@ export const programs: Readonly<Record<string, Program | undefined>> = {
   'corosync-quorumtool': corosyncQuorumtool,
   date,
   df,
+  dkms,
   dmesg,
   dnf,
   docker,
@@ -92,6 +95,7 @@ export const programs: Readonly<Record<string, Program | undefined>> = {
   install,
   kexec,
   ls,
+  lsblk,
   mkdir,
   mv,
   netstat,

@@ -23,7 +23,8 @@ export function proxmoxBootTool(process: Process): number {
 function kernel(process: Process, managed: boolean): number {
   const { argv, node } = process;
   if (argv[2] === 'list') {
-    process.out('Manually selected kernels:', 'None.', '', 'Automatically selected kernels:', ...[...node.kernels].sort(byVersion));
+    const manual = node.files.get('/etc/kernel/proxmox-boot-manual-kernels')?.trim() ?? 'None.';
+    process.out('Manually selected kernels:', manual, '', 'Automatically selected kernels:', ...[...node.kernels].sort(byVersion));
     if (node.pinnedKernel !== undefined) process.out('', 'Pinned kernel:', node.pinnedKernel);
     return 0;
   }

@@ -3,8 +3,10 @@ import { defined } from '../model/defined.ts';
 import type { BootLoader, KernelFacts } from '../model/node.ts';
 import { known, unknown, type Reading } from '../model/reading.ts';
 import { compareVersions } from '../model/version.ts';
-import { reads, words, deadlines } from './at.ts';
-import { answerQuery, filledLines, textQuery, unparsable, type Query, type Source } from './query.ts';
+import { reads, words, deadlines, type At } from './at.ts';
+import { installedQuery } from './dpkg.ts';
+import { chosenInGrub, grubDefaultQuery, savedEntryQuery } from './grub-default.ts';
+import { answerQuery, askNamed, filledLines, textQuery, unparsable, type Query, type Readings, type Source } from './query.ts';
 
 export const runningKernelQuery: Query<string> = textQuery(reads(deadlines.file, 'uname', '-r'), (text, source) => {
   if (!/^\S+\n?$/.test(text)) throw unparsable(source, 'the release', text);
@@ -14,6 +16,8 @@ export const runningKernelQuery: Query<string> = textQuery(reads(deadlines.file,
 export interface KernelPins {
   readonly pinned?: string;
   readonly pinnedForNextBoot?: string;
+  /** Kernels added with `proxmox-boot-tool kernel add`; missing if there are none. */
+  readonly manual?: readonly string[];
 }
 
 /** Pins of proxmox-boot-tool also count on hosts without managed EFI partitions. */
@@ -21,7 +25,9 @@ export const kernelPinsQuery: Query<KernelPins> = textQuery(reads(deadlines.dpkg
 
 function parseKernelList(text: string, source: Source): KernelPins {
   if (!/^Automatically selected kernels:$/m.test(text)) throw unparsable(source, 'Automatically selected kernels', text);
+  const manual = linesBelow(text, 'Manually selected kernels:').filter((line) => line !== 'None.');
   return defined({
+    manual: manual.length === 0 ? undefined : manual,
     pinned: lineAfter(text, 'Pinned kernel:', source),
     pinnedForNextBoot: lineAfter(text, 'Kernel pinned on next-boot:', source),
   });
@@ -75,6 +81,47 @@ export const bootableKernelsQuery: Query<readonly string[]> = textQuery(
   },
 );
 
+/** Everything that decides which kernel boots. Whoever needs that answer asks all of these. */
+export const kernelQueries = {
+  runningKernel: runningKernelQuery,
+  bootableKernels: bootableKernelsQuery,
+  kernelPins: kernelPinsQuery,
+  bootLoader: bootLoaderQuery,
+  grubDefault: grubDefaultQuery,
+  savedEntry: savedEntryQuery,
+};
+
+export type KernelReadings = Readings<typeof kernelQueries>;
+
+/**
+ * Other machines than nodes may have proxmox-boot-tool too, as a backup server does. Without it they are taken to boot by GRUB.
+ *
+ * @throws ShellFailure
+ */
+export async function readKernels(at: At, kind: 'node' | 'machine'): Promise<KernelReadings> {
+  if (kind === 'node') return askNamed(at, kernelQueries);
+  const { kernelPins, bootLoader, ...common } = kernelQueries;
+  const { installed, ...readings } = await askNamed(at, { ...common, installed: installedQuery });
+  if (!installed.known) return { ...readings, kernelPins: installed, bootLoader: installed };
+  const hasBootTool = ['proxmox-kernel-helper', 'pve-kernel-helper'].some((name) => installed.value[name] !== undefined);
+  if (hasBootTool) return { ...readings, ...(await askNamed(at, { kernelPins, bootLoader })) };
+  return { ...readings, kernelPins: known({}), bootLoader: known({ kind: 'grub' }) };
+}
+
+export function kernelFactsFrom(readings: KernelReadings): Reading<KernelFacts> {
+  const { runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry } = readings;
+  return kernelFacts(runningKernel, kernelPins, bootableKernels, bootLoader, chosenInGrub(grubDefault, savedEntry, bootLoader));
+}
+
+/** Every kernel that somebody has chosen, also where another choice wins at the next boot. */
+export function selectedKernels({ kernelPins, bootLoader, grubDefault, savedEntry }: KernelReadings): Reading<readonly string[]> {
+  if (!kernelPins.known) return kernelPins;
+  const inGrub = chosenInGrub(grubDefault, savedEntry, bootLoader);
+  if (!inGrub.known) return inGrub;
+  const { pinned, pinnedForNextBoot, manual = [] } = kernelPins.value;
+  return known([pinned, pinnedForNextBoot, inGrub.value, ...manual].flatMap((kernel) => kernel ?? []));
+}
+
 /**
  * The kernel of the next boot: the pin for the next boot, else the pin, else GRUB's setting, else the newest with an initrd. Unknown if one of these
  * is, or if the pinned kernel cannot boot. @param bootable newest first @param inGrub only used if GRUB starts the node
@@ -104,6 +151,13 @@ export function kernelFacts(
     installed,
     ...(loader?.known === true ? { loader: loader.value } : {}),
   });
+}
+
+/** A list ends at an empty line. */
+function linesBelow(text: string, heading: string): readonly string[] {
+  const lines = [...text.split('\n').map((line) => line.trim()), ''];
+  const start = lines.indexOf(heading);
+  return start === -1 ? [] : lines.slice(start + 1, lines.indexOf('', start));
 }
 
 function lineAfter(text: string, heading: string, source: Source): string | undefined {

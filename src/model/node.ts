@@ -1,5 +1,6 @@
 /** What is known of one node. Optional fields are missing if there was no need to ask, and in snapshots of older releases. */
 import type { BackupAttempt, VmidChange } from './backup.ts';
+import type { BlockDevice, DkmsFacts } from './boot.ts';
 import type { PackageSet } from './packages.ts';
 import type { Reading } from './reading.ts';
 
@@ -32,6 +33,8 @@ export interface HostFacts {
   readonly codename: Reading<string>;
   readonly kernel: Reading<KernelFacts>;
   readonly bootOnce?: Reading<BootOnce>;
+  /** Missing if dkms is not installed. */
+  readonly dkms?: Reading<DkmsFacts>;
   /** Asked only where the config allows another than a normal reboot. */
   readonly fastRestarts?: FastRestartFacts;
   /** Names below `/run/reboot-required.pkgs`, or `(unnamed)`. An empty list does not prove that no reboot is due. */
@@ -186,6 +189,7 @@ export interface FastRestartFacts {
   readonly sdn: Reading<boolean>;
   /** Services that would be missing after a soft reboot. */
   readonly notStartedAgain: Reading<readonly string[]>;
+  readonly blockDevices?: Reading<readonly BlockDevice[]>;
   readonly hasKexec: Reading<boolean>;
   /** With Secure Boot only the firmware starts kernels. */
   readonly isLockedDown: Reading<boolean>;

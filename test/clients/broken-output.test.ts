@@ -15,6 +15,7 @@ import { assertUnparsable, parsed } from './said.ts';
 /** Where nothing printed is an answer: no holds, no failed units, a whole dpkg. */
 const mayBeSilent = new Set([
   ...['backupLogsQuery', 'madeBackupsQuery', 'failedBackupsQuery'],
+  ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
   'archivesQuery',
   ...[
     'auditQuery',

@@ -56,6 +56,8 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unusedQuery: [(word) => aptSimulation.unusedQuery([word])],
   ownersOf: [(word) => ownersOf([word])],
   toldArgv: [],
+  // It wraps a command that was built elsewhere.
+  outsideSandbox: [],
   storedBackupsQuery: [(word) => storedBackupsQuery(word, 'local'), (word) => storedBackupsQuery('pve1', word)],
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],
   installArgv: [(word) => apt.installArgv(word)],
@@ -130,6 +132,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
 const wordless = new Set([
   'fileSystemsOf',
   'agentSettingQuery',
+  ...['grubVariableQuery', 'readDkms', 'readKernels'],
   ...['okToStopQuery', 'writeHolder', 'writeHold', 'removeHold', 'requestQuery', 'commandLineQuery', 'snapshotsQuery'],
   ...['exporterServiceCommand', 'exporterServiceQuery', 'packageQuery', 'endPin', 'forgetOnce', 'isSet'],
   ...['restartArgv', 'shutdownArgv', 'startArgv', 'guestStatusQuery', 'guestStateQuery', 'unlockCommand'],

@@ -4,20 +4,19 @@ import { autocleanCommand, removeArgv } from '../../clients/apt.ts';
 import { CommandFailed, mustRun, type At } from '../../clients/at.ts';
 import { auditedMeanwhile, auditedPackages, auditInWords, auditQuery, installedQuery, ownersOf } from '../../clients/dpkg.ts';
 import { servicesQuery } from '../../clients/inside.ts';
-import { bootableKernelsQuery, kernelFacts, kernelPinsQuery, runningKernelQuery } from '../../clients/kernel.ts';
+import { kernelFactsFrom, readKernels, selectedKernels } from '../../clients/kernel.ts';
 import { programsQuery } from '../../clients/processes.ts';
 import { ask, askNamed } from '../../clients/query.ts';
 import { cleanUnit } from '../../clients/unit-names.ts';
 import { unattendedProgram } from '../../clients/unattended.ts';
 import type { Config } from '../../config/schema.ts';
 import { counted } from '../../model/amounts.ts';
-import type { KernelFacts } from '../../model/node.ts';
-import { bareName, forbiddenRemovals, type PackageSet } from '../../model/packages.ts';
+import { bareName } from '../../model/packages.ts';
 import { Pause } from '../../model/pause.ts';
-import { known, type Reading } from '../../model/reading.ts';
-import { compareVersions } from '../../model/version.ts';
 import { at, type Context, type Handler, type Satisfaction } from '../../run/context.ts';
 import { valueOf } from '../../run/errors-that-pass.ts';
+import { acceptHookFailure } from './apt-outcome.ts';
+import { isKernelPackage, planCleanUp, removesExactly, type KernelInventory, type RetentionInput } from './kernel-retention.ts';
 import { dropJob, jobState, lockedOut, startJob } from './unit-job.ts';
 
 /** Written to the journal first: exactly these are removed, and no package that becomes unused later. */
@@ -30,7 +29,6 @@ interface Unused {
 type What = Config['clean_up'];
 type Where = 'node' | 'machine';
 
-/** @param where only nodes may have a pinned kernel, and only containers have none at all */
 export const cleanUpOn = <S extends { readonly node: string; readonly kernelBefore?: string }>(
   where: Where,
   whatOf: (step: S, context: Context) => What,
@@ -43,7 +41,7 @@ export const cleanUpOn = <S extends { readonly node: string; readonly kernelBefo
     if (context.site.config.unattended_upgrades === 'leave') return unneeded;
     const unwanted = await ask(on, ownersOf([unattendedProgram]));
     const all = [...unneeded.removes, ...unwanted];
-    if (unwanted.length === 0 || isExactly(await ask(on, removalQuery(all)), all)) return { ...unneeded, removes: all };
+    if (unwanted.length === 0 || removesExactly(await ask(on, removalQuery(all)), all)) return { ...unneeded, removes: all };
     return { ...unneeded, keeps: [...unneeded.keeps, ...unwanted] };
   },
   run: async (step, { removes }, context) => {
@@ -61,10 +59,18 @@ export const cleanUpOn = <S extends { readonly node: string; readonly kernelBefo
     switch (state.kind) {
       case 'working':
         return { yes: false, seen: `${unit} runs on ${node}` };
-      case 'failed':
+      case 'failed': {
+        const isDone = await acceptHookFailure(
+          node,
+          state.log,
+          (installed) => removes.every((name) => installed[bareName(name)] === undefined),
+          context,
+        );
         await dropJob(on, unit, 'failed');
+        if (isDone) return gone(node, removes, keeps, where, context);
         if (state.failure.kind === 'locked') return lockedOut('dpkg', node, state.failure.by);
         throw failed(node, state.cause, where);
+      }
       case 'succeeded':
       case 'absent': {
         const found = await gone(node, removes, keeps, where, context);
@@ -78,17 +84,23 @@ export const cleanUpOn = <S extends { readonly node: string; readonly kernelBefo
   late: ({ node }, seen) => failed(node, seen, where),
 });
 
-async function unneededOn(on: At, where: Where, what: 'kernels' | 'autoremove', before: string | undefined): Promise<Unused> {
-  const kernel = await kernelsOf(on, where);
-  const kernels = where === 'node' || kernel.known ? keptKernels(valueOf(kernel), before) : undefined;
-  const all = await ask(on, unusedQuery());
-  const unused = what === 'kernels' ? { ...all, removals: all.removals.filter((name) => kernelOf(name) !== undefined) } : all;
-  const { removes, keeps } = cleanUpOf(unused, kernels, what === 'kernels' ? [] : await inUse(on));
-  // What is kept may need others of them.
-  const spared = keeps.length === 0 ? removes : removes.filter(includedIn((await ask(on, unusedQuery(keeps))).removals));
-  const isSafe = spared.length === 0 || isExactly(await ask(on, removalQuery(spared)), spared);
-  const gone = isSafe ? spared : [];
-  return { removes: gone, keeps: unused.removals.filter((name) => !gone.includes(name)) };
+async function unneededOn(on: At, where: Where, scope: RetentionInput['scope'], kernelBefore: string | undefined): Promise<Unused> {
+  const { removals } = await ask(on, unusedQuery());
+  const kernels = removals.some(isKernelPackage) ? await readInventory(on, where) : undefined;
+  const packagesInUse = scope === 'kernels' ? [] : await inUse(on);
+  const { removes, keeps } = await planCleanUp(
+    removals,
+    { scope, kernels, kernelBefore, packagesInUse },
+    { autoremove: (kept) => ask(on, unusedQuery(kept)), remove: (names) => ask(on, removalQuery(names)) },
+  );
+  return { removes, keeps };
+}
+
+/** @returns `undefined` if a fact is unknown, as in a container, which has no kernel of its own. */
+async function readInventory(on: At, where: Where): Promise<KernelInventory | undefined> {
+  const readings = await readKernels(on, where);
+  const [facts, selected] = [kernelFactsFrom(readings), selectedKernels(readings)];
+  return facts.known && selected.known ? { ...facts.value, selected: selected.value } : undefined;
 }
 
 /** A lock or a full disk does not stop the run: the archives are removed another time. */
@@ -135,53 +147,6 @@ function failed(node: string, seen: string, where: Where): Pause {
   });
 }
 
-export interface CleanUp {
-  readonly removes: readonly string[];
-  /** Packages that apt would have removed. */
-  readonly keeps: readonly string[];
-}
-
-/**
- * @param unused the result of `apt-get autoremove` @param kernels that must stay; all of them if missing @param used packages of which something runs,
- * which apt does not know
- */
-export function cleanUpOf(unused: PackageSet, kernels: readonly string[] | undefined, used: readonly string[] = []): CleanUp {
-  const forbidden = forbiddenRemovals(unused, undefined);
-  const stays = (name: string) => {
-    const version = kernelOf(name);
-    const isKept = version !== undefined && (kernels === undefined || kernels.some((kernel) => isOf(kernel, version)));
-    return forbidden.includes(name) || used.includes(bareName(name)) || isKept;
-  };
-  return { removes: unused.removals.filter((name) => !stays(name)), keeps: unused.removals.filter(stays) };
-}
-
-/** The running kernel, the next one, and the previous one as a way back. @param before the turn of the machine */
-export function keptKernels({ running, expected, installed }: KernelFacts, before?: string): readonly string[] {
-  const older = installed.filter((kernel) => compareVersions(kernel, running) < 0).sort((a, b) => compareVersions(b, a))[0];
-  return [...new Set([running, expected, ...(before === undefined ? [] : [before]), ...(older === undefined ? [] : [older])])];
-}
-
-/** `6.14.8-2-pve` of `proxmox-kernel-6.14.8-2-pve-signed`, `6.8.0-90` of `linux-headers-6.8.0-90`. */
-function kernelOf(name: string): string | undefined {
-  return /^(?:proxmox|pve|linux)-[a-z][a-z-]*-(\d+\.\d.*?)(?:-signed)?$/.exec(name)?.[1];
-}
-
-/** Headers may be those of several flavours: `6.1.0-18-common` belongs to `6.1.0-18-amd64`. */
-function isOf(kernel: string, version: string): boolean {
-  const base = kernel.replace(/(-[a-z][a-z0-9]*)+$/, '');
-  return version === base || version.startsWith(`${base}-`);
-}
-
-async function kernelsOf(on: At, where: Where): Promise<Reading<KernelFacts>> {
-  const queries = { running: runningKernelQuery, bootable: bootableKernelsQuery };
-  if (where === 'machine') {
-    const { running, bootable } = await askNamed(on, queries);
-    return kernelFacts(running, known({}), bootable);
-  }
-  const { running, pins, bootable } = await askNamed(on, { ...queries, pins: kernelPinsQuery });
-  return kernelFacts(running, pins, bootable);
-}
-
 /** Packages with a program or a service that runs: of a unit that somebody has written, no package says what it needs. */
 async function inUse(on: At): Promise<readonly string[]> {
   const { programs, services } = await askNamed(on, { programs: programsQuery, services: servicesQuery });
@@ -191,13 +156,4 @@ async function inUse(on: At): Promise<readonly string[]> {
     on,
     ownersOf([...files, ...units.flatMap((name) => [`*/systemd/system/${name}`, `/etc/init.d/${name.replace(/\.service$/, '')}`])]),
   );
-}
-
-function includedIn(names: readonly string[]): (name: string) => boolean {
-  return (name) => names.includes(name);
-}
-
-/** Whether apt would remove these and change nothing else. */
-export function isExactly({ changes, removals }: PackageSet, removes: readonly string[]): boolean {
-  return changes.length === 0 && removals.length === removes.length && removals.every((name) => removes.includes(name));
 }

@@ -1,8 +1,7 @@
 /** Whether a node needs a reboot, and whether it would come back from it. */
-import { notKnown, severityOn, type Check, type Said } from './scope.ts';
-import { inWords } from '../../../model/amounts.ts';
-import type { HostFacts } from '../../../model/node.ts';
-import { dueRebootReasons, foreseenRebootReasons } from '../plan/reboot-due.ts';
+import { notKnown, type Check, type CheckContext, type Said } from './scope.ts';
+import { assessBootReadiness, type BootFinding } from '../../../gates/boot-readiness.ts';
+import { dueRebootReasons, foreseenRebootReasons, newKernel } from '../plan/reboot-due.ts';
 import { emptySet } from '../../../model/packages.ts';
 import { kernelOutlook, type KernelOutlook } from '../plan/kernel-trial.ts';
 
@@ -16,67 +15,25 @@ export const checkBootFacts: Check = ({ hosts }) =>
     ...(facts.rebootRequired.known ? [] : [notKnown(node, `it is unknown whether ${node} needs a reboot`, facts.rebootRequired.why)]),
   ]);
 
-/** The kernel that is to boot lies on every EFI partition the node may boot from. */
-export const checkBootLoader: Check = (context) =>
-  context.hosts.flatMap(({ node, facts: { kernel } }) => {
-    if (!kernel.known || kernel.value.loader === undefined || kernel.value.loader.kind === 'grub') return [];
-    const { expected, loader } = kernel.value;
-    const there = loader.partitions.filter(({ gone }) => gone !== true);
-    // Where all are missing, it is unknown what it boots from.
-    const gone = there.length === 0 ? [] : loader.partitions.filter((partition) => partition.gone === true);
-    const lacking = loader.partitions.filter((partition) => !partition.versions.includes(expected) && !gone.includes(partition));
-    const lackingText = inWords(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
-    const said: Said[] = [];
-    if (lacking.length > 0)
-      said.push({
-        severity: severityOn(node, context),
-        subject: node,
-        what: `${node} may not boot kernel ${expected}`,
-        seen: `it is missing on ${lacking.length} of ${loader.partitions.length} EFI partitions: ${lackingText}`,
-        next: `on ${node}: proxmox-boot-tool refresh, then proxmox-boot-tool status`,
-      });
-    if (gone.length > 0)
-      said.push({
-        severity: 'warning',
-        subject: node,
-        what: `an EFI partition of ${node} is missing, and it boots only from the others`,
-        seen: `listed, but missing: ${inWords(gone.map(({ uuid }) => uuid))}`,
-        next: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
-      });
-    return said;
+export const checkBootLoader: Check = (context) => bootFindings(context).filter(({ check }) => check === 'boot-loader');
+
+export const checkNextBoot: Check = (context) => bootFindings(context).filter(({ check }) => check === 'next-boot');
+
+function bootFindings({ hosts, scope, config, leaves }: CheckContext): readonly BootFinding[] {
+  // Right before the reboot nothing more is installed, whatever is pending.
+  const isImminent = scope.when === 'before-node' && scope.reboots === true;
+  return hosts.flatMap(({ node, facts }) => {
+    const pending = facts.pending.known && !isImminent ? facts.pending.value : emptySet;
+    // During a kernel trial the running kernel is pinned, but the next boot takes the new one.
+    const [trial] = (scope.loans ?? []).flatMap((loan) => (loan.kind === 'kernel-trial' && loan.node === node ? [loan.kernel] : []));
+    return assessBootReadiness({
+      node,
+      facts,
+      nextKernel: trial ?? newKernel(facts, pending),
+      pendingPackages: pending.changes.map(({ name }) => name),
+      willReboot: isImminent || (leaves(node) && config.reboot !== 'never'),
+    });
   });
-
-const isLoopback = /^(127\.|::1$)/;
-
-/** What would keep a node from coming back, although it runs well now: it is read when the node boots, and was changed since. */
-export const checkNextBoot: Check = (context) =>
-  context.hosts.flatMap(({ node, facts }) => {
-    const severity = severityOn(node, context);
-    const { addressesOfName } = facts;
-    const said: Said[] = goneDisks(facts).map(({ place, uuid }) => ({
-      severity,
-      subject: node,
-      what: `${node} would stop in emergency mode at its next boot`,
-      seen: `/etc/fstab has it mount ${place} from UUID ${uuid}, which is not there`,
-      next: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
-    }));
-    if (addressesOfName?.known === true && addressesOfName.value.every((address) => isLoopback.test(address)))
-      said.push({
-        severity,
-        subject: node,
-        what: `/etc/pve would be missing on ${node} after its next boot`,
-        seen: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, and pve-cluster does not start without another one`,
-        next: `on ${node}: put its address and its name into /etc/hosts, and see that getent ahosts ${node} prints it`,
-      });
-    return said;
-  });
-
-/** A disk that is mounted is there, whatever its name is. */
-function goneDisks({ neededDisks, diskUuids, fileSystems }: HostFacts) {
-  if (neededDisks?.known !== true || diskUuids?.known !== true || diskUuids.value.length === 0 || !fileSystems.known) return [];
-  const there = new Set(diskUuids.value.map((uuid) => uuid.toLowerCase()));
-  const mounted = new Set(fileSystems.value.map(({ mountPoint }) => mountPoint));
-  return neededDisks.value.filter(({ place, uuid }) => !there.has(uuid.toLowerCase()) && !mounted.has(place));
 }
 
 /** Why a node should reboot: the same reasons that the plan foresees and a run decides by. */

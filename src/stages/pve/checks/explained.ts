@@ -116,8 +116,9 @@ export const explainedChecks: Readonly<Record<CheckWord | 'approval', Explained>
   },
   'next-boot': {
     means:
-      'The node might not come back from a reboot: its own name resolves to no address of its own, or a file system in `/etc/fstab` is missing.',
-    fix: 'Correct `/etc/hosts` (`getent ahosts NAME`), or the line in `/etc/fstab`; add `nofail` where the node can do without the disk.',
+      'The node might not come back from a reboot: its own name resolves to no address of its own, a file system in `/etc/fstab` is missing, or a DKMS module that it uses does not exist for its next kernel.',
+    fix: 'Correct `/etc/hosts` (`getent ahosts NAME`), or the line in `/etc/fstab`; add `nofail` where the node can do without the disk. For a DKMS module install the headers that the finding names, pin the running kernel, or remove the module with `dkms remove`.',
+    more: 'Missing headers are a warning until the kernel is installed; from then on the missing module blocks the reboot. A module that is not loaded is always a warning. If dkms is installed and `dkms status` cannot be read, the node does not reboot.',
   },
   'reboot-due': {
     means:

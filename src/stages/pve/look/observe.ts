@@ -24,11 +24,10 @@ import {
   upForQuery,
   type UpFor,
 } from '../../../clients/host.ts';
-import { chosenInGrub, grubDefaultQuery } from '../tools/grub-default.ts';
+import { readDkms } from '../tools/dkms.ts';
 import { kernelBufferQuery, kernelErrorsOf, kernelErrorsQuery } from '../tools/kernel-log.ts';
 import { staleProcessesQuery, vmProcessesQuery } from '../../../clients/processes.ts';
-import { savedEntryQuery } from '../tools/kernel-trial.ts';
-import { bootableKernelsQuery, bootLoaderQuery, kernelFacts, kernelPinsQuery, runningKernelQuery } from '../../../clients/kernel.ts';
+import { kernelFactsFrom, kernelQueries } from '../../../clients/kernel.ts';
 import { corosyncConfigQuery } from '../../../clients/corosync-config.ts';
 import { configuredLinksQuery, corosyncLinksQuery, linksQuery } from '../../../clients/network.ts';
 import { addressesOfNameQuery, diskUuidsQuery, neededDisksQuery } from '../tools/next-boot.ts';
@@ -47,11 +46,12 @@ import { unattendedPackage, worksUnattended } from '../../../clients/unattended.
 import { askAll, askNamed, type Query, type Readings } from '../../../clients/query.ts';
 import { failedUnitsQuery, nodeServicesQuery, ownUnitsQuery } from '../../../clients/systemd.ts';
 import { isKexecOffQuery, isLockedDownQuery, unreadyDriversQuery } from '../tools/quick-boot.ts';
-import { newNetworkQuery, notStartedAgainQuery, sdnQuery, watchdogStaysQuery } from '../tools/soft-reboot.ts';
+import { blockDevicesQuery, newNetworkQuery, notStartedAgainQuery, sdnQuery, watchdogStaysQuery } from '../tools/soft-reboot.ts';
 import { zpoolQuery } from '../tools/zpool.ts';
 import { quickBootsOf } from './quick-boots.ts';
 import { archiveFreeBytes, wantedRestart } from './node-now.ts';
 import { gib } from '../../../model/amounts.ts';
+import { defined } from '../../../model/defined.ts';
 import { emptySet, isEmptySet, chosenForSecurity } from '../../../model/packages.ts';
 import type { Config } from '../../../config/schema.ts';
 import type { FastRestartFacts, HostFacts, HostReading, TaskFacts } from '../../../model/node.ts';
@@ -85,8 +85,8 @@ async function observeFacts(at: At, config: Config, { clock, store }: Asked): Pr
   const said = await observeAll(at, simulated, {
     bootId: bootIdQuery,
     upFor: upForQuery,
-    runningKernel: runningKernelQuery,
-    savedEntry: savedEntryQuery,
+    runningKernel: kernelQueries.runningKernel,
+    savedEntry: kernelQueries.savedEntry,
     hostMs: clockQuery,
     vmProcesses: vmProcessesQuery,
     codename: codenameQuery,
@@ -138,13 +138,14 @@ async function observeFacts(at: At, config: Config, { clock, store }: Asked): Pr
     uptimeS,
     repositories: fetched.known ? mapReading(configured, (all) => allRepositories(all, fetched.value)) : fetched,
     ...(await wantedOf(at, said, config)),
-    kernel: kernelFacts(runningKernel, kernelPins, bootableKernels, bootLoader, chosenInGrub(grubDefault, savedEntry, bootLoader)),
+    kernel: kernelFactsFrom({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry }),
     bootOnce: bootOnceFacts({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
     kernelErrors: kernelErrorsOf(facts.kernelErrors, kernelBuffer),
     changedSinceBoot: changed,
     tasks: ofThisBoot(active, hostMs, uptimeS),
     backups: backupAttempts(backupLogs, madeBackups, taskHistory),
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
+    ...defined({ dkms: await readDkms(at, installed) }),
     ...(await restartsOf(at, installed, changed)),
     ...(wantedRestart(at.host.name, config) === 'normal' ? {} : { fastRestarts: await fastRestartsOf(at, store, said) }),
     ...(installed.known && installed.value[backupServerPackage] !== undefined ? await askNamed(at, { serverTasks: serverTasksQuery }) : {}),
@@ -161,13 +162,13 @@ async function observeFacts(at: At, config: Config, { clock, store }: Asked): Pr
 
 /** Boot loaders and disks: half of the time that all other questions take. */
 const slowerQueries = {
-  bootableKernels: bootableKernelsQuery,
-  kernelPins: kernelPinsQuery,
-  bootLoader: bootLoaderQuery,
+  bootableKernels: kernelQueries.bootableKernels,
+  kernelPins: kernelQueries.kernelPins,
+  bootLoader: kernelQueries.bootLoader,
   knowsOneShot: knowsOneShotQuery,
   ownDefault: ownDefaultQuery,
   grubFolder: grubFolderQuery,
-  grubDefault: grubDefaultQuery,
+  grubDefault: kernelQueries.grubDefault,
   staleProcesses: staleProcessesQuery,
   subscribed: subscribedQuery,
   fileSystems: fileSystemsQuery,
@@ -259,6 +260,7 @@ const fastRestartQueries = {
   newNetwork: newNetworkQuery,
   sdn: sdnQuery,
   notStartedAgain: notStartedAgainQuery,
+  blockDevices: blockDevicesQuery,
   isLockedDown: isLockedDownQuery,
   isKexecOff: isKexecOffQuery,
   unreadyDrivers: unreadyDriversQuery,

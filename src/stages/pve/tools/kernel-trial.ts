@@ -5,8 +5,9 @@
 import type { KernelTrial, TrialLoader } from '../../../model/node.ts';
 import type { Command } from '../../../ports/shell.ts';
 import { reads, changes, mustRun, noOption, deadlines, type At } from '../../../clients/at.ts';
+import { grubVariableQuery } from '../../../clients/grub-default.ts';
 import { loaderVariable } from './boot-once.ts';
-import { filledLines, answerQuery, textQuery, unparsable, ask, saysMissing, type Source, type Query } from '../../../clients/query.ts';
+import { answerQuery, textQuery, unparsable, ask, saysMissing, type Source, type Query } from '../../../clients/query.ts';
 
 /** Copies kernels and what is pinned to every EFI partition. */
 function refreshCommand(): Command {
@@ -41,16 +42,6 @@ export const oneShotQuery: Query<string | 'none'> = answerQuery(
 
 /** The entry that GRUB will take once. @throws CommandFailed, Unparsable */
 export const nextEntryQuery: Query<string | 'none'> = grubVariableQuery('next_entry');
-
-/** What `grub-set-default` has kept, for GRUB_DEFAULT=saved. @throws CommandFailed, Unparsable */
-export const savedEntryQuery: Query<string | 'none'> = grubVariableQuery('saved_entry');
-
-function grubVariableQuery(name: string): Query<string | 'none'> {
-  return textQuery(reads(deadlines.file, 'grub-editenv', '/boot/grub/grubenv', 'list'), (text, source) => {
-    for (const line of filledLines(text)) if (!/^\w+=/.test(line)) throw unparsable(source, 'a variable', line);
-    return new RegExp(`^${name}=(.+)$`, 'm').exec(text)?.[1] ?? 'none';
-  });
-}
 
 /** GRUB's list, as `update-grub` writes it. @throws CommandFailed, Unparsable */
 export const grubMenuQuery: Query<ReadonlyMap<string, string>> = textQuery(

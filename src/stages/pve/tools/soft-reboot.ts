@@ -1,7 +1,8 @@
 /** Facts for soft reboots of a node (`systemctl soft-reboot`): the kernel goes on, and all programs start anew. */
 import { reads, deadlines } from '../../../clients/at.ts';
 import { propertiesIn } from '../../../clients/systemd.ts';
-import { answerQuery, filledLines, partsOf, textQuery, unlessMissing, type Query } from '../../../clients/query.ts';
+import { answerQuery, filledLines, partsOf, textQuery, unlessMissing, unparsable, type Query } from '../../../clients/query.ts';
+import type { BlockDevice } from '../../../model/boot.ts';
 
 const watchdog = '/sys/class/watchdog/watchdog0';
 
@@ -42,6 +43,19 @@ export const notStartedAgainQuery: Query<readonly string[]> = textQuery(
       const { ActiveState: active, Conflicts: conflicts = '' } = propertiesIn(unit);
       return active !== 'active' || /\b(shutdown|umount|soft-reboot)\.target\b/.test(conflicts) ? [] : [id];
     }),
+);
+
+/** All mount points are listed, joined by an escaped newline, because the service's sandbox mounts the root file system several times. */
+export const blockDevicesQuery: Query<readonly BlockDevice[]> = textQuery(
+  reads(deadlines.file, 'lsblk', '--raw', '--noheadings', '--output', 'NAME,TYPE,MOUNTPOINTS'),
+  (text, source) => {
+    const rows = filledLines(text);
+    if (rows.length === 0) throw unparsable(source, 'a block device', text);
+    return rows.map((row) => {
+      const [name, type, mountPoints] = partsOf(row, /^(\S{1,200}) ([\w-]{1,40})(?: ((?:[/[]\S*)?))?$/, 'a block device', source);
+      return { name, type, holdsRoot: mountPoints.split('\\x0a').includes('/') };
+    });
+  },
 );
 
 export interface RunningProgram {

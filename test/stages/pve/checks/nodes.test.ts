@@ -645,14 +645,14 @@ testCheck('next-boot', [
     ['blocker', /\/etc\/pve would be missing on pve2/, /127\.0\.1\.1, ::1/, /\/etc\/hosts/],
   ],
   ['a name that leads nowhere stops the run', siteWhere({ addressesOfName: known([]) }), ['blocker', /no address/]],
-  ['where nobody can say there is nothing to say', siteWhere({ addressesOfName: unknown('no getent') }), 'nothing'],
+  ['a name that cannot be looked up stops the run', siteWhere({ addressesOfName: unknown('no getent') }), ['unknown', /no getent/]],
   [
     'a disk that the boot waits for and that is gone stops the run',
     siteWhere({ neededDisks: known([mount]), diskUuids: known(['aaaa-0001']) }),
     ['blocker', /pve2 would stop in emergency mode/, /\/mnt\/backup from UUID 0E3C-7F1E/, /nofail/],
   ],
   ['a disk that is there is fine', siteWhere({ neededDisks: known([mount]), diskUuids: known(['0e3c-7f1e']) }), 'nothing'],
-  ['a node that names no disks is not judged', siteWhere({ neededDisks: known([mount]), diskUuids: known([]) }), 'nothing'],
+  ['a disk is missing too if udev names none', siteWhere({ neededDisks: known([mount]), diskUuids: known([]) }), ['blocker', /nofail/]],
   [
     'what is mounted is there',
     siteWhere({

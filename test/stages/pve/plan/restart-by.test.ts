@@ -7,7 +7,7 @@ import type { Snapshot } from '../../../../src/model/snapshot.ts';
 import { known, unknown } from '../../../../src/model/reading.ts';
 import { wantedRestart } from '../../../../src/stages/pve/look/node-now.ts';
 import { restartBy, whyNotQuick, whyNotSoft } from '../../../../src/stages/pve/plan/restart-by.ts';
-import { config, guest, hostFacts, node, snapshot } from '../../../builders.ts';
+import { config, guest, node, snapshot } from '../../../builders.ts';
 
 const safe: FastRestartFacts = {
   isCounted: known(true),
@@ -15,6 +15,7 @@ const safe: FastRestartFacts = {
   newNetwork: known(false),
   sdn: known(false),
   notStartedAgain: known(['zfs-mount.service']),
+  blockDevices: known([{ name: 'sda1', type: 'part', holdsRoot: true }]),
   hasKexec: known(true),
   isLockedDown: known(false),
   isKexecOff: known(false),
@@ -43,11 +44,12 @@ const cases: readonly (readonly [obligation: string, facts: Partial<HostFacts>, 
     installs('libc6'),
     'kernel 6.11.1-1-pve is new',
   ],
+  ['plans a normal reboot for dbus', {}, installs('libc6', 'dbus'), 'dbus only takes effect with a boot'],
   ['a reboot that somebody asked for is a boot', {}, emptySet, 'no program is the reason'],
   [
     'the mark of Debian outlives a soft reboot',
     { rebootRequired: known(['dbus']) },
-    installs('dbus'),
+    installs('libc6'),
     '/run/reboot-required asks for a boot',
   ],
   [
@@ -90,12 +92,7 @@ const cases: readonly (readonly [obligation: string, facts: Partial<HostFacts>, 
   ['what was installed must be known', { changedSinceBoot: unknown('find hung') }, installs('libc6'), 'find hung'],
 ];
 for (const [obligation, facts, coming, why] of cases)
-  test(obligation, () =>
-    assert.equal(
-      whyNotSoft(hostFacts({ changedSinceBoot: known([]), fastRestarts: safe, zfs: known({ kind: 'absent' }), ...facts }), coming),
-      why,
-    ),
-  );
+  test(obligation, () => assert.equal(whyNotSoft('pve1', seen({ zfs: known({ kind: 'absent' }), ...facts }), coming), why));
 
 const ofVm = (pinnedBy: readonly string[]) => [guest(101, { name: 'tv', node: 'pve1', configFacts: { pinnedBy } })];
 const seen = (facts: Partial<HostFacts>, pinnedBy: readonly string[] = []) =>

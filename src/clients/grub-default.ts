@@ -2,10 +2,10 @@
  * The kernel that GRUB_DEFAULT in `/etc/default/grub` chooses, as was done before proxmox-boot-tool could pin. Source: GRUB's manual ("default"),
  * `/etc/grub.d/00_header` and `10_linux` of 2.06.
  */
-import type { BootLoader } from '../../../model/node.ts';
-import { known, type Reading } from '../../../model/reading.ts';
-import { reads, deadlines } from '../../../clients/at.ts';
-import { answerQuery, saysMissing, unparsable, type Query } from '../../../clients/query.ts';
+import type { BootLoader } from '../model/node.ts';
+import { known, type Reading } from '../model/reading.ts';
+import { reads, deadlines } from './at.ts';
+import { answerQuery, filledLines, saysMissing, textQuery, unparsable, type Query } from './query.ts';
 
 export interface GrubMenu {
   /** A position, a title or an id, below a submenu with `>` before it. */
@@ -31,6 +31,16 @@ export const grubDefaultQuery: Query<GrubMenu | 'none'> = answerQuery(
     };
   },
 );
+
+/** What `grub-set-default` has kept, for GRUB_DEFAULT=saved. @throws CommandFailed, Unparsable */
+export const savedEntryQuery: Query<string | 'none'> = grubVariableQuery('saved_entry');
+
+export function grubVariableQuery(name: 'saved_entry' | 'next_entry'): Query<string | 'none'> {
+  return textQuery(reads(deadlines.file, 'grub-editenv', '/boot/grub/grubenv', 'list'), (text, source) => {
+    for (const line of filledLines(text)) if (!/^\w+=/.test(line)) throw unparsable(source, 'a variable', line);
+    return new RegExp(`^${name}=(.+)$`, 'm').exec(text)?.[1] ?? 'none';
+  });
+}
 
 const nextEntry = '${next_entry}';
 const savedEntry = '${saved_entry}';

@@ -1,9 +1,9 @@
 /** Which kernel was chosen in GRUB, by every name that its manual allows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chosenInGrub, grubDefaultQuery } from '../../../../src/stages/pve/tools/grub-default.ts';
-import { read } from '../../../../src/clients/query.ts';
-import { known, unknown } from '../../../../src/model/reading.ts';
+import { chosenInGrub, grubDefaultQuery } from '../../src/clients/grub-default.ts';
+import { read } from '../../src/clients/query.ts';
+import { known, unknown } from '../../src/model/reading.ts';
 
 const advanced = 'Advanced options for Proxmox VE GNU/Linux';
 const menu = (word: string) => `

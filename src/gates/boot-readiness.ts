@@ -1,0 +1,166 @@
+/** Decides whether a node will come back from a reboot. */
+import { inWords } from '../model/amounts.ts';
+import { kernelsWithHeaders, type DkmsFacts } from '../model/boot.ts';
+import type { Finding } from '../model/finding.ts';
+import type { HostFacts } from '../model/node.ts';
+
+export interface BootReadinessInput {
+  readonly node: string;
+  readonly facts: Pick<HostFacts, 'kernel' | 'dkms' | 'neededDisks' | 'diskUuids' | 'fileSystems' | 'addressesOfName'>;
+  /** The kernel of the next boot, if a pending upgrade or a kernel trial makes it another one than `facts.kernel` expects. */
+  readonly nextKernel?: string | undefined;
+  /** The names of the packages that will be installed before the reboot. */
+  readonly pendingPackages: readonly string[];
+  /** If the node stays up, obstacles are only warnings. */
+  readonly willReboot: boolean;
+}
+
+export interface BootFinding extends Finding {
+  readonly check: 'boot-loader' | 'next-boot';
+}
+
+type Obstacle = Omit<BootFinding, 'subject'>;
+
+/** @returns what may keep the node from coming back; it must not reboot if one of the findings blocks. */
+export function assessBootReadiness(input: BootReadinessInput): readonly BootFinding[] {
+  const obstacles = [...efiPartitions(input), ...missingDisks(input), ...unresolvedName(input), ...dkmsModules(input)];
+  return obstacles.map((obstacle) => ({ ...obstacle, subject: input.node, severity: input.willReboot ? obstacle.severity : 'warning' }));
+}
+
+/** The firmware may boot from any EFI partition, so each of them needs the kernel. */
+function efiPartitions({ node, facts: { kernel }, nextKernel }: BootReadinessInput): readonly Obstacle[] {
+  if (!kernel.known || kernel.value.loader?.kind !== 'managed') return [];
+  const { partitions } = kernel.value.loader;
+  // A kernel that is still to be installed cannot be on the partitions yet.
+  const wanted = kernel.value.installed.find((release) => release === nextKernel) ?? kernel.value.expected;
+  // If all partitions are missing, it is unknown what the node boots from.
+  const gone = partitions.every((partition) => partition.gone) ? [] : partitions.filter((partition) => partition.gone);
+  const lacking = partitions.filter((partition) => !partition.versions.includes(wanted) && !gone.includes(partition));
+  const contents = inWords(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
+  const obstacles: Obstacle[] = [];
+  if (lacking.length > 0)
+    obstacles.push({
+      check: 'boot-loader',
+      severity: 'blocker',
+      what: `${node} may not boot kernel ${wanted}`,
+      seen: `it is missing on ${lacking.length} of ${partitions.length} EFI partitions: ${contents}`,
+      next: `on ${node}: proxmox-boot-tool refresh, then proxmox-boot-tool status`,
+    });
+  if (gone.length > 0)
+    obstacles.push({
+      check: 'boot-loader',
+      severity: 'warning',
+      what: `an EFI partition of ${node} is missing, and it boots only from the others`,
+      seen: `listed, but missing: ${inWords(gone.map(({ uuid }) => uuid))}`,
+      next: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
+    });
+  return obstacles;
+}
+
+function missingDisks({ node, facts: { neededDisks, diskUuids, fileSystems } }: BootReadinessInput): readonly Obstacle[] {
+  if (neededDisks === undefined) return [];
+  if (!neededDisks.known) return [unreadable(node, `which file systems ${node} needs to boot`, neededDisks.why)];
+  // A file system that is mounted is present, whatever udev calls it.
+  const mounted = new Set(fileSystems.known ? fileSystems.value.map(({ mountPoint }) => mountPoint) : undefined);
+  const unmounted = neededDisks.value.filter(({ place }) => !mounted.has(place));
+  if (unmounted.length === 0 || diskUuids === undefined) return [];
+  if (!diskUuids.known) return [unreadable(node, `whether the disks in /etc/fstab of ${node} are present`, diskUuids.why)];
+  const present = new Set(diskUuids.value.map((uuid) => uuid.toLowerCase()));
+  return unmounted
+    .filter(({ uuid }) => !present.has(uuid.toLowerCase()))
+    .map(({ place, uuid }) => ({
+      check: 'next-boot',
+      severity: 'blocker',
+      what: `${node} would stop in emergency mode at its next boot`,
+      seen: `/etc/fstab has it mount ${place} from UUID ${uuid}, which is not there`,
+      next: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
+    }));
+}
+
+function unresolvedName({ node, facts: { addressesOfName } }: BootReadinessInput): readonly Obstacle[] {
+  if (addressesOfName === undefined) return [];
+  if (!addressesOfName.known) return [unreadable(node, `whether ${node} can resolve its own name`, addressesOfName.why)];
+  if (!addressesOfName.value.every((address) => address.startsWith('127.') || address === '::1')) return [];
+  return [
+    {
+      check: 'next-boot',
+      severity: 'blocker',
+      what: `/etc/pve would be missing on ${node} after its next boot`,
+      seen: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, and pve-cluster does not start without another one`,
+      next: `on ${node}: put its address and its name into /etc/hosts, and see that getent ahosts ${node} prints it`,
+    },
+  ];
+}
+
+/** Without headers DKMS skips its build and apt still succeeds, so the node would boot without the driver. */
+function dkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPackages }: BootReadinessInput): readonly Obstacle[] {
+  if (dkms === undefined) return [];
+  if (!dkms.known) return [unreadable(node, `whether the DKMS modules of ${node} exist for its next kernel`, dkms.why)];
+  if (!kernel.known) return [unreadable(node, `for which kernel ${node} needs its DKMS modules`, kernel.why)];
+  const { running, expected, installed } = kernel.value;
+  const next = nextKernel ?? expected;
+  const isKernelPending = !installed.includes(next);
+  const hasHeaders = dkms.value.headers.includes(next);
+  // Installing a kernel or its headers starts the build. Its result is checked after the upgrade.
+  if (kernelsWithHeaders(pendingPackages).includes(next) || (isKernelPending && hasHeaders)) return [];
+
+  const { builds } = dkms.value;
+  const isInstalledFor = (name: string, release: string) =>
+    builds.some((build) => build.name === name && build.kernel === release && build.installed);
+  // A row for the running kernel comes last and wins, because that version is known to work.
+  const rows = [...builds, ...builds.filter((build) => build.kernel === running)];
+  return [...new Map(rows.map(({ name, version }) => [name, version]))].flatMap(([name, version]): readonly Obstacle[] => {
+    const isAvailableNow = isInstalledFor(name, running);
+    const isInUse = isLoaded(name, isAvailableNow, dkms.value);
+    if (isInstalledFor(name, next) || !(isInUse || isAvailableNow)) return [];
+    const usage = isInUse ? `${name} is in use` : `${name} is not loaded now`;
+    const cause = hasHeaders ? 'dkms status does not list it as installed for that kernel' : `${headerPackage(next)} is not installed`;
+    const install = `apt install ${[...seriesHeaderPackage(next), headerPackage(next)].join(' ')}`;
+    const build = `dkms install --force ${name}/${version} -k ${next} && update-initramfs -u -k ${next}`;
+    const fix = isKernelPending ? install : hasHeaders ? build : `${install} && ${build}`;
+    // An installed kernel that boots although it is not the default is on trial, and a resumed run would set it again.
+    const cancel = isKernelPending || next === expected ? '' : 'proxroll cancel, then ';
+    const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}proxmox-boot-tool kernel pin ${running}`;
+    return [
+      {
+        check: 'next-boot',
+        // Until the kernel is installed this is a forecast: DKMS also builds against headers that no package provides.
+        severity: isInUse && !isKernelPending ? 'blocker' : 'warning',
+        what: `${node} would boot kernel ${next} without the DKMS module ${name}`,
+        seen: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
+        next: `on ${node}: ${fix}${pin}; or, if the module is not needed: dkms remove ${name}/${version} --all`,
+      },
+    ];
+  });
+}
+
+/**
+ * Names differ between DKMS, the module file and the loaded module: `realtek-r8125` builds `r8125`, and Debian's `nvidia-current`
+ * is loaded as `nvidia`. A loaded module therefore matches if its name is a part of either name.
+ */
+function isLoaded(dkmsName: string, isAvailableNow: boolean, { modules, loaded }: DkmsFacts): boolean {
+  const files = modules.filter((module) => module.dkmsName === dkmsName).map(({ module }) => module);
+  // Without the names of its modules nothing shows that it is unused.
+  if (isAvailableNow && files.length === 0) return true;
+  const names = [dkmsName, ...files].map((name) => `_${name.replaceAll('-', '_')}_`);
+  return loaded.some((name) => names.some((candidate) => candidate.includes(`_${name}_`)));
+}
+
+function headerPackage(kernel: string): string {
+  return `${kernel.endsWith('-pve') ? 'proxmox' : 'linux'}-headers-${kernel}`;
+}
+
+/** The meta package also brings the headers of later kernels of the series. */
+function seriesHeaderPackage(kernel: string): readonly string[] {
+  return kernel.endsWith('-pve') ? [`proxmox-headers-${kernel.split('.', 2).join('.')}`] : [];
+}
+
+function unreadable(node: string, question: string, why: string): Obstacle {
+  return {
+    check: 'next-boot',
+    severity: 'unknown',
+    what: `it is unknown ${question}`,
+    seen: why,
+    next: `make that command work on ${node}, then: proxroll check`,
+  };
+}

@@ -1,0 +1,84 @@
+/** Decides whether a soft reboot may replace a normal one. Only set-ups that are known to work are allowed. */
+import type { BlockDevice } from '../model/boot.ts';
+import type { FastRestartFacts, HostFacts } from '../model/node.ts';
+import type { Reading } from '../model/reading.ts';
+
+export interface SoftRebootInput {
+  readonly facts: Pick<HostFacts, 'kernel' | 'rebootRequired' | 'zfs' | 'fastRestarts'>;
+  /** The kernel of the next boot, if it is not the running one. */
+  readonly newKernel: string | undefined;
+  /** The updated packages that make the restart necessary. */
+  readonly duePackages: Reading<readonly string[]>;
+  readonly cephOsds: Reading<readonly number[]>;
+}
+
+/** dbus is not among them: its package creates `/run/reboot-required`, which outlives a soft reboot and would ask for another one. */
+const softPackages: readonly string[] = ['libc6', 'systemd'];
+
+/** Nothing deactivates these block devices on the way down. */
+const plainDeviceTypes: readonly string[] = ['disk', 'part', 'rom', 'loop'];
+
+/** @returns why the node needs a real boot, or `undefined` if a soft reboot is both enough and safe. */
+export function refuseSoftReboot(input: SoftRebootInput): string | undefined {
+  const { fastRestarts, zfs } = input.facts;
+  if (fastRestarts === undefined) return 'its set-up was not checked for one';
+  return whyInsufficient(input) ?? whyServicesFail(fastRestarts, zfs) ?? whyStorageFails(fastRestarts.blockDevices, input.cephOsds);
+}
+
+function whyInsufficient({ facts: { kernel, rebootRequired }, newKernel, duePackages }: SoftRebootInput): string | undefined {
+  if (!kernel.known) return kernel.why;
+  if (!duePackages.known) return duePackages.why;
+  if (!rebootRequired.known) return rebootRequired.why;
+  if (newKernel !== undefined) return `kernel ${newKernel} is new`;
+  const others = duePackages.value.filter((name) => !softPackages.includes(name));
+  if (others.length > 0) return `${others.join(', ')} only take${others.length === 1 ? 's' : ''} effect with a boot`;
+  if (duePackages.value.length === 0) return 'no program is the reason';
+  return rebootRequired.value.length > 0 ? '/run/reboot-required asks for a boot' : undefined;
+}
+
+/**
+ * The HA manager is no obstacle. It takes a soft reboot for a power-off, but the LRM of an emptied node in maintenance releases the
+ * watchdog and exits either way (LRM.pm of pve-ha-manager 5; not tried on a real node).
+ */
+function whyServicesFail(facts: FastRestartFacts, zfs: HostFacts['zfs']): string | undefined {
+  const conditions = [
+    [facts.isCounted, true, 'its systemd does not count soft reboots, Proxmox VE 9 does'],
+    [facts.watchdogStays, false, 'its watchdog cannot be switched off'],
+    [facts.newNetwork, false, 'new network settings wait for its next boot'],
+    [facts.sdn, false, 'its software-defined networks are set up by a boot'],
+  ] as const;
+  for (const [reading, required, refusal] of conditions) {
+    if (!reading.known) return reading.why;
+    if (reading.value !== required) return refusal;
+  }
+  if (!facts.notStartedAgain.known) return facts.notStartedAgain.why;
+  if (!zfs.known) return zfs.why;
+  const unit = facts.notStartedAgain.value.find((name) => name !== 'zfs-mount.service' || zfs.value.kind !== 'absent');
+  return unit === undefined ? undefined : `${unit} would not be started again`;
+}
+
+function whyStorageFails(devices: Reading<readonly BlockDevice[]> | undefined, cephOsds: Reading<readonly number[]>): string | undefined {
+  if (!cephOsds.known) return cephOsds.why;
+  if (cephOsds.value.length > 0) return 'its Ceph OSDs would not be activated again';
+  if (devices === undefined) return 'its block devices were not checked';
+  if (!devices.known) return devices.why;
+  const device = findDeactivatedDevice(devices.value);
+  if (device === undefined) return undefined;
+  const title = device.type === 'lvm' ? `volume group ${volumeGroupOf(device)}` : `block device ${device.name} (${device.type})`;
+  return `${title} would not be activated again`;
+}
+
+/**
+ * blk-availability.service deactivates arrays, mapped devices and every volume group but that of `/` on the way down. udev does not
+ * replay its events after a soft reboot, so nothing activates them again, and a mount from one of them ends in emergency mode.
+ */
+export function findDeactivatedDevice(devices: readonly BlockDevice[]): BlockDevice | undefined {
+  const root = devices.find(({ type, holdsRoot }) => type === 'lvm' && holdsRoot);
+  const isInRootGroup = (device: BlockDevice) => root !== undefined && volumeGroupOf(device) === volumeGroupOf(root);
+  return devices.find((device) => (device.type === 'lvm' ? !isInRootGroup(device) : !plainDeviceTypes.includes(device.type)));
+}
+
+/** Device mapper joins group and volume with a hyphen, and doubles the hyphens within each name. */
+function volumeGroupOf({ name }: BlockDevice): string {
+  return name.replace(/(?<!-)((?:--)*)-(?!-).*/, '$1').replaceAll('--', '-');
+}

@@ -1,0 +1,91 @@
+/** Decides which of the packages that apt calls unused may be removed. The kernels that a machine may still boot stay complete. */
+import type { KernelFacts } from '../../model/node.ts';
+import { bareName, forbiddenRemovals, type PackageSet } from '../../model/packages.ts';
+import { compareVersions } from '../../model/version.ts';
+
+export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected' | 'installed'> {
+  /** The kernels that somebody has pinned, added to proxmox-boot-tool, or chosen in GRUB. */
+  readonly selected: readonly string[];
+}
+
+export interface RetentionInput {
+  readonly scope: 'kernels' | 'autoremove';
+  /** If the kernels are unknown, all their packages stay. */
+  readonly kernels: KernelInventory | undefined;
+  /** The kernel that ran before this run rebooted the machine. */
+  readonly kernelBefore: string | undefined;
+  /** Packages with a running program or service, which apt does not know about. */
+  readonly packagesInUse: readonly string[];
+}
+
+/** Read-only simulations of apt. */
+export interface RemovalSimulator {
+  /** Simulates `apt-get autoremove` as if these packages were needed. */
+  autoremove(kept: readonly string[]): Promise<PackageSet>;
+  remove(names: readonly string[]): Promise<PackageSet>;
+}
+
+export interface CleanUpPlan {
+  readonly removes: readonly string[];
+  /** The packages within the scope that apt would have removed as well. */
+  readonly keeps: readonly string[];
+}
+
+/** @param unused the removals of `apt-get autoremove`. */
+export async function planCleanUp(unused: readonly string[], input: RetentionInput, apt: RemovalSimulator): Promise<CleanUpPlan> {
+  const candidates = input.scope === 'kernels' ? unused.filter(isKernelPackage) : unused;
+  const allBut = (names: readonly string[]) => candidates.filter((name) => !names.includes(name));
+  let removes = candidates;
+  // A package that stays may depend on a kernel, whose headers then have to stay too.
+  for (let allowed = removable(removes, input); allowed.length < removes.length; allowed = removable(removes, input)) {
+    const { removals } = await apt.autoremove(allBut(allowed));
+    removes = allowed.filter((name) => removals.includes(name));
+  }
+  if (removes.length > 0 && !removesExactly(await apt.remove(removes), removes)) return { removes: [], keeps: candidates };
+  return { removes, keeps: allBut(removes) };
+}
+
+/** Whether apt would remove these packages and change nothing else. */
+export function removesExactly({ changes, removals }: PackageSet, names: readonly string[]): boolean {
+  return changes.length === 0 && removals.length === names.length && removals.every((name) => names.includes(name));
+}
+
+export function isKernelPackage(name: string): boolean {
+  return versionOf(name) !== undefined;
+}
+
+function removable(names: readonly string[], { kernels, kernelBefore, packagesInUse }: RetentionInput): readonly string[] {
+  const essential = forbiddenRemovals({ changes: [], removals: names, keptBack: [] }, undefined);
+  const staying = kernels && stayingKernels(kernels, kernelBefore, names);
+  return names.filter((name) => {
+    if (essential.includes(name) || packagesInUse.includes(bareName(name))) return false;
+    const version = versionOf(name);
+    return version === undefined || (staying !== undefined && !staying.some((kernel) => belongsTo(version, kernel)));
+  });
+}
+
+/** These are the protected kernels, and all others whose image apt does not want to remove. */
+function stayingKernels(kernels: KernelInventory, kernelBefore: string | undefined, unused: readonly string[]): readonly string[] {
+  const { running, expected, installed, selected } = kernels;
+  const fallback = installed
+    .filter((kernel) => compareVersions(kernel, running) < 0)
+    .sort((a, b) => compareVersions(b, a))
+    .slice(0, 1);
+  const unusedImages = unused.filter((name) => /^(?:proxmox-kernel|pve-kernel|linux-image)-/.test(name)).map(versionOf);
+  const others = installed.filter((kernel) => !unusedImages.includes(kernel));
+  return [running, expected, kernelBefore ?? running, ...selected, ...fallback, ...others];
+}
+
+/** @returns `6.14.8-2-pve` for `proxmox-kernel-6.14.8-2-pve-signed`, and the series `6.14` for `proxmox-headers-6.14`. */
+function versionOf(name: string): string | undefined {
+  return /^(?:proxmox|pve|linux)-[a-z-]+-(\d+\.\d.*?)(?:-signed|-unsigned)?$/.exec(bareName(name))?.[1];
+}
+
+/**
+ * The meta packages of a series bring its later kernels and their headers, so they stay with any kernel of that series. Flavours share
+ * packages: `6.1.0-18-common` belongs to `6.1.0-18-amd64`.
+ */
+function belongsTo(version: string, kernel: string): boolean {
+  const withoutFlavour = kernel.replace(/-[a-z].*/, '');
+  return kernel.startsWith(`${version}.`) || `${version}-`.startsWith(`${withoutFlavour}-`);
+}

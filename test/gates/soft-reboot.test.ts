@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { refuseSoftReboot, type SoftRebootInput } from '../../src/gates/soft-reboot.ts';
+import type { BlockDevice } from '../../src/model/boot.ts';
+import type { FastRestartFacts } from '../../src/model/node.ts';
+import { known, unknown } from '../../src/model/reading.ts';
+
+const device = (name: string, type = 'lvm', holdsRoot = false): BlockDevice => ({ name, type, holdsRoot });
+const installerLayout = [
+  device('sda', 'disk'),
+  device('sda3', 'part'),
+  device('pve-swap'),
+  device('pve-root', 'lvm', true),
+  device('pve-vm--100--disk--0'),
+  device('pve-data-tpool'),
+];
+
+const unchecked: FastRestartFacts = {
+  isCounted: known(true),
+  watchdogStays: known(false),
+  newNetwork: known(false),
+  sdn: known(false),
+  notStartedAgain: known([]),
+  hasKexec: known(false),
+  isLockedDown: known(false),
+  isKexecOff: known(false),
+  unreadyDrivers: known([]),
+  quickBoots: 'not yet',
+};
+const baseFacts = {
+  kernel: known({ running: '6.14.8-2-pve', expected: '6.14.8-2-pve', pinned: false, installed: [] }),
+  rebootRequired: known([]),
+  zfs: known({ kind: 'absent' as const }),
+};
+
+type Change = Partial<SoftRebootInput>;
+const host = (more: Partial<SoftRebootInput['facts']>, setUp: Partial<FastRestartFacts> = {}) => ({
+  facts: { ...baseFacts, fastRestarts: { ...unchecked, blockDevices: known(installerLayout), ...setUp }, ...more },
+});
+const setUp = (more: Partial<FastRestartFacts>): Change => host({}, more);
+const devices = (...all: readonly BlockDevice[]) => setUp({ blockDevices: known(all) });
+const timeout = unknown('timeout');
+
+const cases: readonly (readonly [title: string, change: Change, refusal: string | undefined])[] = [
+  ['allows the layout of the installer', {}, undefined],
+  ['allows plain devices', devices(device('sda2', 'part', true), device('sr0', 'rom'), device('loop0', 'loop')), undefined],
+  ['allows a root group with hyphens', devices(device('my--vg-root', 'lvm', true), device('my--vg-swap')), undefined],
+  ['refuses a second volume group', devices(...installerLayout, device('data-dump')), 'volume group data would not be activated again'],
+  [
+    'refuses a group that only begins like the root group',
+    devices(...installerLayout, device('pve--b--2-a--b')),
+    'volume group pve-b-2 would not be activated again',
+  ],
+  [
+    'refuses a group that ends in a hyphen',
+    devices(...installerLayout, device('pve---a')),
+    'volume group pve- would not be activated again',
+  ],
+  [
+    'refuses any group if root is on none',
+    devices(device('pve-1', 'part', true), device('pve-data')),
+    'volume group pve would not be activated again',
+  ],
+  ...['raid1', 'crypt', 'mpath', 'dm'].map(
+    (type) =>
+      [
+        `refuses a device of type ${type}`,
+        devices(...installerLayout, device('pve-x', type)),
+        `block device pve-x (${type}) would not be activated again`,
+      ] as const,
+  ),
+  ['refuses Ceph OSDs', { cephOsds: known([0]) }, 'its Ceph OSDs would not be activated again'],
+  ['refuses a new kernel', { newKernel: '7.0' }, 'kernel 7.0 is new'],
+  [
+    'refuses dbus before its package has asked for a reboot',
+    { duePackages: known(['libc6', 'dbus']) },
+    'dbus only takes effect with a boot',
+  ],
+  [
+    'names all packages that need a boot',
+    { duePackages: known(['dbus', 'pve-firmware']) },
+    'dbus, pve-firmware only take effect with a boot',
+  ],
+  ['refuses if no package is the reason', { duePackages: known([]) }, 'no program is the reason'],
+  ['refuses if a reboot was requested', host({ rebootRequired: known(['x']) }), '/run/reboot-required asks for a boot'],
+  ['refuses an older systemd', setUp({ isCounted: known(false) }), 'its systemd does not count soft reboots, Proxmox VE 9 does'],
+  ['refuses a watchdog that stays on', setUp({ watchdogStays: known(true) }), 'its watchdog cannot be switched off'],
+  ['refuses pending network settings', setUp({ newNetwork: known(true) }), 'new network settings wait for its next boot'],
+  ['refuses SDN', setUp({ sdn: known(true) }), 'its software-defined networks are set up by a boot'],
+  ['refuses Open vSwitch', setUp({ notStartedAgain: known(['ovs-vswitchd.service']) }), 'ovs-vswitchd.service would not be started again'],
+  ['allows zfs-mount without pools', setUp({ notStartedAgain: known(['zfs-mount.service']) }), undefined],
+  [
+    'refuses zfs-mount with pools',
+    host({ zfs: known({ kind: 'healthy' }) }, { notStartedAgain: known(['zfs-mount.service']) }),
+    'zfs-mount.service would not be started again',
+  ],
+  ['refuses a set-up that was not read', { facts: baseFacts }, 'its set-up was not checked for one'],
+  ['refuses block devices that were not read', host({ fastRestarts: unchecked }), 'its block devices were not checked'],
+  ...['duePackages', 'cephOsds'].map((key) => [`refuses if ${key} is unknown`, { [key]: timeout }, 'timeout'] as const),
+  ...['kernel', 'rebootRequired', 'zfs'].map((key) => [`refuses if ${key} is unknown`, host({ [key]: timeout }), 'timeout'] as const),
+  ...['isCounted', 'watchdogStays', 'newNetwork', 'sdn', 'notStartedAgain', 'blockDevices'].map(
+    (key) => [`refuses if ${key} is unknown`, setUp({ [key]: timeout }), 'timeout'] as const,
+  ),
+];
+for (const [title, change, refusal] of cases)
+  test(title, () => {
+    const input = { ...host({}), newKernel: undefined, duePackages: known(['libc6', 'systemd']), cephOsds: known([]), ...change };
+    assert.equal(refuseSoftReboot(input), refusal);
+  });
