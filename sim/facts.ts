@@ -39,7 +39,8 @@ export type WorldEvent =
   | { readonly type: 'guest.runs'; readonly vmid: number; readonly title: string; readonly node: string; readonly how: 'started' | 'moved' }
   | { readonly type: 'guest.stopped'; readonly vmid: number; readonly title: string; readonly node: string; readonly why: string }
   /** `wasWell`: nothing was missing in it, so what was written since its snapshot is lost for nothing. */
-  | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean }
+  /** `lostMs`: from the snapshot to the last moment at which the guest ran. */
+  | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean; readonly lostMs: number }
   | { readonly type: 'guest.moved'; readonly vmid: number; readonly title: string; readonly node: string; readonly from: string }
   | { readonly type: 'migration.started'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }
   | { readonly type: 'migration.half'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }

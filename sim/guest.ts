@@ -70,6 +70,8 @@ export class SimGuest {
   readonly incomplete = new Set<string>();
   /** The snapshot that it went back to last, as long as it has not run since. */
   liesAt: string | undefined;
+  /** When each snapshot was taken. One that the world began with has no entry. */
+  readonly snapshotTakenAtMs = new Map<string, number>();
   /** What puts the system inside back to each of them. */
   readonly saved = new Map<string, () => void>();
   /** Where the system in it is a real one: keeps it as it is. @returns what puts it back */

@@ -3,6 +3,7 @@
  * knows how to strike and how to end by itself. What is still there when the faults are over, `heal` mends.
  */
 import { z } from 'zod';
+import { defined } from '../src/model/defined.ts';
 import { span } from './located-yaml.ts';
 import { agentFaults } from './faults/agent.ts';
 import { aptFaults } from './faults/apt.ts';
@@ -21,6 +22,8 @@ export interface Swarm {
   readonly everyMs: number;
   /** That a call across the shell fails, or that the agent dies at it. */
   readonly callChance: number;
+  /** The agent is gone for this long, once, shortly after a guest with a snapshot has begun its upgrade. */
+  readonly absenceMs?: number;
 }
 
 type Draw = (scene: Scene, stream: Stream) => readonly { readonly fault: Fault; readonly afterMs: number }[];
@@ -171,21 +174,27 @@ function guestOf({ world }: Scene, stream: Stream): number | undefined {
   return world.guests.all.length === 0 ? undefined : stream.pick(world.guests.all).vmid;
 }
 
+/** The maintenance windows of seeds are on Sundays, so an absence ends on the same day or a week later. */
+const absenceHours = [1, 3, 8, 7 * 24];
+
 /** Few kinds often, or many kinds seldom. */
 export function drawSwarm(random: SeededRandom): Swarm {
   const stream = random.stream('swarm');
   const count = 1 + stream.int(6);
   const first = stream.shuffled(Object.keys(kinds)).slice(0, count);
   const later = Object.keys(laterKinds).filter((name) => random.stream(`swarm ${name}`).chance(0.1));
+  const absence = random.stream('swarm absence');
   return {
+    ...(absence.chance(0.5) ? { absenceMs: absence.pick(absenceHours) * 3_600_000 } : {}),
     kinds: [...first, ...later].sort(),
     everyMs: stream.pick([45_000, 120_000, 480_000]),
     callChance: stream.pick([0, 0, 0.002, 0.02]),
   };
 }
 
-export function swarmText({ kinds: names, everyMs, callChance }: Swarm): string {
-  return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail`;
+export function swarmText({ kinds: names, everyMs, callChance, absenceMs }: Swarm): string {
+  const absence = absenceMs === undefined ? '' : `; away for ${absenceMs / 3_600_000} h after a snapshot`;
+  return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail${absence}`;
 }
 
 /** As a scenario says it. */
@@ -194,11 +203,22 @@ export const swarmSpec = z
     kinds: z.array(z.enum(Object.keys(allKinds) as [string, ...string[]])).min(1),
     every: span,
     'calls-fail': z.number().min(0).max(1).default(0),
+    absence: span.optional(),
   })
-  .transform((words): Swarm => ({ kinds: words.kinds, everyMs: words.every, callChance: words['calls-fail'] }));
+  .transform((words): Swarm => ({
+    kinds: words.kinds,
+    everyMs: words.every,
+    callChance: words['calls-fail'],
+    ...defined({ absenceMs: words.absence }),
+  }));
 
-export function swarmWords({ kinds: names, everyMs, callChance }: Swarm): z.input<typeof swarmSpec> {
-  return { kinds: [...names], every: `${everyMs}ms`, 'calls-fail': callChance };
+export function swarmWords({ kinds: names, everyMs, callChance, absenceMs }: Swarm): z.input<typeof swarmSpec> {
+  return {
+    kinds: [...names],
+    every: `${everyMs}ms`,
+    'calls-fail': callChance,
+    ...(absenceMs === undefined ? {} : { absence: `${absenceMs}ms` }),
+  };
 }
 
 /** Lets the swarm loose until `untilMs` of virtual time. @returns what sits in front of the shell meanwhile */

@@ -136,6 +136,26 @@ const settings: Readonly<Record<string, Setting>> = {
       return configured(open, { guests: { ...guests, patch } });
     },
   },
+  'upgrades that break guests with a snapshot': {
+    chance: 0.4,
+    suits: ({ world }) => Object.values(world.guests ?? {}).some(({ inside }) => inside !== undefined),
+    set: (drawn, stream) => {
+      const damages: readonly InsideSpec[] = [
+        { failing: ['nginx'] },
+        { losesServices: ['nginx.service'] },
+        { hangsOnceUpgraded: true },
+        {},
+      ];
+      const broken = withGuests(drawn, (guest) =>
+        guest.inside === undefined ? guest : { ...guest, inside: { ...guest.inside, ...stream.pick(damages) } },
+      );
+      const guests = drawn.config['guests'] as { readonly patch: Readonly<Record<string, object>> };
+      const patch = Object.fromEntries(
+        Object.entries(guests.patch).map(([vmid, named]) => [vmid, { ...named, snapshot: stream.pick([true, true, true, 'keep']) }]),
+      );
+      return configured(broken, { guests: { ...guests, patch } });
+    },
+  },
   machines: {
     chance: 0.3,
     set: (drawn, stream) => {

@@ -20,6 +20,7 @@ export async function snapshot(process: Process, kind: Kind, { operands: [vmid, 
   guest.incomplete.add(name);
   return locked(process, guest, 'snapshot', () => {
     guest.incomplete.delete(name);
+    guest.snapshotTakenAtMs.set(name, process.world.timers.now());
     const back = guest.keepSystem?.() ?? (guest.inside === undefined ? undefined : savedSystem(guest.inside));
     if (back !== undefined) guest.saved.set(name, back);
   });
@@ -52,8 +53,10 @@ export async function rollback(process: Process, kind: Kind, { operands: [vmid, 
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
   if (guest.incomplete.has(name)) return process.fail(255, 'unable to rollback to incomplete snapshot (snapstate = prepare)');
   const { title } = guest;
+  const lastRanMs = guest.up ? process.world.timers.now() : guest.changedAtMs;
+  const lostMs = lastRanMs - (guest.snapshotTakenAtMs.get(name) ?? 0);
   // Nothing has been written since it lies there.
-  process.world.log.tell({ type: 'guest.went-back', vmid: guest.vmid, title, wasWell: guest.liesAt !== name && isWell(guest) });
+  process.world.log.tell({ type: 'guest.went-back', vmid: guest.vmid, title, wasWell: guest.liesAt !== name && isWell(guest), lostMs });
   process.world.guests.halt(guest, 'it went back to a snapshot');
   return locked(process, guest, 'rollback', () => {
     guest.saved.get(name)?.();
@@ -97,6 +100,6 @@ export function listSnapshot(process: Process, kind: Kind, { operands: [vmid] }:
   const guest = ownGuest(process, kind, vmid);
   if (guest === undefined) return 2;
   const rows = [...guest.snapshots.map((name) => [name, madeAt, 'no-description'] as const), ['current', '', 'You are here!'] as const];
-  process.out(...rows.map(([name, time, about], depth) => `${`${' '.repeat(depth)}\`-> ${name}`.padEnd(32)}${time.padEnd(24)}${about}`));
+  process.out(...rows.map(([name, time, about], depth) => `${`${' '.repeat(depth)}\`-> ${name}`.padEnd(31)} ${time.padEnd(24)}${about}`));
   return 0;
 }

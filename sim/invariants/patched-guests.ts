@@ -1,5 +1,6 @@
 /** What patching may do to guests: one that was well is well afterwards, or was undone, or is named; and somebody always answers names. */
 import { isNamedGuest } from '../../src/config/patched-machines.ts';
+import { durationText } from '../../src/model/amounts.ts';
 import { guestTitle } from '../../src/model/guest.ts';
 import type { SimGuest } from '../guest.ts';
 import { usualServices } from '../node.ts';
@@ -69,5 +70,17 @@ export function nobodyCutOff({ facts }: History): string | undefined {
 export function neverUndoneInVain({ facts }: History): string | undefined {
   return first(facts, 'guest.went-back', ({ title, wasWell }) =>
     wasWell ? `${title} was healthy and went back to its snapshot` : undefined,
+  );
+}
+
+/** Thirty minutes, and one more for the order to reach the node. */
+const maxLostMs = 31 * 60_000;
+
+/** A run measures the age of a snapshot by its wall clock, so it cannot know by how much that was set back. */
+export function noStaleRollback({ facts, journal }: History): string | undefined {
+  const offsets = journal.map(({ wallMs, atMs }) => wallMs - atMs);
+  const setBackMs = offsets.reduce((sum, offset, index) => sum + Math.max(0, (offsets[index - 1] ?? offset) - offset), 0);
+  return first(facts, 'guest.went-back', ({ title, lostMs }) =>
+    lostMs > maxLostMs + setBackMs ? `${title} was rolled back over ${durationText(lostMs)} of its data` : undefined,
   );
 }
