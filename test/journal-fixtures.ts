@@ -135,7 +135,9 @@ export async function play(
         files().set(journalPath(swap.run), swap.text);
       }
       found = unfinishedIn(files()) ?? found;
-      return proxroll(swap === undefined ? ports : named(ports, swap.run), life);
+      if (swap === undefined) return proxroll(ports, life);
+      const config = lives < swap.life ? withSplitTurns(life.config, parseJournal(swap.run, swap.text).state) : life.config;
+      return proxroll(named(ports, swap.run), { ...life, config });
     },
     {
       hooks: [
@@ -169,6 +171,21 @@ export async function startOn(
     ],
   });
   return { rehearsal, files: disk };
+}
+
+/**
+ * Releases up to 0.3.0 upgraded guests with `snapshot: true` before the nodes. Today that takes `snapshot: keep`, so the processes that
+ * stand in for the old release get that setting.
+ */
+function withSplitTurns(config: Scenario['config'], { plan }: RunState): Scenario['config'] {
+  const early = (plan?.machines ?? []).flatMap(({ beforeNodes, steps }) => (beforeNodes === true ? [`${steps[0]?.guest?.vmid}`] : []));
+  if (early.length === 0) return config;
+  const guests = config['guests'] as { readonly patch: Readonly<Record<string, string | { readonly snapshot?: unknown }>> };
+  const patch = Object.entries(guests.patch).map(([vmid, guest]) => {
+    const isSplit = early.includes(vmid) && typeof guest === 'object' && guest.snapshot === true;
+    return [vmid, isSplit ? { ...guest, snapshot: 'keep' } : guest] as const;
+  });
+  return { ...config, guests: { ...guests, patch: Object.fromEntries(patch) } };
 }
 
 /** Units on the nodes carry the run's name, so today's run must be called as the old one was. */

@@ -160,13 +160,25 @@ export const ownUnitsQuery: Query<readonly string[]> = textQuery(
       .map((name) => name.replace(/\.service$/, '')),
 );
 
+const systemStates = /^(initializing|starting|running|degraded|maintenance|stopping)$/;
+
 /** Source: `man systemctl`, is-system-running; it exits 0 only for `running`. */
 export const stoppingQuery: Query<boolean> = answerQuery(reads(deadlines.systemd, 'systemctl', 'is-system-running'), (answer, source) => {
   const word = answer.stdout.trim();
-  if (!/^(initializing|starting|running|degraded|maintenance|stopping)$/.test(word))
-    throw unparsable(source, 'the state of the system', word || answer.stderr);
+  if (!systemStates.test(word)) throw unparsable(source, 'the state of the system', word || answer.stderr);
   return word === 'stopping';
 });
+
+/** Whether systemd is the init system. `systemctl` answers `offline` where it is installed but another program is the first process. */
+export const runsSystemdQuery: Query<boolean> = answerQuery(
+  reads(deadlines.systemd, 'systemctl', 'is-system-running'),
+  ({ exitCode, stdout, stderr }, source) => {
+    const word = stdout.trim();
+    if (exitCode === 127 || word === 'offline') return false;
+    if (!systemStates.test(word)) throw unparsable(source, 'the state of the system', word || stderr);
+    return true;
+  },
+);
 
 /** Sorted, including our own. */
 export const failedUnitsQuery: Query<readonly string[]> = textQuery(

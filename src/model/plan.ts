@@ -41,6 +41,10 @@ export interface MachineTrack {
   readonly wave?: number;
   /** It is patched before its node, whose turn restarts it anyway. */
   readonly beforeNodes?: true;
+  /** The check that follows its upgrade if the rest of its turn waits for its node. */
+  readonly precheck?: StageStep;
+  /** The restart that is added to its turn if its upgrade asks for one; missing if one is planned or none is allowed. */
+  readonly lateRestart?: StageStep;
   /** Other machines need it, so none has its turn at the same time. */
   readonly alone?: true;
   /** What it gets, in words: `a new certificate`. */

@@ -102,7 +102,9 @@ function turnOf(state: RunState, node: string): readonly Step[] {
   if (undo !== undefined) return [...doneBefore(undo, state), ...undo.steps];
   const waves = state.waves.filter(({ wave }) => wave === `before:${node}` || wave === `after:${node}` || wave === `turn:${node}`);
   const decided = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
-  if (waves.some(({ wave }) => wave === `after:${node}`)) return decided;
+  // The wave after the upgrade of a guest or machine replaces the rest of its turn.
+  if (waves.some(({ wave }) => wave === `after:${node}`))
+    return decided.filter((step, index) => !decided.slice(index + 1).some(({ id }) => id === step.id));
   const ids = new Set(decided.map((step) => step.id));
   const foreseen = (state.plan?.tracks.find((track) => track.node === node) ?? machineOf(state, node))?.steps ?? [];
   // Once its first half is decided, what the plan foresaw for that half no longer holds.

@@ -51,7 +51,8 @@ function gotText({ node, stage, packages, rebooted }: Omit<NodeDone, 'atMs'>, { 
   const issued = steps.get(`${stage ?? ''}/${node}/issue`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
   const machine = plan?.machines?.find((track) => track.node === node);
-  if (machine !== undefined) return machine.gets.join(', ');
+  const lateRestart = machine?.lateRestart === undefined ? undefined : steps.get(machine.lateRestart.id)?.step;
+  if (machine !== undefined) return [...machine.gets, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ');
   if (packages === 0 && !rebooted) return 'nothing pending';
   return `${counted(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
 }

@@ -1,23 +1,94 @@
-/** Decides which guests are upgraded before the nodes, so that the restart by their node is their only one. Pure. */
+/**
+ * Decides which guests are upgraded before the nodes, so that the restart by their node is their only one. Such a split turn is verified
+ * only after the nodes, so an update that several guests get is first tried in one of them, which restarts at once. Pure.
+ */
 import type { MachineTrack, Plan } from '../model/plan.ts';
 import { stepWord } from '../model/step.ts';
-import { goesAway, startsAnew } from '../model/way.ts';
+import { goesAway, startsAnew, type Way } from '../model/way.ts';
 import type { PlannedMachine } from './site.ts';
 
-export function scheduleAroundNodes(machines: readonly PlannedMachine[], plan: Plan): readonly MachineTrack[] {
-  return machines.map((track) => onceIsEnough(track, plan));
+/**
+ * - `split`: upgraded now, restarted by its node, verified after the nodes.
+ * - `whole`: upgraded, restarted and verified now.
+ * - `postponed`: not changed before the nodes.
+ */
+export type EarlyTurn = 'split' | 'whole' | 'postponed';
+
+/** The turns of this run that are over. */
+export interface Outcomes {
+  /** Guests that passed their verification after a restart. */
+  readonly verified: readonly MachineTrack[];
+  readonly failed: readonly MachineTrack[];
 }
 
-/**
- * A guest that restarts with its node anyway is patched before that. Not if it has a snapshot and has to move, which Proxmox VE may refuse; nor if
- * other machines need it: it is checked before the next one is touched.
- */
-function onceIsEnough(planned: PlannedMachine, { tracks }: Plan): MachineTrack {
-  const { restart, getsWithNode, ...track } = planned;
+/** @param early all guests of its stage that are patched before the nodes, including this one. */
+export function chooseEarlyTurn(track: MachineTrack, early: readonly MachineTrack[], { verified, failed }: Outcomes): EarlyTurn {
+  // Plans of 0.3.0 and older have no precheck, and also split guests that can be rolled back.
+  if (track.precheck === undefined) return 'whole';
+  const untried = new Set(updatesOf(track));
+  for (const update of verified.flatMap(updatesOf)) untried.delete(update);
+  const sharesUntried = (other: MachineTrack) => other.node !== track.node && updatesOf(other).some((update) => untried.has(update));
+  if (hasStep(track, 'restart')) return early.some(sharesUntried) ? 'whole' : 'split';
+  // Only the HA manager restarts this container, so it cannot try an update for others.
+  return failed.some(sharesUntried) ? 'postponed' : 'split';
+}
+
+/** Returns the guests that are patched before the nodes. Those that proxroll can restart come first, because they may try an update for the rest. */
+export function selectEarlyTracks(tracks: readonly MachineTrack[]): readonly MachineTrack[] {
+  const early = tracks.filter(({ beforeNodes }) => beforeNodes === true);
+  return [...early.filter((track) => hasStep(track, 'restart')), ...early.filter((track) => !hasStep(track, 'restart'))];
+}
+
+/** Marks the guests that are patched before the nodes, and notes why any other guest restarts twice. */
+export function scheduleAroundNodes(machines: readonly PlannedMachine[], { tracks }: Pick<Plan, 'tracks'>): readonly MachineTrack[] {
+  const ways = new Map(tracks.flatMap(({ guests }) => guests.map(({ vmid, way }) => [vmid, way] as const)));
+  const scheduled = machines.map((machine) => schedule(machine, ways));
+  const notes = new Map<MachineTrack, string>();
+  for (const stage of new Set(scheduled.map((track) => track.stage))) {
+    const early = selectEarlyTracks(scheduled.filter((track) => track.stage === stage));
+    const verified: MachineTrack[] = [];
+    for (const track of early) {
+      const isWhole = chooseEarlyTurn(track, early, { verified, failed: [] }) === 'whole';
+      if (isWhole) verified.push(track);
+      notes.set(track, isWhole ? notesByTurn.whole : hasStep(track, 'restart') ? notesByTurn.split : notesByTurn.splitUnderHa);
+    }
+  }
+  return scheduled.map((track) => withNote(track, notes.get(track)));
+}
+
+const notesByTurn = {
+  whole: 'restarts twice: before the nodes, to verify its update before other guests get it, and with its node',
+  split: 'patched before the nodes, whose turn restarts it anyway',
+  splitUnderHa: 'patched before the nodes; only the HA manager restarts it, so its restart is verified after the nodes',
+} as const;
+
+function schedule(planned: PlannedMachine, ways: ReadonlyMap<number, Way>): MachineTrack {
+  const { restart, getsWithNode, mayRollBack: _, precheck, ...track } = planned;
   const guest = track.steps[0]?.guest;
-  const way = tracks.flatMap(({ guests }) => guests).find(({ vmid }) => vmid === guest?.vmid)?.way;
-  if (restart === undefined || guest === undefined || way === undefined || !startsAnew(way, guest.kind) || track.alone === true)
+  const way = guest === undefined ? undefined : ways.get(guest.vmid);
+  if (restart === undefined || precheck === undefined || guest === undefined || way === undefined || !startsAnew(way, guest.kind))
     return track;
-  if (goesAway(way) && track.steps.some(({ kind }) => stepWord(kind) === 'snapshot')) return track;
-  return { ...track, gets: getsWithNode ?? track.gets, beforeNodes: true, note: 'patched before the nodes, whose turn restarts it anyway' };
+  const obstacle = findSplitObstacle(planned, way);
+  if (obstacle === undefined) return { ...track, gets: getsWithNode ?? track.gets, beforeNodes: true, precheck };
+  return hasStep(track, 'restart') ? withNote(track, `restarts twice, with its node and after its upgrade, because ${obstacle}`) : track;
+}
+
+function findSplitObstacle(planned: PlannedMachine, way: Way): string | undefined {
+  if (planned.alone === true) return 'others need it';
+  if (planned.mayRollBack === true) return 'a rollback has to follow its snapshot promptly';
+  if (goesAway(way) && hasStep(planned, 'snapshot')) return 'a snapshot may keep it from moving';
+  if (hasStep(planned, 'close') && hasStep(planned, 'restart')) return 'it is offline for its clients until it has restarted';
+  return undefined;
+}
+
+function withNote(track: MachineTrack, note: string | undefined): MachineTrack {
+  return note === undefined ? track : { ...track, note: track.note === undefined ? note : `${track.note}; ${note}` };
+}
+
+function hasStep({ steps }: MachineTrack, word: string): boolean {
+  return steps.some(({ kind }) => stepWord(kind) === word);
+}
+
+function updatesOf({ set }: MachineTrack): readonly string[] {
+  return set?.changes.map(({ name, to }) => `${name}=${to}`) ?? [];
 }

@@ -2,30 +2,35 @@
 import type { MachineTrack } from '../model/plan.ts';
 import { stepWord, isStageStep, stageOfStep, type StageStep } from '../model/step.ts';
 import { slots, type Slots } from '../ports/slots.ts';
+import { chooseEarlyTurn, selectEarlyTracks, type EarlyTurn } from './before-nodes.ts';
 import type { Context } from './context.ts';
 import { pauseIfAsked } from './control.ts';
 import { executeStep } from './execute.ts';
 import { failureOf, orLeftOut } from './failures.ts';
+import { listRemainingRestart, planLateRestart } from './late-restart.ts';
+import { getTurnParts, isSplit, withPrecheck } from './machine-steps.ts';
 import type { Stage, Undo } from './site.ts';
 import { demandTimeFor } from './time-left.ts';
 import type { Pause, PauseReason } from '../model/pause.ts';
 import { putBackLoans } from './put-back.ts';
 import type { PlannedWave } from './state.ts';
 
-/** Guests that restart with their node have the first half of their turn before the nodes: up to the restart or the check. */
+/** Guests that restart with their node begin their turn before the nodes; see `before-nodes.ts`. */
 type When = 'before-nodes' | 'after-nodes';
 
 /** @throws Pause if it concerns the whole run, StopAsked, StopWished; no turn is under way then */
 export async function everyMachine(stage: Stage, context: Context, when: When): Promise<void> {
-  const tracks = (context.state().plan?.machines ?? []).filter(
-    (track) => track.stage === stage.name && (when === 'after-nodes' || track.beforeNodes === true),
-  );
+  const { plan, waves } = context.state();
+  // A resumed run may be in the middle of a node's turn, with its guests stopped or moving.
+  if (when === 'before-nodes' && waves.some(({ wave }) => wave.startsWith('before:'))) return;
+  const ofStage = (plan?.machines ?? []).filter((track) => track.stage === stage.name);
+  const tracks = when === 'before-nodes' ? selectEarlyTracks(ofStage) : ofStage;
   const restarts = slots(1);
   const most = stage.atOnce?.(context.site.config) ?? 4;
   const underWay = new Map<MachineTrack, Promise<void>>();
   const troubles: unknown[] = [];
   const begin = (track: MachineTrack) => {
-    const over = turn(track, when, restarts, context)
+    const over = turn(track, stage, getTurnKind(track, tracks, when, context), restarts, context)
       .catch((error: unknown) => void troubles.push(error))
       .finally(() => underWay.delete(track));
     underWay.set(track, over);
@@ -63,14 +68,32 @@ function nextOf(
   most: number,
   context: Context,
 ): MachineTrack | undefined {
-  const over = tracks.filter((track) => isThrough(track, when, context));
-  const free = placesFor({ over: over.length, failed: failedOf(tracks, context).length }, most) - underWay.length;
-  const waiting = tracks.filter((track) => !over.includes(track) && !underWay.includes(track));
-  // Machines whose turn was interrupted come first.
-  const next = waiting.find(({ node }) => isBegun(node, context)) ?? waiting[0];
-  if (next === undefined || free <= 0) return undefined;
-  const mustWait = [next, ...underWay].some(({ alone }) => alone === true) || underWay.some(({ wave }) => wave !== next.wave);
-  return underWay.length > 0 && mustWait ? undefined : next;
+  const over = new Set(tracks.filter((track) => isThrough(track, when, context)));
+  const places = placesFor({ over: over.size, failed: failedOf(tracks, context).length }, most);
+  const waiting = tracks.filter((track) => !over.has(track) && !underWay.includes(track));
+  const kindOf = (track: MachineTrack) => getTurnKind(track, tracks, when, context);
+  // A machine that may have been changed comes first, and gets the rest of its turn however many others have failed.
+  const begun = waiting.find(({ node }) => isBegun(node, context));
+  const next = begun ?? waiting.find((track) => kindOf(track) !== 'postponed');
+  if (next === undefined || underWay.length >= (begun === undefined ? places : Math.max(1, places))) return undefined;
+  if (underWay.length === 0) return next;
+  // Guests that got their update before the nodes are verified before another one gets it.
+  if (when === 'after-nodes' && begun === undefined && underWay.some(({ beforeNodes }) => beforeNodes === true)) return undefined;
+  const needsToBeAlone = (track: MachineTrack) => track.alone === true || (when === 'before-nodes' && kindOf(track) === 'whole');
+  return [next, ...underWay].some(needsToBeAlone) || underWay.some(({ wave }) => wave !== next.wave) ? undefined : next;
+}
+
+/** Returns how much of its turn a machine has in this phase. Once the turn has begun, the journal decides. */
+function getTurnKind(track: MachineTrack, tracks: readonly MachineTrack[], when: When, context: Context): EarlyTurn {
+  if (when === 'after-nodes') return 'whole';
+  const state = context.state();
+  if (isBegun(track.node, context)) return isSplit(track.node, state) ? 'split' : 'whole';
+  const verified = new Set(state.nodesDone.flatMap(({ node, rebooted }) => (rebooted ? [node] : [])));
+  const broken = new Set(failedOf(tracks, context));
+  return chooseEarlyTurn(track, tracks, {
+    verified: tracks.filter(({ node }) => verified.has(node)),
+    failed: tracks.filter(({ node }) => broken.has(node)),
+  });
 }
 
 /**
@@ -83,17 +106,11 @@ export function placesFor({ over, failed }: { readonly over: number; readonly fa
   return Math.max(1, Math.min(grown, most) - failed);
 }
 
-function isThrough(track: MachineTrack, when: When, context: Context): boolean {
-  const { steps } = context.state();
-  return (
-    isOver(track.node, context) || (when === 'before-nodes' && stepsOf(track, when).every(({ id }) => steps.get(id)?.status === 'done'))
-  );
-}
-
-function stepsOf({ steps }: MachineTrack, when: When): readonly StageStep[] {
-  if (when === 'after-nodes') return steps;
-  const half = steps.findIndex(({ kind }) => /^(restart|prove)$/.test(stepWord(kind)));
-  return half === -1 ? steps : steps.slice(0, half);
+function isThrough({ node }: MachineTrack, when: When, context: Context): boolean {
+  if (isOver(node, context)) return true;
+  const state = context.state();
+  if (when === 'after-nodes' || !isSplit(node, state)) return false;
+  return getTurnParts(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
 }
 
 /** Machines that were left out before their turn do not count. */
@@ -111,30 +128,44 @@ function isBegun(machine: string, context: Context): boolean {
   return context.state().waves.some(({ wave }) => wave === `turn:${machine}`);
 }
 
-async function turn(track: MachineTrack, when: When, restarts: Slots, context: Context): Promise<void> {
-  const { stage, node, steps, set } = track;
+async function turn(track: MachineTrack, stage: Stage, kind: EarlyTurn, restarts: Slots, context: Context): Promise<void> {
+  const { node, set } = track;
   if (isUndone(node, context)) return finishUndo(node, context);
-  const wave = `turn:${node}` as const;
   if (!isBegun(node, context)) {
+    const steps = kind === 'split' ? withPrecheck(track) : track.steps;
     // 19 of 20 turns take no more than twice the usual time.
     const ms = steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
     demandTimeFor(node, [{ what: 'by what its steps usually take', ms }], context);
-    await context.record({ type: 'steps.planned', wave, steps });
+    await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
-  let leave: (() => void) | undefined;
+  await runSteps(getTurnParts(node, context.state()).upgrade, restarts, context);
+  if (isOver(node, context) || (kind === 'split' && isSplit(node, context.state()))) return;
+  const needsNoRestart = await planLateRestart(track, stage, context);
+  const { rest } = getTurnParts(node, context.state());
+  await runSteps(rest, restarts, context);
+  if (isOver(node, context)) return;
+  const rebooted = rest.some(isRestart);
+  const left = rebooted || needsNoRestart ? [] : await listRemainingRestart(track, stage, context);
+  await context.record({ type: 'node.done', node, stage: stage.name, packages: set?.changes.length ?? 0, rebooted, left });
+}
+
+/** Stops at the first step that fails, which ends the machine's turn. */
+async function runSteps(steps: readonly StageStep[], restarts: Slots, context: Context): Promise<void> {
+  let release: (() => void) | undefined;
   try {
-    for (const step of stepsOf(track, when)) {
+    for (const step of steps) {
       // One restart at a time, up to the check after it: of two machines with the same service, one is up.
-      if (step.kind === `${stage}:restart`) leave = await restarts.take();
+      if (isRestart(step)) release = await restarts.take();
       await machineStep(step, context);
-      if (isOver(node, context)) return;
+      if (isOver(step.node, context)) return;
     }
   } finally {
-    leave?.();
+    release?.();
   }
-  if (when === 'before-nodes') return;
-  const rebooted = steps.some(({ kind }) => kind === `${stage}:restart`);
-  await context.record({ type: 'node.done', node, stage, packages: set?.changes.length ?? 0, rebooted, left: [] });
+}
+
+function isRestart({ kind }: StageStep): boolean {
+  return stepWord(kind) === 'restart';
 }
 
 /** After any error the run goes on without the machine. @throws Pause if it concerns the whole run, StopAsked, StopWished */

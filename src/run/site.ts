@@ -97,6 +97,8 @@ export interface Stage {
   atOnce?(config: Config): number;
   /** Why a machine is skipped after what happened to others. */
   against?(track: MachineTrack, context: Context): string | undefined;
+  /** Asks the machine of this step why its installed packages need a restart; the list is empty if they do not. */
+  readRestartReasons?(step: StageStep, context: Context): Promise<readonly string[]>;
   /** How to undo the changes to a machine that failed at this step; nothing if it stays as it is. */
   undo?(step: StageStep, failure: Pick<Pause, 'code' | 'reason'>, context: Context): Undo | undefined;
   /** What else a person should know of a machine that failed at this step. */
@@ -128,6 +130,8 @@ export interface PlannedMachine extends MachineTrack {
   readonly restart?: string;
   /** What it gets if the turn of its node restarts it anyway, if that is something else. */
   readonly getsWithNode?: readonly string[];
+  /** It is rolled back automatically if its upgrade breaks it. */
+  readonly mayRollBack?: true;
 }
 
 export interface NodeStage {

@@ -14,15 +14,17 @@ import {
   systemQuery,
   type SystemFacts,
 } from '../../clients/inside.ts';
+import { runsSystemdQuery } from '../../clients/systemd.ts';
 import { aptSettingsQuery, worksUnattended } from '../../clients/unattended.ts';
 import { guestStatusQuery } from '../../clients/guest-tool.ts';
 import { askNamed, attempt } from '../../clients/query.ts';
 import { guestByVmid } from '../../config/patched-machines.ts';
 import type { Config } from '../../config/schema.ts';
+import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
 import { defined } from '../../model/defined.ts';
 import type { GuestFacts } from '../../model/guest.ts';
 import { holdOf, holdWords } from '../../model/hold.ts';
-import { chosenForSecurity, bareName, countSecurity, emptySet, type PackageSet, surprisingRemovals } from '../../model/packages.ts';
+import { chosenForSecurity, countSecurity, emptySet, type PackageSet, surprisingRemovals } from '../../model/packages.ts';
 import type { MachineCondition } from '../../model/metrics.ts';
 import type { FileSystemFacts, HoldFacts } from '../../model/node.ts';
 import { allKnown, known, mapReading, valueOr, type Reading } from '../../model/reading.ts';
@@ -33,7 +35,7 @@ import type { Site } from '../../run/site.ts';
 import { configOf, hostOf, products, type Machine, type Product } from './machine.ts';
 import type { Place } from './needed.ts';
 import { fullBoot, fullDisk } from './room.ts';
-import { needingRestart } from './track.ts';
+import { dueRestartReasons } from './track.ts';
 import { servesNames } from './steps/answering.ts';
 import { agentQuery, isAgentOn } from './tools/agent.ts';
 import { countedSystems, otherSystems, type OtherSystem } from './systems.ts';
@@ -117,7 +119,9 @@ async function lookedInto(machine: Machine, host: Host, { ports, config }: Pick<
   if (family === undefined && !system.family.includes('debian')) return leftToOwner(system, { shell: ports.shell, host });
   if (config.upgrade === 'security' && family?.tellsSecurity === false)
     return closed(`${family.tool} does not say which packages are for security`, 'patch it by hand, or set upgrade: full', system);
-  const { listeners, addresses, settings, marks: _, ...decisive } = said;
+  const { listeners, addresses, settings, available, runsSystemd, marks: _, ...decisive } = said;
+  if (family?.needsSystemd !== false && !valueOr(runsSystemd, true))
+    return closed('it does not run systemd, which proxroll needs to upgrade it', withoutSystemd, system);
   const all = allKnown(family === undefined ? decisive : { ...decisive, ...(await packagesBy(family, host, { ports, config })) });
   const full = fullDisk(all.known ? all.value.room : valueOr(said.room, []), config.limits);
   if (!all.known && full !== undefined) return { kind: 'closed', system, reason: full };
@@ -127,13 +131,11 @@ async function lookedInto(machine: Machine, host: Host, { ports, config }: Pick<
   if (!all.known && family?.tool === 'dnf' && isKeptFromAgent(host, all.why))
     return closed('SELinux does not let its guest agent run dnf', bySsh, system);
   if (!all.known) return closed(behindItsName(all.why, host), undefined, system);
-  const { pending, asked, changed, kernels } = all.value;
-  const since = needingRestart(changed, guest?.kind, kernels).filter((name) => !asked.includes(name));
-  const restart = [
-    ...(asked.length === 0 ? [] : [`asked for by ${asked.join(', ')}`]),
-    ...(since.length === 0 ? [] : [`${since.join(', ')} installed since its last start`]),
-  ];
-  const reason = full ?? whyLeft(machine, { ...all.value, audit: isBusy ? '' : all.value.audit, nowMs: ports.clock.now() }, config);
+  const { pending, kernels } = all.value;
+  const restart = dueRestartReasons(all.value, guest?.kind);
+  // With `upgrade: security` the chosen packages may come from the next release without the one that carries its version.
+  const offered = [...pending.changes, ...valueOr(available, emptySet).changes];
+  const reason = full ?? whyLeft({ ...all.value, offered, audit: isBusy ? '' : all.value.audit, nowMs: ports.clock.now() }, config);
   if (reason !== undefined) return { kind: 'closed', system, reason, due: dueIn({ pending, restart }) };
   const listening = valueOr(listeners, []).map((listener) => listener.place);
   const address = host.ssh?.address;
@@ -162,6 +164,8 @@ async function lacksAgent(guest: GuestFacts | undefined, on: At, config: Config)
 
 interface Decisive {
   readonly pending: PackageSet;
+  /** Everything that its repositories offer, including what the configuration leaves out. */
+  readonly offered: PackageSet['changes'];
   /** Unfinished packages, if nobody is working on them. */
   readonly audit: string;
   readonly hold: readonly HoldFacts[];
@@ -172,8 +176,7 @@ interface Decisive {
 
 /** @returns nothing if it may be patched */
 function whyLeft(
-  { product }: Machine,
-  { pending, audit, hold, kernels, room, nowMs }: Decisive,
+  { pending, offered, audit, hold, kernels, room, nowMs }: Decisive,
   { allow_removals, limits }: Config,
 ): Reason | undefined {
   const held = holdOf(hold, nowMs);
@@ -182,8 +185,12 @@ function whyLeft(
     return { why: `held by ${held.path} in it${words === '' ? '' : `: ${words}`}`, lift: 'remove that file' };
   }
   if (audit !== '') return { why: `its packages are not fully installed: ${auditInWords(audit)}`, lift: `in it: ${repairCommands(audit)}` };
-  const major = product === undefined ? undefined : majorUpgrade(pending, product);
-  if (major !== undefined) return { why: major, lift: 'that is an upgrade of its own, with its own instructions' };
+  const [release] = findReleaseUpgrades({ changes: offered });
+  if (release !== undefined)
+    return {
+      why: `its upgrade would cross to another release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
+      lift: 'set its repositories back to its own release, or upgrade it by hand',
+    };
   const removed = surprisingRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
     return { why: `its upgrade would remove ${removed.join(', ')}`, lift: 'upgrade it by hand, or name them in allow_removals' };
@@ -206,13 +213,6 @@ function otherProduct(wanted: Product | undefined, found: string | undefined): R
   const [kind] = Object.entries(products).find(([, product]) => product.name === found) ?? [];
   const lift = kind === undefined ? 'take it out of the configuration' : `name it under machines, with kind: ${kind}`;
   return { why: `it is ${found ?? ''}, which has its own way of updating`, lift };
-}
-
-/** @returns the major upgrade that would happen */
-function majorUpgrade({ changes }: PackageSet, { package: name }: Product): string | undefined {
-  const change = changes.find((one) => bareName(one.name) === name);
-  const [from, to] = [change?.from, change?.to].map((version) => /^(?:\d+:)?(\d+)/.exec(version ?? '')?.[1]);
-  return from === undefined || to === undefined || from === to ? undefined : `its upgrade would take ${name} from ${from} to ${to}`;
 }
 
 async function leftToOwner(system: SystemFacts, on: At): Promise<Inside> {
@@ -249,10 +249,12 @@ async function look(host: Host, { ports, config }: Pick<Site, 'ports' | 'config'
       addresses: ownAddressesQuery,
       settings: aptSettingsQuery,
       marks: applianceMarksQuery,
+      runsSystemd: runsSystemdQuery,
     },
   );
   return {
     ...said,
+    available: said.pending,
     pending: await wantedOf(said.pending, host, { ports, config }),
     asked: rebootRequired(mark, packages),
     changed: changedSinceBoot(times, nowMs, uptimeS),
@@ -296,6 +298,8 @@ export function wayIn(
   if (/guest-exec has been disabled/.test(message)) return `${bySsh}; to allow guest-exec is not enough where SELinux is enforcing`;
   return undefined;
 }
+
+const withoutSystemd = 'replace an application container with one from a newer image; patch any other system by hand';
 
 const bySsh = 'name its ssh in the configuration: ssh: USER@ADDRESS';
 

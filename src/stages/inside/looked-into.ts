@@ -13,8 +13,9 @@ import { orLeftOut } from '../../run/failures.ts';
 import { dueIn, insideNow, type Inside } from './inside-now.ts';
 import { hostOf, idOf, type Machine } from './machine.ts';
 import { castsVote, claimsOf, neededFor, notOfOthers } from './needed.ts';
+import { readRestartReasons } from './restart-due.ts';
 import type { CommonSteps } from './steps/index.ts';
-import { wayBack } from './steps/snapshot.ts';
+import { describeKeptSnapshot } from './steps/rollback-facts.ts';
 import { undoFor } from './steps/undo.ts';
 import { otherSystems } from './systems.ts';
 import { inOrder, isRestartedByHa, trackOf, type OwnSteps } from './track.ts';
@@ -81,7 +82,8 @@ export function stageInside(
       }),
     atOnce: ({ limits }) => limits.guests_at_once,
     undo: (step, failure, context) => undoFor(step, failure, context, steps),
-    afterFailure: wayBack,
+    afterFailure: describeKeptSnapshot,
+    readRestartReasons,
   };
 }
 

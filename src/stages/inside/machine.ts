@@ -28,14 +28,12 @@ export interface Machine {
 export interface Product {
   /** As `applianceOf` returns it. */
   readonly name: string;
-  /** Has the version of the product. */
-  readonly package: string;
 }
 
 /** By `kind` in the configuration. */
 export const products: Readonly<Partial<Record<NamedMachine['kind'], Product>>> = {
-  pbs: { name: 'Proxmox Backup Server', package: 'proxmox-backup-server' },
-  omv: { name: 'OpenMediaVault', package: 'openmediavault' },
+  pbs: { name: 'Proxmox Backup Server' },
+  omv: { name: 'OpenMediaVault' },
 };
 
 export function machineOfGuest(guest: GuestFacts, config: Pick<Config, 'guests' | 'machines'>): Machine {

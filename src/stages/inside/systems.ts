@@ -61,6 +61,8 @@ export interface OtherSystem {
   /** Whether it marks security updates. */
   readonly tellsSecurity: boolean;
   readonly jobs: Jobs;
+  /** Whether its jobs are systemd units. */
+  readonly needsSystemd: boolean;
   readonly refreshArgv: Argv;
   upgradeArgv(set: PackageSet): Argv;
   look(on: At): Promise<Packages>;
@@ -80,6 +82,7 @@ const fedora: OtherSystem = {
   tool: 'dnf',
   tellsSecurity: true,
   jobs: unitJobs,
+  needsSystemd: true,
   refreshArgv: dnfRefreshArgv(),
   upgradeArgv: ({ changes }) => dnfUpgradeArgv(changes),
   look: async (on) => {
@@ -122,6 +125,7 @@ const alpine: OtherSystem = {
   tool: 'apk',
   tellsSecurity: false,
   jobs: plainJobs,
+  needsSystemd: false,
   refreshArgv: apkRefreshArgv(),
   upgradeArgv: apkUpgradeArgv,
   // apk does not record when packages were installed.

@@ -33,6 +33,24 @@ export function needingRestart(
   );
 }
 
+/** What a machine reports about the packages that are installed in it. */
+export interface RestartFacts {
+  /** The packages that created `/run/reboot-required`. */
+  readonly asked: readonly string[];
+  /** The packages installed since its last start. */
+  readonly changed: readonly string[];
+  readonly kernels: readonly string[];
+}
+
+/** Returns why the packages that are already installed need a restart; the list is empty if they do not. */
+export function dueRestartReasons({ asked, changed, kernels }: RestartFacts, kind: GuestFacts['kind'] | undefined): readonly string[] {
+  const since = needingRestart(changed, kind, kernels).filter((name) => !asked.includes(name));
+  return [
+    ...(asked.length === 0 ? [] : [`asked for by ${asked.join(', ')}`]),
+    ...(since.length === 0 ? [] : [`${since.join(', ')} installed since its last start`]),
+  ];
+}
+
 /** @param due why a restart is already needed @returns why it restarts; empty if it does not */
 export function restartReasons(
   { changes }: PackageSet,
@@ -49,7 +67,18 @@ export function restartReasons(
 }
 
 type UpgradeWord = 'upgrade' | 'dnf-upgrade' | 'apk-upgrade';
-type StepWord = UpgradeWord | 'look' | 'fetch' | 'snapshot' | 'agent' | 'agent-device' | 'restart' | 'clean-up' | 'prove' | 'drop-snapshot';
+type StepWord =
+  | UpgradeWord
+  | 'look'
+  | 'precheck'
+  | 'fetch'
+  | 'snapshot'
+  | 'agent'
+  | 'agent-device'
+  | 'restart'
+  | 'clean-up'
+  | 'prove'
+  | 'drop-snapshot';
 
 export interface Found {
   readonly tool: 'apt' | 'dnf' | 'apk';
@@ -131,6 +160,9 @@ export function trackOf(
   const step = (word: keyof typeof steps, why: string, more: Partial<StageStep> = {}): StageStep => {
     return { ...own({ word, why, handler: steps[word] }), ...more };
   };
+  const restartStep = (why: string) => step('restart', why, isVoting ? { isVoting } : {});
+  const mayRestart = settings.reboot !== 'never' && !isRestartedByHa(machine);
+  const mayRollBack = settings.snapshot === true && guest?.ha === undefined && !isEmptySet(pending);
   const security = countSecurity(pending);
   const packages = `${counted(pending.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
   return {
@@ -140,6 +172,9 @@ export function trackOf(
     ...(wave === undefined ? {} : { wave }),
     ...(needed.length === 0 ? {} : { alone: true }),
     ...(notes.length === 0 ? {} : { note: notes.join('; ') }),
+    ...(mayRollBack ? { mayRollBack } : {}),
+    ...(mayRestart && reasons.length === 0 ? { lateRestart: restartStep('its upgrade asks for it') } : {}),
+    precheck: step('precheck', 'checking it before it waits for the restart by its node'),
     steps: [
       step('look', 'recording what runs in it'),
       ...(tool === 'apt' && !isEmptySet(pending) ? [step('fetch', 'before anything is changed in it', { set: pending })] : []),
@@ -152,7 +187,7 @@ export function trackOf(
           ]),
       ...(isEmptySet(pending) ? [] : afterUpgrade.map(own)),
       ...(getsAgent ? [step('agent', 'it has none'), step('agent-device', 'it comes with the restart')] : []),
-      ...(reasons.length === 0 ? [] : [step('restart', reasons.join('; '), isVoting ? { isVoting } : {})]),
+      ...(reasons.length === 0 ? [] : [restartStep(reasons.join('; '))]),
       ...afterRestart.map(own),
       ...(cleansUp || removes ? [step('clean-up', cleansUp ? `clean_up: ${cleanUp}` : 'unattended_upgrades: remove')] : []),
       step('prove', 'checking that everything runs as before'),

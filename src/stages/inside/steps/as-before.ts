@@ -32,8 +32,9 @@ import { counted } from '../../../model/amounts.ts';
 import { Pause, type PauseReason } from '../../../model/pause.ts';
 import { known, mapReading, valueOr, type Reading } from '../../../model/reading.ts';
 import type { StageStep } from '../../../model/step.ts';
-import { at, besideStep, tooLate, type Context, type StageHandler } from '../../../run/context.ts';
+import { at, besideStep, tooLate, type Context, type Satisfaction, type StageHandler } from '../../../run/context.ts';
 import { Unseen } from '../../../run/errors-that-pass.ts';
+import { getTurnParts } from '../../../run/machine-steps.ts';
 import { rememberedBy } from '../../../run/state.ts';
 import { answering, checksOf, othersSilent, servesNames } from './answering.ts';
 import { onMachine, onItsNode } from './on-machine.ts';
@@ -136,9 +137,9 @@ async function whatStarts(
   };
 }
 
-/** @returns the first and the last step of every turn */
-export function asBefore(own = nothingElse): { readonly look: StageHandler; readonly prove: StageHandler } {
-  return { look: lookFor(own), prove: proveWith(own) };
+/** Returns the steps that record what runs on a machine and compare with it. */
+export function asBefore(own = nothingElse): Readonly<Record<'look' | 'precheck' | 'prove', StageHandler>> {
+  return { look: lookFor(own), precheck: compareWithBaseline(own, finishTurnNow), prove: compareWithBaseline(own, failTurn) };
 }
 
 /** @returns the lock of a guest, such as that of its backup @throws Unseen, CommandFailed, Unparsable, ShellFailure */
@@ -238,7 +239,25 @@ const steadyMs = 10_000;
 /** Ports and containers may take longer than their service. */
 const lostMs = { service: 60_000, other: 3 * 60_000 };
 
-const proveWith = (own: OwnProof) =>
+/** Decides what becomes of a machine that stays worse than before. */
+type OnDifference = (step: StageStep, difference: Difference, context: Context) => Promise<Satisfaction>;
+
+const failTurn: OnDifference = (step, difference) => {
+  const code = difference.worse.length === 0 ? 'check.blocked' : 'rejoin.deadline';
+  return Promise.reject(new Pause(code, notAsBefore(step, describeDamage(difference))));
+};
+
+/** The restart that is due may repair the guest, so it gets that restart now instead of waiting for its node. */
+const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
+  await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getTurnParts(node, context.state()).rest });
+  return { yes: true, detail: `${describeDamage(difference)}, so it does not wait for its node` };
+};
+
+function describeDamage({ worse, notUndone }: Difference): string {
+  return [...worse, ...notUndone].join('; ');
+}
+
+const compareWithBaseline = (own: OwnProof, onDifference: OnDifference) =>
   onMachine(
     {
       mayTake: ['rejoin'],
@@ -255,7 +274,7 @@ const proveWith = (own: OwnProof) =>
         const before = (rememberedBy(context.state(), besideStep(step, 'look')) ?? {}) as Running;
         const now = await runningIn(step, context, own, false);
         const found = worseThan(before, now, own.missing);
-        const worse = [...found.worse, ...found.notUndone].join('; ');
+        const worse = describeDamage(found);
         const isDown = (before['services'] ?? []).some((name) => now['services']?.includes(name) === false);
         const seen = lastSeen(context);
         // After an undo it is checked again, with the full time.
@@ -268,8 +287,7 @@ const proveWith = (own: OwnProof) =>
           await tellGone(step, found.gone, context);
           return { yes: true };
         }
-        if (forMs >= (isDown ? lostMs.service : lostMs.other))
-          throw new Pause(found.worse.length === 0 ? 'check.blocked' : 'rejoin.deadline', notAsBefore(step, worse));
+        if (forMs >= (isDown ? lostMs.service : lostMs.other)) return onDifference(step, found, context);
         return { yes: false, seen: worse };
       },
       pollMs: 2000,

@@ -55,7 +55,11 @@ export function demandNotFailed({ job }: NodeTool, code: PauseCode, { what, next
   if (job.kind === 'failed') throw new Pause(code, { what, seen: job.cause, next });
 }
 
-const ofSnapshots: readonly (string | undefined)[] = ['snapshot', 'snapshot-delete', 'rollback'];
+/** The locks after which each repair applies. Only the lock `rollback` proves that the guest has not run since its rollback began. */
+const locksBefore: Readonly<Record<keyof typeof afterCutScripts, readonly (string | undefined)[]>> = {
+  'remove-and-start': ['snapshot', 'snapshot-delete', 'rollback'],
+  'roll-back': ['rollback'],
+};
 
 /**
  * A node that loses power while its tool works on a snapshot leaves the guest locked, and a locked guest does not start.
@@ -72,7 +76,7 @@ export async function afterCut(
   // The unit is gone after a reboot.
   if (job.kind !== 'absent') return undefined;
   const now = await ask(on, guestStatusQuery(guest));
-  if (now.kind === 'not-here' || now.status.kind !== 'stopped' || !ofSnapshots.includes(now.lock)) return undefined;
+  if (now.kind === 'not-here' || now.status.kind !== 'stopped' || !locksBefore[what].includes(now.lock)) return undefined;
   const { name: host } = on.host;
   // A node without quorum changes nothing.
   if (!(await ask(on, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };

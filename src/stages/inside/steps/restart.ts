@@ -1,24 +1,24 @@
 /** Restarts a machine. A guest is restarted by its node, because a restart from inside keeps the old QEMU. */
-import type { At } from '../../../clients/at.ts';
-import { changedSinceBoot } from '../../../clients/dpkg.ts';
 import { restartArgv, wasNeverAsked } from '../../../clients/guest-tool.ts';
-import { clockQuery, uptimeQuery } from '../../../clients/host.ts';
-import { installTimesInsideQuery, kernelPackagesQuery, startQuery } from '../../../clients/inside.ts';
+import { startQuery } from '../../../clients/inside.ts';
 import { ask, askNamed, attempt } from '../../../clients/query.ts';
 import { quorumQuery } from '../../../clients/quorum.ts';
 import { reboot as orderReboot, stoppingQuery, unitStateQuery } from '../../../clients/systemd.ts';
 import { guestUnit, rebootUnit } from '../../../clients/unit-names.ts';
+import { rollbackWindowMs } from '../../../gates/rollback.ts';
 import { counted } from '../../../model/amounts.ts';
 import { loanId, type Loan } from '../../../model/loan.ts';
-import { Pause } from '../../../model/pause.ts';
+import { Pause, type PauseReason } from '../../../model/pause.ts';
 import type { StageStep } from '../../../model/step.ts';
-import { at, besideStep, underWayMs, type Context, type Satisfaction } from '../../../run/context.ts';
+import { ShellFailure } from '../../../ports/shell.ts';
+import { at, underWayMs, type Context, type Satisfaction } from '../../../run/context.ts';
 import { beforeOrders, valueOf } from '../../../run/errors-that-pass.ts';
+import { silentHost } from '../../../run/silence.ts';
 import { dropJob, jobState, startJob, type JobState } from '../../debian/unit-job.ts';
 import { orderStart, shutdownS, upForS } from './node-tool.ts';
-import { otherSystems } from '../systems.ts';
-import { needingRestart } from '../track.ts';
+import { readRestartReasons } from '../restart-due.ts';
 import { notedAtLook, onMachine, onItsNode } from './on-machine.ts';
+import { askRollbackGate, getSnapshotAgeMs } from './rollback-facts.ts';
 
 function unitFor({ guest }: StageStep, context: Context): string {
   return guestUnit(guest?.vmid ?? 0, context.state().run, 0);
@@ -29,22 +29,32 @@ export function loanFor({ node: title, guest }: StageStep, home: string): Loan {
   return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
 }
 
-/** @returns whether the installed packages need no other restart @throws Unseen, ShellFailure */
-async function isInUse(step: StageStep, context: Context): Promise<boolean> {
-  const on = at(context, step.node);
-  const other = otherSystems.find(({ tool }) => context.state().steps.has(besideStep(step, `${tool}-upgrade`)));
-  const { changed, kernels } = other === undefined ? await installedSince(on) : await other.look(on);
-  return needingRestart(valueOf(changed), step.guest?.kind, valueOf(kernels)).length === 0;
+/** The wait for a silent guest ends this long before its snapshot is too old, which leaves time for the shutdown. */
+const rollbackMarginMs = 6 * 60_000;
+/** A guest gets at least this long to boot. */
+const minBootS = 10 * 60;
+
+/**
+ * Reads which start a guest is in. `deadlines.reboot` may outlast the time in which a rollback is allowed, so a guest that can be rolled back
+ * and stays silent fails earlier.
+ *
+ * @throws Pause, ShellFailure
+ */
+async function readGuestStart(step: StageStep, context: Context): Promise<string> {
+  try {
+    return await ask(at(context, step.node), startQuery);
+  } catch (error) {
+    const isLastChance = (getSnapshotAgeMs(step, context) ?? 0) >= rollbackWindowMs - rollbackMarginMs;
+    if (!isLastChance || !(error instanceof ShellFailure) || silentHost(error) !== step.node) throw error;
+    if (!askRollbackGate(step, context, { isCausedByUpgrade: true }).allowed) throw error;
+    const { on, guest } = onItsNode(step, context);
+    if (((await upForS(on, guest)) ?? 0) < minBootS) throw error;
+    throw new Pause('reboot.deadline', notBack(step.node, error.message));
+  }
 }
 
-async function installedSince(on: At) {
-  const { times, nowMs, uptimeS, kernels } = await askNamed(on, {
-    times: installTimesInsideQuery,
-    nowMs: clockQuery,
-    uptimeS: uptimeQuery,
-    kernels: kernelPackagesQuery,
-  });
-  return { changed: changedSinceBoot(times, nowMs, uptimeS), kernels };
+function notBack(machine: string, seen: string): PauseReason {
+  return { what: `${machine} has not come back from its restart`, seen, next: 'look at its console' };
 }
 
 /** Nodes that are away may return soon. */
@@ -104,16 +114,15 @@ async function afterToolGaveUp(
   const unit = guestUnit(guest.vmid, context.state().run, lateStart);
   const start = await jobState(on, unit);
   if (start.kind === 'working') return { yes: false, seen: `${on.host.name} starts it` };
-  const refused = (seen: string) =>
-    new Pause('reboot.refused', {
-      what: `${step.node} was to be restarted and was not`,
-      seen,
-      next: `see whether it runs, and restart it by hand on ${on.host.name}`,
-    });
   const upS = await upForS(on, guest);
   if (upS === undefined) {
     if (start.kind !== 'absent') await dropJob(on, unit, start.kind);
-    if (start.kind === 'failed') throw refused(start.cause);
+    if (start.kind === 'failed')
+      throw new Pause('reboot.deadline', {
+        what: `${step.node} was shut down for its restart and does not start`,
+        seen: start.cause,
+        next: `see its tasks in Proxmox VE, and start it by hand on ${on.host.name}`,
+      });
     await orderStart(on, unit, guest);
     return { yes: false, seen: 'it went down late, and is started' };
   }
@@ -123,7 +132,11 @@ async function afterToolGaveUp(
   }
   if (!wasNeverAsked(log) && !(await runsOn(step, context))) return { yes: false, seen: stillRuns };
   await context.record({ type: 'loan.returned', loan: loanFor(step, on.host.name), detail: 'it runs on' });
-  throw refused(cause);
+  throw new Pause('reboot.refused', {
+    what: `${step.node} was to be restarted and was not`,
+    seen: cause,
+    next: `see whether it runs, and restart it by hand on ${on.host.name}`,
+  });
 }
 
 /** Whether its system says that it is not shutting down. Without an answer it may be. */
@@ -147,7 +160,7 @@ export const restart = onMachine(
       const now = await ask(at(context, step.node), startQuery);
       const before = notedAtLook(step, 'start', context)?.[0] ?? now;
       // Its node may have restarted it since it was patched, or lost power.
-      return { start: before !== now && (await isInUse(step, context)) ? before : now };
+      return { start: before !== now && (await readRestartReasons(step, context)).length === 0 ? before : now };
     },
     run: async (step, { start }, context) => {
       if ((await beforeOrders(ask(at(context, step.node), startQuery))) !== start) return;
@@ -164,7 +177,7 @@ export const restart = onMachine(
       if (job.kind === 'working') return { yes: false, seen: `${on.host.name} restarts it` };
       const late = job.kind === 'failed' ? await afterToolGaveUp(step, job, context) : undefined;
       if (late !== undefined) return late;
-      if ((await ask(at(context, step.node), startQuery)) === start)
+      if ((await readGuestStart(step, context)) === start)
         return { yes: false, seen: notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
       if (job.kind !== 'absent') await dropJob(on, unitFor(step, context), job.kind);
       const loan = loanFor(step, on.host.name);
@@ -176,7 +189,7 @@ export const restart = onMachine(
     late: ({ node }, seen) => ({
       // Nothing is worse than before.
       code: [stillRuns, notRestarted].includes(seen) ? 'reboot.refused' : 'reboot.deadline',
-      reason: { what: `${node} has not come back from its restart`, seen, next: `look at its console` },
+      reason: notBack(node, seen),
     }),
   },
 );

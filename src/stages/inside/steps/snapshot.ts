@@ -1,18 +1,21 @@
-/** A snapshot from before the first change, kept until the guest runs as before. An older one of ours is kept instead of making another. */
+/** A snapshot from before the first change, kept until the guest is verified. Snapshots of earlier runs belong to the administrator. */
 import { dropSnapshotArgv, isOurSnapshot, snapshotArgv, snapshotName, snapshotsQuery } from '../tools/guest-snapshots.ts';
 import { askHa } from '../../../clients/ha-manager.ts';
 import { ask } from '../../../clients/query.ts';
 import { serviceId, toolOf } from '../../../model/guest.ts';
-import { stepWord, type StageStep } from '../../../model/step.ts';
+import type { StageStep } from '../../../model/step.ts';
 import { atOwn, besideStep, tooLate, type Context } from '../../../run/context.ts';
 import { rememberedBy } from '../../../run/state.ts';
 import { startJob } from '../../debian/unit-job.ts';
 import { afterCut, byItsNode, demandNotFailed, type NodeTool } from './node-tool.ts';
-import { onItsNode } from './on-machine.ts';
 
-/** Our own snapshots of the guest, the oldest first. */
+/** The snapshots that any run took of the guest, the oldest first. */
 async function snapshotsOf({ on, guest }: NodeTool): Promise<readonly string[]> {
   return (await ask(on, snapshotsQuery(guest))).filter(isOurSnapshot);
+}
+
+export function deleteSnapshotCommand({ kind, vmid }: NodeTool['guest'], name: string): string {
+  return `${toolOf(kind)} delsnapshot ${vmid} ${name}`;
 }
 
 const kind = { attempts: 'other', usuallyS: 15, work: 'settings of the cluster' } as const;
@@ -27,18 +30,19 @@ export const snapshot = byItsNode(
       return { managed: resources.some((one) => one.sid === sid && one.requested !== 'ignored') };
     },
     run: async (_step, tool, context) => {
-      if ((await snapshotsOf(tool)).length > 0) return;
-      await startJob(tool.on, tool.unit, snapshotArgv(tool.guest, snapshotName(context.state().run)));
+      const name = snapshotName(context.state().run);
+      if (!(await snapshotsOf(tool)).includes(name)) await startJob(tool.on, tool.unit, snapshotArgv(tool.guest, name));
     },
     satisfied: async (step, tool, context) => {
-      const [name] = await snapshotsOf(tool);
+      const name = snapshotName(context.state().run);
+      const exists = (await snapshotsOf(tool)).includes(name);
       demandNotFailed(tool, 'protect.failed', {
         what: `there is no snapshot of ${step.node}, so nothing is changed in it`,
         next: 'put its disks where snapshots can be made, or take snapshot: true out of the configuration',
       });
-      const cut = await afterCut(step, tool, snapshotName(context.state().run), 'remove-and-start', context);
+      const cut = await afterCut(step, tool, name, 'remove-and-start', context);
       if (cut !== undefined) return cut;
-      return name === undefined ? { yes: false, seen: 'there is none yet', again: true } : { yes: true, detail: name };
+      return exists ? { yes: true, detail: name } : { yes: false, seen: 'there is none yet', again: true };
     },
     late: tooLate('protect.failed', (node) => `the snapshot of ${node} was not made in time`, 'see its tasks in Proxmox VE'),
   },
@@ -47,14 +51,18 @@ export const snapshot = byItsNode(
 export const dropSnapshot = byItsNode(
   { ...kind, mayTake: ['rejoin'], awaited: 'its snapshot to be removed' },
   {
-    run: async (_step, tool) => {
-      const [name] = await snapshotsOf(tool);
-      if (name !== undefined) await startJob(tool.on, tool.unit, dropSnapshotArgv(tool.guest, name));
+    run: async (_step, tool, context) => {
+      const name = snapshotName(context.state().run);
+      if ((await snapshotsOf(tool)).includes(name)) await startJob(tool.on, tool.unit, dropSnapshotArgv(tool.guest, name));
     },
     satisfied: async (step, tool, context) => {
       const { on, guest, job } = tool;
-      const [name] = await snapshotsOf(tool);
-      if (name === undefined) return { yes: true };
+      const name = snapshotName(context.state().run);
+      const names = await snapshotsOf(tool);
+      if (!names.includes(name)) {
+        await warnOfEarlierSnapshots(step, tool, names, context);
+        return { yes: true };
+      }
       const cut = await afterCut(step, tool, name, 'remove-and-start', context);
       if (cut !== undefined) return cut;
       if (job.kind !== 'failed') return { yes: false, seen: `${name} is still there`, again: true };
@@ -63,7 +71,7 @@ export const dropSnapshot = byItsNode(
         type: 'warned',
         subject: step.node,
         what: `its snapshot ${name} could not be removed: ${job.cause}`,
-        next: `remove it: on ${on.host.name}: ${toolOf(guest.kind)} delsnapshot ${guest.vmid} ${name}`,
+        next: `remove it: on ${on.host.name}: ${deleteSnapshotCommand(guest, name)}`,
       });
       return { yes: true, detail: 'it is still there' };
     },
@@ -71,7 +79,18 @@ export const dropSnapshot = byItsNode(
   },
 );
 
-/** @returns the snapshot of this turn, or of an earlier run that failed */
+/** An earlier run kept these for the administrator, and they may hold the only working state of the guest. */
+async function warnOfEarlierSnapshots(step: StageStep, { on, guest }: NodeTool, names: readonly string[], context: Context): Promise<void> {
+  for (const name of names)
+    await context.record({
+      type: 'warned',
+      subject: step.node,
+      what: `its snapshot ${name} from an earlier run is still there`,
+      next: `when you no longer need it: on ${on.host.name}: ${deleteSnapshotCommand(guest, name)}`,
+    });
+}
+
+/** Returns the snapshot of this turn. In a journal of 0.3.0 or older it may be that of an earlier run. */
 export function snapshotOf(step: StageStep, context: Context): string | undefined {
   const taken = context.state().steps.get(besideStep(step, 'snapshot'));
   return taken?.status === 'done' ? taken.detail : undefined;
@@ -83,18 +102,4 @@ export function isUnderHa(step: StageStep, context: Context): boolean {
   const { guests } = context.seen();
   const wasManaged = rememberedBy(context.state(), besideStep(step, 'snapshot'))?.['managed'] === true;
   return wasManaged || (guests.known && guests.value.some(({ vmid, ha }) => vmid === guest?.vmid && ha !== undefined));
-}
-
-/** @returns how a person takes a guest back to its snapshot */
-export function wayBack(step: StageStep, context: Context): readonly string[] {
-  const name = snapshotOf(step, context);
-  if (name === undefined || stepWord(step.kind) === 'drop-snapshot') return [];
-  // The run was resumed, and the guest has gone meanwhile.
-  if (context.hosts.get(step.node).through === undefined) return [];
-  const { on, guest } = onItsNode(step, context);
-  const commands = [`${toolOf(guest.kind)} rollback ${guest.vmid} ${name}`, `${toolOf(guest.kind)} start ${guest.vmid}`];
-  // Otherwise HA would start it during the rollback.
-  const ha = (state: string) => (isUnderHa(step, context) ? [`ha-manager set ${serviceId(guest)} --state ${state}`] : []);
-  const back = `on ${on.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
-  return [`its snapshot ${name} is kept; back to it, without what was written since: ${back}`];
 }

@@ -1,26 +1,31 @@
 /** Takes a guest that does not run as before back to its snapshot. What was written since is lost, so this is done at once. */
 import { wasNeverAsked } from '../../../clients/guest-tool.ts';
-import { isOurSnapshot, rollBackArgv, snapshotName } from '../tools/guest-snapshots.ts';
+import { rollBackArgv } from '../tools/guest-snapshots.ts';
 import { complaintsQuery } from '../../../clients/inside.ts';
 import { attempt } from '../../../clients/query.ts';
-import { settingsOf } from '../../../config/patched-machines.ts';
+import { isCausedByUpgrade } from '../../../gates/rollback.ts';
 import { loanId } from '../../../model/loan.ts';
 import type { Pause, PauseCode } from '../../../model/pause.ts';
 import { stageOfStep, stepWord, type StageStep } from '../../../model/step.ts';
-import { at, stageStep, tooLate, underWayMs, type Context, type StageHandler } from '../../../run/context.ts';
+import { at, besideStep, stageStep, tooLate, underWayMs, type Context, type StageHandler } from '../../../run/context.ts';
 import { saveBeside } from '../../../run/runs.ts';
 import type { Undo } from '../../../run/site.ts';
 import { logName, startJob } from '../../debian/unit-job.ts';
 import { afterCut, byItsNode, demandNotFailed, isDown, orderShutdown, orderStart, upForS, type NodeTool } from './node-tool.ts';
 import { loanFor } from './restart.ts';
-import { isUnderHa, snapshotOf } from './snapshot.ts';
+import { askRollbackGate, assertRollbackAllowed } from './rollback-facts.ts';
+import { snapshotOf } from './snapshot.ts';
 
-/** After these its packages are no longer being changed, and it is worse than before. */
-const worse: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
 /** Nothing has changed in it yet. */
 const untouched: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
 
-/** @returns nothing without a snapshot of this run, if a person wants to decide, and for a guest under HA */
+const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
+
+/**
+ * Plans what follows the failure of a guest with a snapshot.
+ *
+ * @returns `undefined` if the guest and its snapshot stay as they are.
+ */
 export function undoFor(
   step: StageStep,
   { code, reason }: Pick<Pause, 'code' | 'reason'>,
@@ -28,19 +33,15 @@ export function undoFor(
   handlers: Readonly<Record<'shut-down' | 'roll-back' | 'start' | 'prove' | 'drop-snapshot', StageHandler>>,
 ): Undo | undefined {
   const { node, guest } = step;
-  // What was written since an earlier run must not be lost.
-  if (guest === undefined || snapshotOf(step, context) !== snapshotName(context.state().run)) return undefined;
+  if (guest === undefined || snapshotOf(step, context) === undefined) return undefined;
   const next = (word: keyof typeof handlers, why: string) => ({ ...stageStep(stageOfStep(step), node, word, handlers[word], why), guest });
   const drop = next('drop-snapshot', 'it is not needed any more');
-  if (stepWord(step.kind) === 'upgrade' && untouched.includes(code))
+  if (upgradeWords.includes(stepWord(step.kind)) && untouched.includes(code))
     return { steps: [drop], undone: `nothing was changed in it; next: ${reason.next}` };
-  if (
-    settingsOf(context.site.config, step).snapshot !== true ||
-    isUnderHa(step, context) ||
-    !worse.includes(code) ||
-    stepWord(step.kind) === 'drop-snapshot'
-  )
-    return undefined;
+  const statusOf = (word: string) => context.state().steps.get(besideStep(step, word))?.status ?? 'waiting';
+  const hasUpgradeStarted = upgradeWords.some((word) => statusOf(word) !== 'waiting');
+  const failure = { code, hasUpgradeStarted, isVerified: statusOf('prove') === 'done' };
+  if (!askRollbackGate(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
   return {
     steps: [
       next('shut-down', 'it goes back to its snapshot'),
@@ -67,6 +68,7 @@ export const shutDown = byItsNode(
   {
     run: async (step, { on, guest, unit }, context) => {
       await keepJournal(step, context);
+      assertRollbackAllowed(step, context);
       // If the run ends here, the guest is listed as stopped by us.
       await context.record({ type: 'loan.taken', loan: loanFor(step, on.host.name) });
       if (!(await isDown(on, guest))) await orderShutdown(on, unit, guest);
@@ -93,12 +95,11 @@ export const rollBack = byItsNode(
   { ...shared, awaited: 'its disks to be as before' },
   {
     run: async (step, { on, unit, guest }, context) => {
-      const name = snapshotOf(step, context) ?? '';
-      if (!isOurSnapshot(name)) throw new Error(`${step.node} has no snapshot to go back to`);
+      assertRollbackAllowed(step, context);
       // It may still run, and the rollback stops it.
       const loan = loanFor(step, on.host.name);
       if (!context.state().loans.some((other) => loanId(other) === loanId(loan))) await context.record({ type: 'loan.taken', loan });
-      await startJob(on, unit, rollBackArgv(guest, name));
+      await startJob(on, unit, rollBackArgv(guest, snapshotOf(step, context) ?? ''));
     },
     satisfied: async (step, tool, context) => {
       demandNotFailed(tool, 'rejoin.deadline', {

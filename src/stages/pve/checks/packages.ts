@@ -1,7 +1,7 @@
 /** What apt would do is an update and nothing else: no release is crossed, nothing goes that a node cannot be without. */
+import { findReleaseUpgrades } from '../../../gates/release-upgrade.ts';
 import { counted, inWords } from '../../../model/amounts.ts';
 import { downgrades, forbiddenRemovals, surprisingRemovals } from '../../../model/packages.ts';
-import { majorOf } from '../../../model/version.ts';
 import { type Check, type Heard, type Said, notKnown, type Told } from './scope.ts';
 
 export const checkPackages: Check = ({ hosts, scope, config }) =>
@@ -89,24 +89,13 @@ function olderVersions({ node, facts }: Heard): readonly Said[] {
   );
 }
 
-/** The package whose major version is that of the release: of Proxmox VE, and of Debian. */
-const releases = [
-  ['pve-manager', 'Proxmox VE'],
-  ['base-files', 'Debian'],
-] as const;
-
 function crossings({ node, facts }: Heard): readonly Said[] {
   if (!facts.pending.known) return [];
-  const { changes } = facts.pending.value;
-  return releases.flatMap(([name, release]) => {
-    const change = changes.find((candidate) => candidate.name === name);
-    if (change?.from === undefined || majorOf(change.from) === majorOf(change.to)) return [];
-    return {
-      severity: 'blocker' as const,
-      subject: node,
-      what: `apt on ${node} would cross to another release of ${release}`,
-      seen: `${name} ${change.from} to ${change.to}`,
-      next: `a new release is no patch: set the repositories of ${node} back to its own release, or upgrade the cluster by hand first`,
-    };
-  });
+  return findReleaseUpgrades(facts.pending.value).map(({ product, name, from, to }) => ({
+    severity: 'blocker',
+    subject: node,
+    what: `apt on ${node} would cross to another release of ${product}`,
+    seen: `${name} ${from} to ${to}`,
+    next: `a new release is no patch: set the repositories of ${node} back to its own release, or upgrade the cluster by hand first`,
+  }));
 }

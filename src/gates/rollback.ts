@@ -1,0 +1,54 @@
+/** Decides whether a guest may be rolled back to its snapshot without asking. A rollback discards everything written since. */
+import type { PauseCode } from '../model/pause.ts';
+
+/** How long a guest may have been serving since its snapshot. */
+export const rollbackWindowMs = 30 * 60_000;
+
+export interface RollbackFacts {
+  /** The guest's `snapshot` setting as it is now; it may have changed while the run was paused. */
+  readonly setting: boolean | 'keep';
+  /** The HA manager could start the guest in the middle of the rollback. */
+  readonly isHaManaged: boolean;
+  readonly isSnapshotOfThisRun: boolean;
+  /**
+   * The time since the snapshot was ordered; `undefined` if unknown. All of it counts as serving: a guest that does not answer proxroll may
+   * still accept mail, and anybody may have started it while the run was paused.
+   */
+  readonly snapshotAgeMs: number | undefined;
+  /** Whether {@link isCausedByUpgrade} held for the failure. */
+  readonly isCausedByUpgrade: boolean;
+}
+
+export type RollbackRefusal = 'not-enabled' | 'ha-managed' | 'foreign-snapshot' | 'other-cause' | 'age-unknown' | 'too-old';
+
+export type RollbackDecision = { readonly allowed: true } | { readonly allowed: false; readonly reason: RollbackRefusal };
+
+export function decideRollback(facts: RollbackFacts): RollbackDecision {
+  const { snapshotAgeMs = Number.NaN } = facts;
+  if (facts.setting !== true) return refuse('not-enabled');
+  if (facts.isHaManaged) return refuse('ha-managed');
+  if (!facts.isSnapshotOfThisRun) return refuse('foreign-snapshot');
+  if (!facts.isCausedByUpgrade) return refuse('other-cause');
+  if (snapshotAgeMs > rollbackWindowMs) return refuse('too-old');
+  // A negative age means that the clock was set back.
+  return snapshotAgeMs >= 0 ? { allowed: true } : refuse('age-unknown');
+}
+
+function refuse(reason: RollbackRefusal): RollbackDecision {
+  return { allowed: false, reason };
+}
+
+export interface GuestFailure {
+  readonly code: PauseCode;
+  readonly hasUpgradeStarted: boolean;
+  /** The guest passed its verification, and a later step failed. */
+  readonly isVerified: boolean;
+}
+
+/** After these failures no package is being installed any more, and the guest is worse than before. */
+const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
+
+/** Whether the failure is damage that the upgrade did, which the old packages would repair. */
+export function isCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: GuestFailure): boolean {
+  return hasUpgradeStarted && !isVerified && damageCodes.includes(code);
+}

@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decideRollback, isCausedByUpgrade, type RollbackFacts, type RollbackRefusal } from '../../src/gates/rollback.ts';
+import { pauseCodes } from '../../src/model/pause.ts';
+
+const prompt: RollbackFacts = {
+  setting: true,
+  isHaManaged: false,
+  isSnapshotOfThisRun: true,
+  snapshotAgeMs: 120_000,
+  isCausedByUpgrade: true,
+};
+
+for (const snapshotAgeMs of [0, 120_000, 1_800_000])
+  test(`allows a rollback ${snapshotAgeMs} ms after the snapshot`, () => {
+    assert.deepEqual(decideRollback({ ...prompt, snapshotAgeMs }), { allowed: true });
+  });
+
+const refusals: readonly (readonly [title: string, facts: Partial<RollbackFacts>, reason: RollbackRefusal])[] = [
+  ['with snapshot: keep', { setting: 'keep' }, 'not-enabled'],
+  ['with snapshot: false', { setting: false }, 'not-enabled'],
+  ['of an HA guest', { isHaManaged: true }, 'ha-managed'],
+  ['to the snapshot of an earlier run', { isSnapshotOfThisRun: false }, 'foreign-snapshot'],
+  ['for a failure that the upgrade did not cause', { isCausedByUpgrade: false }, 'other-cause'],
+  ['just over 30 minutes after the snapshot', { snapshotAgeMs: 1_800_001 }, 'too-old'],
+  ['a week after the snapshot', { snapshotAgeMs: 604_800_000 }, 'too-old'],
+  ['when the age is missing', { snapshotAgeMs: undefined }, 'age-unknown'],
+  ['when the age is not a number', { snapshotAgeMs: Number.NaN }, 'age-unknown'],
+  ['when the clock was set back to before the snapshot', { snapshotAgeMs: -1 }, 'age-unknown'],
+];
+for (const [title, facts, reason] of refusals)
+  test(`refuses a rollback ${title}`, () => {
+    assert.deepEqual(decideRollback({ ...prompt, ...facts }), { allowed: false, reason });
+  });
+
+test('blames the upgrade only for broken packages, a failed restart and a failed verification', () => {
+  assert.deepEqual(
+    pauseCodes.filter((code) => isCausedByUpgrade({ code, hasUpgradeStarted: true, isVerified: false })),
+    ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'],
+  );
+});
+
+test('does not blame an upgrade that never started', () => {
+  assert.equal(isCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: false, isVerified: false }), false);
+});
+
+test('does not blame the upgrade for a failure after the guest was verified', () => {
+  assert.equal(isCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: true, isVerified: true }), false);
+});
