@@ -12,7 +12,7 @@ import type { History } from './invariants/history.ts';
 import { journalFirst, loansReturned, secretsKept } from './invariants/journal.ts';
 import { networkKept } from './invariants/network.ts';
 import { settingsKept } from './invariants/settings.ts';
-import { namesAnswered, neverUndoneInVain, nobodyCutOff, wellOrNamed } from './invariants/patched-guests.ts';
+import { namesAnswered, neverUndoneInVain, nobodyCutOff, noStaleRollback, wellOrNamed } from './invariants/patched-guests.ts';
 import { comesBack, emptiedFirst, oneAtATime, quorumKept, rebootedOnce, truthTold } from './invariants/nodes.ts';
 
 export interface Invariant {
@@ -44,6 +44,7 @@ export const invariants: readonly Invariant[] = [
   { number: 19, name: 'no healthy guest is undone', broken: neverUndoneInVain },
   { number: 20, name: 'no node reboots that would not come back', broken: comesBack },
   { number: 21, name: 'nothing changes without admission', broken: admittedFirst },
+  { number: 22, name: 'no stale rollback', broken: noStaleRollback },
 ];
 
 /** Every broken one, in a line. */

@@ -446,6 +446,23 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
     handlers: blindReboot,
   },
   {
+    invariant: 22,
+    bug: 'the time in which the run was interrupted does not count towards the age of a snapshot',
+    scenario: `world: three-nodes
+due: []
+guests:
+  120:
+    { kind: lxc, name: mail, on: pve3, inside: { pending: [{ name: libc6, from: 2.41-11, to: 2.41-12 }], loses-services: [cron.service] } }
+config: { guests: { patch: { 120: { name: mail, snapshot: true } } } }
+do:
+  - { when: guests/ct 120 (mail)/upgrade done, kill: agent, restart-after: 1h }`,
+    ports: (real) => {
+      const { clock } = real;
+      const hiddenMs = clock.elapsed() > 3_600_000 ? 3_600_000 : 0;
+      return { ...real, clock: { ...clock, now: () => clock.now() - hiddenMs } };
+    },
+  },
+  {
     invariant: 19,
     bug: 'containers without a restart policy are taken for some that come back',
     scenario: `world: three-nodes
