@@ -20,6 +20,7 @@ import { askPackages, forgetPackages } from '../../clients/packages-now.ts';
 import { packageScriptsQuery } from '../../clients/processes.ts';
 import { ask, askNamed } from '../../clients/query.ts';
 import { upgradeUnit } from '../../clients/unit-names.ts';
+import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
 import { counted, durationText } from '../../model/amounts.ts';
 import {
   bareName,
@@ -109,9 +110,9 @@ export const upgradeAfter = (
     const now = valueOf(pending);
     if (!isPartOf(now, set)) {
       const { added } = setDifference(set, now);
-      // Removals were checked with the plan only.
+      // Removals and release upgrades were checked with the plan only.
       const removesMore = now.removals.some((name) => !set.removals.includes(name));
-      const goesOn = context.site.config.moved_packages === 'go-on' && !removesMore;
+      const goesOn = context.site.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
       if (goesOn)
         await context.record({ type: 'warned', subject: node, what: `it gets other packages than planned; new: ${added}`, next: '' });
       else
