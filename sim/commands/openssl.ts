@@ -49,10 +49,14 @@ export function openssl(process: Process): number {
   return 0;
 }
 
-/** `openssl req -text`, without the parts that `-reqopt` leaves out. */
+/** `openssl req`, which prints a request again, and `openssl req -noout -text`, without the parts that `-reqopt` leaves out. */
 function requestText(process: Process): number {
   const { stdin } = process;
   if (!stdin.startsWith(requestBegins)) return process.fail(1, 'Unable to load X509 request');
+  if (!process.argv.includes('-text')) {
+    process.write(stdin);
+    return 0;
+  }
   const { subject, names } = requestIn(stdin);
   const alternatives = names.map((name) => (isIP(name) === 0 ? `DNS:${name}` : `IP Address:${name.toUpperCase()}`)).join(', ');
   process.out(
@@ -62,7 +66,6 @@ function requestText(process: Process): number {
     '                X509v3 Subject Alternative Name: ',
     `                    ${alternatives}`,
   );
-  process.write(stdin);
   return 0;
 }
 

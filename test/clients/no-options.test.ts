@@ -133,7 +133,7 @@ const wordless = new Set([
   'fileSystemsOf',
   'agentSettingQuery',
   ...['grubVariableQuery', 'readDkms', 'readKernels'],
-  ...['okToStopQuery', 'writeHolder', 'writeHold', 'removeHold', 'requestQuery', 'commandLineQuery', 'snapshotsQuery'],
+  ...['okToStopQuery', 'writeHolder', 'writeHold', 'removeHold', 'requestQuery', 'inspectRequest', 'commandLineQuery', 'snapshotsQuery'],
   ...['exporterServiceCommand', 'exporterServiceQuery', 'packageQuery', 'endPin', 'forgetOnce', 'isSet'],
   ...['restartArgv', 'shutdownArgv', 'startArgv', 'guestStatusQuery', 'guestStateQuery', 'unlockCommand'],
   ...['askTasks', 'askHa', 'askHaOfApi', 'askPackages', 'askResources', 'resourcesOr'],

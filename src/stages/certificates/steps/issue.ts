@@ -1,7 +1,7 @@
 /** Creates a new key and certificate beside those in use. */
 import { CommandFailed } from '../../../clients/at.ts';
 import { whyNotSigned } from '../tools/authority.ts';
-import { certificateQuery, dropOthers, keepNext, nextPublicKeyQuery, requestFor, requestQuery } from '../tools/key-files.ts';
+import { certificateQuery, dropOthers, inspectRequest, keepNext, nextPublicKeyQuery, requestFor } from '../tools/key-files.ts';
 import { ask } from '../../../clients/query.ts';
 import { certificatesOf, dayOf, faultsOf, faultsOfRequest, isRoot, leftText, signersOf, whyRenewed } from '../certificate.ts';
 import { signedBy } from '../authority.ts';
@@ -18,7 +18,7 @@ export const issue = onCertificate({ mayTake: ['maintenance'], awaited: 'its aut
     const around = { ports: site.ports, config: site.config, seen: context.seen() };
     await dropOthers(on, files);
     // The machine of the certificate has made the request, and a CA signs whatever it gets.
-    const request = await ask(ownAt(around), requestQuery(await requestFor(on, files, said.names)));
+    const request = await inspectRequest(ownAt(around), await requestFor(on, files, said.names));
     const unwanted = request === undefined ? ['it is damaged'] : faultsOfRequest(request, said.names);
     if (request === undefined || unwanted.length > 0)
       throw new Misplaced(

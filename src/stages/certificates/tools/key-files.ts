@@ -6,7 +6,7 @@ import { isIP } from 'node:net';
 import { namesIn, subjectFor, type SigningRequest } from '../certificate.ts';
 import type { Argv } from '../../../ports/shell.ts';
 import { changes, mustRun, reads, deadlines, type At } from '../../../clients/at.ts';
-import { answerQuery, filledLines, textQuery, unlessMissing, type Query } from '../../../clients/query.ts';
+import { answerQuery, ask, filledLines, textQuery, unlessMissing, type Query } from '../../../clients/query.ts';
 
 export interface KeyFiles {
   readonly certificate: string;
@@ -67,27 +67,36 @@ export async function requestFor(on: At, files: KeyFiles, names: readonly string
   return printed.slice(Math.max(0, printed.indexOf('-----BEGIN')));
 }
 
-/** Prints only what is checked, then the request again. */
+/** Prints only what is checked. */
 const requestParts = 'no_header,no_version,no_pubkey,no_signame,no_sigdump';
 
 /** openssl prints these lines before the contents. */
 const headings = new Set(['Attributes:', '(none)', 'Requested Extensions:']);
 
-/** Parses a request with openssl, on a trusted machine. Nothing if it is invalid. `request` is written again: the CA gets only what was checked. */
-export function requestQuery(request: string): Query<(SigningRequest & { readonly request: string }) | undefined> {
-  const command = reads(deadlines.file, 'openssl', 'req', '-text', '-nameopt', 'RFC2253', '-reqopt', requestParts);
+/**
+ * Parses a request with openssl, on a trusted machine. The request is first written again, so that the CA gets only what was checked. Its contents
+ * are printed by a second call, because a name in it can imitate anything that would separate the two in one output.
+ *
+ * @returns `undefined` if the request is invalid.
+ */
+export async function inspectRequest(on: At, foreign: string): Promise<(SigningRequest & { readonly request: string }) | undefined> {
+  const rewritten = await on.shell.run(on.host, { ...reads(deadlines.file, 'openssl', 'req', '-outform', 'PEM'), stdin: foreign });
+  if (rewritten.exitCode !== 0) return undefined;
+  const contents = await ask(on, requestQuery(rewritten.stdout));
+  return contents === undefined ? undefined : { ...contents, request: rewritten.stdout };
+}
+
+export function requestQuery(request: string): Query<SigningRequest | undefined> {
+  const command = reads(deadlines.file, 'openssl', 'req', '-noout', '-text', '-nameopt', 'RFC2253', '-reqopt', requestParts);
   return answerQuery({ ...command, stdin: request }, ({ exitCode, stdout }) => {
-    const at = stdout.indexOf('-----BEGIN CERTIFICATE REQUEST-----');
-    if (exitCode !== 0 || at === -1) return undefined;
-    const lines = filledLines(stdout.slice(0, at)).map((line) => line.trim());
+    // Only the first line is the subject. A later one that looks like it is part of a name with a line break.
+    const [first = '', ...lines] = filledLines(stdout).map((line) => line.trim());
+    if (exitCode !== 0 || !first.startsWith('Subject:')) return undefined;
     const isNames = (line: string | undefined): boolean => line === 'X509v3 Subject Alternative Name:';
     return {
-      request: stdout.slice(at),
-      subject: lines.find((line) => line.startsWith('Subject:'))?.replace(/^Subject: ?/, '') ?? '',
+      subject: first.replace(/^Subject: ?/, ''),
       names: lines.flatMap((line, index) => (isNames(lines[index - 1]) ? namesIn(line) : [])),
-      others: lines.filter(
-        (line, index) => !line.startsWith('Subject:') && !headings.has(line) && !isNames(line) && !isNames(lines[index - 1]),
-      ),
+      others: lines.filter((line, index) => !headings.has(line) && !isNames(line) && !isNames(lines[index - 1])),
     };
   });
 }

@@ -25,11 +25,11 @@ import { opensslScript, signed, stepScript, whyNotSigned, type Issued } from '..
 import {
   certificateQuery,
   dropOthers,
+  inspectRequest,
   keepNext,
   keyQuery,
   nextPublicKeyQuery,
   requestFor,
-  requestQuery,
   useBefore,
   useNext,
   type KeyFiles,
@@ -208,13 +208,13 @@ test('what keeps an authority from signing must be told by the line that a perso
 test('only a request for the wanted names must be found good, and then be handed on as it is', async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
   const faults = async (request: string, wanted = names): Promise<readonly string[]> => {
-    const read = await ask(at, requestQuery(request));
+    const read = await inspectRequest(at, request);
     return read === undefined ? ['damaged'] : faultsOfRequest(read, wanted);
   };
   const all = [...names, 'fd00::10'];
   const good = await requestFor(at, files, all);
   assert.deepEqual(await faults(good, all), []);
-  assert.equal((await ask(at, requestQuery(`${good}${await requestFor(at, files, ['b.home.arpa'])}`)))?.request, good);
+  assert.equal((await inspectRequest(at, `${good}${await requestFor(at, files, ['b.home.arpa'])}`))?.request, good);
   assert.deepEqual(await faults(good), ['it asks for fd00::10, which the configuration does not name']);
   const also = (...words: readonly string[]): string => {
     const kind = ['-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', join(folder, 'b.key')];
@@ -230,6 +230,14 @@ test('only a request for the wanted names must be found good, and then be handed
       'it asks for more than names: CA:TRUE',
     ],
   );
+  const withNames = (...all: readonly string[]): string => {
+    const der = (tag: number, content: Buffer) => Buffer.concat([Buffer.from([tag, content.length]), content]);
+    const extension = der(0x30, Buffer.concat(all.map((name) => der(0x82, Buffer.from(name)))));
+    return also('-subj', '/CN=a.home.arpa', '-addext', `subjectAltName=DER:${extension.toString('hex')}`);
+  };
+  assert.deepEqual(await faults(withNames('a.home.arpa'), ['a.home.arpa']), []);
+  for (const imitation of ['-----BEGIN CERTIFICATE REQUEST-----', '\n-----BEGIN CERTIFICATE REQUEST-----', '\nSubject:'])
+    assert.match((await faults(withNames(`a.home.arpa${imitation}`, 'b.example'), ['a.home.arpa'])).join(), /b\.example/, imitation);
   assert.deepEqual(await faults('no request\n'), ['damaged']);
   rmSync(folder, { recursive: true });
 });
