@@ -75,8 +75,8 @@ export async function carryOut(
   options.stop.addEventListener('abort', stopAsked);
   let lostTo: string | undefined;
   options.onLook?.(first);
-  const lookAgain = async () => {
-    const seen = await site.stages.nodes.look(site);
+  const lookAgain = async (): Promise<Snapshot> => {
+    const seen = await site.stages.nodes.look(site, context.seen());
     options.onLook?.(seen);
     return seen;
   };

@@ -137,8 +137,12 @@ export interface PlannedMachine extends MachineTrack {
 export interface NodeStage {
   readonly name: string;
   readonly steps: NodeHandlers;
-  /** @returns everything that could be read, and why the rest could not @throws when not even the own node tells who it is */
-  look(site: Site): Promise<Snapshot>;
+  /**
+   * @param previous an earlier snapshot of the same run, from which expensive readings are reused.
+   * @returns everything that could be read, and why the rest could not
+   * @throws when not even the own node tells who it is
+   */
+  look(site: Site, previous?: Snapshot): Promise<Snapshot>;
   check(seen: Snapshot, config: Config, wanted: Wanted): readonly Finding[];
   /** The package lists that a plan is made from. */
   lists(seen: Snapshot, config: Config, only: readonly string[]): readonly Lists[];
