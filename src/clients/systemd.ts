@@ -48,7 +48,7 @@ export function unitStateQuery(unit: string): Query<UnitState> {
 
 /** The output of `systemctl show`. */
 export function propertiesIn(text: string): Readonly<Record<string, string | undefined>> {
-  return Object.fromEntries(Array.from(text.matchAll(/^([^=\n]+)=(.*)$/gm), ([, name = '', value = '']) => [name, value]));
+  return Object.fromEntries(Array.from(text.matchAll(/^([^=\n\r\u2028\u2029]+)=(.*)$/gm), ([, name = '', value = '']) => [name, value]));
 }
 
 function parseUnitState(text: string, source: Source): UnitState {
