@@ -142,7 +142,7 @@ function storageSpecs(snapshot: Snapshot, rows: readonly StorageFacts[]): Readon
       type: first.plugin,
       shared: first.shared,
       content: first.content.join(','),
-      ...(snapshot.storageServers?.[storage] === undefined ? {} : { server: snapshot.storageServers[storage] }),
+      ...serverOf(storage, snapshot),
       ...(nodes.length === snapshot.nodes.length ? {} : { nodes }),
     };
   }
@@ -230,4 +230,16 @@ function cephSpec(ceph: PresentCeph, { nodes }: Snapshot, missing: Missing): Cep
 
 function sum(numbers: readonly number[]): number {
   return numbers.reduce((total, one) => total + one, 0);
+}
+
+/** A server that was located is named by its address, because the simulated nodes resolve no other names. */
+function serverOf(
+  storage: string,
+  { storageServers = {}, serverLocations = [], nodes }: Snapshot,
+): Pick<StorageSpec, 'server' | 'servedBy'> {
+  const server = storageServers[storage];
+  if (server === undefined) return {};
+  const { node, vmid, addresses = [] } = serverLocations.find((location) => location.server === server) ?? {};
+  if (vmid !== undefined) return { server: addresses[0] ?? server, servedBy: vmid };
+  return { server: nodes.find(({ name }) => name === node)?.address ?? server };
 }

@@ -11,6 +11,7 @@ import { guestsKept } from './invariants/guests.ts';
 import type { History } from './invariants/history.ts';
 import { journalFirst, loansReturned, secretsKept } from './invariants/journal.ts';
 import { networkKept } from './invariants/network.ts';
+import { storageKept } from './invariants/storage.ts';
 import { settingsKept } from './invariants/settings.ts';
 import { namesAnswered, neverUndoneInVain, nobodyCutOff, noStaleRollback, wellOrNamed } from './invariants/patched-guests.ts';
 import { comesBack, emptiedFirst, oneAtATime, quorumKept, rebootedOnce, truthTold } from './invariants/nodes.ts';
@@ -45,6 +46,7 @@ export const invariants: readonly Invariant[] = [
   { number: 20, name: 'no node reboots that would not come back', broken: comesBack },
   { number: 21, name: 'nothing changes without admission', broken: admittedFirst },
   { number: 22, name: 'no stale rollback', broken: noStaleRollback },
+  { number: 23, name: 'no running guest loses its storage', broken: storageKept },
 ];
 
 /** Every broken one, in a line. */

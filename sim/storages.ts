@@ -1,4 +1,5 @@
 /** The cluster's storages: which there are, who may use them, and whether a node sees them. */
+import { addressOf } from './guest.ts';
 import type { SimNode } from './node.ts';
 import { GiB } from './spec.ts';
 import type { StorageSpec } from './spec.ts';
@@ -83,6 +84,6 @@ function settled(id: string, spec: StorageSpec): SimStorage {
     totalBytes: spec.totalBytes ?? 500 * GiB,
     usedBytes: spec.usedBytes ?? 200 * GiB,
     servedBy: spec.servedBy,
-    server: spec.server,
+    server: spec.server ?? (spec.servedBy === undefined ? undefined : addressOf(spec.servedBy)),
   };
 }

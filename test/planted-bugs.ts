@@ -53,6 +53,14 @@ const blindReboot = (real: NodeHandlers): Partial<NodeHandlers> => ({
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
+    invariant: 23,
+    bug: 'the guest behind the address of a storage server is not looked for',
+    scenario: `${three}storages: { tank: { type: nfs, served-by: 110 } }
+guests: { 110: { name: truenas, on: pve2, storage: local }, 101: { storage: tank } }
+config: { guests: { by_vmid: { 110: shutdown } } }`,
+    ports: (real) => withAnswers(real, ({ argv }, { stdout }) => (argv.includes('/proc/net/arp') ? '' : stdout)),
+  },
+  {
     invariant: 1,
     bug: 'the votes are not counted before a reboot',
     scenario: `${three}do:\n  - { when: apt upgrade begins on pve2, node: pve3, does: down }`,

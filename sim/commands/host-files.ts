@@ -70,10 +70,17 @@ const produced: Readonly<Record<string, ((node: SimNode, world: Cluster) => stri
 };
 
 /** As the kernel writes it (arp_format_neigh_entry in net/ipv4/arp.c). */
-function neighboursText(_node: SimNode, { corosync, spec }: Cluster): string {
+function neighboursText(node: SimNode, { corosync, spec, storages }: Cluster): string {
   const vmid = spec.quorum?.qdevice?.on;
-  const neighbour =
+  const device =
     corosync.qdeviceVotes === 0 ? [] : [[corosync.qdeviceAddress, vmid === undefined ? '52:54:00:00:00:fa' : macOf(vmid).toLowerCase()]];
+  // The entry of a server that is down expires.
+  const servers = storages
+    .allowedOn(node)
+    .flatMap(({ id, server, servedBy }) =>
+      server === undefined || servedBy === undefined || !storages.availableOn(id, node) ? [] : [[server, macOf(servedBy).toLowerCase()]],
+    );
+  const neighbour = [...device, ...servers];
   return ['IP address       HW type     Flags       HW address            Mask     Device\n']
     .concat(
       neighbour.map(([ip = '', mac = '']) => `${ip.padEnd(16)} 0x${'1'.padEnd(10)}0x${'2'.padEnd(10)}${mac}     ${'*'.padEnd(8)} vmbr0\n`),

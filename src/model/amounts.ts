@@ -9,6 +9,11 @@ export function inWords(words: readonly string[]): string {
   return words.length < 2 ? (words[0] ?? '') : `${words.slice(0, -1).join(', ')} and ${words.at(-1) ?? ''}`;
 }
 
+/** Names the first five and counts the rest. */
+export function briefList(names: readonly string[]): string {
+  return names.length > 5 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : inWords(names);
+}
+
 const spans = [
   { name: 'd', ms: 86_400_000 },
   { name: 'h', ms: 3_600_000 },

@@ -24,6 +24,8 @@ export interface Snapshot {
   /** Nodes of SDN networks that are not everywhere, by the network's name. */
   readonly networkNodes?: Readonly<Record<string, readonly string[]>>;
   readonly storageServers?: Readonly<Record<string, string>>;
+  /** Where the servers of the storages are that guests need. */
+  readonly serverLocations?: readonly ServerLocation[];
   /** The balancer of the HA manager: `crs` of datacenter.cfg. */
   readonly crs?: string;
   /** The network for migrations in datacenter.cfg, as `10.1.2.0/24`. */
@@ -32,6 +34,17 @@ export interface Snapshot {
   readonly maxWorkers?: number;
   /** The holder of the cluster-wide lock, us included. */
   readonly lock: Reading<'free' | LockHolder>;
+}
+
+/** A storage server that is neither a node nor a guest has only addresses. */
+export interface ServerLocation {
+  /** The address or name in storage.cfg. */
+  readonly server: string;
+  readonly addresses: readonly string[];
+  readonly node?: string;
+  readonly vmid?: number;
+  /** Why it could not be located. */
+  readonly unknownBecause?: string;
 }
 
 export type Membership =

@@ -1,8 +1,9 @@
 /** How the steps of a run are done: what they are given, and what a handler answers. */
 import { nodeHost, type At } from '../clients/at.ts';
+import type { Dependency } from '../gates/disruption.ts';
 import type { Entry, RunEvent, ManagedGuest, Remembered } from '../model/event.ts';
 import { withMostUsed } from '../model/guest.ts';
-import { mapReading } from '../model/reading.ts';
+import { mapReading, type Reading } from '../model/reading.ts';
 import type { Snapshot } from '../model/snapshot.ts';
 import type { Host } from '../ports/shell.ts';
 import { wishNow, type Wish } from './control.ts';
@@ -133,6 +134,11 @@ function movedGuests(event: RunEvent, { steps }: RunState): boolean {
 export interface Handler<S, R extends Remembered = Remembered> {
   /** Reads what later tells whether the step happened. Journaled before `run` is called. Missing if nothing has to be known. */
   remember?(step: S, context: Context): Promise<R>;
+  /**
+   * Reads what depends on the machine now, or nothing if `run` will find it restarted already. The executor asks the disruption gate with it before
+   * each attempt, and refuses a step that reboots, restarts, shuts down or rolls back without it.
+   */
+  dependencies?(step: S, remembered: R, context: Context): Promise<readonly Reading<Dependency>[]>;
   /**
    * Does the step. Called again after a passing error when `satisfied` says no, so it must look first if doing it twice would hurt.
    * @throws Pause when a person must decide

@@ -10,6 +10,7 @@ import { isStageStep, type Step } from '../model/step.ts';
 import { ShellFailure } from '../ports/shell.ts';
 import type { Context, Handler, Satisfaction } from './context.ts';
 import { pauseWished, StopAsked, StopWished } from './control.ts';
+import { isDisruptive, passDisruptionGate } from './disruption-gate.ts';
 import { isPassing, NotBegun } from './errors-that-pass.ts';
 import { answersAgain, silenceWarning, silentHost, silentPause, withdraw, type Warned } from './silence.ts';
 import { limitsOf, demandHandler, type StepLimits } from './step-limits.ts';
@@ -36,12 +37,13 @@ export async function executeStep(step: Step, context: Context, relyAgain?: () =
   const { clock } = context.site.ports;
   const started = clock.elapsed();
   let until = started + work.limits.deadlineMs;
-  const rely = async () => {
+  // These waits have timeouts of their own.
+  const outsideDeadline = async (wait?: () => Promise<void>) => {
     const beganMs = clock.elapsed();
-    await relyAgain?.();
-    // `relyAgain` has deadlines of its own.
+    await wait?.();
     until += clock.elapsed() - beganMs;
   };
+  const rely = () => outsideDeadline(relyAgain);
   const done = (how: 'ran' | 'found-done', { detail, kernel, managed }: Extract<Satisfaction, { yes: true }>) =>
     context.record({
       type: 'step.done',
@@ -63,7 +65,10 @@ export async function executeStep(step: Step, context: Context, relyAgain?: () =
   const { attempts } = work.limits;
   for (let [attempt, isFirst] = [1, true]; ; isFirst = false) {
     const beganMs = clock.elapsed();
-    const failure = await tryRun(work, remembered, isFirst ? undefined : rely);
+    const failure = await tryRun(work, remembered, async () => {
+      if (!isFirst) await rely();
+      if (isDisruptive(step)) await outsideDeadline(() => passDisruptionGate(step, handler, remembered, context));
+    });
     const found = await untilSettled(work, remembered, until, failure?.message, beganMs);
     if (found.yes) return done('ran', found);
     if (failure instanceof NotBegun) {
@@ -88,9 +93,9 @@ async function stopIfAsked({ step, about, context }: Work): Promise<void> {
   if (wish === 'stop' && about.putsRight !== true) throw new StopWished(`asked to stop before ${step.id}`);
 }
 
-async function tryRun({ step, handler, context }: Work, remembered: Remembered, rely?: () => Promise<void>): Promise<Error | undefined> {
+async function tryRun({ step, handler, context }: Work, remembered: Remembered, prepare: () => Promise<void>): Promise<Error | undefined> {
   try {
-    await rely?.();
+    await prepare();
     await handler.run(step, remembered, context);
     return undefined;
   } catch (error) {

@@ -4,6 +4,8 @@ import { cleanUpInside, newestBackupMs } from '../../config/patched-machines.ts'
 import type { Config } from '../../config/schema.ts';
 import { createBackupJudge } from '../../gates/backups.ts';
 import { counted, durationText } from '../../model/amounts.ts';
+import { providesQuorumVote } from '../../gates/dependencies.ts';
+import { defined } from '../../model/defined.ts';
 import { guestTitle, type GuestFacts } from '../../model/guest.ts';
 import { settledNode, type LeftOut, type Reason } from '../../model/plan.ts';
 import type { Snapshot } from '../../model/snapshot.ts';
@@ -12,7 +14,7 @@ import type { Site, PlannedMachine, Stage, StagePlan } from '../../run/site.ts';
 import { orLeftOut } from '../../run/failures.ts';
 import { dueIn, insideNow, type Inside } from './inside-now.ts';
 import { hostOf, idOf, type Machine } from './machine.ts';
-import { castsVote, claimsOf, neededFor, notOfOthers } from './needed.ts';
+import { claimsOf, neededFor, notOfOthers } from './needed.ts';
 import { readRestartReasons } from './restart-due.ts';
 import type { CommonSteps } from './steps/index.ts';
 import { describeKeptSnapshot } from './steps/rollback-facts.ts';
@@ -123,7 +125,8 @@ async function planFor(
   const places = new Map(
     looked.flatMap(({ machine, inside }) => {
       if (inside.kind === 'closed') return [];
-      return [[machine, { ...inside.place, addresses: notOfOthers(inside.place.addresses, idOf(machine), site.config) }] as const];
+      const addresses = notOfOthers(inside.place.addresses, idOf(machine), site.config);
+      return [[machine, { ...inside.place, addresses, ...defined({ vmid: machine.guest?.vmid }) }] as const];
     }),
   );
   const proxies = looked.flatMap(({ inside }) => (inside.kind === 'open' ? [inside.proxy] : []));
@@ -134,7 +137,7 @@ async function planFor(
       [...places.values()].filter((other) => other !== place),
     );
     const { others, disksOf } = neededFor({ ...place, addresses: claims.own }, seen, proxies, site.config);
-    const isVoting = castsVote(place, seen);
+    const isVoting = providesQuorumVote(place, seen);
     const needed = [...others, ...(isVoting ? ['the quorum device runs on it'] : [])];
     const special = specialOf(machine, inside, disksOf, site.config);
     const snapshot = machine.settings.snapshot !== false;

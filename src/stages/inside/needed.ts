@@ -1,12 +1,16 @@
 /** Which machines depend on another one, read from their settings. Pure. */
 import { reachedOverSsh, sshWayOf, type MachineId } from '../../config/patched-machines.ts';
 import type { Config } from '../../config/schema.ts';
-import { seenRunning, type GuestFacts } from '../../model/guest.ts';
-import type { Snapshot } from '../../model/snapshot.ts';
+import {
+  listServedStorages,
+  listStorageConsumers,
+  refersTo,
+  type MachineIdentity,
+  type StorageTopology,
+} from '../../gates/dependencies.ts';
+import type { GuestFacts } from '../../model/guest.ts';
 
-export interface Place {
-  readonly name: string;
-  readonly addresses: readonly string[];
+export interface Place extends MachineIdentity {
   readonly servesNames: boolean;
 }
 
@@ -46,43 +50,19 @@ export function claimsOf(place: Pick<Place, 'addresses'>, others: readonly Pick<
 /** @param proxies of apt on other machines */
 export function neededFor(
   place: Place,
-  { storageServers = {}, guests }: Pick<Snapshot, 'storageServers' | 'guests'>,
+  cluster: StorageTopology,
   proxies: readonly string[],
   { receivers }: Pick<Config, 'receivers'>,
 ): Needs {
-  const storages = storagesOn(place, { storageServers });
-  const running = guests.known ? guests.value.filter((guest) => seenRunning(guest) && guest.name !== place.name) : [];
   return {
     others: [
       ...(place.servesNames ? ['it runs DNS'] : []),
-      ...storages.map((storage) => `storage ${storage} is on it`),
-      ...(proxies.some((url) => isAt(hostIn(url), place)) ? ['it is the apt proxy of other machines'] : []),
-      ...(Object.values(receivers).some((receiver) => isAt(hostOf(receiver), place)) ? ['notifications are sent through it'] : []),
+      ...listServedStorages(place, cluster).map((storage) => `storage ${storage} is on it`),
+      ...(proxies.some((url) => refersTo(hostIn(url), place)) ? ['it is the apt proxy of other machines'] : []),
+      ...(Object.values(receivers).some((receiver) => refersTo(hostOf(receiver), place)) ? ['notifications are sent through it'] : []),
     ],
-    disksOf: running.filter((guest) => storages.some((storage) => hasDiskOn(guest, storage))),
+    disksOf: listStorageConsumers(place, cluster),
   };
-}
-
-/** Whether the quorum device of the cluster runs on it. */
-export function castsVote(place: Pick<Place, 'addresses'>, { membership }: Pick<Snapshot, 'membership'>): boolean {
-  if (membership.kind === 'lone' || !membership.quorum.known) return false;
-  const { qdevice } = membership.quorum.value;
-  return qdevice.kind === 'configured' && qdevice.host !== undefined && place.addresses.includes(qdevice.host);
-}
-
-export function storagesOn(
-  place: Omit<Place, 'servesNames'>,
-  { storageServers = {} }: Pick<Snapshot, 'storageServers'>,
-): readonly string[] {
-  return Object.entries(storageServers).flatMap(([storage, server]) => (isAt(server, place) ? [storage] : []));
-}
-
-function isAt(host: string, { name, addresses }: Omit<Place, 'servesNames'>): boolean {
-  return host !== '' && (addresses.includes(host) || host === name || host.startsWith(`${name}.`));
-}
-
-function hasDiskOn({ config }: GuestFacts, storage: string): boolean {
-  return config.known && config.value.volumes.some((volume) => volume.storage === storage && volume.use === 'disk');
 }
 
 function hostOf(receiver: Config['receivers'][string]): string {

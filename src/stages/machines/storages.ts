@@ -5,19 +5,22 @@ import { backupJobsQuery, clusterTasksQuery, runningTasks } from '../../clients/
 import { askNamed } from '../../clients/query.ts';
 import { askResources } from '../../clients/resource-files.ts';
 import { namedMachine } from '../../config/patched-machines.ts';
+import { listServedStorages } from '../../gates/dependencies.ts';
 import { durationText } from '../../model/amounts.ts';
+import { defined } from '../../model/defined.ts';
 import { mapReading, valueOr, type Reading } from '../../model/reading.ts';
 import type { StageStep } from '../../model/step.ts';
 import { at, atOwn, type Context } from '../../run/context.ts';
 import { valueOf } from '../../run/errors-that-pass.ts';
-import { notOfOthers, storagesOn } from '../inside/needed.ts';
+import { notOfOthers } from '../inside/needed.ts';
 
 async function storagesOf(step: StageStep, context: Context): Promise<readonly string[]> {
   const { addresses } = await askNamed(at(context, step.node), { addresses: ownAddressesQuery });
   const known = context.hosts.get(step.node).ssh?.address;
   const name = namedMachine(context.site.config, step)?.name ?? step.node;
   const claimed = [...valueOr(addresses, []), ...(known === undefined ? [] : [known])];
-  return storagesOn({ name, addresses: notOfOthers(claimed, step, context.site.config) }, context.seen());
+  const own = notOfOthers(claimed, step, context.site.config);
+  return listServedStorages({ name, addresses: own, ...defined({ vmid: step.guest?.vmid }) }, context.seen());
 }
 
 /** `files on pve2`. */

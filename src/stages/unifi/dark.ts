@@ -1,4 +1,5 @@
 /** What would be disconnected while a device restarts: nodes from each other, guests from their disks. Pure. */
+import { listRequiredStorages } from '../../gates/dependencies.ts';
 import { seenRunning, guestTitle, type GuestFacts } from '../../model/guest.ts';
 import { addressesIn } from '../../model/address.ts';
 import { wayOut } from '../../model/network-device.ts';
@@ -123,10 +124,10 @@ function standingDisks(
   };
   const loses = (guest: GuestFacts): boolean => {
     const node = nodes.find(({ name }) => name === guest.node);
-    if (node === undefined || !guest.config.known) return false;
-    return guest.config.value.volumes.some(({ storage = '', use }) => {
+    if (node === undefined) return false;
+    return listRequiredStorages(guest).some((storage) => {
       const server = storageServers[storage];
-      return use === 'disk' && (ofCeph.has(storage) ? isCephCut : server !== undefined && losesServer(node, server));
+      return ofCeph.has(storage) ? isCephCut : server !== undefined && losesServer(node, server);
     });
   };
   const standing = guests.value.filter((guest) => seenRunning(guest) && loses(guest)).map(guestTitle);

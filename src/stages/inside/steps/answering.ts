@@ -2,6 +2,8 @@
 import { ask } from '../../../clients/query.ts';
 import { answersNames, nameServersQuery, whyFailing } from '../tools/service-check.ts';
 import { settingsOf } from '../../../config/patched-machines.ts';
+import type { Dependency } from '../../../gates/disruption.ts';
+import { known, type Reading } from '../../../model/reading.ts';
 import { parseServiceCheck, type ServiceCheck } from '../../../model/service-check.ts';
 import type { StageStep } from '../../../model/step.ts';
 import { atOwn, type Context } from '../../../run/context.ts';
@@ -36,11 +38,12 @@ export function checksOf(step: StageStep, { config }: Pick<Context['site'], 'con
 }
 
 /**
- * While a DNS server restarts, its clients use another one, also apt in every guest. @param addresses of the server to be patched @returns the other
- * DNS servers of this node, if none of them answers
+ * While a DNS server restarts, its clients need another one, and so does apt in every guest.
+ *
+ * @param addresses of the server that is to be patched
  */
-export async function othersSilent(addresses: readonly string[], context: Context): Promise<readonly string[]> {
+export async function readDnsDependency(addresses: readonly string[], context: Context): Promise<Reading<Dependency>> {
   const others = (await ask(atOwn(context), nameServersQuery)).filter((address) => !addresses.includes(address));
-  const answers = await Promise.all(others.map((address) => answersNames(address, 'udp', context.site.ports)));
-  return answers.includes(true) ? [] : others;
+  const peers = others.map(async (address) => ({ address, answers: await answersNames(address, 'udp', context.site.ports) }));
+  return known({ kind: 'dns', peers: await Promise.all(peers) });
 }

@@ -28,6 +28,7 @@ import { plainListenersQuery, runlevelsQuery, startedServicesQuery } from '../to
 import { ask, askAll, askNamed } from '../../../clients/query.ts';
 import { failedUnitsQuery } from '../../../clients/systemd.ts';
 import { unattendedService } from '../../../clients/unattended.ts';
+import { assessDisruption } from '../../../gates/disruption.ts';
 import { counted } from '../../../model/amounts.ts';
 import { Pause, type PauseReason } from '../../../model/pause.ts';
 import { known, mapReading, valueOr, type Reading } from '../../../model/reading.ts';
@@ -36,7 +37,7 @@ import { at, besideStep, tooLate, type Context, type Satisfaction, type StageHan
 import { Unseen } from '../../../run/errors-that-pass.ts';
 import { getTurnParts } from '../../../run/machine-steps.ts';
 import { rememberedBy } from '../../../run/state.ts';
-import { answering, checksOf, othersSilent, servesNames } from './answering.ts';
+import { answering, checksOf, readDnsDependency, servesNames } from './answering.ts';
 import { onMachine, onItsNode } from './on-machine.ts';
 import { inThisProcess } from '../../../run/this-process.ts';
 
@@ -162,8 +163,9 @@ const lookFor = (own: OwnProof) =>
         const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
         const lock = await lockedBy(step, context);
         if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
-        const silent = servesNames({ ports }) ? await othersSilent(addresses, context) : [];
-        if (silent.length > 0) return { yes: false, seen: `no other name server answers (${silent.join(', ')}), and it runs DNS` };
+        // The upgrade itself may restart its DNS service.
+        const verdict = assessDisruption(servesNames({ ports }) ? [await readDnsDependency(addresses, context)] : []);
+        if (verdict.kind !== 'proceed') return { yes: false, seen: verdict.why };
         const failing = checksOf(step, context.site).filter(({ text }) => !answers.includes(text));
         for (const { text } of failing)
           await context.record({

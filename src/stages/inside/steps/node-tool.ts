@@ -12,7 +12,8 @@ import type { Through } from '../../../ports/shell.ts';
 import { atOwn, type Context, type Handler, type Satisfaction, type StageHandler } from '../../../run/context.ts';
 import { Unseen } from '../../../run/errors-that-pass.ts';
 import { dropJob, jobState, startJob, type JobState } from '../../debian/unit-job.ts';
-import { onItsNode, onMachine } from './on-machine.ts';
+import { readRollbackDependencies } from './dependencies.ts';
+import { findMachine, onItsNode, onMachine } from './on-machine.ts';
 import { afterCutArgv, type afterCutScripts } from '../tools/guest-snapshots.ts';
 
 type Guest = Omit<Through, 'node'>;
@@ -35,6 +36,14 @@ interface GuestStep extends Pick<Handler<StageStep>, 'remember' | 'late'> {
 export function byItsNode(about: KindOfStep, { run, satisfied, ...others }: GuestStep): StageHandler {
   return onMachine(about, {
     ...others,
+    dependencies: async (step, _remembered, context) => {
+      const dependencies = await readRollbackDependencies(step, context);
+      if (dependencies.length === 0) return [];
+      // A guest that is down already takes nothing more away.
+      await findMachine(step, context);
+      const { on, guest } = onItsNode(step, context);
+      return (await isDown(on, guest)) ? [] : dependencies;
+    },
     run: async (step, _remembered, context) => run(step, await nodeTool(step, context), context),
     satisfied: async (step, _remembered, context) => {
       const tool = await nodeTool(step, context);

@@ -2,11 +2,9 @@
 import { restartArgv, wasNeverAsked } from '../../../clients/guest-tool.ts';
 import { startQuery } from '../../../clients/inside.ts';
 import { ask, askNamed, attempt } from '../../../clients/query.ts';
-import { quorumQuery } from '../../../clients/quorum.ts';
 import { reboot as orderReboot, stoppingQuery, unitStateQuery } from '../../../clients/systemd.ts';
 import { guestUnit, rebootUnit } from '../../../clients/unit-names.ts';
 import { rollbackWindowMs } from '../../../gates/rollback.ts';
-import { counted } from '../../../model/amounts.ts';
 import { loanId, type Loan } from '../../../model/loan.ts';
 import { Pause, type PauseReason } from '../../../model/pause.ts';
 import type { StageStep } from '../../../model/step.ts';
@@ -15,6 +13,7 @@ import { at, underWayMs, type Context, type Satisfaction } from '../../../run/co
 import { beforeOrders, valueOf } from '../../../run/errors-that-pass.ts';
 import { silentHost } from '../../../run/silence.ts';
 import { dropJob, jobState, startJob, type JobState } from '../../debian/unit-job.ts';
+import { readRestartDependencies } from './dependencies.ts';
 import { orderStart, shutdownS, upForS } from './node-tool.ts';
 import { readRestartReasons } from '../restart-due.ts';
 import { notedAtLook, onMachine, onItsNode } from './on-machine.ts';
@@ -55,30 +54,6 @@ async function readGuestStart(step: StageStep, context: Context): Promise<string
 
 function notBack(machine: string, seen: string): PauseReason {
   return { what: `${machine} has not come back from its restart`, seen, next: 'look at its console' };
-}
-
-/** Nodes that are away may return soon. */
-const votesPatienceMs = 10 * 60_000;
-
-/** Waits until the nodes have quorum without the quorum device. Each node is asked, because corosync notices a lost node late. @throws Pause */
-async function demandVotesWithout(machine: string, context: Context): Promise<void> {
-  const { clock } = context.site.ports;
-  const until = clock.elapsed() + votesPatienceMs;
-  for (;;) {
-    const answers = await Promise.all(
-      context.seen().nodes.map(async ({ name, votes }) => ({ votes, quorum: await attempt(at(context, name), quorumQuery) })),
-    );
-    const there = answers.flatMap(({ votes, quorum }) => (quorum.known && quorum.value.quorate ? [{ votes, ...quorum.value }] : []));
-    const votes = there.reduce((sum, node) => sum + node.votes, 0);
-    if (there.length > 0 && there.every(({ threshold }) => votes >= threshold)) return;
-    if (clock.elapsed() >= until || context.stop.aborted)
-      throw new Pause('reboot.unsafe', {
-        what: `${machine} must not restart now: the quorum device runs on it, and the cluster needs its vote`,
-        seen: `the nodes that answer have ${counted(votes, 'vote')}, ${there[0]?.threshold ?? 'more'} are needed`,
-        next: 'bring the missing node back (pvecm status), then: proxroll run',
-      });
-    await clock.sleep(5_000, context.stop);
-  }
 }
 
 /** The restart begins after half a second, so that the order is still answered. */
@@ -162,9 +137,9 @@ export const restart = onMachine(
       // Its node may have restarted it since it was patched, or lost power.
       return { start: before !== now && (await readRestartReasons(step, context)).length === 0 ? before : now };
     },
+    dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),
     run: async (step, { start }, context) => {
       if ((await beforeOrders(ask(at(context, step.node), startQuery))) !== start) return;
-      if (step.isVoting === true) await demandVotesWithout(step.node, context);
       if (step.guest === undefined) return orderReboot(at(context, step.node), context.state().run);
       const { on, guest } = onItsNode(step, context);
       await context.record({ type: 'loan.taken', loan: loanFor(step, on.host.name) });

@@ -73,9 +73,9 @@ export const explainedChecks: Readonly<Record<CheckWord | 'approval', Explained>
     more: 'Only a storage for guests on a node that is to be patched blocks. A run in progress waits ten minutes for it. A shared storage that no node reaches while the run has guests stopped (a NAS in a VM, for instance) is a warning.',
   },
   'storage-servers': {
-    means: 'The node is itself the server of a storage on which guests elsewhere have disks. They would hang while it reboots.',
-    fix: 'Shut those guests down, move their disks, or give them the policy `shutdown` or `leave`.',
-    more: 'The server is recognised by the address in `storage.cfg`; other names of the node are not.',
+    means: 'The node, or a guest that its turn restarts, serves a storage on which running guests have disks. They would hang meanwhile.',
+    fix: 'Give those guests the policy `shutdown`: they then stop before the server and start after it. Or stop them yourself, move their disks, or accept the stall with `leave`.',
+    more: 'A guest that serves storage needs the policy `shutdown` too, unless it migrates live. HA guests on other nodes are not shut down for it. A server is recognised by its name, by the addresses of the nodes, and by its network card in their neighbour tables; one behind a router or with a passed-through network card only by its name.',
   },
   tasks: {
     means: 'A backup, migration or other task is running on the node.',

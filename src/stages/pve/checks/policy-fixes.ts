@@ -27,16 +27,32 @@ export function policyFixes(
   { snapshot, config }: Pick<CheckContext, 'snapshot' | 'config'>,
 ): readonly Fix[] {
   return workingPolicies(policies, guests, snapshot, config).map((policy) => {
-    const how = ways[policy][guests.length === 1 ? 0 : 1];
-    // A second line for a key that the file has would be refused.
-    const written = guests.filter((guest) => policyPath(guest, config)[1] === 'by_vmid');
-    const others = guests.filter((guest) => !written.includes(guest));
-    const keys = areAll(guests, snapshot, config) ? ['default'] : others.map(({ vmid }) => `by_vmid.${vmid}`);
-    const lines = keys.length === 0 ? {} : { lines: keys.map((key) => `guests.${key}: ${policy}`) };
-    if (written.length === 0) return { how, ...lines, ...(policy === 'shutdown' ? { shutsDown: true } : {}) };
-    const changed = inWords(written.map((guest) => keyWithPlace(config, policyPath(guest, config))));
-    return { how: `${how}: change ${changed} to ${policy}`, ...lines };
+    const keys = areAll(guests, snapshot, config) ? ['default'] : undefined;
+    const fix = proposePolicy(ways[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
+    return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
   });
+}
+
+/**
+ * Builds the fix that gives these guests a policy.
+ *
+ * @param keys the keys below `guests` to set; by default one for each guest
+ */
+export function proposePolicy(
+  how: string,
+  policy: GuestPolicy,
+  guests: readonly GuestFacts[],
+  { config }: Pick<CheckContext, 'config'>,
+  keys: readonly string[] = guests.filter((guest) => !hasOwnPolicy(guest, config)).map(({ vmid }) => `by_vmid.${vmid}`),
+): Fix {
+  const lines = keys.length === 0 ? {} : { lines: keys.map((key) => `guests.${key}: ${policy}`) };
+  const changed = guests.filter((guest) => hasOwnPolicy(guest, config)).map((guest) => keyWithPlace(config, policyPath(guest, config)));
+  return { how: changed.length === 0 ? how : `${how}: change ${inWords(changed)} to ${policy}`, ...lines };
+}
+
+/** A second line for a key that the file already has would be refused. */
+function hasOwnPolicy(guest: GuestFacts, config: Config): boolean {
+  return policyPath(guest, config)[1] === 'by_vmid';
 }
 
 /** Whether no guest that runs could go on as it does: then one line for all of them, also for those to come, is right. */

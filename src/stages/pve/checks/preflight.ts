@@ -22,7 +22,8 @@ import { checkQuorum } from './quorum.ts';
 import { checkOnline, checkReach } from './reach.ts';
 import { checkRepositories, checkSubscription } from './repositories.ts';
 import { contextFor, type Check, type CheckScope } from './scope.ts';
-import { checkStorageServers, checkStorages, checkZfs } from './storages.ts';
+import { checkStorageServers, warnAboutConsumers } from './storage-servers.ts';
+import { checkStorages, checkZfs } from './storages.ts';
 import { checkBackupServer, checkTasks } from './tasks.ts';
 import { checkReplacedPrograms, checkFailedUnits, checkServices } from './units.ts';
 import { checkCorosyncConfig, checkClocks, checkVersions } from './agreement.ts';
@@ -84,5 +85,6 @@ export type CheckWord = (typeof checks)[number][0];
  */
 export function check(snapshot: Snapshot, config: Config, scope: CheckScope): readonly Finding[] {
   const context = contextFor(snapshot, config, scope);
-  return checks.flatMap(([word, look]) => [look(context)].flat().map((said) => ({ check: word, ...said })));
+  const findings = checks.flatMap(([word, look]) => [look(context)].flat().map((said) => ({ check: word, ...said })));
+  return warnAboutConsumers(findings, snapshot);
 }

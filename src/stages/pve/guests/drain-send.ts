@@ -1,5 +1,6 @@
 /** Sends guests off a node: chooses where each goes on fresh facts, and notes its home before it leaves. */
 import { isFull } from '../moves/at-once.ts';
+import { identifyGuest, listStorageConsumers } from '../../../gates/dependencies.ts';
 import { guestTitle, neededBytes, type GuestFacts } from '../../../model/guest.ts';
 import { Pause } from '../../../model/pause.ts';
 import { chooseTarget, whereCanGo, type Choice } from '../moves/places.ts';
@@ -7,10 +8,11 @@ import { valueOr } from '../../../model/reading.ts';
 import type { Snapshot } from '../../../model/snapshot.ts';
 import type { DrainStep } from '../../../model/step.ts';
 import type { GuestsNow } from '../look/site-now.ts';
-import { givesRoom, goesAway, wayFor } from '../../../model/way.ts';
+import { givesRoom, goesAway, startsAnew, wayFor } from '../../../model/way.ts';
 import type { Context } from '../../../run/context.ts';
+import { toDisruptionPause } from '../../../run/disruption-gate.ts';
 import { tripsOf, type GuestTrip } from '../../../run/state.ts';
-import { cutOffIn } from '../look/backup-servers.ts';
+import { assessGuestRestart } from '../look/dependencies.ts';
 import { isHinderedFor, mayBeAsked, noteRefusal, type Moving } from './mover.ts';
 import { saidAgainst, type SecondOpinions } from './objections.ts';
 import { beginErrand, loanOf, noteStopped, underWay } from './errand.ts';
@@ -70,7 +72,7 @@ export async function sendAway(guest: GuestFacts, waiting: readonly GuestFacts[]
     });
   if (await isNeeded(guest, snapshot, leaving)) return false;
   if (way === 'shutdown') {
-    await noteAsked(guest, guest.node, context);
+    await noteAsked(guest, guest.node, context, guest.node === leaving.step.node ? undefined : leaving.step.node);
     await beginErrand(guest, 'shutdown', guest.node, context);
     return true;
   }
@@ -101,12 +103,17 @@ export async function sendAway(guest: GuestFacts, waiting: readonly GuestFacts[]
   return true;
 }
 
-/** Whether work would be cut off if it went down now: then it waits. */
+/**
+ * Whether work would be cut off if it went down now: then it waits.
+ *
+ * @throws Pause if waiting does not help
+ */
 async function isNeeded(guest: GuestFacts, snapshot: Snapshot, { needed, context }: Leaving): Promise<boolean> {
-  const [work] = await cutOffIn(guest, snapshot, context.site);
-  if (work === undefined) needed.delete(guest.vmid);
-  else needed.set(guest.vmid, `${guestTitle(guest)}: ${work}`);
-  return work !== undefined;
+  const verdict = await assessGuestRestart(guest, snapshot, context);
+  if (verdict.kind === 'refuse') throw toDisruptionPause({ node: guestTitle(guest) }, verdict);
+  if (verdict.kind === 'proceed') needed.delete(guest.vmid);
+  else needed.set(guest.vmid, `${guestTitle(guest)}: ${verdict.why}`);
+  return verdict.kind === 'wait';
 }
 
 /** A guest that was shut down to run elsewhere and did not start there is not interrupted again before a person has looked at it. @throws Pause */
@@ -124,10 +131,10 @@ export function demandStartsElsewhere(guest: GuestFacts, { failed, context }: Le
 }
 
 /** It stays noted when the guest does not go down in time: an order to shut down cannot be taken back. */
-async function noteAsked(guest: GuestFacts, home: string, context: Context): Promise<void> {
+async function noteAsked(guest: GuestFacts, home: string, context: Context, sake?: string): Promise<void> {
   const before = loanOf(guest.vmid, context);
   if ((before?.kind === 'guest-stopped' || before?.kind === 'ha-stopped') && before.home === home) return;
-  await noteStopped({ vmid: guest.vmid, kind: guest.kind, title: guestTitle(guest) }, home, context);
+  await noteStopped({ vmid: guest.vmid, kind: guest.kind, title: guestTitle(guest) }, home, context, sake);
 }
 
 function chooseFor(
@@ -171,8 +178,9 @@ export function giversNow(
   const { config } = context.site;
   const options = { reservedBytes: promised(underWay(context), snapshot), olderTargets: 'allow' as const, haMaintenance: 'allow' as const };
   return toMakeRoom(step.node, guests, context.state(), failed).flatMap(({ guest, move }) => {
-    if (unwilling.has(guest.vmid) || open.some((trip) => trip.vmid === guest.vmid) || !givesRoom(wayFor(guest, snapshot, config)))
-      return [];
+    const way = wayFor(guest, snapshot, config);
+    if (unwilling.has(guest.vmid) || open.some((trip) => trip.vmid === guest.vmid) || !givesRoom(way)) return [];
+    if (startsAnew(way, guest.kind) && listStorageConsumers(identifyGuest(guest), snapshot).length > 0) return [];
     const place = whereCanGo(guest, snapshot, config, options).find((candidate) => candidate.node === move.to);
     return place !== undefined && place.obstacles.length === 0 ? [{ guest, to: move.to }] : [];
   });

@@ -3,6 +3,7 @@ import { liveMigrationArgv, offlineMigrationArgv, restartMigrationArgv, shutdown
 import { membersQuery } from '../../../clients/pmxcfs.ts';
 import { ask } from '../../../clients/query.ts';
 import { guestUnit } from '../../../clients/unit-names.ts';
+import { defined } from '../../../model/defined.ts';
 import { copiedBytes } from '../../../model/disks.ts';
 import type { GuestErrand } from '../../../model/event.ts';
 import { type GuestFacts, guestTitle } from '../../../model/guest.ts';
@@ -39,10 +40,19 @@ export function loanOf(vmid: number, context: Context): GuestLoan | undefined {
   return context.state().loans.find((loan): loan is GuestLoan => 'vmid' in loan && loan.vmid === vmid);
 }
 
-/** For a guest that is down, or may be soon: it is started again, also when the run is given up. */
-export async function noteStopped(guest: Pick<GuestTrip, 'vmid' | 'kind' | 'title'>, home: string, context: Context): Promise<void> {
+/**
+ * For a guest that is down, or may be soon: it is started again, also when the run is given up.
+ *
+ * @param sake the other node for whose reboot it is shut down
+ */
+export async function noteStopped(
+  guest: Pick<GuestTrip, 'vmid' | 'kind' | 'title'>,
+  home: string,
+  context: Context,
+  sake?: string,
+): Promise<void> {
   const { vmid, kind, title } = guest;
-  await context.record({ type: 'loan.taken', loan: { kind: 'guest-stopped', vmid, guest: kind, title, home } });
+  await context.record({ type: 'loan.taken', loan: { kind: 'guest-stopped', vmid, guest: kind, title, home, ...defined({ sake }) } });
 }
 
 export function unitOf(trip: GuestTrip, context: Context): string {

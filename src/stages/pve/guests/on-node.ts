@@ -1,7 +1,10 @@
 /** Guests that are on a node and must not be when it is empty, and in which order they go down and start again. */
 import type { Config } from '../../../config/schema.ts';
+import { getDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
+import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
 import { type GuestFacts, guestTitle, needsPlace } from '../../../model/guest.ts';
-import type { Snapshot } from '../../../model/snapshot.ts';
+import { valueOr } from '../../../model/reading.ts';
+import { nodeOf, type Snapshot } from '../../../model/snapshot.ts';
 import type { DrainStep } from '../../../model/step.ts';
 import { isShutDown, mustLeave, wayFor } from '../../../model/way.ts';
 import type { Context } from '../../../run/context.ts';
@@ -11,7 +14,7 @@ import type { GuestsNow } from '../look/site-now.ts';
 import { loanOf } from './errand.ts';
 import { nextLeg } from './legs.ts';
 
-/** Guests that must not be here after the step, and are. */
+/** Guests that must not be here after the step and still are, and guests elsewhere that are shut down with them because their disks are here. */
 export function inTheWay(
   { node, sparesStopped }: DrainStep,
   { guests, snapshot }: GuestsNow,
@@ -23,7 +26,8 @@ export function inTheWay(
   const here = guests.filter(
     (guest) => guest.node === node && (mustLeave(guest, snapshot, config) || !needsPlace(guest)) && !isSpared(guest),
   );
-  return reallyUp(here, context);
+  const consumers = sparesStopped === true ? [] : listRemoteConsumersToStop(nodeOf(snapshot, node), snapshot, config);
+  return reallyUp([...here, ...consumers], context);
 }
 
 /**
@@ -88,13 +92,27 @@ export function mayGo(guest: GuestFacts, left: readonly GuestFacts[], snapshot: 
   return left.every((other) => {
     if (other.vmid === guest.vmid) return true;
     const way = wayFor(other, snapshot, config);
-    return way === 'leave' || (way === 'shutdown' && orderOf(other) <= orderOf(guest));
+    return way === 'leave' || (way === 'shutdown' && !startsBefore(guest, other, left, snapshot));
   });
 }
 
 /** @param others that are to be started too, or are being started */
-export function mayStart(guest: GuestFacts, others: readonly GuestFacts[]): boolean {
-  return others.every((other) => orderOf(other) >= orderOf(guest));
+export function mayStart(guest: GuestFacts, others: readonly GuestFacts[], snapshot: Snapshot): boolean {
+  return others.every((other) => !startsBefore(other, guest, others, snapshot));
+}
+
+/** A guest that serves storage starts before its consumers, whatever their `startup` order says. */
+function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], snapshot: Snapshot): boolean {
+  const deeperBy = getDependencyDepth(second, all, snapshot) - getDependencyDepth(first, all, snapshot);
+  return deeperBy === 0 ? orderOf(first) < orderOf(second) : deeperBy > 0;
+}
+
+/** Whether the guest needs a shared storage that no node sees, as is the case until its server has booted. */
+export function lacksSharedStorage(guest: GuestFacts, { storages }: Snapshot): boolean {
+  return listRequiredStorages(guest).some((storage) => {
+    const rows = valueOr(storages, []).filter((row) => row.storage === storage);
+    return rows.length > 0 && rows.every(({ shared, available }) => shared && !available);
+  });
 }
 
 /** Unknown counts as none. */

@@ -2,7 +2,6 @@
 import { serverTasksQuery } from '../../../clients/backup-server.ts';
 import { attempt } from '../../../clients/query.ts';
 import { machineByVmid } from '../../../config/patched-machines.ts';
-import { counted } from '../../../model/amounts.ts';
 import { needsPlace, type GuestFacts } from '../../../model/guest.ts';
 import { known } from '../../../model/reading.ts';
 import type { Snapshot } from '../../../model/snapshot.ts';
@@ -19,14 +18,7 @@ export async function withBackupServers(seen: Snapshot, site: Asking): Promise<S
   return { ...seen, guests: known(await Promise.all(all)) };
 }
 
-/** @returns what would be cut off if this guest went down now, or why that is unknown */
-export async function cutOffIn(guest: GuestFacts, seen: Snapshot, site: Asking): Promise<readonly string[]> {
-  const { serverTasks: tasks } = await serverTasksIn(guest, seen, site);
-  if (tasks?.known === false) return [`it is unknown what its backup server works on: ${tasks.why}`];
-  return tasks === undefined || tasks.value.length === 0 ? [] : [`its backup server works on ${counted(tasks.value.length, 'task')}`];
-}
-
-async function serverTasksIn(guest: GuestFacts, seen: Snapshot, site: Asking): Promise<Pick<GuestFacts, 'serverTasks'>> {
+export async function serverTasksIn(guest: GuestFacts, seen: Snapshot, site: Asking): Promise<Pick<GuestFacts, 'serverTasks'>> {
   if (!mayCutOff(guest, seen, site)) return {};
   const host = guestHost(guest, seen, site.config);
   return { serverTasks: await attempt({ shell: site.ports.shell, host }, serverTasksQuery) };

@@ -29,6 +29,7 @@ import { ShellFailure, type Host, type Shell } from '../../../ports/shell.ts';
 import { withBackupListings } from './backup-listings.ts';
 import { withBackupServers } from './backup-servers.ts';
 import { observeHost } from './observe.ts';
+import { locateStorageServers } from './server-locations.ts';
 import type { Site } from '../../../run/site.ts';
 
 /**
@@ -48,10 +49,12 @@ export async function discover(site: Pick<Site, 'ports' | 'config'>, previous?: 
     attempt(own, lockHolderQuery),
     Promise.all(hostsOf(members).map((host) => observeHost({ shell, host }, site.config, site.ports))),
   ]);
-  const [guests, hosts, running] = await Promise.all([
+  const answering = hostsOf(members).flatMap((host, index) => (nodes[index]?.answered === true ? [{ shell, host }] : []));
+  const [guests, hosts, running, servers] = await Promise.all([
     withReplicas(view, shell, hostsOf(members)),
     withAddresses(nodes, view.cluster, shell, hostsOf(members)).then((all) => withFiles(all, view, shell, hostsOf(members))),
     tasksOf(nodes, tasks, own),
+    locateStorageServers({ ...placesOf(view.cluster), guests: view.guests }, answering, view.macs),
   ]);
   const seen: Snapshot = {
     takenAtMs: clock.now(),
@@ -62,6 +65,7 @@ export async function discover(site: Pick<Site, 'ports' | 'config'>, previous?: 
     storages: guests.storages,
     ha: guests.ha,
     ...placesOf(guests.cluster),
+    ...servers,
     tasks: running,
     ceph,
     lock,

@@ -1,10 +1,11 @@
 /** The steps of one node's turn, before and after its upgrade, and what is done once more when a run is taken up in between. Pure. */
 import type { Config } from '../../../config/schema.ts';
+import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
 import { counted } from '../../../model/amounts.ts';
 import type { KernelTrial, HostFacts } from '../../../model/node.ts';
 import type { Loan } from '../../../model/loan.ts';
 import { emptySet, isEmptySet, type PackageSet } from '../../../model/packages.ts';
-import type { Snapshot } from '../../../model/snapshot.ts';
+import { nodeOf, type Snapshot } from '../../../model/snapshot.ts';
 import { insteadTexts, restartWords, stepId, type NodeBaseline, type Step } from '../../../model/step.ts';
 import { isShutDown, wayFor } from '../../../model/way.ts';
 import { restartBy } from './restart-by.ts';
@@ -168,6 +169,7 @@ export function stepsAgain(
 function whyNotEmpty(name: string, snapshot: Snapshot, config: Config, isSpared: boolean): string | undefined {
   const left = guestsToLeave(snapshot, name, config).filter((guest) => !isSpared || !isShutDown(wayFor(guest, snapshot, config)));
   if (left.length > 0) return 'guests run here again';
+  if (!isSpared && listRemoteConsumersToStop(nodeOf(snapshot, name), snapshot, config).length > 0) return 'guests use its storage again';
   const { uptimeS, services } = answered(snapshot, name);
   const starts = !uptimeS.known || !services.known || startsGuests(uptimeS.value, services.value);
   return starts ? 'it was booted meanwhile and may start guests' : undefined;

@@ -3,9 +3,10 @@
  * before the upgrade only where its packages would cut them off. Pure.
  */
 import type { Config } from '../../../config/schema.ts';
+import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
 import { guestTitle, needsPlace, type GuestFacts } from '../../../model/guest.ts';
 import { bareName, type PackageSet } from '../../../model/packages.ts';
-import type { Snapshot } from '../../../model/snapshot.ts';
+import { nodeOf, type Snapshot } from '../../../model/snapshot.ts';
 import { stepId, type Step } from '../../../model/step.ts';
 import { isShutDown, wayFor } from '../../../model/way.ts';
 import { answered, autostartS, startsGuests } from '../look/node-now.ts';
@@ -22,13 +23,16 @@ export function whyStoppedFirst({ changes }: PackageSet): string | undefined {
   return names.length === 0 ? undefined : `upgrading ${names.join(' and ')} cuts the network of guests`;
 }
 
-/** Those that are shut down for it and run there, or may do so any moment because it has just booted. */
+/** Those that run there, or may do so any moment because it has just booted, and those elsewhere whose disks go down with it. */
 export function guestsShutDown(node: string, snapshot: Snapshot, config: Config): readonly GuestFacts[] {
   const { uptimeS, services } = answered(snapshot, node);
   // The HA manager takes its time, too.
   const starts = uptimeS.known && services.known && (uptimeS.value < autostartS || startsGuests(uptimeS.value, services.value));
   const guests = snapshot.guests.known ? snapshot.guests.value.filter((guest) => guest.node === node && !guest.template) : [];
-  return guests.filter((guest) => (needsPlace(guest) || (starts && startsWithNode(guest))) && isShutDown(wayFor(guest, snapshot, config)));
+  return [
+    ...guests.filter((guest) => (needsPlace(guest) || (starts && startsWithNode(guest))) && isShutDown(wayFor(guest, snapshot, config))),
+    ...listRemoteConsumersToStop(nodeOf(snapshot, node), snapshot, config),
+  ];
 }
 
 function startsWithNode({ ha, config }: GuestFacts): boolean {

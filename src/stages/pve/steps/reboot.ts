@@ -11,6 +11,7 @@ import { ask, askNamed } from '../../../clients/query.ts';
 import { runningProgramsQuery } from '../tools/soft-reboot.ts';
 import { quorumQuery } from '../../../clients/quorum.ts';
 import { stoppingQuery } from '../../../clients/systemd.ts';
+import { identifyGuest, identifyNode } from '../../../gates/dependencies.ts';
 import { guestTitle, needsPlace } from '../../../model/guest.ts';
 import { inWords } from '../../../model/amounts.ts';
 import { conditionOf } from '../../../model/node-condition.ts';
@@ -19,7 +20,7 @@ import { emptySet } from '../../../model/packages.ts';
 import { Pause } from '../../../model/pause.ts';
 import { mapReading, type Reading } from '../../../model/reading.ts';
 import { nodeOf, type Snapshot } from '../../../model/snapshot.ts';
-import { mustLeave } from '../../../model/way.ts';
+import { mustLeave, wayFor } from '../../../model/way.ts';
 import { restartWords, type FastRestart, type RebootStep } from '../../../model/step.ts';
 import { at, atOwn, type Context, type Handler } from '../../../run/context.ts';
 import { migrations } from '../checks/tasks.ts';
@@ -28,7 +29,9 @@ import { JustAsked, momentMs } from '../../../run/this-process.ts';
 import { isPassing, Unseen } from '../../../run/errors-that-pass.ts';
 import { demandNotHeld } from '../../debian/held.ts';
 import { cameBack, renewTrial, trialOn } from './kernel-trial.ts';
+import { readStorageDependencies } from '../look/dependencies.ts';
 import { upNow } from '../look/guest-now.ts';
+import { guestsOn } from '../look/node-now.ts';
 import { restartBy } from '../plan/restart-by.ts';
 import { callOff, loadNext } from './quick-boot.ts';
 import { demandGoingDown, order, wasUpBefore } from './reboot-order.ts';
@@ -49,6 +52,12 @@ export const reboot: Handler<RebootStep, BeforeReboot> = {
     const { host } = nodeOf(seen, node);
     const storages = mapReading(seen.storages, (all) => all.filter((storage) => storage.node === node));
     return { bootId, ...(host.answered ? conditionOf(host.facts, storages) : {}) };
+  },
+  // Quorum, Ceph and whether the node will boot again need the whole cluster: `demandSafe` checks them right before the order.
+  dependencies: ({ node }, _before, context) => {
+    const seen = context.seen();
+    const guests = guestsOn(seen, node).filter((guest) => wayFor(guest, seen, context.site.config) === 'leave');
+    return readStorageDependencies([identifyNode(nodeOf(seen, node)), ...guests.map(identifyGuest)], context);
   },
   run: async (step, { bootId }, context) => {
     const { id, node, trial, by } = step;

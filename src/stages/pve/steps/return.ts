@@ -25,7 +25,7 @@ import {
 } from '../guests/mover.ts';
 import { tripsOf, type GuestTrip } from '../../../run/state.ts';
 import { goesAway } from '../../../model/way.ts';
-import { cutOffIn } from '../look/backup-servers.ts';
+import { assessGuestRestart } from '../look/dependencies.ts';
 import { settling, unsettledAfter, type Settling, type Unsettled } from '../look/ha-settled.ts';
 import { afterRefusal, demandStarts } from '../guests/after-failed-errand.ts';
 import { isUp } from '../look/guest-now.ts';
@@ -48,7 +48,7 @@ import { beginErrand, loanOf, longShutdownMs, underWay } from '../guests/errand.
 import { askHome, askState, noteForgotten } from '../guests/ha-home.ts';
 import { notStartedYet, placesOfServices, servicesBefore } from '../guests/ha-off.ts';
 import { firstErrand, nextLeg, openWayBack } from '../guests/legs.ts';
-import { mayStart } from '../guests/on-node.ts';
+import { lacksSharedStorage, mayStart } from '../guests/on-node.ts';
 import { lackOfRoom } from '../guests/room.ts';
 
 /** A node that has just come back may still be in maintenance or silent for a moment. */
@@ -57,6 +57,8 @@ const patienceMs = 5 * 60_000;
 const lookAgainMs = 30_000;
 /** When an errand that failed is tried again, unless that is at once; see `after-failed-errand.ts`. */
 const askAgainMs = 60_000;
+/** A stopped guest waits this long for the server of its disks. Then its start is attempted, so that Proxmox VE reports the reason. */
+const storageTimeoutMs = 5 * 60_000;
 
 interface Homeward extends Moving<ReturnStep> {
   /** Why guests stay where they are. */
@@ -174,14 +176,18 @@ async function send(open: readonly GuestTrip[], homeward: Homeward): Promise<{ r
   if (context.stop.aborted) return { done: false, seen: 'asked to stop', waiting, toSend: false, hasRoom: false };
   const { limits } = context.site.config;
   const room = mayLeave(step.node, open, snapshot, limits);
-  const free = last.filter(({ guest, mayGoDown }) => mayGoDown !== true && mayBeAsked(guest, homeward));
+  const waitsForStorage = ({ guest, loan }: Away) =>
+    (isOnlyStarted(loan) || loan.kind === 'ha-stopped') &&
+    lacksSharedStorage(guest, snapshot) &&
+    !isHinderedFor(guest.vmid, storageTimeoutMs, homeward);
+  const free = last.filter((one) => one.mayGoDown !== true && mayBeAsked(one.guest, homeward) && !waitsForStorage(one));
   const carried = loansOf(step, context).filter((loan) => open.some(({ vmid }) => vmid === loan.vmid));
   const starting = new Set([...free.map(({ loan }) => loan), ...carried].filter(isOnlyStarted).map(({ vmid }) => vmid));
   const others = guests.filter(({ vmid }) => starting.has(vmid));
   // Those of the node first: guests that made room for them find it at home only when they are gone.
   const due = [...free]
     .sort((a, b) => Number(a.loan.home !== step.node) - Number(b.loan.home !== step.node))
-    .filter(({ guest, loan }) => !isOnlyStarted(loan) || mayStart(guest, others));
+    .filter(({ guest, loan }) => !isOnlyStarted(loan) || mayStart(guest, others, snapshot));
   const sent: UnderWay[] = [];
   for (const one of due) {
     const { guest, loan } = one;
@@ -327,11 +333,12 @@ async function sendHome({ guest, loan }: Away, snapshot: Snapshot, homeward: Hom
   }
   if (leg === 'start' || went === 'started' || guest.node === home) return beginErrand(guest, 'start', guest.node, context);
   const how = travel(guest, snapshot, config, { olderTargets: 'allow', haMaintenance: 'allow', nearlyFull: 'allow' });
+  const verdict = leg === undefined ? await assessGuestRestart(guest, snapshot, context) : undefined;
   const against = [
     ...(how.way === undefined || goesAway(how.way) ? [] : ['its policy does not let it move']),
     ...obstacles(guest, home, snapshot, how),
     ...lackOfRoom(guest, home, snapshot, context),
-    ...(leg === undefined ? await cutOffIn(guest, snapshot, context.site) : []),
+    ...(verdict === undefined || verdict.kind === 'proceed' ? [] : [verdict.why]),
   ];
   if (how.way === 'ha-manager') {
     // Somebody has put it into the manager's hands since it left.

@@ -136,9 +136,13 @@ export async function untilSafe(
   return await untilClear(context, node, against(node, context, what), freshMs, workMs);
 }
 
-/** Whether at the last look only a backup, or other work that ends by itself and may take long, speaks against a reboot of the node. */
-export function isWorkInTheWay(node: string, context: Context): boolean {
-  return slowMs(against(node, context, { reboots: true })(context.seen()).filter(blocks)) > patienceMs;
+/**
+ * Whether the reboot must be cleared before it is prepared: only slow work such as a backup is in its way, or the node would not boot again, in which
+ * case no boot entry may be set.
+ */
+export function needsEarlyClearance(node: string, context: Context): boolean {
+  const blockers = against(node, context, { reboots: true })(context.seen()).filter(blocks);
+  return slowMs(blockers) > patienceMs || blockers.some(({ check: word }) => word === 'next-boot' || word === 'boot-loader');
 }
 
 function against(node: string, context: Context, what: { readonly reboots?: true }): (seen: Snapshot) => readonly Finding[] {

@@ -13,7 +13,7 @@ import { planTrack, reasonToLeave } from '../plan/plan.ts';
 import { judgeReboot } from '../plan/reboot-verdict.ts';
 import { demandMayStop } from '../steps/protect.ts';
 import { at, type Context } from '../../../run/context.ts';
-import { freshMs, isWorkInTheWay, mayMissVotes, untilKnown, untilSafe } from '../steps/until-clear.ts';
+import { freshMs, needsEarlyClearance, mayMissVotes, untilKnown, untilSafe } from '../steps/until-clear.ts';
 import { executeStep } from '../../../run/execute.ts';
 import { emptyAgainForReboot, emptyAgainForUpgrade } from './prepare-again.ts';
 import { minutesMs } from '../../../run/step-limits.ts';
@@ -47,7 +47,8 @@ export async function conductNode(node: string, context: Context, afterPause: bo
   if (earlier !== undefined) await emptyAgainForReboot(node, after, context);
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
   // All else that speaks against it is told by the steps.
-  if (goesDown && isWorkInTheWay(node, context)) await untilSafe(node, context, { reboots: true }, freshMs, await mayWaitMs(node, context));
+  if (goesDown && needsEarlyClearance(node, context))
+    await untilSafe(node, context, { reboots: true }, freshMs, await mayWaitMs(node, context));
   for (const steps of sideBySide(after.steps)) await executeTogether(steps, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   await context.record({

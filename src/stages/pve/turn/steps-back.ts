@@ -25,7 +25,13 @@ function isInTurn({ waves, nodesDone }: RunState): boolean {
 }
 
 export function stepsBackOf(node: string, loans: readonly Loan[]): readonly Step[] {
-  return stepsBack(loans.filter((loan) => ('node' in loan ? loan.node : loan.home) === node && !isBalancer(loan)));
+  return stepsBack(
+    loans.filter((loan) => (('node' in loan ? loan.node : loan.home) === node || isStoppedFor(loan, node)) && !isBalancer(loan)),
+  );
+}
+
+function isStoppedFor(loan: Loan, machine: string): boolean {
+  return loan.kind === 'guest-stopped' && loan.sake === machine;
 }
 
 /** What could not be undone in its node's turn. A pause may have left a guest on its way whose node needs no turn any more: it is followed to its end as well. */
@@ -130,7 +136,9 @@ export function stepsBack(loans: readonly Loan[]): readonly Step[] {
     ...new Set(loans.filter((loan) => loan.kind === kind).map((loan) => ('node' in loan ? loan.node : loan.home))),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
-  const homes = [...new Set(guests.flatMap(nodes))];
+  // A node whose storage other guests wait for comes first.
+  const servesStorage = (node: string) => Number(loans.some((loan) => isStoppedFor(loan, node)));
+  const homes = [...new Set(guests.flatMap(nodes))].sort((one, other) => servesStorage(other) - servesStorage(one));
   const awaited = [...new Set(loans.flatMap((loan) => (loan.kind === 'guard' ? [loan.awaited] : [])))];
   return [
     ...awaited.map((node): Step => ({ id: backId(node, 'guard-off'), kind: 'guard-off', node, why: 'no reboot is watched any more' })),

@@ -1,7 +1,10 @@
 /** What comes before the restart of a device: a backup of its controller's settings, and an idle network. */
-import { Pause } from '../../../model/pause.ts';
+import { assessDisruption, type Dependency } from '../../../gates/disruption.ts';
+import { defined } from '../../../model/defined.ts';
+import { known, type Reading } from '../../../model/reading.ts';
 import type { StageStep } from '../../../model/step.ts';
 import { tooLate, type Context, type StageHandler } from '../../../run/context.ts';
+import { toDisruptionPause } from '../../../run/disruption-gate.ts';
 import { Unseen } from '../../../run/errors-that-pass.ts';
 import { siteNow } from '../../pve/look/site-now.ts';
 import { darkWithout } from '../dark.ts';
@@ -34,15 +37,33 @@ export const calm: StageHandler = {
   late: tooLate('reboot.unsafe', (node) => `${node} was left as it is`, 'see what its controller says, then: proxroll run --stage unifi'),
 };
 
-/** @returns the present network @throws Pause if something important depends on the device; Unseen, ServiceFailed */
-export async function demandHarmless(step: StageStep, context: Context): Promise<Network> {
+/**
+ * Reads the network, and what would be cut off while the device restarts.
+ *
+ * @throws Pause, Unseen, ServiceFailed
+ */
+export async function readNetworkDependency(
+  step: StageStep,
+  context: Context,
+): Promise<{ network: Network; dependency: Reading<Dependency> }> {
   const { controller, id } = controllerOf(step, context);
   const { snapshot } = await siteNow(context);
   const network = await orPause(step, networkNow(controller, snapshot, context.site));
   const { against, mayPass } = darkWithout(id.mac, network, snapshot);
-  if (against === undefined) return network;
-  if (mayPass === true) throw new Unseen(against.why);
-  throw new Pause('reboot.unsafe', { what: `${step.node} was left as it is`, seen: against.why, next: against.lift ?? 'proxroll run' });
+  const outage = against && { why: against.why, fix: against.lift ?? 'restart it by hand', transient: mayPass === true };
+  return { network, dependency: known({ kind: 'network', ...defined({ outage }) }) };
+}
+
+/**
+ * Asks the disruption gate outside of the restart's own attempts.
+ *
+ * @throws Pause if something important depends on the device; Unseen, ServiceFailed
+ */
+export async function demandHarmless(step: StageStep, context: Context): Promise<Network> {
+  const { network, dependency } = await readNetworkDependency(step, context);
+  const verdict = assessDisruption([dependency]);
+  if (verdict.kind === 'proceed') return network;
+  throw verdict.kind === 'wait' ? new Unseen(verdict.why) : toDisruptionPause(step, verdict);
 }
 
 const youngMs = 24 * 3_600_000;

@@ -11,7 +11,7 @@ import { StopAsked } from '../../../run/control.ts';
 import { tooLate, type Context, type StageHandler } from '../../../run/context.ts';
 import { isPassing, Unseen } from '../../../run/errors-that-pass.ts';
 import { limitsOf } from '../../../run/step-limits.ts';
-import { demandHarmless } from './before-restart.ts';
+import { demandHarmless, readNetworkDependency } from './before-restart.ts';
 import { deviceNow, orLater, orPause } from './on-device.ts';
 import { inThisProcess } from '../../../run/this-process.ts';
 
@@ -56,6 +56,11 @@ export const restart: StageHandler = {
     const up = new Set(devices.filter(({ condition }) => condition.is === 'up').map(({ mac }) => mac));
     ordersIn(context).begun.add(step.id);
     return { startedAtS, below: below(device.mac, devices).filter((mac) => up.has(mac)) };
+  },
+  dependencies: async (step, _remembered, context) => {
+    // An earlier process may have sent the order already. `hasFollowed` finds that out, and asks the gate before another one is sent.
+    const mayBeRestarting = step.device?.isAway !== true && !ordersIn(context).begun.has(step.id);
+    return mayBeRestarting ? [] : [(await readNetworkDependency(step, context)).dependency];
   },
   run: async (step, remembered, context) => {
     const before = remembered as unknown as Before;
@@ -130,7 +135,6 @@ export const restart: StageHandler = {
 /** Looks first: it may have restarted since. */
 async function overSsh(step: StageStep, before: Before, context: Context): Promise<void> {
   const { begun, accepted, overSsh: tried } = ordersIn(context);
-  await demandHarmless(step, context);
   const { device, id } = await orPause(step, deviceNow(step, context));
   try {
     const { host, startedAtS } = await enter(step, device, context);

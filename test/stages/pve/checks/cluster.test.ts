@@ -812,12 +812,28 @@ testCheck('storage-servers', [
     'nothing',
   ],
   [
-    'neither does one that may go down, nor one that is stopped there for the reboot',
+    'neither does one that goes down with the node, nor one that is stopped there for the reboot',
     {
-      ...exported('192.0.2.12', onExport(101, 'pve1', ['dies']), onExport(102, 'pve2', ['stops'])),
+      ...exported('192.0.2.12', onExport(101, 'pve2', ['dies']), onExport(102, 'pve2', ['stops'])),
       config: config({ guests: { by_tag: { dies: 'leave', stops: 'shutdown' } } }),
     },
     'nothing',
+  ],
+  [
+    'a stall that the policy leave accepts is still named',
+    { ...exported('192.0.2.12', onExport(101, 'pve1')), config: config({ guests: { default: 'leave' } }) },
+    ['warning', /a guest with disks on it will stand still/, /vm 101 on pve1/, /policy shutdown/],
+  ],
+  [
+    'a server that could not be located stops the run',
+    {
+      snapshot: {
+        ...snapshot({ nodes: three(), guests: [onExport(101, 'pve1')] }),
+        storageServers: { export: '192.0.2.50' },
+        serverLocations: [{ server: '192.0.2.50', addresses: ['192.0.2.50'], unknownBecause: 'pve3: no answer' }],
+      },
+    },
+    ['unknown', /whether storage server 192\.0\.2\.50 is a node or a guest/, /pve3: no answer/],
   ],
   [
     'a node that stays up goes on serving',

@@ -31,9 +31,9 @@ for (const [obligation, left, now] of going)
 test('guests are started in their order, those without one last', () => {
   const all = [last, second, first];
   assert.deepEqual(
-    all.filter((one) => mayStart(one, all)).map(({ vmid }) => vmid),
+    all.filter((one) => mayStart(one, all, snapshot())).map(({ vmid }) => vmid),
     [102],
   );
-  assert.ok(mayStart(second, [last, second]));
-  assert.ok(!mayStart(last, [last, second]));
+  assert.ok(mayStart(second, [last, second], snapshot()));
+  assert.ok(!mayStart(last, [last, second], snapshot()));
 });

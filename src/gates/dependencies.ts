@@ -1,0 +1,97 @@
+/**
+ * The dependency model: which machine provides storage or a quorum vote to which other. It is used to refuse or to order work, and never adds a
+ * machine to what is patched.
+ */
+import { needsPlace, type GuestFacts, type GuestVolume } from '../model/guest.ts';
+import type { NodeFacts } from '../model/node.ts';
+import type { Snapshot } from '../model/snapshot.ts';
+
+/** Everything by which a node, a guest or another machine can be recognised as somebody's server. */
+export interface MachineIdentity {
+  readonly name: string;
+  readonly addresses: readonly string[];
+  /** Set if the machine is a node of the cluster. */
+  readonly node?: string;
+  /** Set if the machine is a guest of the cluster. */
+  readonly vmid?: number;
+}
+
+export type StorageTopology = Pick<Snapshot, 'storageServers' | 'serverLocations' | 'guests'>;
+
+export function identifyNode({ name, address }: Pick<NodeFacts, 'name' | 'address'>): MachineIdentity {
+  return { name, node: name, addresses: address === undefined ? [] : [address] };
+}
+
+export function identifyGuest({ name, vmid }: Pick<GuestFacts, 'name' | 'vmid'>): MachineIdentity {
+  return { name, vmid, addresses: [] };
+}
+
+export function isIpAddress(host: string): boolean {
+  return /^[\d.]+$|:/.test(host);
+}
+
+/** Whether an address or host name means this machine. Names are compared without case and domain. */
+export function refersTo(host: string, { name, addresses }: MachineIdentity): boolean {
+  if (isIpAddress(host)) return addresses.includes(host);
+  if (host === '' || name === '') return false;
+  return addresses.includes(host) || `${host.toLowerCase()}.`.startsWith(`${name.toLowerCase()}.`);
+}
+
+/** Lists the storages of the cluster whose server is this machine. */
+export function listServedStorages(
+  machine: MachineIdentity,
+  { storageServers = {}, serverLocations = [] }: Omit<StorageTopology, 'guests'>,
+): readonly string[] {
+  const located = serverLocations.filter(
+    ({ addresses, node, vmid }) =>
+      (node !== undefined && node === machine.node) ||
+      (vmid !== undefined && vmid === machine.vmid) ||
+      addresses.some((address) => machine.addresses.includes(address)),
+  );
+  return Object.entries(storageServers)
+    .filter(([, server]) => refersTo(server, machine) || located.some((location) => location.server === server))
+    .map(([storage]) => storage);
+}
+
+/** Lists the storages without which a guest stalls. Installation images and detached disks do not count. */
+export function listRequiredStorages({ config }: Pick<GuestFacts, 'config'>): readonly string[] {
+  return config.known ? [...new Set(config.value.volumes.flatMap((volume) => getRequiredStorage(volume) ?? []))] : [];
+}
+
+function getRequiredStorage({ key, use, storage, volume }: GuestVolume): string | undefined {
+  // Proxmox VE mounts network shares below /mnt/pve, and containers often bind a folder from there.
+  if (use === 'bind-mount') return /^\/mnt\/pve\/([^/]+)/.exec(volume)?.[1];
+  return use === 'disk' && !key.startsWith('unused') ? storage : undefined;
+}
+
+/** Lists the guests that may be running and need a storage of this machine. A guest with an unreadable configuration may need any. */
+export function listStorageConsumers(machine: MachineIdentity, cluster: StorageTopology): readonly GuestFacts[] {
+  const served = listServedStorages(machine, cluster);
+  if (served.length === 0 || !cluster.guests.known) return [];
+  return cluster.guests.value.filter(
+    (guest) =>
+      guest.vmid !== machine.vmid &&
+      needsPlace(guest) &&
+      (!guest.config.known || listRequiredStorages(guest).some((storage) => served.includes(storage))),
+  );
+}
+
+/**
+ * Counts how many guests lie between this guest and storage that no guest serves. Guests with a higher number stop earlier and start later.
+ *
+ * @param others the guests that stop or start together with it
+ */
+export function getDependencyDepth(guest: GuestFacts, others: readonly GuestFacts[], cluster: Omit<StorageTopology, 'guests'>): number {
+  const required = listRequiredStorages(guest);
+  const rest = others.filter(({ vmid }) => vmid !== guest.vmid);
+  const providers = rest.filter((other) => listServedStorages(identifyGuest(other), cluster).some((storage) => required.includes(storage)));
+  return Math.max(0, ...providers.map((provider) => 1 + getDependencyDepth(provider, rest, cluster)));
+}
+
+/** Whether the quorum device of the cluster runs on this machine. */
+export function providesQuorumVote(machine: Omit<MachineIdentity, 'name'>, { membership }: Pick<Snapshot, 'membership'>): boolean {
+  if (membership.kind === 'lone' || !membership.quorum.known) return false;
+  const { qdevice } = membership.quorum.value;
+  if (qdevice.kind === 'none') return false;
+  return (qdevice.guest !== undefined && qdevice.guest === machine.vmid) || machine.addresses.some((address) => address === qdevice.host);
+}

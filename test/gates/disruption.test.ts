@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assessDisruption, type Dependency, type DisruptionVerdict } from '../../src/gates/disruption.ts';
+import { known, unknown } from '../../src/model/reading.ts';
+
+const proceed = { kind: 'proceed' } as const;
+const peer = (address: string, answers: boolean) => ({ address, answers });
+
+const cases: readonly (readonly [title: string, Dependency, DisruptionVerdict])[] = [
+  ['allows a storage server that nobody uses', { kind: 'storage', consumers: [] }, proceed],
+  [
+    'refuses a storage server with running consumers',
+    { kind: 'storage', consumers: ['vm 101', 'ct 102'] },
+    { kind: 'refuse', why: 'it serves the disks of vm 101 and ct 102', fix: 'shut those guests down or move their disks' },
+  ],
+  ['allows a quorum device whose vote is not needed', { kind: 'quorum', remainingVotes: 2, requiredVotes: 2 }, proceed],
+  [
+    'waits while the vote of the quorum device is needed',
+    { kind: 'quorum', remainingVotes: 1, requiredVotes: 2 },
+    {
+      kind: 'wait',
+      why: 'it runs the quorum device, and the nodes that answer have 1 vote, 2 are needed',
+      fix: 'bring the missing node back (pvecm status)',
+    },
+  ],
+  [
+    'waits while no node reports quorum',
+    { kind: 'quorum', remainingVotes: 0 },
+    {
+      kind: 'wait',
+      why: 'it runs the quorum device, and the nodes that answer have 0 votes, more are needed',
+      fix: 'bring the missing node back (pvecm status)',
+    },
+  ],
+  ['allows the only name server', { kind: 'dns', peers: [] }, proceed],
+  ['allows a name server while another answers', { kind: 'dns', peers: [peer('192.0.2.2', false), peer('192.0.2.3', true)] }, proceed],
+  [
+    'waits while no other name server answers',
+    { kind: 'dns', peers: [peer('192.0.2.2', false), peer('192.0.2.3', false)] },
+    { kind: 'wait', why: 'no other name server answers (192.0.2.2, 192.0.2.3), and it runs DNS', fix: 'bring another name server back' },
+  ],
+  ['allows an idle backup server', { kind: 'backup-server', runningTasks: 0 }, proceed],
+  [
+    'waits for a busy backup server',
+    { kind: 'backup-server', runningTasks: 2 },
+    { kind: 'wait', why: 'its backup server works on 2 tasks', fix: 'wait until that has ended' },
+  ],
+  ['allows a switch that cuts nothing off', { kind: 'network' }, proceed],
+  [
+    'refuses a switch that splits the cluster',
+    { kind: 'network', outage: { why: 'quorum is lost', fix: 'add a link', transient: false } },
+    { kind: 'refuse', why: 'quorum is lost', fix: 'add a link' },
+  ],
+];
+
+for (const [title, dependency, expected] of cases) test(title, () => assert.deepEqual(assessDisruption([known(dependency)]), expected));
+
+test('allows a machine that provides nothing', () => assert.deepEqual(assessDisruption([]), proceed));
+
+test('does not proceed while a dependency is unknown', () => {
+  assert.deepEqual(assessDisruption([unknown('no answer')]), {
+    kind: 'wait',
+    why: 'it is unknown what depends on it: no answer',
+    fix: 'fix that',
+  });
+});
+
+test('names every objection, and refuses if one of them is lasting', () => {
+  assert.deepEqual(
+    assessDisruption([known({ kind: 'backup-server', runningTasks: 1 }), known({ kind: 'storage', consumers: ['vm 101'] })]),
+    {
+      kind: 'refuse',
+      why: 'its backup server works on 1 task; it serves the disks of vm 101',
+      fix: 'wait until that has ended; shut those guests down or move their disks',
+    },
+  );
+});
