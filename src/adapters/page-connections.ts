@@ -24,7 +24,8 @@ export const defaultLimits: ConnectionLimits = {
 };
 
 interface Connection {
-  readonly socket: Socket;
+  /** The TCP socket, and after the handshake the TLS socket on top of it. */
+  socket: Socket;
   readonly address: string | undefined;
   /** Complete requests that are still being answered. */
   activeRequests: number;
@@ -65,6 +66,12 @@ export class ConnectionTracker {
     });
     setDeadline(connection, this.#limits.requestTimeoutMs);
     return true;
+  }
+
+  /** From now on the connection is closed through its TLS socket. On Node 18, closing only the TCP socket leaves a request pending forever. */
+  upgradeToTls(socket: Socket): void {
+    const connection = this.#connections.get(getKey(socket));
+    if (connection !== undefined) connection.socket = socket;
   }
 
   /** Suspends the deadline while a complete request is answered, which for a live stream has no time limit. */

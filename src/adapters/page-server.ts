@@ -51,6 +51,7 @@ export async function servePage(
         lastAtMs = performance.now();
       });
   });
+  secure.on('secureConnection', (client) => connections.upgradeToTls(client));
   // People type http://, and some leave it away.
   const plain = createPlain(({ headers: { host = '' }, url = '/' }, response) => {
     const isAddress = /^[\w.:[\]-]+$/.test(host) && url.startsWith('/');
