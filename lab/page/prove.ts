@@ -32,8 +32,10 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: Request):
   const power = flat((await told(cluster, insideScript)).stdout);
 
   const anna = visitor(first(cluster), 'anna@pam');
+  const holds = `${await anna.press('/', 'hold')}; ${await anna.press('/', 'unhold')}`;
   await anna.press('/', 'look');
   const approved = await anna.press('/plan', 'approve', 180_000);
+  const partialPlan = await until('the plan for an account with one node', 60_000, () => visitor(first(cluster), 'bob@pve').open('/plan'));
   await tellMust(cluster, soonScript);
   const beganMs = Date.now();
   const answered: number[] = [];
@@ -64,6 +66,11 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: Request):
   const says = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
   const verdicts = [
     verdict('what faces the network reads runs and plans alone, and writes nothing', says(power, /^reads runs; 9 refused; 0 open$/)),
+    verdict('the sandboxed root process sets and ends a hold', says(holds, /^The timer starts nothing .*; The timer starts runs again/)),
+    verdict('an account with one node sees only that node, and cannot start', [
+      ...says(partialPlan, /<b>pve1<\/b>/),
+      ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|<form/g) ?? []),
+    ]),
     verdict('a plan was approved on the page', says(approved, /The timer carries out this plan|The plan is approved/)),
     verdict('the timer carried it out', says(log, /began on pve1 .* by the timer/)),
     ...(nodes === 1
@@ -91,10 +98,14 @@ function flat(text: string): string {
 async function givePvedaemon(cluster: LabCluster, root: string): Promise<void> {
   const source = await readFile(new URL('../../test/page/proxmox-login.ts', import.meta.url), 'utf8');
   const { code } = await transform(source, { loader: 'ts', format: 'esm' });
-  // Like the real one, it lists the guests that exist.
-  const start = `import { readFileSync } from 'node:fs';
-const guests = Object.keys(JSON.parse(readFileSync('/etc/pve/.vmlist', 'utf8')).ids ?? {}).map((vmid) => ({ vmid: Number(vmid) }));
-await proxmoxLogin({ accounts: { 'anna@pam': { '/': administrator } }, guests, port: 85 });`;
+  // The guests are read for each request, because /etc/pve may be mounted later than this starts.
+  const start = `import { existsSync, readFileSync } from 'node:fs';
+const readIds = () => (existsSync('/etc/pve/.vmlist') ? JSON.parse(readFileSync('/etc/pve/.vmlist', 'utf8')).ids : undefined) ?? {};
+await proxmoxLogin({
+  accounts: { 'anna@pam': { '/': administrator }, 'bob@pve': { '/nodes/pve1': administrator } },
+  get guests() { return Object.keys(readIds()).map((vmid) => ({ vmid: Number(vmid) })); },
+  port: 85,
+});`;
   await writeFile(join(root, 'usr/local/lib/pvedaemon.mjs'), `${code}\n${start}\n`);
   await tellMust(
     cluster,

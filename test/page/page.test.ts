@@ -8,6 +8,7 @@ import { entriesOf, plan, untilFinished, untilPaused, untilReboot } from '../rep
 import { runAxe } from '../report/axe.ts';
 import { aPage, writeRun, type APage } from './a-page.ts';
 import { launchBrowser, logIn, openTab } from './browser.ts';
+import { administrator, noAccess, type Acl } from './proxmox-login.ts';
 
 const skip = without('chromium');
 let shared: Browser | undefined;
@@ -115,5 +116,18 @@ test('every view must be readable for everybody, on a phone in the dark and on a
     await judge('/plan');
     page.skip(3 * 3_600_000);
     await judge('/');
+  });
+});
+
+test('replaces an open page with the partial view when a guest is hidden from the account', { skip }, async () => {
+  const accounts: Record<string, Acl> = { 'eve@pve': { '/': administrator } };
+  const page = await aPage(entriesOf(untilPaused), { accounts });
+  await opened({ ...page, cookie: () => page.cookie('eve@pve') }, async (tab) => {
+    await waitForText(tab, '#events', 'vm 101 (db)');
+    accounts['eve@pve'] = { '/': administrator, '/vms/101': noAccess };
+    page.skip(30_000);
+    await waitForText(tab, '#now h1', 'The run is paused');
+    assert.doesNotMatch(await tab.content(), /vm 101/);
+    assert.deepEqual((await runAxe(tab)).violations, []);
   });
 });

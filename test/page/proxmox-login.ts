@@ -74,6 +74,7 @@ export function answerApi(acl: Acl, guests: readonly Guest[], url: string): unkn
 interface Options {
   /** It is read for every request, so a test can change it. root@pam always exists. */
   readonly accounts?: Accounts | undefined;
+  /** It is also read for every request. */
   readonly guests?: readonly Guest[];
   readonly wrongTicketMs?: number;
   /** The real pvedaemon listens on port 85. */
@@ -81,7 +82,7 @@ interface Options {
 }
 
 export async function proxmoxLogin(options: Options = {}): Promise<{ readonly api: string; close(): void }> {
-  const { accounts = {}, guests = [], wrongTicketMs = 3000, port = 0 } = options;
+  const { accounts = {}, wrongTicketMs = 3000, port = 0 } = options;
   const server = createServer((request, response) => {
     const cookie = /(?:^|; )PVEAuthCookie=([^;]*)/.exec(request.headers.cookie ?? '')?.[1];
     // Like Perl's uri_unescape, this gives one character for each byte.
@@ -91,7 +92,7 @@ export async function proxmoxLogin(options: Options = {}): Promise<{ readonly ap
     if (cookie === undefined) return void response.writeHead(401, 'No ticket').end();
     if (acl === undefined || signature !== 'SIGNATURE==')
       return void setTimeout(() => response.writeHead(401, 'Authentication failed!').end(), wrongTicketMs);
-    const data = answerApi(acl, guests, request.url ?? '');
+    const data = answerApi(acl, options.guests ?? [], request.url ?? '');
     response.writeHead(data === undefined ? 501 : 200, { 'content-type': 'application/json;charset=UTF-8' }).end(JSON.stringify({ data }));
   });
   await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve));
