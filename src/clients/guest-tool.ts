@@ -111,3 +111,9 @@ export function guestRefusalOf(log: string): GuestRefusal {
 export function wasNeverAsked(log: string): boolean {
   return /cluster not ready - no quorum|can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked/.test(log);
 }
+
+/** Whether the log of a failed start blames the node: its quorum, a lock, a storage, a bridge, a device, a hookscript or its memory. */
+export function namesHostProblem(log: string): boolean {
+  const ofHost = /storage '|bridge '|Device \S{1,200} does not exist|hookscript error|Cannot allocate memory/;
+  return wasNeverAsked(log) || ofHost.test(log);
+}

@@ -1,4 +1,5 @@
 /** Decides whether a guest may be rolled back to its snapshot without asking. A rollback discards everything written since. */
+import type { GuestKind } from '../model/guest.ts';
 import type { PauseCode } from '../model/pause.ts';
 
 /** How long a guest may have been serving since its snapshot. */
@@ -51,4 +52,16 @@ const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete
 /** Whether the failure is damage that the upgrade did, which the old packages would repair. */
 export function isCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: GuestFailure): boolean {
   return hasUpgradeStarted && !isVerified && damageCodes.includes(code);
+}
+
+export interface StartFailure {
+  readonly kind: GuestKind;
+  /** The error names something of the node, such as a storage, a bridge or quorum. */
+  readonly namesHostProblem: boolean;
+  readonly areStoragesActive: boolean;
+}
+
+/** Starting a container runs its init system and reads its release. Starting a VM only launches QEMU, whatever is installed inside. */
+export function isStartFailureCausedByUpgrade({ kind, namesHostProblem, areStoragesActive }: StartFailure): boolean {
+  return kind === 'lxc' && !namesHostProblem && areStoragesActive;
 }

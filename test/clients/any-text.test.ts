@@ -37,7 +37,7 @@ const calls: Readonly<Record<string, Arguments>> = {
     text,
   ]),
   ...same(
-    'endOfLog repairCommands packagesHalfDone packagesInMess propertiesIn wasKilled wasNeverAsked withoutMark withoutNumbers',
+    'endOfLog namesHostProblem repairCommands packagesHalfDone packagesInMess propertiesIn wasKilled wasNeverAsked withoutMark withoutNumbers',
     (text) => [text],
   ),
   ...same('complaintsIn packageCauses packageUnderWay strangeLine', (text) => [linesOf(text)]),

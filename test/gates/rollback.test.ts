@@ -1,6 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decideRollback, isCausedByUpgrade, type RollbackFacts, type RollbackRefusal } from '../../src/gates/rollback.ts';
+import {
+  decideRollback,
+  isCausedByUpgrade,
+  isStartFailureCausedByUpgrade,
+  type RollbackFacts,
+  type RollbackRefusal,
+} from '../../src/gates/rollback.ts';
 import { pauseCodes } from '../../src/model/pause.ts';
 
 const prompt: RollbackFacts = {
@@ -46,4 +52,12 @@ test('does not blame an upgrade that never started', () => {
 
 test('does not blame the upgrade for a failure after the guest was verified', () => {
   assert.equal(isCausedByUpgrade({ code: 'rejoin.deadline', hasUpgradeStarted: true, isVerified: true }), false);
+});
+
+test('blames the upgrade for a failed start only in a container whose node has no known problem', () => {
+  const container = { kind: 'lxc', namesHostProblem: false, areStoragesActive: true } as const;
+  assert.equal(isStartFailureCausedByUpgrade(container), true);
+  assert.equal(isStartFailureCausedByUpgrade({ ...container, kind: 'qemu' }), false);
+  assert.equal(isStartFailureCausedByUpgrade({ ...container, namesHostProblem: true }), false);
+  assert.equal(isStartFailureCausedByUpgrade({ ...container, areStoragesActive: false }), false);
 });

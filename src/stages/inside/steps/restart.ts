@@ -18,6 +18,7 @@ import { orderStart, shutdownS, upForS } from './node-tool.ts';
 import { readRestartReasons } from '../restart-due.ts';
 import { notedAtLook, onMachine, onItsNode } from './on-machine.ts';
 import { askRollbackGate, getSnapshotAgeMs } from './rollback-facts.ts';
+import { judgeStartFailure } from './start-failure.ts';
 
 function unitFor({ guest }: StageStep, context: Context): string {
   return guestUnit(guest?.vmid ?? 0, context.state().run, 0);
@@ -92,12 +93,7 @@ async function afterToolGaveUp(
   const upS = await upForS(on, guest);
   if (upS === undefined) {
     if (start.kind !== 'absent') await dropJob(on, unit, start.kind);
-    if (start.kind === 'failed')
-      throw new Pause('reboot.deadline', {
-        what: `${step.node} was shut down for its restart and does not start`,
-        seen: start.cause,
-        next: `see its tasks in Proxmox VE, and start it by hand on ${on.host.name}`,
-      });
+    if (start.kind === 'failed') throw await judgeStartFailure(step, start, context);
     await orderStart(on, unit, guest);
     return { yes: false, seen: 'it went down late, and is started' };
   }
