@@ -3,6 +3,7 @@
  * journal of the run, and names the first moment at which it was broken.
  */
 import { admittedFirst } from './invariants/admission.ts';
+import { restartedAnswer } from './invariants/answering.ts';
 import { boundsKept } from './invariants/bounds.ts';
 import { certificatesKept } from './invariants/certificates.ts';
 import { briefly } from './invariants/downtime.ts';
@@ -47,6 +48,7 @@ export const invariants: readonly Invariant[] = [
   { number: 21, name: 'nothing changes without admission', broken: admittedFirst },
   { number: 22, name: 'no stale rollback', broken: noStaleRollback },
   { number: 23, name: 'no running guest loses its storage', broken: storageKept },
+  { number: 24, name: 'a successful run leaves what it restarted answering', broken: restartedAnswer },
 ];
 
 /** Every broken one, in a line. */

@@ -56,8 +56,11 @@ export function pagesOf(world: Cluster, ownNode: string): (request: HttpRequest)
   };
 }
 
+/** A guest that is still booting answers on no port. */
 function machineAt(world: Cluster, address: string): SimNode | undefined {
-  return world.guests.all.find(({ inside, up, hangs }) => up && !hangs && inside?.address === address)?.inside;
+  const guest = world.guests.all.find(({ inside, up, hangs }) => up && !hangs && inside?.address === address);
+  const isBooting = guest !== undefined && world.timers.now() - guest.startedAtMs < (guest.spec.inside?.answersAfterMs ?? 0);
+  return isBooting ? undefined : guest?.inside;
 }
 
 function fail({ host, port }: Server, why: string): never {

@@ -53,6 +53,19 @@ const blindReboot = (real: NodeHandlers): Partial<NodeHandlers> => ({
 
 export const plantedBugs: readonly PlantedBug[] = [
   {
+    invariant: 24,
+    bug: 'a running VM counts as one whose guest agent answers',
+    scenario: `${three}guests: { 102: { storage: local, config: { agent: '1' }, inside: { answers-after: 3h } } }
+config: { guests: { default: shutdown } }`,
+    ports: (real) => ({
+      ...real,
+      shell: {
+        ...real.shell,
+        run: (host, command) => real.shell.run(host, command.argv[1] === 'agent' ? { ...command, argv: ['qm', 'status', '102'] } : command),
+      },
+    }),
+  },
+  {
     invariant: 23,
     bug: 'the guest behind the address of a storage server is not looked for',
     scenario: `${three}storages: { tank: { type: nfs, served-by: 110 } }

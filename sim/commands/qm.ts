@@ -13,6 +13,8 @@ export function qm(process: Process): number | Promise<number> {
   if (down !== undefined) return down;
   const words = wordsOf(process.argv);
   switch (words.verb) {
+    case 'agent':
+      return pingAgent(process, words);
     case 'set':
       return set(process, words);
     case 'status':
@@ -46,6 +48,17 @@ export function qm(process: Process): number | Promise<number> {
     default:
       return process.fail(255, `ERROR: unknown command 'qm ${words.verb}'`);
   }
+}
+
+/** `qm agent VMID ping` (recorded as `qm-agent-ping-`). */
+function pingAgent(process: Process, { operands: [vmid] }: GuestWords): number {
+  const guest = ownGuest(process, 'qemu', vmid);
+  if (guest === undefined) return 2;
+  if (!/(^|,|=)1/.test(guest.configLines['agent'] ?? '')) return process.fail(255, 'No QEMU guest agent configured');
+  if (!guest.up) return process.fail(2, `VM ${guest.vmid} is not running`);
+  const isBooting = process.world.timers.now() - guest.startedAtMs < (guest.spec.inside?.answersAfterMs ?? 0);
+  const answers = guest.inside !== undefined && guest.inside.power !== 'stopping' && !guest.hangs && !isBooting;
+  return answers ? 0 : process.fail(255, 'QEMU guest agent is not running');
 }
 
 /** Takes settings, and tells them (recorded as `qm-set-agent-running`). */

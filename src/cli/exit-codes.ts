@@ -42,7 +42,8 @@ export const explainedExits: Readonly<Record<keyof typeof Exit, Explained>> = {
     fix: 'Wait for its end: `proxroll status --follow` on the node that is named.',
   },
   incomplete: {
-    means: 'The run finished, but a guest, machine, network device or certificate failed. All others are done.',
+    means:
+      'The run finished, but a guest, machine, network device or certificate failed, or something that it touched does not answer at the end.',
     fix: '`proxroll status` names it with the reason. The next run tries it again.',
   },
 };

@@ -1,5 +1,6 @@
 /** How a run ended, told to a person and to the shell. */
 import { holdLine } from '../model/hold.ts';
+import { isIncomplete } from '../gates/recovery.ts';
 import { findingsText } from '../report/findings.ts';
 import { statusJson, statusText } from '../report/status.ts';
 import type { RunState } from '../run/state.ts';
@@ -32,8 +33,8 @@ export function exitOf(outcome: Outcome): ExitCode {
   }
 }
 
-export function exitOfFinished({ nodesDone }: Pick<RunState, 'nodesDone'>): ExitCode {
-  return nodesDone.some(({ failed }) => failed === true) ? Exit.incomplete : Exit.ok;
+export function exitOfFinished(state: Pick<RunState, 'nodesDone' | 'unhealthy'>): ExitCode {
+  return isIncomplete(state) ? Exit.incomplete : Exit.ok;
 }
 
 /** Writes the answer to stdout. */

@@ -2,6 +2,7 @@
 import type { Finding } from './finding.ts';
 import type { NamedGuest } from './guest.ts';
 import type { GuestsAfter } from './guests-after.ts';
+import type { GuestBaseline, HealthProblem } from './health.ts';
 import type { Loan } from './loan.ts';
 import type { PauseCode, PauseReason } from './pause.ts';
 import type { Plan } from './plan.ts';
@@ -70,6 +71,8 @@ export type RunEvent =
   | { readonly type: 'loan.taken'; readonly loan: Loan }
   /** `gone`: the guest does not exist any more. */
   | { readonly type: 'loan.returned'; readonly loan: Loan; readonly detail?: string; readonly gone?: true }
+  /** What answered in the guests before the turn of this node or machine restarted them. */
+  | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestBaseline[] }
   /** Written before the guest is moved, stopped or started. */
   | (NamedGuest & {
       readonly type: 'guest.leaving';
@@ -127,8 +130,14 @@ export type RunEvent =
       readonly by?: string;
       readonly votes?: Votes;
     })
-  /** `after`: where guests are at the end. */
-  | { readonly type: 'run.finished'; readonly patched: readonly string[]; readonly left: readonly string[]; readonly after?: GuestsAfter }
+  /** `after`: where guests are at the end. `unhealthy`: what the last health check found, if anything. */
+  | {
+      readonly type: 'run.finished';
+      readonly patched: readonly string[];
+      readonly left: readonly string[];
+      readonly after?: GuestsAfter;
+      readonly unhealthy?: readonly HealthProblem[];
+    }
   /** `refused`: nobody cancelled the run, but the admission gate refused its plan for this reason. */
   | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string; readonly refused?: string };
 

@@ -1,4 +1,5 @@
 /** Guests that are not where the plan had them at the end of a run, and those that still run an old QEMU. */
+import { formatHealthProblem, type HealthProblem } from './health.ts';
 import type { Loan } from './loan.ts';
 
 export interface GuestsAfter {
@@ -8,6 +9,8 @@ export interface GuestsAfter {
   readonly oldQemu: readonly { readonly vmid: number; readonly title: string; readonly on: string }[];
   /** Nodes that do not answer at the end. */
   readonly silent?: readonly { readonly node: string; readonly why: string }[];
+  /** Machines that are not known to be down, but do not answer as they did before the run. */
+  readonly unresponsive?: readonly HealthProblem[];
   /** Why some of it could not be seen. */
   readonly unseen?: string;
 }
@@ -18,18 +21,20 @@ export interface GuestElsewhere {
   /** Missing when it is gone. */
   readonly on?: string;
   readonly planned: string;
+  readonly stopped?: true;
   readonly why: string;
 }
 
 export const keptByManager = 'the HA manager has it there';
 
 /** What a person should look at, without guests whose temporary changes are reported already. */
-export function afterTexts({ elsewhere, silent = [], unseen }: GuestsAfter, loans: readonly Loan[]): readonly string[] {
+export function afterTexts({ elsewhere, silent = [], unresponsive = [], unseen }: GuestsAfter, loans: readonly Loan[]): readonly string[] {
   const onLoan = new Set(loans.flatMap((loan) => ('vmid' in loan ? [loan.vmid] : [])));
   const ours = elsewhere.filter(({ vmid, why }) => !onLoan.has(vmid) && why !== keptByManager);
   return [
     ...ours.map((guest) => `${guest.title} is ${elsewhereText(guest)}`),
     ...silent.map(({ node, why }) => `${node}: ${silentText(why)}`),
+    ...unresponsive.map(formatHealthProblem),
     ...(unseen === undefined ? [] : [`some guests could not be checked: ${unseen}`]),
   ];
 }

@@ -23,6 +23,7 @@ const kindsOfPause = {
   'drain.refused': { stuck: true },
   'drain.deadline': { stuck: true },
   'guest.lost': {},
+  'guest.unresponsive': {},
   'protect.failed': {},
   'upgrade.failed': {},
   'upgrade.deadline': {},
@@ -67,7 +68,7 @@ export interface PauseReason {
   readonly next: string;
   /** Kernel errors, if they are the reason: resuming accepts them. */
   readonly kernelErrors?: readonly string[];
-  /** Guests that should have started with their node, by vmid, if they are the reason: resuming accepts it. */
+  /** Guests that do not run or answer after their node's turn, by vmid, if they are the reason: resuming accepts it. */
   readonly guestsDown?: readonly number[];
 }
 

@@ -1,4 +1,5 @@
 /** The first view. In this order: is anything down, can it wait, what happened, and what is there to do? */
+import { isIncomplete } from '../gates/recovery.ts';
 import { counted } from '../model/amounts.ts';
 import { afterTexts } from '../model/guests-after.ts';
 import { countSecurity } from '../model/packages.ts';
@@ -184,7 +185,7 @@ function elsewhere({ root }: Seen): Markup {
 
 function over(state: RunState, seen: Seen, person: Viewer): Markup {
   const { run, phase, cluster, lastAtMs, warnings, after, loans } = state;
-  const hasFailed = state.nodesDone.some(({ failed }) => failed === true);
+  const hasFailed = isIncomplete(state);
   const todo = [
     ...warnings.map(({ subject, what, next }) => `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`),
     ...(after === undefined ? [] : afterTexts(after, loans)),

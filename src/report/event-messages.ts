@@ -1,4 +1,5 @@
 /** Which events are worth a message, and what it says: what happened to which machine, what was not done and why, what is next. */
+import { isIncomplete } from '../gates/recovery.ts';
 import { counted, durationText, inWords } from '../model/amounts.ts';
 import type { Entry } from '../model/event.ts';
 import { blocks, type Finding } from '../model/finding.ts';
@@ -40,7 +41,7 @@ export function messageOf({ event, at }: Entry, state: RunState): Message | unde
         ),
       };
     case 'run.finished': {
-      const hasFailed = state.nodesDone.some((done) => done.failed === true);
+      const hasFailed = isIncomplete(state);
       return {
         ...about(state, at),
         kind: 'finished',
@@ -72,6 +73,7 @@ export function messageOf({ event, at }: Entry, state: RunState): Message | unde
       };
     case 'run.resumed':
       return rebootAfterPause(state, at);
+    case 'guests.probed':
     case 'run.began':
     case 'steps.planned':
     case 'step.retried':

@@ -48,6 +48,11 @@ export const explainedPauses: Readonly<Record<PauseCode, Explained>> = {
     fix: 'Find it (`qm status VMID`, `pct status VMID`), read its task log, and start it. If it may stay down, just resume.',
     more: 'A VM may have arrived `paused` after a migration with problems. If it does not start on a patched node, the new kernel may lack the driver of a device: nodes that would get the same packages wait.',
   },
+  'guest.unresponsive': {
+    means: 'A guest that the run restarted does not answer as it did before. No other node is touched.',
+    fix: 'Check its console and bring it back, then resume. If it may stay as it is, just resume: that accepts it for the rest of the run.',
+    more: 'Its guest agent and its `checks` count if they answered before the restart. The run waits for them as long as `deadlines.rejoin` says.',
+  },
   'protect.failed': {
     means: 'Ceph did not accept or release `noout` for the host, or says that its OSDs cannot be stopped. The node has not rebooted.',
     fix: '`ceph -s`, and let it heal. A pool whose `size` equals its `min_size` cannot spare a host: `ceph osd pool ls detail`.',

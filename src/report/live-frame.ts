@@ -10,6 +10,7 @@ import { nodeRows, type NodeRow } from './node-rows.ts';
 import { cut, wrapped } from './paragraph.ts';
 import { endText, progressOf, progressText, waitText } from './progress.ts';
 import { machineWord, resultOf, stepText } from './result.ts';
+import { getRunHue } from './status.ts';
 import { painter, type Hue, type Paint } from './terminal.ts';
 import { displayWidth, padToWidth } from './text-width.ts';
 
@@ -68,7 +69,7 @@ function wholeLines(state: RunState, rows: readonly NodeRow[], nowMs: number, ea
 
 function headline(state: RunState, nowMs: number, width: number, paint: Paint): string {
   const over = state.phase !== 'running';
-  const hue: Hue = state.phase === 'paused' ? 'red' : state.phase === 'finished' ? 'green' : 'bold';
+  const hue = getRunHue(state);
   const took = stopWatch(workedMs(state.beganAtMs, over ? state.lastAtMs : nowMs, state.pauses));
   return paint(
     hue,

@@ -12,7 +12,7 @@ import { displayWidth, padToWidth } from './text-width.ts';
 
 export function reportText(report: RunReport, { width, colour }: TextOptions): string {
   const paint = painter(colour);
-  const hue = report.phase === 'finished' ? 'green' : report.phase === 'running' ? 'yellow' : 'red';
+  const hue = report.phase === 'finished' && report.incomplete !== true ? 'green' : report.phase === 'running' ? 'yellow' : 'red';
   const { paused, down } = report;
   const parts: readonly Omit<Section, 'id'>[] = [
     ...urgentSections(report),

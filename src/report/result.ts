@@ -137,7 +137,10 @@ export function outcomeText(state: RunState): string {
     case 'finished': {
       const failed = rows.flatMap(({ done }) => (done?.failed === true ? [done.node] : []));
       const failures = failed.length === 0 ? [] : [`${failed.length > 3 ? counted(failed.length, 'machine') : inWords(failed)} failed`];
-      const texts = [...failures, ...patchedTexts(rows, state)];
+      const others = (state.unhealthy ?? []).map(({ subject }) => subject).filter((subject) => !failed.includes(subject));
+      const unhealthy =
+        others.length === 0 ? [] : [`${others.length > 3 ? counted(others.length, 'machine') : inWords(others)} not healthy`];
+      const texts = [...failures, ...unhealthy, ...patchedTexts(rows, state)];
       if (texts.length > 0) return texts.join(', ');
       const reasons = [...(state.plan?.left ?? []).map(({ why }) => why), ...state.nodesDone.flatMap(({ left }) => left)];
       return reasons.every(isSettled) ? 'nothing to do' : 'nothing was patched';

@@ -2,6 +2,7 @@
  * All that a run has to tell, as plain data: text, JSON and the page are made from it. It is a function of the journal, of the runs before
  * it and of nothing else, so it can be made again at any time.
  */
+import { isIncomplete } from '../gates/recovery.ts';
 import { defined } from '../model/defined.ts';
 import type { Entry } from '../model/event.ts';
 import type { Finding } from '../model/finding.ts';
@@ -55,6 +56,8 @@ export interface RunReport {
   readonly guests: readonly GuestWays[];
   /** Guests that are not where the plan had them, or still run an old QEMU, at the end of a finished run. */
   readonly after?: GuestsAfter;
+  /** A machine failed, or something was not healthy at the end. */
+  readonly incomplete?: true;
   readonly findings: readonly Finding[];
   readonly warnings: RunState['warnings'];
   readonly loans: readonly LoanRecord[];
@@ -159,6 +162,7 @@ export function runReport(entries: readonly Entry[], earlier: readonly RunState[
     orphaned: spans.orphaned,
     guests,
     ...defined({ after: state.after }),
+    ...(isIncomplete(state) ? { incomplete: true as const } : {}),
     findings: state.findings,
     warnings: state.warnings,
     loans,

@@ -66,11 +66,12 @@ function ifAny(table: Table): readonly Table[] {
 
 /** First what a person may have to act on. */
 export function urgentSections(report: RunReport): readonly Section[] {
-  const { elsewhere = [], oldQemu = [], silent = [], unseen } = report.after ?? {};
+  const { elsewhere = [], oldQemu = [], silent = [], unresponsive = [], unseen } = report.after ?? {};
   const guests = [
     ...elsewhere.map((guest) => ({ subject: guest.title, why: elsewhereText(guest) })),
     ...oldQemu.map((guest) => ({ subject: guest.title, why: oldQemuText(guest) })),
     ...silent.map(({ node, why }) => ({ subject: node, why: silentText(why) })),
+    ...unresponsive.map(({ subject, problem }) => ({ subject, why: problem })),
     ...(unseen === undefined ? [] : [{ subject: 'not seen', why: unseen }]),
   ];
   const section = (id: string, title: string, caption: string, rows: readonly Undone[]): Section => ({

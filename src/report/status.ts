@@ -1,4 +1,6 @@
 /** Where a run is, or how it ended: what `proxroll status` prints, and `proxroll run` at its end. */
+import { isIncomplete } from '../gates/recovery.ts';
+import { formatHealthProblem } from '../model/health.ts';
 import { counted, durationText } from '../model/amounts.ts';
 import { oneLine } from '../model/foreign.ts';
 import { isSettled } from '../model/plan.ts';
@@ -41,7 +43,7 @@ export function statusText(
   const headline = earlier === 'lost' ? lostText(state) : headlineText(state, nowMs);
   const again = state.resumes === 0 ? '' : `, resumed ${state.resumes === 1 ? 'once' : `${state.resumes} times`}`;
   return [
-    ...hanging('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) => paint(hueOf(state), line)),
+    ...hanging('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) => paint(getRunHue(state), line)),
     ...hanging('  ', `${originText(state)}${again}`, width),
     ...(earlier === 'lost' || state.phase !== 'running' || rows.length === 0 ? [] : progressLines(state, rows, nowMs, earlier, width)),
     ...(rows.length === 0 ? [] : ['']),
@@ -87,12 +89,17 @@ function progressLines(
 /** Machines that needed nothing, and guests that did not run meanwhile, in a sentence each. */
 function settledLines(state: RunState, width: number): readonly string[] {
   const settled = state.plan === undefined ? '' : settledText(state.plan);
-  const texts = [...(settled === '' ? [] : [settled]), ...(isOver(state) ? downTexts(state) : [])];
+  const texts = [
+    ...(settled === '' ? [] : [settled]),
+    ...(isOver(state) ? downTexts(state) : []),
+    ...(state.unhealthy ?? []).map(formatHealthProblem),
+  ];
   return texts.length === 0 ? [] : ['', ...texts.flatMap((text) => hanging('', text, width))];
 }
 
-function hueOf({ phase }: RunState): Hue {
-  return phase === 'paused' ? 'red' : phase === 'finished' ? 'green' : 'bold';
+export function getRunHue(state: RunState): Hue {
+  if (state.phase === 'finished') return isIncomplete(state) ? 'red' : 'green';
+  return state.phase === 'paused' ? 'red' : 'bold';
 }
 
 function rowText(row: NodeRow, state: RunState, nowMs: number): string {
@@ -161,5 +168,6 @@ export function statusJson(state: RunState, nowMs?: number, earlier: readonly Ru
     })),
     loans: loansJson(state),
     warnings: state.warnings,
+    ...(state.unhealthy === undefined ? {} : { unhealthy: state.unhealthy }),
   };
 }

@@ -2,13 +2,14 @@
  * One line for each event. The service's log, `status`, `history`
  * and the golden logs of the tests are these very lines.
  */
+import type { GuestBaseline } from '../model/health.ts';
 import { afterTexts, remarkTexts } from '../model/guests-after.ts';
 import type { GuestErrand, RunEvent, Wave } from '../model/event.ts';
 import { stepWord, type Step } from '../model/step.ts';
 import type { Plan } from '../model/plan.ts';
 import type { RunState } from '../run/state.ts';
 import { loanName } from '../model/loan.ts';
-import { durationText, counted } from '../model/amounts.ts';
+import { durationText, counted, inWords } from '../model/amounts.ts';
 import { oneLine } from '../model/foreign.ts';
 import { downTexts } from './down-times.ts';
 import { remainingText, resultAtEnd, resultText } from './result.ts';
@@ -59,6 +60,10 @@ export function prioritised({ level, text }: TranscriptLine): string {
   return `<${priority[level]}>${text}`;
 }
 
+function baselineText({ title, probes }: GuestBaseline): string {
+  return probes.length === 0 ? `${title} does not answer, and will not be waited for` : `${title} answers on ${inWords(probes)}`;
+}
+
 function lineOf(event: RunEvent, state: RunState): TranscriptLine {
   switch (event.type) {
     case 'run.began':
@@ -82,6 +87,8 @@ function lineOf(event: RunEvent, state: RunState): TranscriptLine {
       return info(`temporary: ${loanName(event.loan)}`);
     case 'loan.returned':
       return info(`undone: ${loanName(event.loan)}${inBrackets(event.detail)}`);
+    case 'guests.probed':
+      return info(`${event.turn}: before their restart: ${event.guests.map(baselineText).join('; ')}`);
     case 'guest.leaving':
       return info(`${event.title}: ${errandText(event)}`);
     case 'guest.arrived':
@@ -114,7 +121,10 @@ function lineOf(event: RunEvent, state: RunState): TranscriptLine {
       const results = [patched, ...downTexts(state)].join('; ');
       const text = `run finished: ${results}${remainingText(event.left)}${remarks.length === 0 ? '' : `; good to know: ${remarks.join('; ')}`}`;
       // What could not be patched has been said; guests that are not as they were want a look.
-      const odd = state.loans.length > 0 || (event.after !== undefined && afterTexts(event.after, state.loans).length > 0);
+      const odd =
+        event.unhealthy !== undefined ||
+        state.loans.length > 0 ||
+        (event.after !== undefined && afterTexts(event.after, state.loans).length > 0);
       return odd ? warning(text) : info(text);
     }
     case 'run.abandoned':

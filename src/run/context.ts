@@ -38,7 +38,7 @@ export interface Context {
 const aheadMs = 5000;
 
 /** These events report what was over before the look began, so they do not outdate it. */
-const confirming: readonly RunEvent['type'][] = ['guest.arrived', 'loan.returned', 'step.done', 'node.done'];
+const confirming: readonly RunEvent['type'][] = ['guests.probed', 'guest.arrived', 'loan.returned', 'step.done', 'node.done'];
 
 export type EventListener = (entry: Entry, state: RunState) => void;
 

@@ -12,6 +12,7 @@ import { scheduleAroundNodes } from './before-nodes.ts';
 import type { Context } from './context.ts';
 import { everyMachine, isOver, machineStep } from './every-machine.ts';
 import { orLeftOut } from './failures.ts';
+import { checkFinalHealth } from './final-check.ts';
 import { putBackLoans } from './put-back.ts';
 import type { Site, Stage } from './site.ts';
 import { takesNewPackages, type NodeDone } from './state.ts';
@@ -128,7 +129,7 @@ function wasWorkedOn({ packages, rebooted, stage, failed }: NodeDone): boolean {
 }
 
 export async function endingOf(context: Context): Promise<EventOf<'run.finished'>> {
-  const after = await context.site.stages.nodes.guestsAfter(context);
+  const { after, unhealthy } = await checkFinalHealth(context);
   const { loans, nodesDone, plan } = context.state();
   return {
     patched: nodesDone.filter(wasWorkedOn).map((done) => done.node),
@@ -139,5 +140,6 @@ export async function endingOf(context: Context): Promise<EventOf<'run.finished'
       ...(after === undefined ? [] : afterTexts(after, loans)),
     ],
     ...defined({ after }),
+    ...(unhealthy.length === 0 ? {} : { unhealthy }),
   };
 }

@@ -2,6 +2,7 @@
  * Figures for monitoring, from the last look and the runs' journals. Since when something is so is known from neither, and kept in `metrics.json` in
  * the state folder: losing that file loses such beginnings only.
  */
+import { isIncomplete } from '../gates/recovery.ts';
 import { z } from 'zod';
 import { aptActions } from '../model/doing.ts';
 import { defined } from '../model/defined.ts';
@@ -92,7 +93,7 @@ export function rememberRun(before: FiguresMemory, state: RunState): FiguresMemo
     const isInUse = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
     nodes[node] = { ...known, patchedAtMs: atMs, ...(isInUse ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
   }
-  const isSuccess = state.phase === 'finished' && !state.nodesDone.some(({ failed, givenUp }) => failed === true || givenUp === true);
+  const isSuccess = state.phase === 'finished' && !isIncomplete(state) && !state.nodesDone.some(({ givenUp }) => givenUp === true);
   const success = isSuccess && state.lastAtMs > (before.lastSuccessMs ?? 0) ? { lastSuccessMs: state.lastAtMs } : {};
   return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
 }
@@ -219,8 +220,8 @@ function aptFigures({ steps, doing = {} }: RunState): readonly AptFigures[] {
 }
 
 export function runFigures(state: RunState, carried: boolean): RunFigures {
-  const isIncomplete = state.phase === 'finished' && state.nodesDone.some(({ failed }) => failed === true);
-  const result: RunResult = state.phase === 'running' && !carried ? 'failed' : isIncomplete ? 'incomplete' : state.phase;
+  const hasFailed = state.phase === 'finished' && isIncomplete(state);
+  const result: RunResult = state.phase === 'running' && !carried ? 'failed' : hasFailed ? 'incomplete' : state.phase;
   const memoryOf = new Map(state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? []);
   const arrived = state.guests.filter(({ end }) => end === 'arrived');
   const moved = arrived.filter(({ how }) => how === 'live-migration' || how === 'restart-migration');

@@ -3,6 +3,7 @@ import type { Config } from '../config/schema.ts';
 import type { Logins } from '../model/login.ts';
 import type { Snapshot } from '../model/snapshot.ts';
 import type { Ports } from '../ports/ports.ts';
+import type { RecoveryTarget } from './recovery-gate.ts';
 import type { RunState } from './state.ts';
 import type { Votes } from '../model/event.ts';
 import type { Finding } from '../model/finding.ts';
@@ -101,6 +102,8 @@ export interface Stage {
   readRestartReasons?(step: StageStep, context: Context): Promise<readonly string[]>;
   /** How to undo the changes to a machine that failed at this step; nothing if it stays as it is. */
   undo?(step: StageStep, failure: Pick<Pause, 'code' | 'reason'>, context: Context): Undo | undefined;
+  /** How the last health check probes a machine whose turn succeeded. */
+  recoveryTarget?(track: MachineTrack, context: Context): RecoveryTarget | undefined;
   /** What else a person should know of a machine that failed at this step. */
   afterFailure?(step: StageStep, context: Context): readonly string[];
 }

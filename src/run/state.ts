@@ -4,6 +4,7 @@ import type { DoingNow } from '../model/doing.ts';
 import { kernelOf, staysBecause, wasGivenUp, type Entry, type EventOf, type Remembered, type RunEvent } from '../model/event.ts';
 import type { Finding } from '../model/finding.ts';
 import type { GuestsAfter } from '../model/guests-after.ts';
+import type { HealthProblem } from '../model/health.ts';
 import { loanId, type GuestLoan, type Loan } from '../model/loan.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Stretch } from '../model/standstill.ts';
@@ -41,7 +42,10 @@ export interface RunState extends Omit<EventOf<'run.began'>, 'findings'> {
   readonly acceptedKernelErrors: readonly string[];
   /** Stopped guests a person has accepted by resuming, by vmid. */
   readonly acceptedDown: readonly number[];
+  readonly baselines: readonly EventOf<'guests.probed'>[];
   readonly after?: GuestsAfter;
+  /** What the last health check found. */
+  readonly unhealthy?: readonly HealthProblem[];
   /** Why the admission gate refused the plan, if that ended the run. */
   readonly refused?: string;
   /** Of this moment, and not from the journal: only shown. */
@@ -148,6 +152,7 @@ export function adding(before?: RunState): (entry: Entry) => RunState {
         resumes: 0,
         acceptedKernelErrors: [],
         acceptedDown: [],
+        baselines: [],
       });
     }
     if (state === undefined) throw new Error(`journal entry ${seq}: the run has not begun`);
@@ -216,6 +221,8 @@ function changeOf(
     case 'loan.returned':
       if ('vmid' in event.loan) state.returned.push({ loan: event.loan, atMs: at });
       return { loans: without(state.loans, event.loan) };
+    case 'guests.probed':
+      return { baselines: [...state.baselines, { turn: event.turn, guests: event.guests }] };
     case 'guest.leaving': {
       const { type, ...leaving } = event;
       const attempt = (guests[tripBefore(guests.length, leaving.vmid, guests)]?.attempt ?? 0) + 1;
@@ -246,7 +253,7 @@ function changeOf(
       };
     }
     case 'run.finished':
-      return { phase: 'finished', pauses: pausesUntil(state, at), ...defined({ after: event.after }) };
+      return { phase: 'finished', pauses: pausesUntil(state, at), ...defined({ after: event.after, unhealthy: event.unhealthy }) };
     case 'run.abandoned':
       return { phase: 'abandoned', pauses: pausesUntil(state, at), ...defined({ refused: event.refused }) };
     default:

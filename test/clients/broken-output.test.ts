@@ -52,6 +52,7 @@ const mayBeSilent = new Set([
     'pendingSettingsQuery',
     'unreadyDriversQuery',
     'neighboursQuery',
+    'taskHistoryQuery',
     'ipv6NeighboursQuery',
     'neededDisksQuery',
     'diskUuidsQuery',

@@ -47,6 +47,20 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [{ type: 'steps.planned', wave: 'after:pve2', steps: [step('pve2', 'rejoin')] }, 'info', 'pve2, after its upgrade: rejoin'],
     [{ type: 'steps.planned', wave: 'balancer-off', steps: [] }, 'info', 'balancer-off: nothing to do'],
   ],
+  'guests.probed': [
+    [
+      {
+        type: 'guests.probed',
+        turn: 'pve2',
+        guests: [
+          { vmid: 101, kind: 'qemu', title: 'vm 101 (db)', probes: ['guest-agent', 'tcp://:5432'] },
+          { vmid: 102, kind: 'qemu', title: 'vm 102', probes: [] },
+        ],
+      },
+      'info',
+      'pve2: before their restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 does not answer, and will not be waited for',
+    ],
+  ],
   'plan.made': [
     [{ type: 'plan.made', plan }, 'info', 'plan: pve2, then pve1; not planned: pve3 (nothing pending, no reboot due)'],
     [{ type: 'plan.made', plan: { ...plan, tracks: [], left: [] } }, 'info', 'plan: nothing to do'],

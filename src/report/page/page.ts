@@ -47,7 +47,7 @@ export function reportPage(report: RunReport): string {
 function head(report: RunReport): Markup {
   const { phase, totals, nodes } = report;
   const lostMs = report.lost.reduce((sum, { ms }) => sum + ms, 0);
-  const tone = phase === 'finished' ? 'good' : phase === 'running' ? 'warn' : 'bad';
+  const tone = phase === 'finished' && report.incomplete !== true ? 'good' : phase === 'running' ? 'warn' : 'bad';
   const figure = (what: string, value: string) =>
     markup`<div>
       <dt>${what}</dt>

@@ -19,6 +19,7 @@ import { readRestartReasons } from './restart-due.ts';
 import type { CommonSteps } from './steps/index.ts';
 import { describeKeptSnapshot } from './steps/rollback-facts.ts';
 import { undoFor } from './steps/undo.ts';
+import { getRecoveryTarget } from './steps/recovery-target.ts';
 import { otherSystems } from './systems.ts';
 import { inOrder, isRestartedByHa, trackOf, type OwnSteps } from './track.ts';
 
@@ -84,6 +85,7 @@ export function stageInside(
       }),
     atOnce: ({ limits }) => limits.guests_at_once,
     undo: (step, failure, context) => undoFor(step, failure, context, steps),
+    recoveryTarget: getRecoveryTarget,
     afterFailure: describeKeptSnapshot,
     readRestartReasons,
   };

@@ -14,6 +14,7 @@ import type { Site, PlannedMachine, Stage, StagePlan } from '../../run/site.ts';
 import { darkWithout } from './dark.ts';
 import { networkNow, sessionWith, type Network } from './network.ts';
 import { backup, calm } from './steps/before-restart.ts';
+import { deviceNow, orLater } from './steps/on-device.ts';
 import { restart } from './steps/restart.ts';
 import { deviceHost, startOf, withLogin } from './over-ssh.ts';
 
@@ -170,6 +171,15 @@ export const unifi: Stage = {
   },
   atOnce: () => 1,
   against: proven,
+  recoveryTarget: ({ node, steps: [step] }, context) =>
+    step && {
+      subject: node,
+      expected: ['the device'],
+      probe: async () => {
+        const { condition } = (await orLater(deviceNow(step, context))).device;
+        return [{ name: 'the device', ...(condition.is === 'away' ? { failure: condition.what } : {}) }];
+      },
+    },
 };
 
 /** If a device has failed, others of the same model are skipped. */

@@ -1,6 +1,6 @@
 /** Checks from outside: those of the configuration, and DNS if the machine offers it. */
 import { ask } from '../../../clients/query.ts';
-import { answersNames, nameServersQuery, whyFailing } from '../tools/service-check.ts';
+import { answersNames, nameServersQuery, whyFailing } from '../../../clients/service-check.ts';
 import { settingsOf } from '../../../config/patched-machines.ts';
 import type { Dependency } from '../../../gates/disruption.ts';
 import { known, type Reading } from '../../../model/reading.ts';

@@ -5,9 +5,11 @@ import { ask } from '../../../clients/query.ts';
 import { guestUnit } from '../../../clients/unit-names.ts';
 import type { Loan } from '../../../model/loan.ts';
 import { Pause } from '../../../model/pause.ts';
+import { valueOr } from '../../../model/reading.ts';
 import type { Dependant, StageStep } from '../../../model/step.ts';
 import { at, atOwn, tooLate, underWayMs, type Context } from '../../../run/context.ts';
 import { putBackLoans } from '../../../run/put-back.ts';
+import { passRecoveryGate, recordBaselines } from '../../../run/recovery-gate.ts';
 import { dropJob, jobState } from '../../debian/unit-job.ts';
 import { isDown as isDownOn, orderShutdown } from '../../inside/steps/node-tool.ts';
 import { onMachine } from '../../inside/steps/on-machine.ts';
@@ -38,6 +40,12 @@ export const shutGuests = onMachine(
   {
     run: async (step, _remembered, context) => {
       const { run } = context.state();
+      const vmids = new Set(step.dependants?.map(({ vmid }) => vmid));
+      await recordBaselines(
+        step.node,
+        valueOr(context.seen().guests, []).filter(({ vmid }) => vmids.has(vmid)),
+        context,
+      );
       for (const { kind, vmid, title, node, isDown } of await placed(step, context)) {
         if (isDown) continue;
         const loan: Loan = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
@@ -94,7 +102,10 @@ export const startGuests = onMachine(
     putsRight: true,
   },
   {
-    run: (step, _remembered, context) => putBackLoans(loansFor(step, context), context),
+    run: async (step, _remembered, context) => {
+      await putBackLoans(loansFor(step, context), context);
+      await passRecoveryGate(step.node, context);
+    },
     satisfied: (step, _remembered, context) => {
       const down = loansFor(step, context).map(({ title }) => title);
       return Promise.resolve({ yes: true, ...(down.length === 0 ? {} : { detail: `${down.join(', ')} is still down` }) });

@@ -2,6 +2,7 @@
 import type { ClusterResources } from '../../../clients/cluster-resources.ts';
 import type { Members } from '../../../clients/pmxcfs.ts';
 import type { QuorumStatus } from '../../../clients/quorum.ts';
+import { isUnrelatedStorageOutage } from '../../../gates/recovery.ts';
 import { clearErrorText, guestTitle, type GuestFacts } from '../../../model/guest.ts';
 import { withoutNumbers } from '../tools/kernel-log.ts';
 import { poolText, type ZfsHealth } from '../../../model/node.ts';
@@ -149,6 +150,11 @@ function missingRows(node: string, before: NodeBaseline, resources: ClusterResou
       .map((storage) => `storage ${storage} is not available on ${node}`),
     ...guestsDown(node, before, resources, waiting).map(({ title }) => `${title} starts with ${node} and does not run`),
   ];
+}
+
+/** Lists the storages that the node had before, and that are now missing through no fault of its own. */
+export function listUnrelatedOutages({ storages: before }: NodeBaseline, { storages }: ClusterResources): readonly string[] {
+  return before.filter((storage) => isUnrelatedStorageOutage(storage, storages));
 }
 
 export function guestsDown(

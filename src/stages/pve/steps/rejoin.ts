@@ -26,6 +26,7 @@ import { defined } from '../../../model/defined.ts';
 import {
   guestsDown,
   healingPools,
+  listUnrelatedOutages,
   missingInCeph,
   missingMonitors,
   missingInHa,
@@ -80,6 +81,15 @@ async function isBack(step: RejoinStep, context: Context): Promise<Satisfaction>
     };
     if (isOnlyUntold) untold(context).set(step.id, { broadcast: outside.broadcast, answer });
     return answer;
+  }
+  for (const storage of outside.asleep) {
+    const next = `if its server should be on: pvesm status --storage ${storage}`;
+    await context.record({
+      type: 'warned',
+      subject: step.node,
+      what: `no node reaches storage ${storage} any more; it holds no guest disks`,
+      next,
+    });
   }
   if (inside.errors.length === 0) return { yes: true };
   const kernelErrors = inside.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
@@ -163,18 +173,27 @@ function someOf(errors: readonly string[]): string {
 }
 
 interface OutsideSeen {
+  /** Storages that no node reaches any more. */
+  readonly asleep: readonly string[];
   readonly broadcast: Reading<Broadcast>;
   readonly missing: readonly string[];
   readonly down: ReturnType<typeof guestsDown>;
 }
 
-async function lookOutside({ node, before }: RejoinStep, context: Context): Promise<OutsideSeen> {
+/** A shared storage that no node sees gets this long to return, because on a single node that is also how a slow mount looks. */
+const storageGraceMs = 60_000;
+
+async function lookOutside({ id, node, before }: RejoinStep, context: Context): Promise<OutsideSeen> {
   const files = await askNamed(atOwn(context), resourceFiles);
   const now = { members: files.members, resources: await resourcesOr(atOwn(context), files) };
   const waiting = [...waitingGuests(context), ...context.state().acceptedDown];
+  const isGraceOver = underWayMs({ id }, context) >= storageGraceMs;
+  const asleep = now.resources.known && isGraceOver ? listUnrelatedOutages(before, now.resources.value) : [];
+  const expected = { ...before, storages: before.storages.filter((storage) => !asleep.includes(storage)) };
   return {
+    asleep,
     broadcast: files.broadcast,
-    missing: missingOutside(node, before, now, waiting, context.seen().membership.kind === 'lone'),
+    missing: missingOutside(node, expected, now, waiting, context.seen().membership.kind === 'lone'),
     down: now.resources.known ? guestsDown(node, before, now.resources.value, waiting) : [],
   };
 }

@@ -15,6 +15,7 @@ import { stepsBackLeft, stepsBackOf } from './steps-back.ts';
 import { untilClear, untilNodesAreBack } from '../steps/until-clear.ts';
 import { kindOfPause, Pause } from '../../../model/pause.ts';
 import { putBack } from '../../../run/put-back.ts';
+import { passRecoveryGate } from '../../../run/recovery-gate.ts';
 import { balancerOffSteps, balancerOnSteps, fetchSteps, refreshSteps, runWave } from './waves.ts';
 
 /** @returns the last look, which the plan is made from @throws Pause, StopAsked */
@@ -95,6 +96,7 @@ async function giveUpNode(error: unknown, node: string, context: Context): Promi
   const next = error.reason.next.replace('proxroll resume', `proxroll run --node ${node} (this run goes on without it)`);
   await context.record({ type: 'warned', subject: node, what: `${node} is given up in this run: ${what} (${seen})`, next });
   await putBack(stepsBackOf(node, context.state().loans), context);
+  await passRecoveryGate(node, context);
   await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${what}`], givenUp: true });
   return true;
 }

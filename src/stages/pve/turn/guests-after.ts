@@ -17,6 +17,8 @@ import type { RunState } from '../../../run/state.ts';
 const pollMs = 5000;
 /** How long a failed reading is tried again. */
 const unseenMs = 15_000;
+/** Answers of nodes that are older than this at the end are asked for again. */
+const maxAgeMs = 15_000;
 
 /**
  * What cannot be seen is asked for again, then told, and does not keep a run from its end; a node that is about to start guests of this run is
@@ -39,7 +41,12 @@ async function look(context: Context): Promise<GuestsAfter & { readonly starting
   const { plan } = context.state();
   // A guest that was down at the last look may be one of ours.
   const nodes = context.seen().nodes.filter(({ name, host }) => host.answered || plan?.tracks.some(({ node }) => node === name) === true);
-  const asked = Promise.all(nodes.map(async ({ name }) => [name, await oldVms(name, context)] as const));
+  const { clock } = context.site.ports;
+  const beganMs = clock.elapsed();
+  const askNodes = () => Promise.all(nodes.map(async ({ name }) => [name, await oldVms(name, context)] as const));
+  const asked = askNodes();
+  // A node that answered at first may have gone down while others were waited for.
+  const findSilent = async () => silentOf(await (clock.elapsed() - beganMs > maxAgeMs ? askNodes() : asked));
   try {
     const [{ guests, snapshot }, old] = await Promise.all([siteNow(context), asked]);
     const booted = old.flatMap(([node, vms]) => ('hasBooted' in vms && vms.hasBooted ? [node] : []));
@@ -49,14 +56,14 @@ async function look(context: Context): Promise<GuestsAfter & { readonly starting
     return {
       elsewhere: notAsPlanned(context.state(), guests, stopped, context.site.config.return_guests),
       oldQemu: old.flatMap(([name, vms]) => (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: titleOf(vmid, guests), on: name }))),
-      ...silentOf(old),
+      ...(await findSilent()),
       ...(unseen.length === 0 ? {} : { unseen: unseen.join('; ') }),
       starting,
     };
   } catch (error) {
     if (!isPassing(error)) throw error;
     // Which nodes do not answer is known all the same.
-    return { elsewhere: [], oldQemu: [], ...silentOf(await asked), unseen: error.message, starting: false };
+    return { elsewhere: [], oldQemu: [], ...(await findSilent()), unseen: error.message, starting: false };
   }
 }
 
@@ -145,9 +152,12 @@ export function notAsPlanned(
     const guest = guests.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
       if (planned !== undefined) found.push({ vmid, title, planned, why: 'somebody removed it during the run' });
-    } else if (planned !== undefined && guest.node !== planned)
-      found.push({ vmid, title, on: guest.node, planned, why: whyElsewhere(guest, planned, stopped, returns, state) });
-    else if (stopped.has(vmid)) found.push({ vmid, title, on: guest.node, planned: guest.node, why: whyStopped(guest, state) });
+      continue;
+    }
+    const where = { vmid, title, on: guest.node, ...(stopped.has(vmid) ? { stopped: true as const } : {}) };
+    if (planned !== undefined && guest.node !== planned)
+      found.push({ ...where, planned, why: whyElsewhere(guest, planned, stopped, returns, state) });
+    else if (stopped.has(vmid)) found.push({ ...where, planned: guest.node, why: whyStopped(guest, state) });
   }
   return found.sort((a, b) => a.vmid - b.vmid);
 }

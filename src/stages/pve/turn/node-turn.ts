@@ -16,6 +16,8 @@ import { at, type Context } from '../../../run/context.ts';
 import { freshMs, needsEarlyClearance, mayMissVotes, untilKnown, untilSafe } from '../steps/until-clear.ts';
 import { executeStep } from '../../../run/execute.ts';
 import { emptyAgainForReboot, emptyAgainForUpgrade } from './prepare-again.ts';
+import { listRestartedGuests } from './restarted-guests.ts';
+import { passRecoveryGate, recordBaselines } from '../../../run/recovery-gate.ts';
 import { minutesMs } from '../../../run/step-limits.ts';
 import { demandTime, mayWaitMs } from './time-left.ts';
 import { executeTogether } from './waves.ts';
@@ -50,6 +52,7 @@ export async function conductNode(node: string, context: Context, afterPause: bo
   if (goesDown && needsEarlyClearance(node, context))
     await untilSafe(node, context, { reboots: true }, freshMs, await mayWaitMs(node, context));
   for (const steps of sideBySide(after.steps)) await executeTogether(steps, context);
+  await passRecoveryGate(node, context);
   const rebooted = after.steps.some((step) => step.kind === 'reboot');
   await context.record({
     type: 'node.done',
@@ -99,6 +102,7 @@ async function planBefore(node: string, context: Context): Promise<PlannedWave |
   if (track.rebootReasons.length > 0 && osds.length > 0) await demandMayStop(node, osds, context);
   const first = stepsBefore(node, snapshot, config, track.set, track.drained, track.rebootReasons);
   const steps = withStops(first, node, track.set, snapshot, config);
+  await probeBeforeDrain(node, steps, snapshot, context);
   return remembered({ wave: `before:${node}`, steps, before: baselineOf(node, snapshot) }, context);
 }
 
@@ -122,7 +126,13 @@ async function planAfter(node: string, before: PlannedWave, context: Context): P
   const planned = stepsAfter(node, snapshot, reasons, emptied, config, before.before && withNewsOf(snapshot, node, before.before));
   // A guest that was spared may be down for a moment, as its node has just booted.
   const steps = isSpared || shutDown.length > 0 ? stoppedLast(planned, node) : planned;
+  await probeBeforeDrain(node, steps, snapshot, context);
   return remembered({ wave: `after:${node}`, steps, ...(left === undefined ? {} : { left }) }, context);
+}
+
+async function probeBeforeDrain(node: string, steps: readonly Step[], snapshot: Snapshot, context: Context): Promise<void> {
+  if (!steps.some(({ kind }) => kind === 'drain')) return;
+  await recordBaselines(node, listRestartedGuests(node, snapshot, context.state().plan, context.site.config), context);
 }
 
 async function remembered(planned: PlannedWave, context: Context): Promise<PlannedWave> {

@@ -1,10 +1,10 @@
 /** Checks over the network, from this node. */
-import { reads, deadlines } from '../../../clients/at.ts';
-import { textQuery, type Query } from '../../../clients/query.ts';
-import type { ServiceCheck } from '../../../model/service-check.ts';
-import { HttpFailure } from '../../../ports/http.ts';
-import { NetFailure, type NameQuestion } from '../../../ports/net.ts';
-import type { Ports } from '../../../ports/ports.ts';
+import { reads, deadlines } from './at.ts';
+import { textQuery, type Query } from './query.ts';
+import type { ServiceCheck } from '../model/service-check.ts';
+import { HttpFailure } from '../ports/http.ts';
+import { NetFailure, type NameQuestion } from '../ports/net.ts';
+import type { Ports } from '../ports/ports.ts';
 
 const deadlineMs = 5_000;
 

@@ -1,0 +1,60 @@
+/** The recovery gate: is everything serving again that was serving before the run disrupted it? */
+import type { GuestsAfter } from '../model/guests-after.ts';
+import type { HealthProblem } from '../model/health.ts';
+import type { Loan } from '../model/loan.ts';
+import type { Reading } from '../model/reading.ts';
+import type { StorageFacts } from '../model/snapshot.ts';
+
+export interface ProbeResult {
+  readonly name: string;
+  /** It is missing if the probe succeeded. */
+  readonly failure?: string;
+}
+
+export interface RecoveryFacts {
+  readonly subject: string;
+  /** The probes that succeeded before. No others count, so a guest without an agent blocks nothing. */
+  readonly expected: readonly string[];
+  readonly observed: Reading<readonly ProbeResult[]>;
+}
+
+/** Returns nothing if the machine is back. An expected probe without a result has failed. */
+export function assessRecovery({ subject, expected, observed }: RecoveryFacts): HealthProblem | undefined {
+  if (!observed.known) return { subject, problem: `it could not be checked (${observed.why})` };
+  const failures = expected.flatMap((name) => {
+    const { failure } = observed.value.find((result) => result.name === name) ?? { failure: 'it was not checked' };
+    return failure === undefined ? [] : [`${name} does not answer (${failure})`];
+  });
+  return failures.length === 0 ? undefined : { subject, problem: failures.join('; ') };
+}
+
+/**
+ * Whether a storage that is missing on a rebooted node says nothing about that node: it is shared, holds no guest disks, and no node sees it. A
+ * backup server that has switched itself off is the usual case.
+ *
+ * @param rows the status of every storage on every node
+ */
+export function isUnrelatedStorageOutage(storage: string, rows: readonly StorageFacts[]): boolean {
+  const own = rows.filter((row) => row.storage === storage);
+  const holdsDisks = ({ content }: StorageFacts) => content.includes('images') || content.includes('rootdir');
+  return own.length > 0 && own.every((row) => row.shared && !row.available && !holdsDisks(row));
+}
+
+/** Lists what the last observation of the cluster and the journal show to be down or unknown. */
+export function listOutages(after: GuestsAfter | undefined, loans: readonly Loan[]): readonly HealthProblem[] {
+  const stoppedByRun = loans.flatMap((loan) => (loan.kind === 'guest-stopped' || loan.kind === 'ha-stopped' ? [loan.title] : []));
+  const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
+  return [
+    ...(after?.silent ?? []).map(({ node }) => ({ subject: node, problem: 'it does not answer' })),
+    ...[...new Set([...stoppedByRun, ...foundStopped])].map((subject) => ({ subject, problem: 'it is down or going down' })),
+    ...(after?.unseen === undefined ? [] : [{ subject: 'cluster', problem: 'some guests could not be checked' }]),
+  ];
+}
+
+/** Whether a run that has finished must not be reported as a success. */
+export function isIncomplete(run: {
+  readonly nodesDone: readonly { readonly failed?: true }[];
+  readonly unhealthy?: readonly HealthProblem[];
+}): boolean {
+  return run.nodesDone.some(({ failed }) => failed === true) || (run.unhealthy ?? []).length > 0;
+}

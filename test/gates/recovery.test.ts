@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assessRecovery, isIncomplete, isUnrelatedStorageOutage, listOutages, type ProbeResult } from '../../src/gates/recovery.ts';
+import type { Loan } from '../../src/model/loan.ts';
+import { known, unknown } from '../../src/model/reading.ts';
+import type { StorageFacts } from '../../src/model/snapshot.ts';
+import { storage } from '../builders.ts';
+
+const assess = (expected: readonly string[], ...results: readonly ProbeResult[]) =>
+  assessRecovery({ subject: 'vm 101', expected, observed: known(results) });
+
+test('a guest is back when everything answers that answered before', () => {
+  assert.equal(assess(['guest-agent', 'tcp://:80'], { name: 'tcp://:80' }, { name: 'guest-agent' }), undefined);
+});
+
+test('a probe that failed before the restart blocks nothing', () => {
+  assert.equal(assess(['tcp://:80'], { name: 'guest-agent', failure: 'not running' }, { name: 'tcp://:80' }), undefined);
+});
+
+test('names every probe that fails or has no result', () => {
+  assert.deepEqual(assess(['guest-agent', 'tcp://:80'], { name: 'guest-agent', failure: 'not running' }), {
+    subject: 'vm 101',
+    problem: 'guest-agent does not answer (not running); tcp://:80 does not answer (it was not checked)',
+  });
+});
+
+test('a guest that cannot be checked is not back', () => {
+  assert.deepEqual(assessRecovery({ subject: 'vm 101', expected: [], observed: unknown('pve2 is silent') }), {
+    subject: 'vm 101',
+    problem: 'it could not be checked (pve2 is silent)',
+  });
+});
+
+const asleep = { shared: true, available: false, content: ['backup'] };
+const storageCases: readonly (readonly [title: string, onOtherNode: Partial<StorageFacts>, unrelated: boolean])[] = [
+  ['a backup server that no node sees', asleep, true],
+  ['a backup server that another node sees', { ...asleep, available: true }, false],
+  ['a local backup disk', { ...asleep, shared: false }, false],
+  ['a share for VM disks', { ...asleep, content: ['backup', 'images'] }, false],
+  ['a share for containers', { ...asleep, content: ['rootdir'] }, false],
+];
+for (const [title, onOtherNode, unrelated] of storageCases)
+  test(`${title} ${unrelated ? 'is not' : 'is'} held against a rebooted node`, () => {
+    const rows = [storage('pve1', 'backup', asleep), storage('pve2', 'backup', onOtherNode), storage('pve1', 'local')];
+    assert.equal(isUnrelatedStorageOutage('backup', rows), unrelated);
+  });
+
+test('a storage without any status is held against a rebooted node', () => {
+  assert.equal(isUnrelatedStorageOutage('backup', [storage('pve1', 'other', asleep)]), false);
+});
+
+const loanOn = (vmid: number) => ({ vmid, guest: 'qemu', title: `vm ${vmid}`, home: 'pve1' }) as const;
+const found = (vmid: number) => ({ vmid, title: `vm ${vmid}`, on: 'pve2', planned: 'pve1', why: '' });
+
+test('lists silent nodes, stopped guests and unknown guests as outages, each once', () => {
+  const loans: readonly Loan[] = [
+    { kind: 'guest-stopped', ...loanOn(101) },
+    { kind: 'ha-stopped', ...loanOn(102), requested: 'started' },
+    { kind: 'guest-moved', ...loanOn(103), to: 'pve2' },
+  ];
+  const elsewhere = [{ ...found(101), stopped: true }, found(103), { ...found(104), stopped: true }] as const;
+  assert.deepEqual(listOutages({ elsewhere, oldQemu: [], silent: [{ node: 'pve3', why: 'timeout' }], unseen: 'timeout' }, loans), [
+    { subject: 'pve3', problem: 'it does not answer' },
+    { subject: 'vm 101', problem: 'it is down or going down' },
+    { subject: 'vm 102', problem: 'it is down or going down' },
+    { subject: 'vm 104', problem: 'it is down or going down' },
+    { subject: 'cluster', problem: 'some guests could not be checked' },
+  ]);
+});
+
+test('a guest that runs on another node is no outage', () => {
+  assert.deepEqual(listOutages({ elsewhere: [found(103)], oldQemu: [] }, []), []);
+  assert.deepEqual(listOutages(undefined, []), []);
+});
+
+test('a run is incomplete if a machine failed or something is unhealthy at its end', () => {
+  assert.equal(isIncomplete({ nodesDone: [{}] }), false);
+  assert.equal(isIncomplete({ nodesDone: [{}], unhealthy: [] }), false);
+  assert.equal(isIncomplete({ nodesDone: [{}, { failed: true }] }), true);
+  assert.equal(isIncomplete({ nodesDone: [{}], unhealthy: [{ subject: 'pve3', problem: 'it does not answer' }] }), true);
+});
