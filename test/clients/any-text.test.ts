@@ -79,6 +79,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   agentSettingQuery: () => [101],
   commandLineQuery: () => [101],
   guestStatusQuery: () => [guest],
+  agentPingQuery: () => [101],
   guestStateQuery: () => [guest],
   changelogQuery: () => ['vim', '2', '1'],
   metricsQuery: () => ['node', '10.0.0.1', 9100],

@@ -135,7 +135,7 @@ const wordless = new Set([
   ...['grubVariableQuery', 'readDkms', 'readKernels'],
   ...['okToStopQuery', 'writeHolder', 'writeHold', 'removeHold', 'requestQuery', 'inspectRequest', 'commandLineQuery', 'snapshotsQuery'],
   ...['exporterServiceCommand', 'exporterServiceQuery', 'packageQuery', 'endPin', 'forgetOnce', 'isSet'],
-  ...['restartArgv', 'shutdownArgv', 'startArgv', 'guestStatusQuery', 'guestStateQuery', 'unlockCommand'],
+  ...['restartArgv', 'shutdownArgv', 'startArgv', 'guestStatusQuery', 'guestStateQuery', 'agentPingQuery', 'unlockCommand'],
   ...['askTasks', 'askHa', 'askHaOfApi', 'askPackages', 'askResources', 'resourcesOr'],
 ]);
 
