@@ -39,6 +39,7 @@ const spans: Readonly<Record<string, string>> = {
   reportsEveryMs: 'reports-every',
   downloadMs: 'download-time',
   afterMs: 'after',
+  answersAfterMs: 'answers-after',
   forMs: 'for',
 };
 

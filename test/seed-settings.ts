@@ -180,6 +180,33 @@ const settings: Readonly<Record<string, Setting>> = {
       return configured({ ...drawn, world }, { machines, guests: { ...others, patch: rest } });
     },
   },
+  // A NAS in a VM. Its consumers may be shut down, because otherwise the run is only refused.
+  'a guest that serves storage': {
+    chance: 0.2,
+    set: (drawn, stream) => {
+      const candidates = Object.entries(drawn.world.guests ?? {}).filter(([, { ha, status }]) => ha === undefined && status === 'running');
+      const [server, ...others] = candidates.filter(([, { storage }]) => storage !== 'tank');
+      if (server === undefined) return drawn;
+      const consumers = others.filter(() => stream.chance(0.6));
+      const moved = consumers.map(([vmid, guest]) => [vmid, { ...guest, storage: 'nas' }] as const);
+      const { guests } = drawn.config as { readonly guests: { readonly by_vmid: object } };
+      const stopped = Object.fromEntries([server, ...consumers].map(([vmid]) => [vmid, 'shutdown']));
+      const world = {
+        ...drawn.world,
+        storages: { ...drawn.world.storages, nas: { type: 'nfs', servedBy: Number(server[0]) } },
+        guests: { ...drawn.world.guests, ...Object.fromEntries(moved) },
+      };
+      return configured({ ...drawn, world }, { guests: { ...guests, by_vmid: { ...guests.by_vmid, ...stopped } } });
+    },
+  },
+  'guest agents that start late': {
+    chance: 0.3,
+    set: (drawn, stream) =>
+      withGuests(drawn, (guest) => {
+        if (guest.kind !== 'qemu' || guest.inside !== undefined || !stream.chance(0.5)) return guest;
+        return { ...guest, config: { ...guest.config, agent: '1' }, inside: { answersAfterMs: 60_000 * stream.pick([1, 2, 5, 30]) } };
+      }),
+  },
   // A Raspberry Pi that is patched like any other machine.
   'a patched quorum device': {
     chance: 0.5,
