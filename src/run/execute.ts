@@ -13,6 +13,7 @@ import { pauseWished, StopAsked, StopWished } from './control.ts';
 import { isDisruptive, passDisruptionGate } from './disruption-gate.ts';
 import { isPassing, NotBegun } from './errors-that-pass.ts';
 import { answersAgain, silenceWarning, silentHost, silentPause, withdraw, type Warned } from './silence.ts';
+import { watchForSlowness } from './slow-start.ts';
 import { limitsOf, demandHandler, type StepLimits } from './step-limits.ts';
 import { pauseMs, sleepUnlessEnded } from './waiting.ts';
 
@@ -163,19 +164,27 @@ async function untilAnswered(work: Work, remembered: Remembered, until: number):
 }
 
 async function untilRemembered(work: Work, until: () => number, rely: () => Promise<void>): Promise<Remembered> {
-  for (let wasSilent = false; ;) {
-    try {
-      const remembered = (await work.handler.remember?.(work.step, work.context)) ?? {};
-      if (!wasSilent) return remembered;
-      await rely();
-      wasSilent = false;
-    } catch (error) {
-      if (!isPassing(error)) throw error;
-      wasSilent = true;
-      // Nothing has begun yet that could have gone wrong.
-      demandHeardByNow(work, until(), error, `, before ${work.step.id}`);
-      await waitOrLate(work, until(), { seen: error.message });
+  const { step, handler, context } = work;
+  const slowness = watchForSlowness(step, context);
+  try {
+    for (let wasSilent = false; ;) {
+      try {
+        const remembered = (await handler.remember?.(step, context)) ?? {};
+        await slowness.answered();
+        if (!wasSilent) return remembered;
+        await rely();
+        wasSilent = false;
+      } catch (error) {
+        if (!isPassing(error)) throw error;
+        wasSilent = true;
+        slowness.noteFailure(error);
+        // Nothing has begun yet that could have gone wrong.
+        demandHeardByNow(work, until(), error, `, before ${step.id}`);
+        await waitOrLate(work, until(), { seen: error.message });
+      }
     }
+  } finally {
+    await slowness.stop();
   }
 }
 
