@@ -1,7 +1,7 @@
 /** Guests side by side against the same turns one after the other, and what a look into those with nothing to do takes. In virtual time. */
-import { MiB, nominal, type GuestSpec, type WorldSpec } from '../sim/spec.ts';
-import { placesFor } from '../src/run/every-machine.ts';
-import { threeNodes } from '../sim/worlds.ts';
+import { MiB, defaultLatencies, type GuestSpec, type WorldSpec } from '../sim/world/spec.ts';
+import { getAllowedConcurrency } from '../src/engine/machines/machine-turns.ts';
+import { threeNodeWorld } from '../sim/world/presets.ts';
 import { atMost, secondsText, type Bench, type Figure } from './figure.ts';
 import { wallOf } from './real-work.ts';
 import { finishedRun, simulatedRun } from './simulated-run.ts';
@@ -9,7 +9,9 @@ import { finishedRun, simulatedRun } from './simulated-run.ts';
 const packages = Array.from({ length: 20 }, (_, at) => ({ name: `lib${at + 1}`, from: '1.0-1', to: '1.0-2' }));
 
 function site(count: number, pending: typeof packages): { readonly spec: WorldSpec; readonly keys: unknown } {
-  const nodes = Object.fromEntries(Object.entries(threeNodes.nodes).map(([name, { pending: _, newKernel: __, ...node }]) => [name, node]));
+  const nodes = Object.fromEntries(
+    Object.entries(threeNodeWorld.nodes).map(([name, { pending: _, newKernel: __, ...node }]) => [name, node]),
+  );
   const names = Object.keys(nodes);
   const guests = Object.fromEntries(
     Array.from({ length: count }, (_, at): [number, GuestSpec] => {
@@ -18,7 +20,7 @@ function site(count: number, pending: typeof packages): { readonly spec: WorldSp
     }),
   );
   const patch = Object.fromEntries(Object.entries(guests).map(([vmid, { name }]) => [vmid, name]));
-  return { spec: { ...threeNodes, nodes, guests }, keys: { guests: { patch } } };
+  return { spec: { ...threeNodeWorld, nodes, guests }, keys: { guests: { patch } } };
 }
 
 /**
@@ -37,20 +39,20 @@ async function oneTurn(kind: 'qemu' | 'lxc'): Promise<readonly Figure[]> {
   const entered = calls.filter(({ host }) => /^(ct|vm) /.test(host)).length;
   // Snapshots are made in units of their own, so the tool is not always the first word.
   const tools = calls.flatMap(({ commands }) => commands).filter(({ argv }) => argv.some((word) => word === 'qm' || word === 'pct'));
-  const toolsMs = tools.length * nominal.qmMs;
+  const toolsMs = tools.length * defaultLatencies.qmMs;
   const nodeMs = entered * enteringMs + toolsMs;
   const what = `one ${kind === 'qemu' ? 'VM' : 'container'}`;
   return [
     { what: `${what}: entered, and qm or pct besides`, measured: `${entered} and ${tools.length}` },
     { what: `${what}: CPU of its node`, measured: secondsText(nodeMs), budget: atMost(nodeMs, 3_000, '3 s') },
-    { what: `${what}: the same if qm and pct had to enter it`, measured: secondsText(entered * nominal.qmMs + toolsMs) },
+    { what: `${what}: the same if qm and pct had to enter it`, measured: secondsText(entered * defaultLatencies.qmMs + toolsMs) },
   ];
 }
 
 /** How many turns after another there are at least when all take the same time: the first machine goes alone, then two, then four. */
 function turnsInARow(count: number, most = 4): number {
   let [over, rows] = [0, 0];
-  for (; over < count; rows++) over += placesFor({ over, failed: 0 }, most);
+  for (; over < count; rows++) over += getAllowedConcurrency({ over, failed: 0 }, most);
   return rows;
 }
 

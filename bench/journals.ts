@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import type { RunEvent } from '../src/model/event.ts';
-import { bundle } from '../src/report/bundle.ts';
-import { journalPath, parseJournal } from '../src/run/journal.ts';
-import { makePlan } from '../src/stages/pve/plan/plan.ts';
+import type { RunEvent } from '../src/model/run/event.ts';
+import { buildSupportBundle } from '../src/report/bundle/bundle.ts';
+import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
+import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders.ts';
-import { step } from '../test/report/a-run.ts';
+import { step } from '../test/report/run-fixtures.ts';
 import { withPeak } from './child.ts';
 import { atMost, mebibytesText, secondsText, type Bench } from './figure.ts';
 import { largeSite, type SiteSize } from './large-site.ts';
@@ -29,7 +29,7 @@ export const journals: Bench = {
         const text = journalOf(run, events);
         bytes += text.length;
         await mkdir(join(folder, 'state/runs', run), { recursive: true });
-        await writeFile(join(folder, 'state', journalPath(run)), text);
+        await writeFile(join(folder, 'state', getJournalPath(run)), text);
       }
       const program = join(folder, 'status-once.mjs');
       const source = fileURLToPath(new URL('status-once.ts', import.meta.url));
@@ -54,7 +54,7 @@ export const journals: Bench = {
         version: '0',
         redact: (text: string) => text,
       };
-      const bundleMs = cpuMs(() => bundle(parts));
+      const bundleMs = cpuMs(() => buildSupportBundle(parts));
       return [
         {
           what: `status with ${runs} runs, ${mebibytesText(bytes)} of journals`,
@@ -86,7 +86,7 @@ export const journals: Bench = {
 /** A run in which every node is emptied, patched and gets its guests back. @param rounds how often its guests go and come back */
 export function eventsOf(size: SiteSize, rounds: number): readonly RunEvent[] {
   const site = largeSite(size);
-  const plan = makePlan(site, config(), []);
+  const plan = buildClusterPlan(site, config(), []);
   const guests = site.guests.known ? site.guests.value : [];
   const kinds = ['drain', 'upgrade', 'reboot', 'rejoin', 'return'] as const;
   const turns = plan.tracks.flatMap(({ node }): RunEvent[] => {

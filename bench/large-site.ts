@@ -1,9 +1,9 @@
 /** Snapshots of clusters larger than anybody's lab: healthy, everything due, memory two thirds full, a fifth of the guests in HA. */
-import { gib } from '../src/model/amounts.ts';
-import type { GuestFacts } from '../src/model/guest.ts';
-import { known } from '../src/model/reading.ts';
-import type { Snapshot } from '../src/model/snapshot.ts';
-import { SeededRandom } from '../sim/random.ts';
+import { gib } from '../src/model/text/format.ts';
+import type { GuestFacts } from '../src/model/guests/guest.ts';
+import { knownValue } from '../src/model/query-result.ts';
+import type { ClusterState } from '../src/model/cluster/cluster-state.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
 import { guest, ha, node, packageSet, service, snapshot, storage, volume } from '../test/builders.ts';
 
 export interface SiteSize {
@@ -11,7 +11,7 @@ export interface SiteSize {
   readonly guests: number;
 }
 
-export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): Snapshot {
+export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): ClusterState {
   const draw = new SeededRandom(1).stream('guests');
   const names = Array.from({ length: nodeCount }, (_, index) => `pve${index + 1}`);
   const guests = Array.from({ length: guestCount }, (_, index): GuestFacts => {
@@ -20,7 +20,7 @@ export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): S
       node: names[index % nodeCount] ?? 'pve1',
       name: `guest-${index}`,
       kind: index % 4 === 3 ? 'lxc' : 'qemu',
-      memoryBytes: known([1, 2, 4, 8, 16][Math.floor(draw.next() * 5)]! * gib),
+      memoryBytes: knownValue([1, 2, 4, 8, 16][Math.floor(draw.next() * 5)]! * gib),
       tags: index % 3 === 0 ? ['web'] : [],
       ...(inHa ? { ha: { requested: 'started', crmState: 'started' } } : {}),
       configFacts: { volumes: [volume('scsi0', 'nfs'), volume('scsi1', 'nfs')] },
@@ -32,8 +32,8 @@ export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): S
   const nodes = names.map((name) =>
     node(name, {
       facts: {
-        memory: known({ totalBytes: Math.ceil(1.5 * largest), availableBytes: Math.ceil(1.5 * largest) - usedOn(name) }),
-        pending: known(packageSet('pve-manager', 'qemu-server', 'libc6', 'openssh-server', 'pve-container')),
+        memory: knownValue({ totalBytes: Math.ceil(1.5 * largest), availableBytes: Math.ceil(1.5 * largest) - usedOn(name) }),
+        pending: knownValue(packageSet('pve-manager', 'qemu-server', 'libc6', 'openssh-server', 'pve-container')),
       },
     }),
   );
@@ -44,6 +44,6 @@ export function largeSite({ nodes: nodeCount, guests: guestCount }: SiteSize): S
     nodes,
     guests,
     storages: names.flatMap((name) => ['local', 'local-lvm', 'nfs'].map((id) => storage(name, id))),
-    ha: known(ha(services, Object.fromEntries(names.map((name) => [name, {}])))),
+    ha: knownValue(ha(services, Object.fromEntries(names.map((name) => [name, {}])))),
   });
 }

@@ -1,8 +1,8 @@
 /** Memory moved over a whole run on clusters by chance, against what no plan can undercut, and against moving without a plan. */
-import { certainShortage, lowerBoundBytes, withoutPlan } from '../src/stages/pve/moves/bounds.ts';
-import type { MoveProblem } from '../src/stages/pve/moves/problem.ts';
-import { byRules, planMoves } from '../src/stages/pve/moves/rotation.ts';
-import { SeededRandom, type Stream } from '../sim/random.ts';
+import { findMemoryShortage, computeMinMovedBytes, simulateGreedyMoves } from '../src/stages/pve/placement/solver/bounds.ts';
+import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
+import { solveWithHeuristics, solvePlacement } from '../src/stages/pve/placement/solver/solve.ts';
+import { SeededRandom, type RandomStream } from '../sim/runtime/random.ts';
 import { atMost, medianOf, type Bench, type Figure } from './figure.ts';
 import { randomCluster, smallCluster } from './random-cluster.ts';
 
@@ -26,9 +26,9 @@ function triedEverything(clusters: number): readonly Figure[] {
   let asked = 0;
   for (let seed = 1; seed <= clusters; seed++) {
     const problem = smallCluster(new SeededRandom(seed).stream('small clusters'));
-    if (certainShortage(problem) !== undefined) continue;
+    if (findMemoryShortage(problem) !== undefined) continue;
     asked += 1;
-    if (byRules(problem, lowerBoundBytes(problem)).kind !== 'planned') found[planMoves(problem).kind] += 1;
+    if (solveWithHeuristics(problem, computeMinMovedBytes(problem)).kind !== 'planned') found[solvePlacement(problem).kind] += 1;
   }
   return [
     {
@@ -88,8 +88,8 @@ function row(nodeCount: number, filled: number, clusters: number): readonly Figu
   ];
 }
 
-function count(cluster: MoveProblem, draw: Stream, tally: Tally): void {
-  const plan = planMoves(cluster);
+function count(cluster: PlacementProblem, draw: RandomStream, tally: Tally): void {
+  const plan = solvePlacement(cluster);
   if (plan.kind === 'planned') {
     tally.ours.push(plan.movedBytes / plan.boundBytes);
     tally.oursSimply.push(plan.movedBytes / simpleBound(cluster));
@@ -100,15 +100,15 @@ function count(cluster: MoveProblem, draw: Stream, tally: Tally): void {
       .map((item) => ({ item, at: draw.next() }))
       .sort((a, b) => a.at - b.at)
       .map(({ item }) => item);
-  const naive = withoutPlan(cluster, shuffled(cluster.turns), shuffled);
-  if (naive.stranded.length === 0) tally.naive.push(naive.movedBytes / lowerBoundBytes(cluster));
+  const naive = simulateGreedyMoves(cluster, shuffled(cluster.turns), shuffled);
+  if (naive.stranded.length === 0) tally.naive.push(naive.movedBytes / computeMinMovedBytes(cluster));
   else {
     tally.naiveStrands += 1;
     if (plan.kind === 'planned') tally.naiveStrandsInVain += 1;
   }
 }
 
-function simpleBound({ nodes, guests }: MoveProblem): number {
+function simpleBound({ nodes, guests }: PlacementProblem): number {
   const loads = nodes.map((_, node) => guests.reduce((sum, guest) => sum + (guest.node === node ? guest.bytes : 0), 0));
   return loads.reduce((sum, load) => sum + load, 0) + Math.min(...loads);
 }

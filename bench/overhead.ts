@@ -1,6 +1,6 @@
 /** Wall time of a whole run against the real work in it (design: at most 3 % more, and under 4 s a node). */
-import { fiveNodes, threeNodes } from '../sim/worlds.ts';
-import { nominal, type WorldSpec } from '../sim/spec.ts';
+import { fiveNodeWorld, threeNodeWorld } from '../sim/world/presets.ts';
+import { defaultLatencies, type WorldSpec } from '../sim/world/spec.ts';
 import { atMost, medianOf, overText, secondsText, type Bench, type Figure } from './figure.ts';
 import { coveredMs } from './intervals.ts';
 import { labOverhead } from './lab-figures.ts';
@@ -13,10 +13,10 @@ export const overhead: Bench = {
   measure: async ([figuresFile], size) => {
     if (figuresFile !== undefined) return labOverhead(figuresFile);
     const seeds = size === 'tiny' ? [0] : [0, 1, 2, 3, 4, 5, 6];
-    const three = await simulatedOverhead('3 nodes, no HA', threeNodes, seeds);
+    const three = await simulatedOverhead('3 nodes, no HA', threeNodeWorld, seeds);
     return size === 'tiny'
       ? three
-      : [...three, ...(await simulatedOverhead('5 nodes, HA', fiveNodes, seeds, fiveNodesKeys)), ...(await firmwareTimes(seeds))];
+      : [...three, ...(await simulatedOverhead('5 nodes, HA', fiveNodeWorld, seeds, fiveNodesKeys)), ...(await firmwareTimes(seeds))];
   },
 };
 
@@ -41,19 +41,19 @@ async function firmwareTimes(seeds: readonly number[]): Promise<readonly Figure[
 
 function withFirmware(newKernel: string | undefined): WorldSpec {
   const pending =
-    Object.values(fiveNodes.nodes)[0]?.pending?.filter(({ name }) => newKernel !== undefined || !name.includes('kernel')) ?? [];
+    Object.values(fiveNodeWorld.nodes)[0]?.pending?.filter(({ name }) => newKernel !== undefined || !name.includes('kernel')) ?? [];
   const quick = { installed: { 'kexec-tools': '1:2.0.29' }, quickBoots: 'earned' } as const;
   const node = {
     pending,
     ...quick,
     zfs: 'absent' as const,
-    bootMs: nominal.bootMs + 5 * 60_000,
+    bootMs: defaultLatencies.bootMs + 5 * 60_000,
     ...(newKernel === undefined ? {} : { newKernel }),
   };
   return {
-    ...fiveNodes,
+    ...fiveNodeWorld,
     nodes: Object.fromEntries(
-      Object.entries(fiveNodes.nodes).map(([name, { memoryBytes }]) => [
+      Object.entries(fiveNodeWorld.nodes).map(([name, { memoryBytes }]) => [
         name,
         { ...node, ...(memoryBytes === undefined ? {} : { memoryBytes }) },
       ]),

@@ -1,24 +1,24 @@
 /** The page's process on a state folder of the bench: `node page-server.mjs FOLDER API`. */
 import { readFile } from 'node:fs/promises';
-import { fileStore } from '../src/adapters/file-store.ts';
-import { nodeHttp } from '../src/adapters/node-http.ts';
-import { servePage } from '../src/adapters/page-server.ts';
-import { systemClock } from '../src/adapters/system-clock.ts';
-import { pageAnswers } from '../src/page/answers.ts';
+import { createFileStore } from '../src/adapters/files/file-store.ts';
+import { createHttpClient } from '../src/adapters/network/http-client.ts';
+import { startWebServer } from '../src/adapters/network/web-server.ts';
+import { createSystemClock } from '../src/adapters/process/system-clock.ts';
+import { createPageHandler } from '../src/web/routes.ts';
 
 const [, , folder = '', api = ''] = process.argv;
-const clock = systemClock();
+const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${folder}/${name}`, 'utf8')));
-const answers = pageAnswers({
-  store: fileStore(`${folder}/state`),
-  http: nodeHttp(),
+const answers = createPageHandler({
+  store: createFileStore(`${folder}/state`),
+  http: createHttpClient(),
   clock,
   secret: 'secret',
   ask: () => Promise.resolve({ facts: { holds: [] } }),
   isCarried: () => Promise.resolve(true),
   api,
 });
-const server = await servePage({ host: '127.0.0.1', port: 0 }, { key: key ?? '', cert: cert ?? '' }, answers, (error) => {
+const server = await startWebServer({ host: '127.0.0.1', port: 0 }, { key: key ?? '', cert: cert ?? '' }, answers, (error) => {
   throw error;
 });
 process.stdout.write(`${server.port}\n`);

@@ -9,9 +9,9 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { journalPath } from '../src/run/journal.ts';
+import { getJournalPath } from '../src/engine/journal/journal.ts';
 import { selfSigned } from '../test/certificate.ts';
-import { proxmoxLogin, ticketOf } from '../test/page/proxmox-login.ts';
+import { startFakeProxmoxLogin, createTicket } from '../test/web/fake-proxmox-login.ts';
 import { serviceThrift } from './built.ts';
 import { atMost, mebibytesText, medianOf, secondsText, type Bench } from './figure.ts';
 import { eventsOf, journalOf } from './journals.ts';
@@ -25,16 +25,16 @@ export const page: Bench = {
     const [site, earlier, quietMs, rounds] =
       size === 'tiny' ? [{ nodes: 3, guests: 9 }, 1, 100, 1] : ([{ nodes: 16, guests: 300 }, 10, 30_000, 5] as const);
     const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
-    const login = await proxmoxLogin();
+    const login = await startFakeProxmoxLogin();
     const events = eventsOf(site, 1);
     const lines = journalOf(run, events).split(/(?<=\n)/);
     // In the middle of the run; the rest is what will be new.
     const middle = Math.floor(lines.length / 2);
-    const journal = join(folder, 'state', journalPath(run));
+    const journal = join(folder, 'state', getJournalPath(run));
     await write(journal, lines.slice(0, middle).join(''));
     for (let at = 0; at < earlier; at++) {
       const before = `202611${String(10 + at)}-0400-aaaa`;
-      await write(join(folder, 'state', journalPath(before)), journalOf(before, events));
+      await write(join(folder, 'state', getJournalPath(before)), journalOf(before, events));
     }
     const { key, cert } = selfSigned();
     await Promise.all([writeFile(join(folder, 'key.pem'), key), writeFile(join(folder, 'cert.pem'), cert)]);
@@ -45,7 +45,7 @@ export const page: Bench = {
     });
     try {
       const [said] = (await once(server.stdout, 'data')) as [Buffer];
-      const cookie = `PVEAuthCookie=${encodeURIComponent(ticketOf('root@pam', Date.now()))}`;
+      const cookie = `PVEAuthCookie=${encodeURIComponent(createTicket('root@pam', Date.now()))}`;
       const ask = async (path: string): Promise<IncomingMessage> => {
         const asking = request({ port: Number.parseInt(String(said)), path, headers: { cookie }, rejectUnauthorized: false }).end();
         return ((await once(asking, 'response')) as [IncomingMessage])[0];

@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { check } from '../src/stages/pve/checks/preflight.ts';
-import { makePlan } from '../src/stages/pve/plan/plan.ts';
+import { runPreflightChecks } from '../src/stages/pve/checks/preflight.ts';
+import { buildClusterPlan } from '../src/stages/pve/plan/plan.ts';
 import { config } from '../test/builders.ts';
 import { withPeak } from './child.ts';
 import { atMost, mebibytesText, medianOf, type Bench, type Figure } from './figure.ts';
@@ -61,10 +61,10 @@ function decide({ limitMs, ...size }: (typeof sizes)[number], rounds: number): r
   for (let round = 0; round < rounds; round++) {
     // Another object each time: what was found out about one snapshot is remembered.
     const seen = { ...site };
-    let findings: ReturnType<typeof check> = [];
-    let made: ReturnType<typeof makePlan> | undefined;
-    checkMs.push(cpuMs(() => (findings = check(seen, policy, { when: 'start', run: 'bench' }))));
-    planMs.push(cpuMs(() => (made = makePlan(seen, policy, []))));
+    let findings: ReturnType<typeof runPreflightChecks> = [];
+    let made: ReturnType<typeof buildClusterPlan> | undefined;
+    checkMs.push(cpuMs(() => (findings = runPreflightChecks(seen, policy, { when: 'start', run: 'bench' }))));
+    planMs.push(cpuMs(() => (made = buildClusterPlan(seen, policy, []))));
     found = `${made?.tracks.length ?? 0} nodes planned, ${findings.length} findings`;
   }
   const both = medianOf(checkMs) + medianOf(planMs);

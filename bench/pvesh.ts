@@ -1,17 +1,17 @@
 /** What a look at the whole site, and a whole run, cost the hosts: pvesh processes (each about a second of one core), ssh round trips, CPU. */
 import { configSchema } from '../src/config/schema.ts';
-import { discover } from '../src/stages/pve/look/discover.ts';
-import type { Command } from '../src/ports/shell.ts';
-import { SimHttp } from '../sim/http.ts';
-import { commandMs } from '../sim/latency.ts';
-import { simNet } from '../sim/net.ts';
-import { SeededRandom } from '../sim/random.ts';
-import { simShell, type ShellCall } from '../sim/shell.ts';
-import { GiB, nominal, type WorldSpec } from '../sim/spec.ts';
-import { SimDisk } from '../sim/store.ts';
-import { VirtualClock } from '../sim/virtual-clock.ts';
-import { World } from '../sim/world.ts';
-import { threeNodes } from '../sim/worlds.ts';
+import { discoverCluster } from '../src/stages/pve/discovery/discover.ts';
+import type { ShellCommand } from '../src/ports/shell.ts';
+import { SimHttp } from '../sim/runtime/http.ts';
+import { getCommandLatencyMs } from '../sim/runtime/latency.ts';
+import { createSimNet } from '../sim/runtime/net.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
+import { createSimShell, type ShellCall } from '../sim/runtime/shell.ts';
+import { GiB, defaultLatencies, type WorldSpec } from '../sim/world/spec.ts';
+import { SimDisk } from '../sim/runtime/store.ts';
+import { VirtualClock } from '../sim/runtime/virtual-clock.ts';
+import { World } from '../sim/world/world.ts';
+import { threeNodeWorld } from '../sim/world/presets.ts';
 import { labPvesh } from './lab-figures.ts';
 import { atMost, medianOf, secondsText, type Bench, type Figure } from './figure.ts';
 import { finishedRun } from './simulated-run.ts';
@@ -39,11 +39,11 @@ async function wholeRuns(seeds: readonly number[]): Promise<readonly Figure[]> {
   const runs: { readonly pvesh: number; readonly ownPveshMs: number; readonly othersMs: number; readonly proxrollMs: number }[] = [];
   for (const seed of seeds) {
     const before = process.cpuUsage();
-    const { calls, world } = await finishedRun(threeNodes, seed);
+    const { calls, world } = await finishedRun(threeNodeWorld, seed);
     const { user, system } = process.cpuUsage(before);
-    const isPvesh = ({ argv }: Command) => argv[0] === 'pvesh';
+    const isPvesh = ({ argv }: ShellCommand) => argv[0] === 'pvesh';
     const onOwn = calls.flatMap(({ own, commands }) => (own ? commands : []));
-    const costMs = (commands: readonly Command[]) => commands.reduce((sum, { argv }) => sum + commandMs(world, argv), 0);
+    const costMs = (commands: readonly ShellCommand[]) => commands.reduce((sum, { argv }) => sum + getCommandLatencyMs(world, argv), 0);
     runs.push({
       pvesh: calls.flatMap(({ commands }) => commands).filter(isPvesh).length,
       ownPveshMs: costMs(onOwn.filter(isPvesh)),
@@ -61,7 +61,7 @@ async function wholeRuns(seeds: readonly number[]): Promise<readonly Figure[]> {
   return [
     { what: `${title}: pvesh processes, most of ${runs.length}`, measured: `${most}`, budget: atMost(most, 14, '14') },
     { what: `${title}: CPU of the own node`, measured: secondsText(cpuMs), budget: atMost(cpuMs, cpuBudgetMs, secondsText(cpuBudgetMs)) },
-    { what: `${title}:   pvesh, at ${secondsText(nominal.pveshMs)} each`, measured: secondsText(ownPveshMs) },
+    { what: `${title}:   pvesh, at ${secondsText(defaultLatencies.pveshMs)} each`, measured: secondsText(ownPveshMs) },
     { what: `${title}:   other commands, at what each takes`, measured: secondsText(othersMs) },
     { what: `${title}:   proxroll, simulated cluster included`, measured: secondsText(proxrollMs) },
   ];
@@ -78,9 +78,16 @@ async function oneLook(nodes: number): Promise<readonly Figure[]> {
     if (isOurs(call)) atWork.most = Math.max(atWork.most, ++atWork.now);
   };
   const after = (call: ShellCall): undefined => void (isOurs(call) ? atWork.now-- : 0);
-  const shell = simShell(world, { ownNode: 'pve1', hooks: [{ before, after }] });
-  const ports = { shell, http: new SimHttp(clock), net: simNet(world), clock, random: world.random, store: new SimDisk(clock).open() };
-  const snapshot = await clock.drive(discover({ ports, config: configSchema.parse({}) }));
+  const shell = createSimShell(world, { ownNode: 'pve1', hooks: [{ before, after }] });
+  const ports = {
+    shell,
+    http: new SimHttp(clock),
+    net: createSimNet(world),
+    clock,
+    random: world.random,
+    store: new SimDisk(clock).open(),
+  };
+  const snapshot = await clock.drive(discoverCluster({ ports, config: configSchema.parse({}) }));
   const silent = snapshot.nodes.filter(({ host }) => !host.answered).map(({ name }) => name);
   if (silent.length > 0) throw new Error(`${silent.join(', ')} did not answer`);
   const processes = calls.flatMap(({ commands }) => commands).filter(({ argv }) => argv[0] === 'pvesh').length;

@@ -1,15 +1,15 @@
 /** Clusters by chance, as the promise about moved memory names them: nodes of 128, 256 and 384 GiB mixed, guests of 1 to 32 GiB, filled to a part. */
-import { gib } from '../src/model/amounts.ts';
-import type { MoveProblem } from '../src/stages/pve/moves/problem.ts';
-import type { Stream } from '../sim/random.ts';
+import { gib } from '../src/model/text/format.ts';
+import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
+import type { RandomStream } from '../sim/runtime/random.ts';
 
 /** @param filled part of the cluster's memory that guests take @returns guests that stay where they get to, and rotate */
-export function randomCluster(nodeCount: number, filled: number, draw: Stream): MoveProblem {
+export function randomCluster(nodeCount: number, filled: number, draw: RandomStream): PlacementProblem {
   const below = (limit: number) => draw.int(limit);
   const nodes = Array.from({ length: nodeCount }, (_, index) => ({ name: `pve${index + 1}`, capacityBytes: (1 + below(3)) * 128 * gib }));
   const free = nodes.map((node) => node.capacityBytes);
   let wanted = Math.floor((filled * free.reduce((sum, bytes) => sum + bytes, 0)) / gib);
-  const guests: MoveProblem['guests'][number][] = [];
+  const guests: PlacementProblem['guests'][number][] = [];
   while (wanted > 0) {
     const bytes = Math.min(wanted, 1 + below(32)) * gib;
     const roomy = free.flatMap((room, node) => (room >= bytes ? [node] : []));
@@ -23,14 +23,14 @@ export function randomCluster(nodeCount: number, filled: number, draw: Stream): 
 }
 
 /** A cluster of a home: unlike nodes with a few guests, some of which may not go everywhere. */
-export function smallCluster(draw: Stream): MoveProblem {
+export function smallCluster(draw: RandomStream): PlacementProblem {
   const nodes = Array.from({ length: 2 + draw.int(4) }, (_, index) => ({
     name: `pve${index + 1}`,
     capacityBytes: 8 * 2 ** draw.int(4) * gib,
   }));
   const free = nodes.map((node) => node.capacityBytes);
   let wanted = (0.3 + draw.next() / 2) * free.reduce((sum, bytes) => sum + bytes, 0);
-  const guests: MoveProblem['guests'][number][] = [];
+  const guests: PlacementProblem['guests'][number][] = [];
   for (let tries = 0; wanted > 0 && guests.length < 14 && tries < 100; tries++) {
     const bytes = 2 ** draw.int(5) * gib;
     const node = draw.int(nodes.length);

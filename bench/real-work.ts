@@ -2,8 +2,8 @@
  * What a run cannot do without, as stretches of time: apt, moves of guests, boots. Read from the world's own facts, which know
  * nothing of the agent. All else is either the pace of other daemons (HA manager, pvestatd) or ours.
  */
-import type { Entry } from '../src/model/event.ts';
-import type { World } from '../sim/world.ts';
+import type { JournalEntry } from '../src/model/run/event.ts';
+import type { World } from '../sim/world/world.ts';
 import { gaps, type Interval } from './intervals.ts';
 import type { SimulatedRun } from './simulated-run.ts';
 
@@ -65,12 +65,12 @@ export function clusterPace({ world, calls, haMoves }: Pick<SimulatedRun, 'world
 }
 
 /** The first event of the journal to its last. */
-export function wallOf(journal: readonly Entry[]): Interval {
+export function wallOf(journal: readonly JournalEntry[]): Interval {
   return { fromMs: journal[0]?.at ?? 0, toMs: journal.at(-1)?.at ?? 0 };
 }
 
 /** How much of the time outside of `work` passed in steps of each kind, the most first; `looking` is the time between steps. */
-export function timeByStep(journal: readonly Entry[], work: readonly Interval[]): readonly (readonly [kind: string, ms: number])[] {
+export function timeByStep(journal: readonly JournalEntry[], work: readonly Interval[]): readonly (readonly [kind: string, ms: number])[] {
   const sums = new Map<string, number>();
   for (const gap of gaps(work, wallOf(journal)))
     for (const { kind, fromMs, toMs } of stepsOf(journal)) {
@@ -81,7 +81,7 @@ export function timeByStep(journal: readonly Entry[], work: readonly Interval[])
 }
 
 /** The journal as stretches side by side, each named by the step that was in flight; of several the one that began first. */
-function stepsOf(journal: readonly Entry[]): readonly (Interval & { readonly kind: string })[] {
+function stepsOf(journal: readonly JournalEntry[]): readonly (Interval & { readonly kind: string })[] {
   const flying: string[] = [];
   return journal.slice(0, -1).map(({ event, at }, index) => {
     if (event.type === 'step.started') flying.push(event.step);

@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { configSchema } from '../src/config/schema.ts';
-import { rehearsalText } from '../src/report/rehearsal.ts';
-import { lookAt } from '../sim/twin-look.ts';
-import { rehearseOn, twinStand } from '../sim/twin-rehearsal.ts';
-import { GiB } from '../sim/spec.ts';
-import type { GuestSpec, WorldSpec } from '../sim/spec.ts';
-import { worldWords } from '../sim/spec-text.ts';
-import { threeNodes } from '../sim/worlds.ts';
+import { formatRehearsalReport } from '../src/report/rehearsal/rehearsal.ts';
+import { planSimulatedCluster } from '../sim/rehearsal/compare-plans.ts';
+import { runRehearsal, prepareClusterRehearsal } from '../sim/rehearsal/rehearse.ts';
+import { GiB } from '../sim/world/spec.ts';
+import type { GuestSpec, WorldSpec } from '../sim/world/spec.ts';
+import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
+import { threeNodeWorld } from '../sim/world/presets.ts';
 import { builtProgram } from './built.ts';
 import { withPeak } from './child.ts';
 import { atMost, mebibytesText, medianOf, secondsText, type Bench, type Figure } from './figure.ts';
@@ -30,9 +30,9 @@ export const rehearse: Bench = {
         [true, faultsMs],
       ] as const) {
         const before = process.cpuUsage();
-        const stand = await twinStand(await lookAt({ world, ownNode: 'pve1' }, config), config, 0);
-        const report = await rehearseOn(stand, { version: 'bench', fail: [], everySingleFault, save: false });
-        rehearsalText(report, { width: 100, colour: false });
+        const stand = await prepareClusterRehearsal(await planSimulatedCluster({ world, ownNode: 'pve1' }, config), config, 0);
+        const report = await runRehearsal(stand, { version: 'bench', fail: [], everySingleFault, save: false });
+        formatRehearsalReport(report, { width: 100, colour: false });
         const used = process.cpuUsage(before);
         into.push((used.user + used.system) / 1000);
         rehearsals = report.singleFaults?.outcomes.length ?? 0;
@@ -78,7 +78,10 @@ async function withScenario<T>(world: WorldSpec, use: (file: string) => Promise<
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
   try {
     const file = join(folder, 'scenario.yaml');
-    await writeFile(file, stringify({ intent: 'It must finish', world: 'empty', ...worldWords(world), expect: { run: 'finished' } }));
+    await writeFile(
+      file,
+      stringify({ intent: 'It must finish', world: 'empty', ...serializeWorldSpec(world), expect: { run: 'finished' } }),
+    );
     return await use(file);
   } finally {
     await rm(folder, { recursive: true });
@@ -87,7 +90,7 @@ async function withScenario<T>(world: WorldSpec, use: (file: string) => Promise<
 
 /** Everything due on all nodes; guests of four sizes, a quarter of them containers, a fifth of the VMs in HA. */
 function cluster(nodes: number, guests: number): WorldSpec {
-  const one = threeNodes.nodes['pve1'] ?? {};
+  const one = threeNodeWorld.nodes['pve1'] ?? {};
   const names = Array.from({ length: nodes }, (_, index) => `pve${index + 1}`);
   const guest = (index: number): GuestSpec => ({
     on: names[index % nodes] ?? 'pve1',
@@ -96,7 +99,7 @@ function cluster(nodes: number, guests: number): WorldSpec {
     ...(index % 5 === 0 && index % 4 !== 3 ? { ha: {} } : {}),
   });
   return {
-    ...threeNodes,
+    ...threeNodeWorld,
     nodes: Object.fromEntries(names.map((name) => [name, { ...one, memoryBytes: 256 * GiB }])),
     guests: Object.fromEntries(Array.from({ length: guests }, (_, index) => [100 + index, guest(index)])),
   };

@@ -1,5 +1,5 @@
 /** How many whole simulated runs of three nodes one core makes in a second: what sweeps and seeds live on. */
-import { threeNodes } from '../sim/worlds.ts';
+import { threeNodeWorld } from '../sim/world/presets.ts';
 import { timed } from './child.ts';
 import { atLeast, medianOf, type Bench, type Figure } from './figure.ts';
 import { finishedRun } from './simulated-run.ts';
@@ -10,7 +10,7 @@ export const sim: Bench = {
   measure: async (_args, size) => {
     const [warmUp, rounds, runs] = size === 'tiny' ? [0, 1, 1] : [100, 5, 40];
     let seed = 0;
-    for (let run = 0; run < warmUp; run++) await finishedRun(threeNodes, seed++);
+    for (let run = 0; run < warmUp; run++) await finishedRun(threeNodeWorld, seed++);
     const perSecond: number[] = [];
     let calls = 0;
     let virtualMs = 0;
@@ -19,7 +19,7 @@ export const sim: Bench = {
       // CPU time, not the clock on the wall: others use this machine too, and the runs themselves never wait.
       const before = process.cpuUsage();
       for (let run = 0; run < runs; run++) {
-        const made = await finishedRun(threeNodes, seed++);
+        const made = await finishedRun(threeNodeWorld, seed++);
         calls += made.calls.length;
         virtualMs += (made.journal.at(-1)?.at ?? 0) - (made.journal[0]?.at ?? 0);
       }

@@ -1,16 +1,16 @@
 /** One whole run on a simulated cluster, with everything that the benches count in it. */
 import { configSchema } from '../src/config/schema.ts';
-import type { Entry } from '../src/model/event.ts';
-import { startOrResume } from '../src/run/start.ts';
-import type { Outcome } from '../src/run/carry-out.ts';
-import { Agent } from '../sim/agent.ts';
-import { SeededRandom } from '../sim/random.ts';
-import type { ShellCall } from '../sim/shell.ts';
-import type { WorldSpec } from '../sim/spec.ts';
-import { VirtualClock } from '../sim/virtual-clock.ts';
-import { World } from '../sim/world.ts';
+import type { JournalEntry } from '../src/model/run/event.ts';
+import { startOrResumeRun } from '../src/engine/lifecycle/start-or-resume.ts';
+import type { RunOutcome } from '../src/engine/lifecycle/execute-run.ts';
+import { SimAgent } from '../sim/runtime/agent.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
+import type { ShellCall } from '../sim/runtime/shell.ts';
+import type { WorldSpec } from '../sim/world/spec.ts';
+import { VirtualClock } from '../sim/runtime/virtual-clock.ts';
+import { World } from '../sim/world/world.ts';
 import type { Interval } from './intervals.ts';
-import { stages } from '../src/stages/index.ts';
+import { allStages } from '../src/stages/index.ts';
 
 export interface TimedCall extends ShellCall {
   readonly atMs: number;
@@ -18,8 +18,8 @@ export interface TimedCall extends ShellCall {
 
 export interface SimulatedRun {
   readonly world: World;
-  readonly outcome: Outcome;
-  readonly journal: readonly Entry[];
+  readonly outcome: RunOutcome;
+  readonly journal: readonly JournalEntry[];
   readonly calls: readonly TimedCall[];
   /** For how long the HA manager called each of its services moving, from its decision to its next round after the arrival. */
   readonly haMoves: readonly Interval[];
@@ -33,18 +33,18 @@ export async function simulatedRun(spec: WorldSpec, seed: number, keys: unknown 
   const clock = new VirtualClock();
   const world = new World(spec, clock, new SeededRandom(seed));
   const config = configSchema.parse(keys);
-  const journal: Entry[] = [];
+  const journal: JournalEntry[] = [];
   const calls: TimedCall[] = [];
   const haMoves = movesOfManager(world, clock);
-  const agent = new Agent<Outcome>({
+  const agent = new SimAgent<RunOutcome>({
     world,
     clock,
     ownNode: world.nodes[0]?.name ?? '',
     hooks: [{ before: (call) => void calls.push({ ...call, atMs: clock.now() }) }],
     isOver: ({ kind }) => kind !== 'leaving',
     main: (ports) =>
-      startOrResume(
-        { ports, config, version: 'bench', stages },
+      startOrResumeRun(
+        { ports, config, version: 'bench', stages: allStages },
         {
           only: [],
           trigger: { kind: 'operator' },

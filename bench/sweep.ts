@@ -1,7 +1,7 @@
 /** CPU time of sweeps and seeds: how many runs with a fault a core makes in a second, and how long all of them would take. */
 import { runSeed } from '../test/seed-runs.ts';
 import { placesOf, readSwept, sampleOf, strikeAt, sweptNames } from '../test/swept.ts';
-import { proxroll } from '../test/sim/rehearsed-agent.ts';
+import { runProxrollAgent } from '../test/sim/scenario-agent.ts';
 import type { Bench, Figure } from './figure.ts';
 
 export const sweep: Bench = {
@@ -21,7 +21,7 @@ export const sweep: Bench = {
     let wholeMs = 0;
     for (const { place, stands } of sampled) wholeMs += (await cpuMs(() => strikeAt(place))) * stands;
     let seedsMs = 0;
-    for (let seed = 1; seed <= seeds; seed++) seedsMs += await cpuMs(() => runSeed(seed, proxroll));
+    for (let seed = 1; seed <= seeds; seed++) seedsMs += await cpuMs(() => runSeed(seed, runProxrollAgent));
     const figures: Figure[] = [
       { what: 'places of the whole sweep', measured: places.toLocaleString('en') },
       { what: 'one place, on average', measured: `${(wholeMs / places).toFixed(1)} ms of CPU` },

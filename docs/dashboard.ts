@@ -7,28 +7,28 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { aptFaults } from '../sim/faults/apt.ts';
-import type { Scene } from '../sim/faults/fault.ts';
-import { fiveNodes, packageSets } from '../sim/worlds.ts';
-import { AService } from '../test/cli/a-service.ts';
+import type { FaultContext } from '../sim/faults/fault.ts';
+import { fiveNodeWorld, packageSets } from '../sim/world/presets.ts';
+import { SimulatedProgram } from '../test/cli/simulated-program.ts';
 import { freePort, got, ran, started } from '../test/monitoring/programs.ts';
-import { dashboardPicture, type PanelAnswers, type Panel } from './dashboard-picture.ts';
+import { renderDashboardSvg, type PanelQueryResults, type GrafanaPanel } from './dashboard-svg.ts';
 
-const shipped = new URL('../share/grafana/proxroll.json', import.meta.url);
-const picture = new URL('img/dashboard.svg', import.meta.url);
+const dashboardFile = new URL('../share/grafana/proxroll.json', import.meta.url);
+const pictureFile = new URL('img/dashboard.svg', import.meta.url);
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
 /** How often node_exporter would be asked, more or less. */
-const scrapeMs = 120_000;
+const scrapeIntervalMs = 120_000;
 
 /** A run that ends well, six days with a look an hour, new packages, and a run that pauses. */
-async function twoRuns(): Promise<AService['figures']> {
-  const service = await AService.make({
-    world: fiveNodes,
+async function simulateTwoRuns(): Promise<SimulatedProgram['figures']> {
+  const service = await SimulatedProgram.make({
+    world: fiveNodeWorld,
     ownNode: 'pve1',
     config: 'guests: { by_vmid: { "111": shutdown } }\n',
   });
-  const scene = { world: service.world } as Scene;
+  const scene = { world: service.world } as FaultContext;
   const wait = async (hours: number): Promise<void> => {
     for (let hour = 0; hour < hours; hour++) {
       await service.clock.pass(hourMs);
@@ -39,32 +39,33 @@ async function twoRuns(): Promise<AService['figures']> {
   await wait(6);
   if ((await service.runs()) !== 0) throw new Error(service.log);
   await wait(5 * 24);
-  aptFaults.published(['pve1', 'pve2', 'pve3', 'pve4', 'pve5'], later()).strike(scene);
+  aptFaults.published(['pve1', 'pve2', 'pve3', 'pve4', 'pve5'], listNextVersions()).inject(scene);
   await wait(30);
-  aptFaults.failingPostinst('pve3', 'qemu-server').strike(scene);
+  aptFaults.failingPostinst('pve3', 'qemu-server').inject(scene);
   if ((await service.runs()) !== 4) throw new Error(service.log);
   await wait(8);
   return service.figures;
 }
 
 /** The same packages once more, one version further. */
-function later() {
+function listNextVersions() {
   return (packageSets['month-9'] ?? []).map(({ to, ...rest }) => ({ ...rest, from: to, to: `${to}.1` }));
 }
 
 /** @returns what Prometheus says to each panel's queries */
-async function answers(panels: readonly Panel[], figures: AService['figures']): Promise<readonly PanelAnswers[]> {
+async function queryPanels(panels: readonly GrafanaPanel[], figures: SimulatedProgram['figures']): Promise<readonly PanelQueryResults[]> {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-dashboard-'));
   const [first, last] = [figures[0]?.atMs ?? 0, figures.at(-1)?.atMs ?? 0];
   try {
-    writeFileSync(join(folder, 'figures'), openMetrics(figures, first, last));
+    writeFileSync(join(folder, 'figures'), formatOpenMetrics(figures, first, last));
     const made = ran('promtool', ['tsdb', 'create-blocks-from', 'openmetrics', join(folder, 'figures'), join(folder, 'tsdb')]);
     if (made.exit !== 0) throw new Error(made.out);
     writeFileSync(join(folder, 'prometheus.yml'), '{}');
     const port = await freePort();
     const api = `http://127.0.0.1:${port}/api/v1`;
     const ask = async (path: string, words: Readonly<Record<string, string>>) =>
-      (JSON.parse(await got(`${api}/${path}?${new URLSearchParams(words).toString()}`)) as { data: { result: PanelAnswers } }).data.result;
+      (JSON.parse(await got(`${api}/${path}?${new URLSearchParams(words).toString()}`)) as { data: { result: PanelQueryResults } }).data
+        .result;
     const prometheus = await started(
       'prometheus',
       [
@@ -76,7 +77,7 @@ async function answers(panels: readonly Panel[], figures: AService['figures']): 
       () => got(`${api}/status/buildinfo`),
     );
     try {
-      const cluster = fiveNodes.name ?? '';
+      const cluster = fiveNodeWorld.name ?? '';
       return await Promise.all(
         panels.map(async ({ type, targets }) =>
           (
@@ -99,9 +100,9 @@ async function answers(panels: readonly Panel[], figures: AService['figures']): 
 }
 
 /** The file as it stood at each scrape. */
-function openMetrics(figures: AService['figures'], firstMs: number, lastMs: number): string {
+function formatOpenMetrics(figures: SimulatedProgram['figures'], firstMs: number, lastMs: number): string {
   const series = new Map<string, string[]>();
-  for (let atMs = firstMs; atMs <= lastMs; atMs += scrapeMs) {
+  for (let atMs = firstMs; atMs <= lastMs; atMs += scrapeIntervalMs) {
     const { text = '' } = figures.filter((one) => one.atMs <= atMs).at(-1) ?? {};
     for (const [, name = '', value = ''] of text.matchAll(/^(proxroll_\S*(?:\{.*\})?) (\S+)$/gm))
       series.set(name, [...(series.get(name) ?? []), `${name} ${value} ${(atMs / 1000).toFixed(3)}`]);
@@ -109,9 +110,9 @@ function openMetrics(figures: AService['figures'], firstMs: number, lastMs: numb
   return `${[...series.values()].flat().join('\n')}\n# EOF\n`;
 }
 
-const { panels } = JSON.parse(readFileSync(shipped, 'utf8')) as { panels: readonly Panel[] };
-const figures = await twoRuns();
+const { panels } = JSON.parse(readFileSync(dashboardFile, 'utf8')) as { panels: readonly GrafanaPanel[] };
+const figures = await simulateTwoRuns();
 writeFileSync(
-  picture,
-  dashboardPicture(panels, await answers(panels, figures), ((figures.at(-1)?.atMs ?? 0) - (figures[0]?.atMs ?? 0)) / dayMs),
+  pictureFile,
+  renderDashboardSvg(panels, await queryPanels(panels, figures), ((figures.at(-1)?.atMs ?? 0) - (figures[0]?.atMs ?? 0)) / dayMs),
 );

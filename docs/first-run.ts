@@ -1,26 +1,26 @@
 /** Fills `docs/first-run.md` with what its commands print on a simulated home cluster, one after the other, when every question is answered with yes. */
-import { homeNodes } from '../sim/worlds.ts';
-import { AService, type Person } from '../test/cli/a-service.ts';
+import { homeLabWorld } from '../sim/world/presets.ts';
+import { SimulatedProgram, type InteractiveTerminal } from '../test/cli/simulated-program.ts';
 import { FakeTerminal } from '../test/report/fake-terminal.ts';
-import { standing, unlessFiguresOnly } from './standing.ts';
+import { readRepositoryFile, keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
 
 /** Commands load what they need in real time, so no two runs take the same simulated time. */
-export async function firstRunPage(): Promise<string> {
-  const service = await AService.make({ world: homeNodes, ownNode: 'pve1', config: '# none yet', pace: 300 });
+export async function renderFirstRunPage(): Promise<string> {
+  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: '# none yet', pace: 300 });
   const parts: string[] = [];
-  for (const part of standing('docs/first-run.md').split(/(^```console\n[^]*?^```\n)/m)) {
+  for (const part of readRepositoryFile('docs/first-run.md').split(/(^```console\n[^]*?^```\n)/m)) {
     const [, argv] = /^```console\n\$ proxroll (.*)/.exec(part) ?? [];
-    parts.push(argv === undefined ? part : `\`\`\`console\n$ proxroll ${argv}\n${await printed(service, argv.split(' '))}\n\`\`\`\n`);
+    parts.push(argv === undefined ? part : `\`\`\`console\n$ proxroll ${argv}\n${await captureOutput(service, argv.split(' '))}\n\`\`\`\n`);
   }
-  return unlessFiguresOnly('docs/first-run.md', parts.join(''));
+  return keepFileIfOnlyNumbersDiffer('docs/first-run.md', parts.join(''));
 }
 
-async function printed(service: AService, argv: readonly string[]): Promise<string> {
+async function captureOutput(service: SimulatedProgram, argv: readonly string[]): Promise<string> {
   const terminal = new FakeTerminal({ columns: 100, isTerminal: false });
-  const person: Person = {
+  const person: InteractiveTerminal = {
     out: terminal,
     err: terminal,
-    ask: (question) => {
+    prompt: (question) => {
       terminal.write(`${question}y\n`);
       return Promise.resolve('y');
     },

@@ -1,15 +1,15 @@
 /** `docs/img/page.webp`: the page on a phone during a run, when it needs somebody, and with a plan: `node --import tsx docs/page-picture.ts` */
 import { writeFile } from 'node:fs/promises';
-import type { Entry } from '../src/model/event.ts';
-import { keepPlan } from '../src/run/seen-plans.ts';
-import { aPage } from '../test/page/a-page.ts';
-import { launchBrowser, logIn, openTab } from '../test/page/browser.ts';
+import type { JournalEntry } from '../src/model/run/event.ts';
+import { savePlanByDigest } from '../src/engine/planning/saved-plans.ts';
+import { startPageFixture } from '../test/web/page-fixture.ts';
+import { launchBrowser, logIn, openTab } from '../test/web/browser.ts';
 import { sampleRuns } from '../test/report/sample-runs.ts';
 
 const phone = { width: 390, height: 720, apart: 20 };
 
 const [finished = [], paused = []] = await Promise.all([sampleRuns['finished']?.(), sampleRuns['paused']?.()]);
-const isUpgrade = ({ event }: Entry) => event.type === 'step.started' && event.step === 'pve/pve3/upgrade';
+const isUpgrade = ({ event }: JournalEntry) => event.type === 'step.started' && event.step === 'pve/pve3/upgrade';
 const running = finished.slice(0, finished.findIndex(isUpgrade) + 1);
 const plan = finished.flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : []))[0];
 const root = { holds: [], nextRunAtMs: (finished[0]?.at ?? 0) + 7 * 24 * 3_600_000 };
@@ -22,8 +22,8 @@ try {
     [paused, '/'],
     [finished, '/plan'],
   ] as const) {
-    const page = await aPage(entries, { root });
-    if (plan !== undefined && path === '/plan') await keepPlan(page.store, { ...plan, takenAtMs: page.now() }, []);
+    const page = await startPageFixture(entries, { root });
+    if (plan !== undefined && path === '/plan') await savePlanByDigest(page.store, { ...plan, takenAtMs: page.now() }, []);
     const viewport = { width: phone.width, height: phone.height };
     const tab = await openTab(browser, { viewport, isMobile: true, colorScheme: path === '/plan' ? 'light' : 'dark' });
     await logIn(tab, page.url, page.cookie());

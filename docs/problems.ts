@@ -1,16 +1,16 @@
 /** `docs/problems.md`: every code of a check, a pause and an exit, from the tables that `proxroll explain` prints. */
-import { explainedPauses } from '../src/report/explained-pauses.ts';
-import { Exit, explainedExits } from '../src/cli/exit-codes.ts';
-import { explained } from '../src/cli/explain.ts';
-import type { Explained } from '../src/model/finding.ts';
-import type { PauseCode } from '../src/model/pause.ts';
-import { markup, type Markup } from '../src/report/page/markup.ts';
-import { style } from '../src/report/page/style.ts';
-import { explainedChecks } from '../src/stages/pve/checks/explained.ts';
-import type { CheckWord } from '../src/stages/pve/checks/preflight.ts';
+import { pauseExplanations } from '../src/report/status/pause-explanations.ts';
+import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
+import { getExplanationsByCode } from '../src/cli/commands/explain.ts';
+import type { Explanation } from '../src/model/run/finding.ts';
+import type { PauseCode } from '../src/model/run/pause.ts';
+import { markup, type SafeHtml } from '../src/report/html/markup.ts';
+import { reportStylesheet } from '../src/report/html/stylesheet.ts';
+import { pveCheckExplanations } from '../src/stages/pve/checks/explained.ts';
+import type { CheckName } from '../src/stages/pve/checks/preflight.ts';
 
 /** What most clusters meet first, in this order. */
-const usual: readonly (CheckWord | PauseCode)[] = [
+const commonCodes: readonly (CheckName | PauseCode)[] = [
   'guest-moves',
   'guest-locks',
   'tasks',
@@ -23,14 +23,15 @@ const usual: readonly (CheckWord | PauseCode)[] = [
   'reboot.deadline',
 ];
 
-export function problemsPage(): string {
-  const codes: Readonly<Record<string, Explained>> = { ...explainedChecks, ...explainedPauses };
-  const sections = (names: readonly string[]) => names.flatMap((name) => (codes[name] === undefined ? [] : [section(name, codes[name])]));
+export function renderProblemsMarkdown(): string {
+  const codes: Readonly<Record<string, Explanation>> = { ...pveCheckExplanations, ...pauseExplanations };
+  const sections = (names: readonly string[]) =>
+    names.flatMap((name) => (codes[name] === undefined ? [] : [renderSection(name, codes[name])]));
   const others = (table: object) =>
     sections(
       Object.keys(table)
         .sort()
-        .filter((name) => !usual.some((one) => one === name)),
+        .filter((name) => !commonCodes.some((one) => one === name)),
     );
   return `# Problems and fixes
 
@@ -45,20 +46,20 @@ A paused run is at a safe point: no upgrade or migration is interrupted, and quo
 
 ## The usual ones
 
-${sections(usual).join('\n')}
+${sections(commonCodes).join('\n')}
 ## Other checks
 
-${others(explainedChecks).join('\n')}
+${others(pveCheckExplanations).join('\n')}
 ## Other pauses
 
-${others(explainedPauses).join('\n')}
+${others(pauseExplanations).join('\n')}
 ## Exit codes
 
 | code | means | what to do |
 | --- | --- | --- |
 ${Object.entries(Exit)
   .map(([name, code]) => {
-    const { means, fix, more = '' } = explainedExits[name as keyof typeof Exit];
+    const { means, fix, more = '' } = exitCodeExplanations[name as keyof typeof Exit];
     return `| \`${code}\` ${name} | ${[means, more].join(' ').trim()} | ${fix} |`;
   })
   .join('\n')}
@@ -69,12 +70,12 @@ ${Object.entries(Exit)
 }
 
 /** The same for links of messages and alerts: each code is an anchor. Proxmox VE's web server shows it on the node that proxroll is on. */
-export async function problemsWebPage(): Promise<string> {
-  const entry = ([code, { means, fix, more = '' }]: readonly [string, Explained]) =>
+export async function renderProblemsHtml(): Promise<string> {
+  const entry = ([code, { means, fix, more = '' }]: readonly [string, Explanation]) =>
     markup`<section id="${code}">
 <h2><code>${code}</code>${/^\d$/.test(code) ? ' (exit code)' : ''}</h2>
-<p>${withCode(means)}</p>
-${fix === '' ? [] : [markup`<p><b>Fix:</b> ${withCode(fix)}</p>\n`]}${more === '' ? [] : [markup`<p>${withCode(more)}</p>\n`]}</section>
+<p>${renderInlineCode(means)}</p>
+${fix === '' ? [] : [markup`<p><b>Fix:</b> ${renderInlineCode(fix)}</p>\n`]}${more === '' ? [] : [markup`<p>${renderInlineCode(more)}</p>\n`]}</section>
 `;
   return markup`<!doctype html>
 <html lang="en">
@@ -83,23 +84,23 @@ ${fix === '' ? [] : [markup`<p><b>Fix:</b> ${withCode(fix)}</p>\n`]}${more === '
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'">
 <title>proxroll: problems and fixes</title>
-<style>${{ source: style }}section { margin: 1.6rem 0; padding: .1rem 1rem; } section:target { border-left: 4px solid var(--accent); background: var(--card); }</style>
+<style>${{ source: reportStylesheet }}section { margin: 1.6rem 0; padding: .1rem 1rem; } section:target { border-left: 4px solid var(--accent); background: var(--card); }</style>
 </head>
 <body>
 <header><h1>Problems and fixes</h1>
 <p>Commands are for a shell on the node that proxroll runs on, unless another one is named. <code>proxroll status</code> says what happened and what to do next.</p></header>
 <main>
-${[...explained()].map(entry)}</main>
+${[...getExplanationsByCode()].map(entry)}</main>
 </body>
 </html>
 `.source;
 }
 
-function withCode(text: string): Markup {
+function renderInlineCode(text: string): SafeHtml {
   return { source: markup`${text}`.source.replaceAll(/`([^`]*)`/g, '<code>$1</code>') };
 }
 
-function section(name: string, { means, fix, more }: Explained): string {
+function renderSection(name: string, { means, fix, more }: Explanation): string {
   return (
     [`### \`${name}\``, means, ...(fix === '' ? [] : [`**Fix:** ${fix}`]), ...(more === undefined ? [] : [more]), '']
       .join('\n\n')

@@ -3,7 +3,7 @@ import { packageChanges } from './evidence.ts';
 import { first } from './operator.ts';
 import { serviceRun } from './service.ts';
 import { verdict } from './verdict.ts';
-import type { World } from '../sim/world.ts';
+import type { World } from '../sim/world/world.ts';
 import type { LabCluster } from './cluster.ts';
 import type { Evidence, Verdict } from './verdict.ts';
 

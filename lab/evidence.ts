@@ -1,6 +1,6 @@
 /** What is read off the hosts and the simulated cluster after a run: plain data, judged in `verdict.ts` and printed in `proof-text.ts`. */
 import { packagesOf } from './release.ts';
-import type { World } from '../sim/world.ts';
+import type { World } from '../sim/world/world.ts';
 import type { LabCluster } from './cluster.ts';
 import type { Recorded } from './record.ts';
 

@@ -1,5 +1,5 @@
 /** Trouble for a host, done to the real one and told to the simulated cluster where it cannot see it by itself. */
-import type { World } from '../sim/world.ts';
+import type { World } from '../sim/world/world.ts';
 import type { LabNode } from './cluster.ts';
 
 /** The switch drops its link, or takes it up again; a cut outlives reboots. */

@@ -2,7 +2,7 @@
 import { absences, packageChanges, quorumLines, versionsOn } from './evidence.ts';
 import { kernelOf } from './release.ts';
 import { usualGuests } from './world.ts';
-import type { World } from '../sim/world.ts';
+import type { World } from '../sim/world/world.ts';
 import type { LabCluster } from './cluster.ts';
 import type { Versions } from './evidence.ts';
 import type { Evidence } from './verdict.ts';

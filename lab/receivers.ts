@@ -2,9 +2,9 @@
 import { createServer } from 'node:http';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { simGotify, simNtfy } from '../sim/receivers.ts';
+import { createSimGotify, createSimNtfy } from '../sim/services/notification-receivers.ts';
 import { switchAddress } from './network.ts';
-import type { SimService } from '../sim/http.ts';
+import type { SimHttpService } from '../sim/runtime/http.ts';
 import type { LabHost } from './host.ts';
 
 /** One message that arrived. */
@@ -28,7 +28,7 @@ const secrets = { phone: 'tk_LabFileSecret-4711', own: 'A.LabCredential-0815', h
 /** Listens until the lab ends. */
 export async function labReceivers(): Promise<Receivers> {
   const arrived: Arrived[] = [];
-  const listen = async (receiver: string, service: SimService, kept: () => readonly { readonly title: string }[]): Promise<number> => {
+  const listen = async (receiver: string, service: SimHttpService, kept: () => readonly { readonly title: string }[]): Promise<number> => {
     const server = createServer((request, response) => {
       let body = '';
       request.on('data', (chunk: Buffer) => (body += chunk.toString()));
@@ -50,10 +50,10 @@ export async function labReceivers(): Promise<Receivers> {
     if (address === null || typeof address === 'string') throw new Error('a receiver of the lab has no port');
     return address.port;
   };
-  const ntfy = simNtfy(secrets.phone);
-  const gotify = simGotify(secrets.own);
+  const ntfy = createSimNtfy(secrets.phone);
+  const gotify = createSimGotify(secrets.own);
   const hooked: { readonly title: string }[] = [];
-  const hook: SimService = ({ url, body = '' }) => {
+  const hook: SimHttpService = ({ url, body = '' }) => {
     if (!url.endsWith(`/${secrets.hook}`)) return { status: 404, headers: {}, body: '' };
     if (body !== '') hooked.push({ title: (JSON.parse(body) as { subject: string }).subject });
     return { status: 200, headers: {}, body: '' };

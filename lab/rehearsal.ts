@@ -7,7 +7,7 @@ import { first, told, typedMs } from './operator.ts';
 import { heading, section, verdictsText } from './proof-text.ts';
 import { verdict } from './verdict.ts';
 import { giveWorld, usualGuests } from './world.ts';
-import type { World } from '../sim/world.ts';
+import type { World } from '../sim/world/world.ts';
 import type { LabRun } from './lab-run.ts';
 import type { ProofPlan } from './run.ts';
 import type { Evidence, Verdict } from './verdict.ts';

@@ -1,5 +1,5 @@
 /** How much of a run was work that nobody can do faster from outside: apt, guests, reboots, the HA manager's own pace. */
-import type { World } from '../sim/world.ts';
+import type { World } from '../sim/world/world.ts';
 import type { LabCluster } from './cluster.ts';
 import { linesOf } from './evidence.ts';
 import type { Interval } from './evidence.ts';

@@ -4,20 +4,20 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { activeTasks } from '../sim/commands/host-files.ts';
-import { runCommand } from '../sim/commands/index.ts';
-import { SeededRandom } from '../sim/random.ts';
-import { MiB } from '../sim/spec.ts';
-import { World } from '../sim/world.ts';
+import { formatActiveTasksFile } from '../sim/commands/files/host-files.ts';
+import { runSimulatedCommand } from '../sim/commands/index.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
+import { MiB } from '../sim/world/spec.ts';
+import { World } from '../sim/world/world.ts';
 import { clusterName } from './cluster.ts';
 import { replace } from './pmxcfs.ts';
 import { kernelOf } from './release.ts';
-import type { GuestSpec, Latencies, WorldSpec } from '../sim/spec.ts';
-import type { Timers } from '../sim/timers.ts';
+import type { GuestSpec, SimLatencies, WorldSpec } from '../sim/world/spec.ts';
+import type { SimTimers } from '../sim/runtime/timers.ts';
 import type { LabCluster } from './cluster.ts';
 
 /** The order of states is the real one; waiting for it is not what the lab is for. */
-const quick: Partial<Latencies> = {
+const quick: Partial<SimLatencies> = {
   migrationStartMs: 1_500,
   migrationEndMs: 500,
   haTickMs: 1_000,
@@ -37,7 +37,7 @@ const neverMs = 30 * 86_400_000;
 /** Latest delay of a timer; a longer one would fire at once. */
 const longestMs = 2 ** 31 - 1;
 
-const realTimers: Timers = {
+const realTimers: SimTimers = {
   now: () => Date.now(),
   after(ms, wake) {
     if (ms > longestMs) return () => undefined;
@@ -69,7 +69,7 @@ export async function giveWorld(
   };
   const world = new World(spec, realTimers, new SeededRandom(0));
   for (const { name } of cluster.nodes) world.node(name).bootId = cluster.record.boots(name).at(-1)?.bootId ?? '';
-  cluster.asked = (host, argv, { killed }) => runCommand(world, host, asSimulated(argv), '', signalTo(cluster, host, killed));
+  cluster.asked = (host, argv, { killed }) => runSimulatedCommand(world, host, asSimulated(argv), '', signalTo(cluster, host, killed));
   follow(cluster, world);
   await keepFiles(cluster, world);
   return world;
@@ -117,7 +117,7 @@ async function keepFiles(cluster: LabCluster, world: World): Promise<void> {
   };
   const noted = new Map<string, string>();
   const noteTasks = async ({ name, host }: (typeof cluster.nodes)[number]) => {
-    const text = activeTasks(world.node(name), world) ?? '';
+    const text = formatActiveTasksFile(world.node(name), world) ?? '';
     if (noted.get(name) === text) return;
     await replace(join(host.root, 'var/log/pve/tasks/active'), text);
     noted.set(name, text);

@@ -13,7 +13,7 @@ export interface Area {
 }
 
 /** Safety decisions outside `src/gates/`. Every file in that folder is an area without being listed. */
-const otherSources = ['src/model/plan-facts.ts', 'src/page/permissions.ts', 'src/stages/debian/kernel-retention.ts'];
+const otherSources = ['src/model/plan/plan-facts.ts', 'src/web/auth/permissions.ts', 'src/stages/debian/kernel-retention.ts'];
 
 export function listAreas(): readonly Area[] {
   return [...listFiles('src/gates', '.ts'), ...otherSources].map((source) => {

@@ -1,52 +1,52 @@
 /** Everything real, wired together. Loaded only when a command works on the cluster. */
 import { existsSync } from 'node:fs';
-import { clusterShell } from './adapters/cluster-shell.ts';
-import { fileStore } from './adapters/file-store.ts';
-import { guestShell } from './adapters/guest-shell.ts';
-import { localShell } from './adapters/local-shell.ts';
-import { acceptedCertificate, machineHostKeyFiles, ownKeyFile } from './adapters/machine-keys.ts';
-import { serveMetrics, writeTextfile } from './adapters/metrics-out.ts';
-import { nodeHttp } from './adapters/node-http.ts';
-import { nodeNet } from './adapters/node-net.ts';
-import { clusterKeyFiles } from './adapters/ssh-connection.ts';
-import { machineSsh, sshShell } from './adapters/ssh-shell.ts';
-import { systemRandom } from './adapters/system-clock.ts';
-import { createStatusReporter } from './adapters/systemd-status.ts';
-import { startWatchdogPings } from './adapters/systemd-watchdog.ts';
-import type { Actions, Globals, Need } from './cli/actions.ts';
-import { secretProblemText, type Telling } from './cli/ready-receivers.ts';
-import { notProxmox, Refused, tooOld } from './cli/refused.ts';
-import { allOutward, messagesOutward, type Outward } from './cli/run-listeners.ts';
-import { siteActions, type SiteEdge } from './cli/site-actions.ts';
-import { CommandFailed, type At } from './clients/at.ts';
-import { pveVersionQuery } from './clients/host.ts';
-import { ask } from './clients/query.ts';
-import { pageIsOnFile } from './clients/service.ts';
+import { createClusterShell } from './adapters/shell/cluster-shell.ts';
+import { createFileStore } from './adapters/files/file-store.ts';
+import { createGuestShell } from './adapters/shell/guest-shell.ts';
+import { createLocalShell } from './adapters/shell/local-shell.ts';
+import { readTrustedCertFingerprint, getMachineHostKeyFiles, getPrivateKeyPath } from './adapters/ssh/machine-keys.ts';
+import { serveMetrics, writeMetricsTextfile } from './adapters/network/metrics-export.ts';
+import { createHttpClient } from './adapters/network/http-client.ts';
+import { createNetworkClient } from './adapters/network/tcp-dns-client.ts';
+import { clusterPrivateKeyFiles } from './adapters/ssh/ssh-connection.ts';
+import { createMachineSshShell, createSshShell } from './adapters/ssh/ssh-shell.ts';
+import { createSystemRandom } from './adapters/process/system-clock.ts';
+import { createSystemdStatusReporter } from './adapters/systemd/status.ts';
+import { startWatchdogPings } from './adapters/systemd/watchdog.ts';
+import type { CliActions, GlobalOptions, ConnectionScope } from './cli/interfaces.ts';
+import { formatSecretProblem, type LoadedReceivers } from './cli/actions/loaded-receivers.ts';
+import { createNotProxmoxError, CommandRefusedError, createProxmoxTooOldError } from './cli/errors.ts';
+import { combineRunListeners, createNotificationListener, type RunListener } from './cli/actions/run-listeners.ts';
+import { createCliActions, type CliActionDependencies } from './cli/actions/cli-actions.ts';
+import { CommandFailedError, type HostShell } from './clients/core/command.ts';
+import { pveVersionQuery } from './clients/linux/host.ts';
+import { runQuery } from './clients/core/query.ts';
+import { webUiEnabledSymlink } from './clients/linux/proxroll-units.ts';
 import type { Config } from './config/schema.ts';
 import { createBugLogger, createCommandLogger } from './logging/debug-log.ts';
 import { isConnectedToJournal } from './logging/journald.ts';
 import { createLogger, type Logger } from './logging/logger.ts';
-import { defined } from './model/defined.ts';
+import { omitUndefined } from './model/omit-undefined.ts';
 import type { Clock } from './ports/clock.ts';
-import { notBackFile } from './report/deliver.ts';
-import type { Site } from './run/site.ts';
-import { stages } from './stages/index.ts';
+import { buildNodeDownCurlConfig } from './notifications/delivery.ts';
+import type { Runtime } from './engine/runtime.ts';
+import { allStages } from './stages/index.ts';
 
-interface Here extends Pick<SiteEdge, 'caller'> {
+interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly version: string;
   readonly clock: Clock;
   readonly stateFolder: string;
   readonly keyFolder: string;
 }
 
-/** @throws Refused */
+/** @throws CommandRefusedError */
 export async function connect(
-  globals: Globals,
+  globals: GlobalOptions,
   config: Config,
-  need: Need,
-  telling: Telling,
-  { version, clock, caller, stateFolder, keyFolder }: Here,
-): Promise<Actions> {
+  need: ConnectionScope,
+  telling: LoadedReceivers,
+  { version, clock, caller, stateFolder, keyFolder }: ConnectOptions,
+): Promise<CliActions> {
   const log = createLogger({
     clock,
     level: globals.debug ? 'debug' : 'info',
@@ -54,99 +54,101 @@ export async function connect(
     write: (line) => void process.stderr.write(line),
     redact: telling.redact,
   });
-  const random = systemRandom();
-  const local = localShell({ clock });
-  const keyFiles = config.ssh_keys.length > 0 ? config.ssh_keys : clusterKeyFiles;
-  const ssh = sshShell({ clock, random, user: config.ssh_user, keyFiles });
-  const shell = clusterShell({
+  const random = createSystemRandom();
+  const local = createLocalShell({ clock });
+  const keyFiles = config.ssh_keys.length > 0 ? config.ssh_keys : clusterPrivateKeyFiles;
+  const ssh = createSshShell({ clock, random, user: config.ssh_user, keyFiles });
+  const shell = createClusterShell({
     local,
     ssh,
-    machineSsh: machineSsh(
-      { clock, random, keyFiles: [ownKeyFile(keyFolder), ...keyFiles], hostKeyFiles: machineHostKeyFiles(keyFolder) },
+    machineSsh: createMachineSshShell(
+      { clock, random, keyFiles: [getPrivateKeyPath(keyFolder), ...keyFiles], hostKeyFiles: getMachineHostKeyFiles(keyFolder) },
       telling.logins,
     ),
-    guests: guestShell((node, command) => (node.own ? local : ssh).run(node, command), random, clock),
+    guests: createGuestShell((node, command) => (node.own ? local : ssh).run(node, command), random, clock),
     clock,
     onCommand: createCommandLogger(log),
   });
   // A node that has records of runs is one of Proxmox VE, also if its tools fail in the middle of an upgrade.
-  if (need === 'cluster' || !existsSync(`${stateFolder}/runs`)) await demandProxmox({ shell, host: { name: 'this node', own: true } });
+  if (need === 'cluster' || !existsSync(`${stateFolder}/runs`))
+    await assertSupportedProxmox({ shell, host: { name: 'this node', own: true } });
   const stop = new AbortController();
   let isHeeded = false;
   // 143: as a shell reports a program that SIGTERM ended.
   process.once('SIGTERM', () => (isHeeded ? stop.abort() : process.exit(143)));
   const systemd = { socket: process.env['NOTIFY_SOCKET'], onFailure: (err: Error) => log.warn({ err }, 'systemd-notify failed') };
-  const notifyStatus = createStatusReporter(systemd);
+  const notifyStatus = createSystemdStatusReporter(systemd);
   // Children of the service have the same environment, and are not watched.
   if (process.env['WATCHDOG_PID'] === `${process.pid}`) startWatchdogPings(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
-  const store = fileStore(stateFolder, (name) => log.error({ lock: name }, 'the lock on the state folder was lost'));
-  const http = nodeHttp((origin) => acceptedCertificate(keyFolder, origin));
-  const site: Site = {
-    ports: { shell, http, net: nodeNet(random), clock, random, store },
+  const store = createFileStore(stateFolder, (name) => log.error({ lock: name }, 'the lock on the state folder was lost'));
+  const http = createHttpClient((origin) => readTrustedCertFingerprint(keyFolder, origin));
+  const site: Runtime = {
+    ports: { shell, http, net: createNetworkClient(random), clock, random, store },
     config,
     logins: telling.logins,
     ...(globals.renew === true ? { renew: true } : {}),
     version,
-    stages,
+    stages: allStages,
     onBug: createBugLogger(log),
     ...(telling.receivers.length === 0
       ? {}
-      : { notBack: (state, peer, waitedMs) => notBackFile(telling.receivers, state, peer, waitedMs) }),
+      : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownCurlConfig(telling.receivers, state, peer, waitedMs) }),
   };
-  return siteActions(site, {
+  return createCliActions(site, {
     globals,
-    ...defined({ caller }),
-    outward: await outward(site, telling, log),
+    ...omitUndefined({ caller }),
+    listener: await createRunListener(site, telling, log),
     redact: telling.redact,
-    writeTextfile: (text) => writeTextfile(config.metrics.textfile_folder, text),
+    writeTextfile: (text) => writeMetricsTextfile(config.metrics.textfile_folder, text),
     serveMetrics,
-    heedStop: () => {
+    getStopSignal: () => {
       isHeeded = true;
       return stop.signal;
     },
-    tellStatus: (text) => notifyStatus(telling.redact(text)),
+    setServiceStatus: (text) => notifyStatus(telling.redact(text)),
   });
 }
 
 /** Where a run reports what happens; each part is loaded only if it is used. */
-async function outward(site: Site, telling: Telling, log: Logger): Promise<Outward> {
+async function createRunListener(site: Runtime, telling: LoadedReceivers, log: Logger): Promise<RunListener> {
   const { clock, store } = site.ports;
-  const parts: Outward[] = [];
+  const parts: RunListener[] = [];
   const { textfile_folder } = site.config.metrics;
   if (existsSync(textfile_folder)) {
-    const { figuresOutward } = await import('./cli/outward-figures.ts');
-    const write = async (text: string) => (await writeTextfile(textfile_folder, text)) !== undefined;
-    parts.push(figuresOutward(site, { write, onTrouble: (err) => log.warn({ err }, 'the figures for monitoring could not be written') }));
+    const { createMetricsListener: figuresOutward } = await import('./metrics/export.ts');
+    const write = async (text: string) => (await writeMetricsTextfile(textfile_folder, text)) !== undefined;
+    parts.push(figuresOutward(site, { write, onError: (err) => log.warn({ err }, 'the figures for monitoring could not be written') }));
   }
-  for (const problem of telling.problems) log.warn(secretProblemText(problem));
+  for (const problem of telling.problems) log.warn(formatSecretProblem(problem));
   if (telling.receivers.length > 0) {
-    const [{ notifier }, { subjectOf }, { pageNow }] = await Promise.all([
-      import('./report/notifier.ts'),
-      import('./model/message.ts'),
-      import('./cli/written-report.ts'),
+    const [{ createNotifier }, { formatNotificationSubject }, { tryRenderHtmlReport }] = await Promise.all([
+      import('./notifications/notifier.ts'),
+      import('./model/notifications/message.ts'),
+      import('./cli/actions/report-files.ts'),
     ]);
-    const notifies = notifier({
+    const notifies = createNotifier({
       receivers: telling.receivers,
       clock,
-      deliver: (receiver, message) => telling.deliver(receiver, message, (run) => pageNow(store, run, telling.redact)),
-      onLost: ({ receiver, message, attempts, why }) =>
+      deliver: (receiver, message) => telling.deliver(receiver, message, (run) => tryRenderHtmlReport(store, run, telling.redact)),
+      onUndelivered: ({ receiver, message, attempts, why }) =>
         log.warn(
-          { receiver: receiver.name, attempts, why: telling.redact(why), message: subjectOf(message) },
+          { receiver: receiver.name, attempts, why: telling.redact(why), message: formatNotificationSubject(message) },
           'a receiver was not told; try: proxroll notify test',
         ),
     });
-    parts.push(messagesOutward(notifies, clock, telling.host, site.config.web_address, existsSync(pageIsOnFile)));
+    parts.push(createNotificationListener(notifies, clock, telling.host, site.config.web_address, existsSync(webUiEnabledSymlink)));
   }
-  return allOutward(parts);
+  return combineRunListeners(parts);
 }
 
-/** @throws Refused */
-async function demandProxmox(own: At): Promise<void> {
-  const versionOrWhy = await ask(own, pveVersionQuery).catch((error: unknown) => error as Error);
+/** @throws CommandRefusedError */
+async function assertSupportedProxmox(own: HostShell): Promise<void> {
+  const versionOrWhy = await runQuery(own, pveVersionQuery).catch((error: unknown) => error as Error);
   if (versionOrWhy instanceof Error) {
     // 127: there is no such program.
-    if (versionOrWhy instanceof CommandFailed && versionOrWhy.answer.exitCode === 127) throw notProxmox(versionOrWhy.message);
-    throw new Refused('pveversion does not work on this node', versionOrWhy.message, 'fix what it reports, then try again');
+    if (versionOrWhy instanceof CommandFailedError && versionOrWhy.answer.exitCode === 127)
+      throw createNotProxmoxError(versionOrWhy.message);
+    throw new CommandRefusedError('pveversion does not work on this node', versionOrWhy.message, 'fix what it reports, then try again');
   }
-  if (Number.parseInt(versionOrWhy, 10) < 8) throw tooOld('this node', versionOrWhy);
+  if (Number.parseInt(versionOrWhy, 10) < 8) throw createProxmoxTooOldError('this node', versionOrWhy);
 }

@@ -1,25 +1,25 @@
 /** Starts proxroll: the only file besides `connect.ts` that knows real adapters, the environment, arguments and signals. */
 import { appendFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
-import { readFileUpTo } from './adapters/bounded-file.ts';
-import { callingPerson, startedByTimer } from './adapters/caller.ts';
-import { firstLine } from './adapters/line-socket.ts';
-import { nodeHttp } from './adapters/node-http.ts';
-import { runSecretCommand } from './adapters/secret-command.ts';
-import { systemClock } from './adapters/system-clock.ts';
-import { askPerson, terminal } from './adapters/terminal.ts';
-import type { Entrance } from './cli/actions.ts';
+import { readFileUpTo } from './adapters/files/bounded-file.ts';
+import { identifyInvokingUser, wasStartedByTimer } from './adapters/process/caller.ts';
+import { readFirstLine } from './adapters/network/line-socket.ts';
+import { createHttpClient } from './adapters/network/http-client.ts';
+import { runSecretCommand } from './adapters/process/secret-command.ts';
+import { createSystemClock } from './adapters/process/system-clock.ts';
+import { promptUser, createTerminalOutput } from './adapters/process/terminal.ts';
+import type { CliEnvironment } from './cli/interfaces.ts';
 import { Exit } from './cli/exit-codes.ts';
-import { runProgram } from './cli/program.ts';
-import { tellingOf, type Telling } from './cli/ready-receivers.ts';
-import { notRoot } from './cli/refused.ts';
+import { runCli } from './cli/program.ts';
+import { buildLoadedReceivers, type LoadedReceivers } from './cli/actions/loaded-receivers.ts';
+import { createNotRootError } from './cli/errors.ts';
 import { loadConfigFile } from './config/load.ts';
 import type { Config } from './config/schema.ts';
-import { readSecrets, secretsInText } from './config/secrets.ts';
-import { defined } from './model/defined.ts';
-import { redactor } from './model/redact.ts';
-import { writtenLike, writtenText } from './model/written-text.ts';
-import { verifyLogin } from './page/login.ts';
+import { readSecrets, findInlineSecrets } from './config/secrets.ts';
+import { omitUndefined } from './model/omit-undefined.ts';
+import { createRedactor } from './model/text/redact.ts';
+import { encodeToMatchFile, decodeTextFile } from './model/text/encoding.ts';
+import { verifyLogin } from './web/auth/login.ts';
 
 /** Set by the build; missing if it runs from its sources. */
 declare const __PROXROLL_VERSION__: string | undefined;
@@ -30,71 +30,77 @@ const keyFolder = `${stateFolder}/ssh`;
 const maxConfigBytes = 4 * 1024 ** 2;
 /** A saved plan or rehearsal of a very large cluster has a few megabytes. */
 const maxNamedFileBytes = 64 * 1024 ** 2;
-const clock = systemClock();
+const clock = createSystemClock();
 const version = typeof __PROXROLL_VERSION__ === 'string' ? __PROXROLL_VERSION__ : 'from source';
 
 /** Goes over all that is written for people: a foreign tool or server may repeat a secret. */
-let secretsOut = (text: string): string => text;
+let redactSecrets = (text: string): string => text;
 
 /** Why a part of the output was not written. A run is on the disk all the same, so nothing ends because of it. */
-let lost: string | undefined;
-const onLost = (why: string) => void (lost ??= why);
+let outputError: string | undefined;
+const onOutputError = (why: string) => void (outputError ??= why);
 
-const entrance: Entrance = {
+const environment: CliEnvironment = {
   version,
   clock,
-  out: terminal(process.stdout, (text) => secretsOut(text), onLost),
-  err: terminal(process.stderr, (text) => secretsOut(text), onLost),
+  out: createTerminalOutput(process.stdout, (text) => redactSecrets(text), onOutputError),
+  err: createTerminalOutput(process.stderr, (text) => redactSecrets(text), onOutputError),
   interactive: Boolean(process.stdin.isTTY) && Boolean(process.stdout.isTTY),
   // systemd names the timer that started a service (systemd.exec(5), since 252).
-  startedByTimer: await startedByTimer(process.env),
-  ask: (question) => askPerson(question, process),
+  startedByTimer: await wasStartedByTimer(process.env),
+  prompt: (question) => promptUser(question, process),
   onInterrupt: (listener) => {
     process.on('SIGINT', listener);
     return () => process.off('SIGINT', listener);
   },
   readConfig: async ({ configFile }) => {
-    const loaded = await loadConfigFile(configFile, readWritten);
+    const loaded = await loadConfigFile(configFile, readTextFile);
     // Secrets from other files come with the receivers.
-    secretsOut = redactor('config' in loaded ? secretsInText(loaded.config) : []);
+    redactSecrets = createRedactor('config' in loaded ? findInlineSecrets(loaded.config) : []);
     return loaded;
   },
-  receivers,
+  loadReceivers: loadReceivers,
   machineKeys: async () => {
-    demandRoot();
-    const { machineKeys } = await import('./adapters/machine-keys.ts');
+    assertRoot();
+    const { createMachineKeyStore: machineKeys } = await import('./adapters/ssh/machine-keys.ts');
     return machineKeys(keyFolder);
   },
   connect: async (globals, config, need) => {
-    demandRoot();
+    assertRoot();
     const { connect } = await import('./connect.ts');
-    const caller = globals.caller ?? (entrance.startedByTimer ? 'the timer' : await callingPerson(process.env));
-    return connect(globals, config, need, await receivers(config), { version, clock, stateFolder, keyFolder, ...defined({ caller }) });
+    const caller = globals.caller ?? (environment.startedByTimer ? 'the timer' : await identifyInvokingUser(process.env));
+    return connect(globals, config, need, await loadReceivers(config), {
+      version,
+      clock,
+      stateFolder,
+      keyFolder,
+      ...omitUndefined({ caller }),
+    });
   },
-  readText: (file) => readWritten(file, maxNamedFileBytes),
-  writeText: (file, text) => writeFile(file, secretsOut(text)),
-  addText: async (file, text) =>
-    appendFile(file, writtenLike(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
+  readText: (file) => readTextFile(file, maxNamedFileBytes),
+  writeText: (file, text) => writeFile(file, redactSecrets(text)),
+  appendText: async (file, text) =>
+    appendFile(file, encodeToMatchFile(await readFileUpTo(file, maxConfigBytes).catch(() => new Uint8Array()), text)),
   writeBytes: (file, bytes) => writeFile(file, bytes, { mode: 0o600 }),
   page: {
     serve: async () => void (await import('./page-main.ts')),
-    readLine: () => firstLine(process.stdin),
-    login: (ticket, from, listResources) => verifyLogin({ http: nodeHttp(), clock }, ticket, from, listResources),
+    readLine: () => readFirstLine(process.stdin),
+    login: (ticket, from, listResources) => verifyLogin({ http: createHttpClient(), clock }, ticket, from, listResources),
   },
   demo: async (options, watcher) => {
-    const { demo } = await import('../sim/demo.ts');
+    const { runDemo: demo } = await import('../sim/rehearsal/demo.ts');
     return demo({ ...options, version }, watcher);
   },
 };
 
-process.exitCode = await runProgram(process.argv.slice(2), entrance);
+process.exitCode = await runCli(process.argv.slice(2), environment);
 // Kept connections and the lock's holder would keep the process alive; everything durable is on the disk by now.
 process.stdout.write('', () => {
   // A file's error is reported a moment after the write.
   setImmediate(() => {
-    if (lost !== undefined && process.exitCode === Exit.ok) {
+    if (outputError !== undefined && process.exitCode === Exit.ok) {
       process.stderr.write(
-        `proxroll: not all of the answer could be written\n    seen: ${lost}\n    next: free space there, then call the same command again\n`,
+        `proxroll: not all of the answer could be written\n    seen: ${outputError}\n    next: free space there, then call the same command again\n`,
       );
       process.exitCode = Exit.usage;
     }
@@ -102,25 +108,25 @@ process.stdout.write('', () => {
   });
 });
 
-async function readWritten(file: string, maxBytes = maxConfigBytes): Promise<string> {
-  return writtenText(await readFileUpTo(file, maxBytes));
+async function readTextFile(file: string, maxBytes = maxConfigBytes): Promise<string> {
+  return decodeTextFile(await readFileUpTo(file, maxBytes));
 }
 
 /** The receivers with their secrets; what mail needs is loaded with the first letter. */
-async function receivers(config: Config): Promise<Telling> {
-  const { nodeMail } = await import('./adapters/node-mail.ts');
+async function loadReceivers(config: Config): Promise<LoadedReceivers> {
+  const { createMailClient: nodeMail } = await import('./adapters/network/mail-client.ts');
   const read = await readSecrets(config, {
     env: (name) => process.env[name],
     credentialsFolder: process.env['CREDENTIALS_DIRECTORY'],
-    read: async (file) => ({ text: await readWritten(file), mode: (await stat(file)).mode }),
+    read: async (file) => ({ text: await readTextFile(file), mode: (await stat(file)).mode }),
     run: runSecretCommand,
   });
-  const telling = tellingOf(read, { http: nodeHttp(), mail: nodeMail() }, hostname().split('.')[0] ?? '');
-  secretsOut = telling.redact;
+  const telling = buildLoadedReceivers(read, { http: createHttpClient(), mail: nodeMail() }, hostname().split('.')[0] ?? '');
+  redactSecrets = telling.redact;
   return telling;
 }
 
-/** @throws Refused */
-function demandRoot(): void {
-  if (process.getuid?.() !== 0) throw notRoot();
+/** @throws CommandRefusedError */
+function assertRoot(): void {
+  if (process.getuid?.() !== 0) throw createNotRootError();
 }

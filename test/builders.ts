@@ -2,11 +2,11 @@
  * Facts for tests: a healthy, quorate cluster of three nodes with nothing to complain about. Each test states only in what it differs.
  */
 import { configSchema, type Config } from '../src/config/schema.ts';
-import { gib } from '../src/model/amounts.ts';
-import type { GuestConfig, GuestFacts, GuestVolume } from '../src/model/guest.ts';
-import type { HostFacts, NodeFacts } from '../src/model/node.ts';
-import type { PackageSet } from '../src/model/packages.ts';
-import { known } from '../src/model/reading.ts';
+import { gib } from '../src/model/text/format.ts';
+import type { GuestConfig, GuestFacts, GuestVolume } from '../src/model/guests/guest.ts';
+import type { HostFacts, NodeFacts } from '../src/model/cluster/node.ts';
+import type { PackageSet } from '../src/model/packages/package-set.ts';
+import { knownValue } from '../src/model/query-result.ts';
 import type {
   HaFacts,
   HaNodeFacts,
@@ -14,9 +14,9 @@ import type {
   Membership,
   QdeviceFacts,
   QuorumFacts,
-  Snapshot,
+  ClusterState,
   StorageFacts,
-} from '../src/model/snapshot.ts';
+} from '../src/model/cluster/cluster-state.ts';
 
 /** When the facts of these tests were seen: 2025-09-22 10:00 UTC. */
 export const takenAtMs = Date.UTC(2025, 8, 22, 10);
@@ -31,40 +31,40 @@ export function config(keys: unknown = {}): Config {
 /** What a healthy node on PVE 9 says of itself, with 64 GiB of memory of which 48 GiB are free, and nothing pending. */
 export function hostFacts(differs: Partial<HostFacts> = {}): HostFacts {
   return {
-    bootId: known('0e7a2c1e-0000-4000-8000-000000000001'),
-    uptimeS: known(864_000),
-    pveVersion: known('9.0.3'),
-    codename: known('trixie'),
-    kernel: known({ running: '6.14.8-2-pve', expected: '6.14.8-2-pve', pinned: false, installed: ['6.14.8-2-pve'] }),
-    rebootRequired: known([]),
-    clockOffsetMs: known(3),
-    clockSynchronised: known(true),
-    memory: known({ totalBytes: 64 * gib, availableBytes: 48 * gib }),
-    cpuModel: known('AMD EPYC 7302P 16-Core Processor'),
-    dpkgAudit: known(''),
-    aptHolds: known([]),
-    pending: known(emptySet),
-    repositories: known([
+    bootId: knownValue('0e7a2c1e-0000-4000-8000-000000000001'),
+    uptimeS: knownValue(864_000),
+    pveVersion: knownValue('9.0.3'),
+    codename: knownValue('trixie'),
+    kernel: knownValue({ running: '6.14.8-2-pve', expected: '6.14.8-2-pve', pinned: false, installed: ['6.14.8-2-pve'] }),
+    rebootRequired: knownValue([]),
+    clockOffsetMs: knownValue(3),
+    clockSynchronised: knownValue(true),
+    memory: knownValue({ totalBytes: 64 * gib, availableBytes: 48 * gib }),
+    cpuModel: knownValue('AMD EPYC 7302P 16-Core Processor'),
+    dpkgAudit: knownValue(''),
+    aptHolds: knownValue([]),
+    pending: knownValue(emptySet),
+    repositories: knownValue([
       { uri: 'http://deb.debian.org/debian', suite: 'trixie', component: 'main' },
       { uri: 'http://deb.debian.org/debian', suite: 'trixie-updates', component: 'main' },
       { uri: 'http://security.debian.org/debian-security', suite: 'trixie-security', component: 'main' },
       { uri: 'http://download.proxmox.com/debian/pve', suite: 'trixie', component: 'pve-no-subscription' },
     ]),
-    subscribed: known(false),
-    fileSystems: known([
+    subscribed: knownValue(false),
+    fileSystems: knownValue([
       { mountPoint: '/', totalBytes: 45 * gib, freeBytes: 30 * gib },
       { mountPoint: '/boot/efi', totalBytes: gib, freeBytes: gib - 10 * 1024 ** 2 },
     ]),
-    zfs: known({ kind: 'absent' }),
-    failedUnits: known([]),
-    services: known(Object.fromEntries(serviceNames.map((name) => [name, 'active']))),
-    links: known(['eno1', 'vmbr0']),
-    corosyncLinks: known(['link 0 to node 1', 'link 0 to node 2', 'link 0 to node 3']),
-    kernelErrors: known([]),
-    ourUnits: known([]),
-    hold: known('none'),
-    proxlb: known(false),
-    versions: known({ 'pve-manager': '9.0.3', 'pve-qemu-kvm': '10.0.2-4', 'qemu-server': '9.0.16', 'pve-container': '6.0.9' }),
+    zfs: knownValue({ kind: 'absent' }),
+    failedUnits: knownValue([]),
+    services: knownValue(Object.fromEntries(serviceNames.map((name) => [name, 'active']))),
+    links: knownValue(['eno1', 'vmbr0']),
+    corosyncLinks: knownValue(['link 0 to node 1', 'link 0 to node 2', 'link 0 to node 3']),
+    kernelErrors: knownValue([]),
+    ourUnits: knownValue([]),
+    hold: knownValue('none'),
+    proxlb: knownValue(false),
+    versions: knownValue({ 'pve-manager': '9.0.3', 'pve-qemu-kvm': '10.0.2-4', 'qemu-server': '9.0.16', 'pve-container': '6.0.9' }),
     ...differs,
   };
 }
@@ -98,7 +98,10 @@ export function node(name: string, differs: Partial<NodeFacts> & { readonly fact
     nodeId,
     votes: 1,
     online: true,
-    host: { answered: true, facts: hostFacts({ bootId: known(`0e7a2c1e-0000-4000-8000-${String(nodeId).padStart(12, '0')}`), ...facts }) },
+    host: {
+      answered: true,
+      facts: hostFacts({ bootId: knownValue(`0e7a2c1e-0000-4000-8000-${String(nodeId).padStart(12, '0')}`), ...facts }),
+    },
     ...rest,
   };
 }
@@ -111,11 +114,11 @@ export function guest(vmid: number, differs: Partial<GuestFacts> & { readonly co
     kind: 'qemu',
     name: '',
     node: 'pve1',
-    status: known({ kind: 'running' }),
-    memoryBytes: known(4 * gib),
+    status: knownValue({ kind: 'running' }),
+    memoryBytes: knownValue(4 * gib),
     template: false,
     tags: [],
-    config: known({
+    config: knownValue({
       volumes: [volume('scsi0', 'nfs')],
       pinnedBy: [],
       bridges: ['vmbr0'],
@@ -162,7 +165,7 @@ export function quorum(
 
 /** A cluster named `prod` with this quorum. */
 export function cluster(facts: QuorumFacts): Membership {
-  return { kind: 'cluster', name: 'prod', quorum: known(facts) };
+  return { kind: 'cluster', name: 'prod', quorum: knownValue(facts) };
 }
 
 /** HA in use, settled, with pve1 as master. */
@@ -194,11 +197,11 @@ export function service(sid: string, nodeName: string, differs: Partial<HaServic
  * runs on the first node. Quorum and storages follow from `nodes` unless given; a value may be given bare or as a reading.
  */
 export function snapshot(
-  differs: Input<Omit<Snapshot, 'guests' | 'storages'>> & {
-    readonly guests?: Snapshot['guests'] | readonly GuestFacts[];
-    readonly storages?: Snapshot['storages'] | readonly StorageFacts[];
+  differs: Input<Omit<ClusterState, 'guests' | 'storages'>> & {
+    readonly guests?: ClusterState['guests'] | readonly GuestFacts[];
+    readonly storages?: ClusterState['storages'] | readonly StorageFacts[];
   } = {},
-): Snapshot {
+): ClusterState {
   const nodes = differs.nodes ?? [node('pve1'), node('pve2'), node('pve3')];
   const guests = differs.guests ?? [guest(101, { node: 'pve1' }), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' })];
   const storages = differs.storages ?? nodes.flatMap(({ name }) => ['local', 'local-lvm', 'nfs'].map((id) => storage(name, id)));
@@ -207,17 +210,17 @@ export function snapshot(
     ownNode: differs.ownNode ?? nodes[0]?.name ?? 'pve1',
     membership: differs.membership ?? cluster(quorum(nodes)),
     nodes,
-    guests: isList(guests) ? known(guests) : guests,
-    storages: isList(storages) ? known(storages) : storages,
-    ha: differs.ha ?? known({ kind: 'unused' }),
-    tasks: differs.tasks ?? known([]),
-    ceph: differs.ceph ?? known({ kind: 'absent' }),
-    lock: differs.lock ?? known('free'),
+    guests: isList(guests) ? knownValue(guests) : guests,
+    storages: isList(storages) ? knownValue(storages) : storages,
+    ha: differs.ha ?? knownValue({ kind: 'unused' }),
+    tasks: differs.tasks ?? knownValue([]),
+    ceph: differs.ceph ?? knownValue({ kind: 'absent' }),
+    lock: differs.lock ?? knownValue('free'),
   };
 }
 
 /** A node without a cluster and these guests on it. */
-export function loneSnapshot(differs: Parameters<typeof snapshot>[0] = {}): Snapshot {
+export function loneSnapshot(differs: Parameters<typeof snapshot>[0] = {}): ClusterState {
   const nodes = differs.nodes ?? [node('pve1', { nodeId: 0 })];
   return snapshot({
     nodes,

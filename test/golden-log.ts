@@ -5,12 +5,12 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { SpecProblem } from '../sim/located-yaml.ts';
-import { rehearse } from '../sim/run-scenario.ts';
-import { readScenario } from '../sim/scenario.ts';
-import type { Scenario } from '../sim/scenario.ts';
+import { ScenarioFileError } from '../sim/scenario/yaml/parse-yaml.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
+import type { Scenario } from '../sim/scenario/scenario.ts';
 import { unifiedDiff } from './unified-diff.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 export const scenariosFolder = join(root, 'test', 'scenarios');
@@ -43,7 +43,7 @@ export async function runGolden(name: string, folder = scenariosFolder): Promise
   const scenario = titled.get(join(folder, name)) ?? readQuietly(name, folder);
   titled.delete(join(folder, name));
   if (typeof scenario === 'string') return { name, problems: [scenario], log: '' };
-  const rehearsal = await rehearse(scenario, proxroll);
+  const rehearsal = await runScenario(scenario, runProxrollAgent);
   const log = rehearsal.log.map((line) => `${line}\n`).join('');
   // The log is long, and what is said last is what people see first.
   return { name, problems: [...differences(name, log, folder), ...strangers(name, folder), ...rehearsal.problems], log };
@@ -70,9 +70,9 @@ function readQuietly(name: string, folder: string): Scenario | string {
   const path = join(folder, name, 'scenario.yaml');
   if (!existsSync(path)) return `${relative(root, join(folder, name))} has no scenario.yaml: nothing owns what lies there`;
   try {
-    return readScenario(readFileSync(path, 'utf8'), relative(root, path));
+    return parseScenario(readFileSync(path, 'utf8'), relative(root, path));
   } catch (error) {
-    if (!(error instanceof SpecProblem)) throw error;
+    if (!(error instanceof ScenarioFileError)) throw error;
     return error.message;
   }
 }

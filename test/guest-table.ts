@@ -4,11 +4,11 @@
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { guestPolicies, type GuestPolicy } from '../src/model/way.ts';
-import { rehearse, type Rehearsal } from '../sim/run-scenario.ts';
-import { GiB, type GuestSpec, type HaRuleSpec, type WorldSpec } from '../sim/spec.ts';
-import { worlds } from '../sim/worlds.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { guestPolicies, type GuestPolicy } from '../src/model/guests/evacuation-method.ts';
+import { runScenario, type ScenarioResult } from '../sim/scenario/runner.ts';
+import { GiB, type GuestSpec, type HaRuleSpec, type WorldSpec } from '../sim/world/spec.ts';
+import { presetWorlds } from '../sim/world/presets.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 const page = new URL('guest-table.md', import.meta.url);
 const minute = 60_000;
@@ -219,7 +219,7 @@ function table(columns: readonly string[], rows: readonly string[]): string {
 
 /** Three nodes of which the guest's own is due; the guest is 102 on pve2. */
 function worldFor(major: 8 | 9, guest: Partial<GuestSpec>, more: Partial<WorldSpec>, others: WorldSpec['guests'] = {}): WorldSpec {
-  const base = worlds[major === 8 ? 'three-nodes-pve8' : 'three-nodes'] ?? { nodes: {} };
+  const base = presetWorlds[major === 8 ? 'three-nodes-pve8' : 'three-nodes'] ?? { nodes: {} };
   const nodes = Object.fromEntries(
     Object.entries(base.nodes).map(([name, node]) => {
       const { pending, newKernel, ...settled } = { ...node, ...more.nodes?.[name] };
@@ -240,9 +240,9 @@ function otherProcessors(): WorldSpec['nodes'] {
 
 async function happened(world: WorldSpec, given: Readonly<Record<string, unknown>>, notes: string[]): Promise<string> {
   const expect = { run: 'finished' } as const;
-  const rehearsal = await rehearse(
+  const rehearsal = await runScenario(
     { file: 'test/guest-table.md', intent: 'it must', world, ownNode: 'pve1', only: [], seed: 0, config: given, do: [], expect },
-    proxroll,
+    runProxrollAgent,
   );
   const broken = rehearsal.problems.filter((problem) => !problem.startsWith('run: the end is'));
   if (broken.length > 0) throw new Error(`${JSON.stringify(given)}: ${broken.join('; ')}`);
@@ -252,7 +252,7 @@ async function happened(world: WorldSpec, given: Readonly<Record<string, unknown
   return `**blocks** ${notes.indexOf(why) + 1}`;
 }
 
-function wordFor({ log, world }: Rehearsal): string {
+function wordFor({ log, world }: ScenarioResult): string {
   const guest = world.guests.find(102);
   const lines = log.filter((line) => / (vm|ct) 102\b/.test(line));
   const has = (text: RegExp): boolean => lines.some((line) => text.test(line));
@@ -273,7 +273,7 @@ function wordFor({ log, world }: Rehearsal): string {
 }
 
 /** The first thing that stood against it, in the words that an operator reads. */
-function reasonIn({ log }: Rehearsal): string {
+function reasonIn({ log }: ScenarioResult): string {
   const line = log.find((one) => /(blocker|unknown): /.test(one)) ?? log.find((one) => /run paused/.test(one)) ?? log.at(-1) ?? '';
   const [, seen] = /; seen: (.*?); next: /.exec(line) ?? [];
   const [, what] = /(?:blocker|unknown): (.*?) \[/.exec(line) ?? [];

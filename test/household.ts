@@ -6,20 +6,20 @@
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { stringify } from 'yaml';
-import type { SecretPlaces } from '../src/config/secrets.ts';
-import { simulatedKey } from '../sim/controllers.ts';
-import { readScenario } from '../sim/scenario.ts';
-import { AService } from './cli/a-service.ts';
+import type { SecretSourceAccess } from '../src/config/secrets.ts';
+import { simulatedUnifiKey } from '../sim/services/unifi-controller.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
+import { SimulatedProgram } from './cli/simulated-program.ts';
 
-export async function household(): Promise<AService> {
-  const { world, ownNode, config } = readScenario(readFileSync(new URL('household.yaml', import.meta.url), 'utf8'), 'household.yaml');
-  const places: SecretPlaces = {
-    env: () => simulatedKey,
+export async function household(): Promise<SimulatedProgram> {
+  const { world, ownNode, config } = parseScenario(readFileSync(new URL('household.yaml', import.meta.url), 'utf8'), 'household.yaml');
+  const places: SecretSourceAccess = {
+    env: () => simulatedUnifiKey,
     credentialsFolder: undefined,
     run: () => Promise.reject(new Error('no programs here')),
     read: () => Promise.reject(new Error('no files here')),
   };
-  return AService.make({ world, ownNode, config: stringify(config), places });
+  return SimulatedProgram.make({ world, ownNode, config: stringify(config), places });
 }
 
 async function printStateFolder(): Promise<void> {

@@ -7,12 +7,12 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Ports } from '../src/ports/ports.ts';
-import { isOver, type RunState } from '../src/run/state.ts';
-import { journalPath, parseJournal } from '../src/run/journal.ts';
-import type { Scene } from '../sim/faults/fault.ts';
-import { rehearse, type Rehearsal } from '../sim/run-scenario.ts';
-import { readScenario, type Scenario } from '../sim/scenario.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { isRunOver, type RunState } from '../src/engine/journal/run-state.ts';
+import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
+import type { FaultContext } from '../sim/faults/fault.ts';
+import { runScenario, type ScenarioResult } from '../sim/scenario/runner.ts';
+import { parseScenario, type Scenario } from '../sim/scenario/scenario.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 export const journalsFolder = join(root, 'test', 'journals');
@@ -88,7 +88,7 @@ export interface Fixture {
   readonly state: RunState;
 }
 
-/** @throws JournalDamaged when one does not fold any more */
+/** @throws JournalDamagedError when one does not fold any more */
 export function readFixtures(): readonly Fixture[] {
   return readdirSync(journalsFolder)
     .sort()
@@ -105,12 +105,12 @@ function readFixture(release: string, name: string): Fixture {
   const text = readFileSync(`${path}.jsonl`, 'utf8');
   const { run } = (JSON.parse(text.slice(0, text.indexOf('\n'))) as { event: { run: string } }).event;
   const yaml = readFileSync(`${path}.yaml`, 'utf8');
-  const scenario = readScenario(yaml, relative(root, `${path}.yaml`));
+  const scenario = parseScenario(yaml, relative(root, `${path}.yaml`));
   return { title: `${release}/${name}`, scenario, yaml, text, run, state: parseJournal(run, text).state };
 }
 
 export interface Played {
-  readonly rehearsal: Rehearsal;
+  readonly rehearsal: ScenarioResult;
   /** What the last process of the run found on its disk; what lies there in the end when there was but one, or the run was over. */
   readonly found: { readonly run: string; readonly text: string } | undefined;
   readonly lives: number;
@@ -122,22 +122,22 @@ export async function play(
   scenario: Scenario,
   swap?: { readonly life: number; readonly run: string; readonly text: string },
 ): Promise<Played> {
-  let scene: Scene | undefined;
+  let scene: FaultContext | undefined;
   let lives = 0;
   let found: Played['found'];
   const files = () => scene?.agent.disk.files ?? new Map<string, string>();
-  const rehearsal = await rehearse(
+  const rehearsal = await runScenario(
     scenario,
     (ports, life) => {
       lives += 1;
       if (swap?.life === lives) {
-        if (!files().has(journalPath(swap.run))) throw new Error(`there is no run ${swap.run} to put the old journal in the place of`);
-        files().set(journalPath(swap.run), swap.text);
+        if (!files().has(getJournalPath(swap.run))) throw new Error(`there is no run ${swap.run} to put the old journal in the place of`);
+        files().set(getJournalPath(swap.run), swap.text);
       }
       found = unfinishedIn(files()) ?? found;
-      if (swap === undefined) return proxroll(ports, life);
+      if (swap === undefined) return runProxrollAgent(ports, life);
       const config = lives < swap.life ? withSplitTurns(life.config, parseJournal(swap.run, swap.text).state) : life.config;
-      return proxroll(named(ports, swap.run), { ...life, config });
+      return runProxrollAgent(named(ports, swap.run), { ...life, config });
     },
     {
       hooks: [
@@ -158,13 +158,16 @@ export async function play(
 export async function startOn(
   run: string,
   text: string,
-): Promise<{ readonly rehearsal: Rehearsal; readonly files: ReadonlyMap<string, string> }> {
-  const scenario = readScenario('intent: Nothing must be done\nworld: three-nodes\ndue: []\nexpect: { run: finished }', 'nothing-due.yaml');
+): Promise<{ readonly rehearsal: ScenarioResult; readonly files: ReadonlyMap<string, string> }> {
+  const scenario = parseScenario(
+    'intent: Nothing must be done\nworld: three-nodes\ndue: []\nexpect: { run: finished }',
+    'nothing-due.yaml',
+  );
   let disk: ReadonlyMap<string, string> = new Map();
-  const rehearsal = await rehearse(scenario, proxroll, {
+  const rehearsal = await runScenario(scenario, runProxrollAgent, {
     hooks: [
       ({ agent }) => {
-        agent.disk.files.set(journalPath(run), text);
+        agent.disk.files.set(getJournalPath(run), text);
         disk = agent.disk.files;
         return {};
       },
@@ -204,6 +207,6 @@ function journalsIn(files: ReadonlyMap<string, string>): ReadonlyMap<string, str
 }
 
 function unfinishedIn(files: ReadonlyMap<string, string>): Played['found'] {
-  for (const [run, text] of journalsIn(files)) if (text.includes('\n') && !isOver(parseJournal(run, text).state)) return { run, text };
+  for (const [run, text] of journalsIn(files)) if (text.includes('\n') && !isRunOver(parseJournal(run, text).state)) return { run, text };
   return undefined;
 }

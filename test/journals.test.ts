@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { troubleOf } from '../src/cli/errors.ts';
+import { explainError } from '../src/cli/error-messages.ts';
 import { Exit } from '../src/cli/exit-codes.ts';
-import { loanReturnText } from '../src/model/loan.ts';
-import { journalPath, parseJournal } from '../src/run/journal.ts';
-import { isOver } from '../src/run/state.ts';
+import { formatRevertCommand } from '../src/model/run/temporary-change.ts';
+import { getJournalPath, parseJournal } from '../src/engine/journal/journal.ts';
+import { isRunOver } from '../src/engine/journal/run-state.ts';
 import { play, readFixtures, startOn } from './journal-fixtures.ts';
 
 const fixtures = readFixtures();
-const unfinished = fixtures.filter(({ state }) => !isOver(state));
+const unfinished = fixtures.filter(({ state }) => !isRunOver(state));
 
 test('there must be journals of runs that ended, that paused, and that were cut off in every step that lasts', () => {
   const phases = new Set(fixtures.map(({ state }) => state.phase));
@@ -42,11 +42,11 @@ for (const { title, scenario, yaml, text, run } of unfinished)
     assert.ok(now.length > whole.length, 'and today’s must go on behind it');
   });
 
-for (const { title, text, run } of fixtures.filter(({ state }) => isOver(state)))
+for (const { title, text, run } of fixtures.filter(({ state }) => isRunOver(state)))
   test(`${title}: a run that is over must be left as it is, and the next one begin`, async () => {
     const { rehearsal, files } = await startOn(run, text);
     assert.deepEqual([rehearsal.ending.kind, rehearsal.problems], ['finished', []]);
-    assert.equal(files.get(journalPath(run)), text);
+    assert.equal(files.get(getJournalPath(run)), text);
   });
 
 /** What may have become of a journal, and what whoever starts is told. */
@@ -72,10 +72,10 @@ for (const [what, damage, says] of damages)
     const { rehearsal, files } = await startOn(example.run, text);
     assert.equal(rehearsal.ending.kind, 'failed');
     assert.match('why' in rehearsal.ending ? rehearsal.ending.why : '', says);
-    assert.deepEqual([rehearsal.calls, files.get(journalPath(example.run))], [0, text]);
-    const told = troubleOf(damaged(example.run, text));
+    assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
+    const told = explainError(damaged(example.run, text));
     for (const loan of example.state.loans)
-      if (text.startsWith(example.text.trimEnd())) assert.ok(told.next.includes(loanReturnText(loan)));
+      if (text.startsWith(example.text.trimEnd())) assert.ok(told.next.includes(formatRevertCommand(loan)));
     assert.match(told.next, new RegExp(`runs/${example.run}`));
     assert.equal(told.exit, Exit.blocked);
   });

@@ -5,7 +5,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readScenario } from '../sim/scenario.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
 import { scenariosFolder } from './golden-log.ts';
 import { journalsFolder, play, situations } from './journal-fixtures.ts';
 
@@ -23,7 +23,7 @@ async function writeAll(updating: boolean): Promise<void> {
     const path = join(folder, name);
     if (existsSync(`${path}.jsonl`) && !updating) continue;
     const yaml = readFileSync(join(scenariosFolder, name, 'scenario.yaml'), 'utf8');
-    const { found, rehearsal, lives } = await play(readScenario(yaml, `${name}.yaml`));
+    const { found, rehearsal, lives } = await play(parseScenario(yaml, `${name}.yaml`));
     if (found === undefined || rehearsal.problems.length > 0) {
       process.stdout.write(`not written  ${name}: ${rehearsal.problems.join('; ') || 'no run began'}\n`);
       process.exitCode = 1;

@@ -4,11 +4,11 @@
  */
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
-import { commandTree, type CommandFacts } from '../docs/commands.ts';
+import { buildCliCommandTree, type CliCommandInfo } from '../docs/command-tree.ts';
 import { Exit } from '../src/cli/exit-codes.ts';
-import { configKeys } from '../src/config/keys.ts';
-import { worlds } from '../sim/worlds.ts';
-import { AService } from './cli/a-service.ts';
+import { listConfigKeys } from '../src/config/schema-keys.ts';
+import { presetWorlds } from '../sim/world/presets.ts';
+import { SimulatedProgram } from './cli/simulated-program.ts';
 import { household } from './household.ts';
 
 /** Each list sorted. */
@@ -23,15 +23,15 @@ export interface Offered {
 }
 
 export async function offered(): Promise<Offered> {
-  const { nodes, ...world } = worlds['five-nodes'] ?? { nodes: {} };
-  const service = await AService.make({
+  const { nodes, ...world } = presetWorlds['five-nodes'] ?? { nodes: {} };
+  const service = await SimulatedProgram.make({
     // A report tells of lost time only where some was lost.
     world: { ...world, nodes: { ...nodes, pve3: { ...nodes['pve3'], shutdownMs: 10 * 60_000 } } },
     ownNode: 'pve1',
     config: 'guests: { by_vmid: { "111": shutdown } }\n',
   });
   const json: Record<string, readonly string[]> = {};
-  const asks = async (asked: AService, ...commands: readonly string[]): Promise<void> => {
+  const asks = async (asked: SimulatedProgram, ...commands: readonly string[]): Promise<void> => {
     for (const command of commands) {
       const { out, err } = await asked.calls([...command.split(' '), '--json']);
       if (out === '') throw new Error(`${command}: ${err}`);
@@ -48,8 +48,8 @@ export async function offered(): Promise<Offered> {
   // A test holds the page against the program.
   const metrics = readFileSync(new URL('../docs/notifications.md', import.meta.url), 'utf8');
   return {
-    commands: commandLines(commandTree()).sort(),
-    configKeys: configKeys()
+    commands: commandLines(buildCliCommandTree()).sort(),
+    configKeys: listConfigKeys()
       .map(({ path }) => path.join('.'))
       .sort(),
     exitCodes: { ...Exit },
@@ -58,7 +58,7 @@ export async function offered(): Promise<Offered> {
   };
 }
 
-function commandLines({ path, arguments: words, options, commands }: CommandFacts): string[] {
+function commandLines({ path, arguments: words, options, commands }: CliCommandInfo): string[] {
   const named = (text: string) => `${path} ${text}`.trim();
   return [
     ...(path === '' ? [] : [path]),

@@ -3,12 +3,12 @@
  * prints that folder (`test/released/`): `node --import tsx test/paused-service.ts`.
  */
 import { pathToFileURL } from 'node:url';
-import { worlds } from '../sim/worlds.ts';
-import { AService } from './cli/a-service.ts';
+import { presetWorlds } from '../sim/world/presets.ts';
+import { SimulatedProgram } from './cli/simulated-program.ts';
 
-export async function pausedService(): Promise<AService> {
-  const service = await AService.make({
-    world: worlds['five-nodes'] ?? { nodes: {} },
+export async function pausedService(): Promise<SimulatedProgram> {
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['five-nodes'] ?? { nodes: {} },
     ownNode: 'pve1',
     config: 'guests: { by_vmid: { "111": shutdown } }\n',
   });
@@ -21,7 +21,7 @@ export async function pausedService(): Promise<AService> {
 }
 
 /** Reports can be made anew at any time. */
-function folderOf({ disk }: AService): Readonly<Record<string, string>> {
+function folderOf({ disk }: SimulatedProgram): Readonly<Record<string, string>> {
   return Object.fromEntries([...disk.files].filter(([path]) => !/\/report\.\w+$/.test(path)).sort());
 }
 

@@ -1,22 +1,22 @@
 /** Small literal plans, for tests of what is approved and admitted. */
-import type { PackageSet } from '../src/model/packages.ts';
-import type { MachineTrack, Plan, Track } from '../src/model/plan.ts';
-import type { StageStep, Step } from '../src/model/step.ts';
+import type { PackageSet } from '../src/model/packages/package-set.ts';
+import type { MachinePlan, Plan, NodePlan } from '../src/model/plan/plan.ts';
+import type { MachineStep, Step } from '../src/model/plan/step.ts';
 
 /** A step with only the fields that a plan's digest reads. */
 export function nodeStep(kind: string, more: object = {}): Step {
   return { kind, ...more } as Step;
 }
 
-export function machineStep(kind: string): StageStep {
-  return { kind } as StageStep;
+export function machineStep(kind: string): MachineStep {
+  return { kind } as MachineStep;
 }
 
 export function packagesOf(changes: Partial<PackageSet> = {}): PackageSet {
   return { changes: [{ name: 'nano', from: '8.4-1', to: '8.4-2', origin: 'Debian' }], removals: [], keptBack: [], ...changes };
 }
 
-export function nodeTrack(changes: Partial<Track> = {}): Track {
+export function nodeTrack(changes: Partial<NodePlan> = {}): NodePlan {
   return {
     node: 'pve2',
     steps: [nodeStep('upgrade')],
@@ -28,7 +28,7 @@ export function nodeTrack(changes: Partial<Track> = {}): Track {
   };
 }
 
-export function machineTrack(changes: Partial<MachineTrack> = {}): MachineTrack {
+export function machineTrack(changes: Partial<MachinePlan> = {}): MachinePlan {
   return { stage: 'guests', node: 'ct 201 (dns)', steps: [machineStep('guests:upgrade')], gets: ['1 package'], ...changes };
 }
 

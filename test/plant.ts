@@ -1,12 +1,12 @@
 /** Runs the product with one planted bug, and tells which invariants said something. */
-import type { NodeHandlers } from '../src/run/context.ts';
-import { invariants } from '../sim/invariants.ts';
-import { rehearse } from '../sim/run-scenario.ts';
-import type { AgentMain } from '../sim/run-scenario.ts';
-import { readScenario } from '../sim/scenario.ts';
-import { pveHandlers } from '../src/stages/pve/steps/index.ts';
+import type { NodeStepHandlers } from '../src/engine/run-context.ts';
+import { invariants } from '../sim/invariants/index.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import type { AgentMain } from '../sim/scenario/runner.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
+import { pveStepHandlers } from '../src/stages/pve/steps/index.ts';
 import type { PlantedBug } from './planted-bugs.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 export interface Caught {
   /** The sentence of the invariant that the bug belongs to; nothing when it was missed. */
@@ -18,10 +18,10 @@ export interface Caught {
 
 /** @param sound without the bug: then nothing may be broken */
 export function plant({ invariant, scenario, handlers, ports, hours = 12 }: PlantedBug, sound = false): Promise<Caught> {
-  const main: AgentMain = (given, life) => proxroll(sound ? given : (ports?.(given, life) ?? given), life);
+  const main: AgentMain = (given, life) => runProxrollAgent(sound ? given : (ports?.(given, life) ?? given), life);
   return withHandlers(sound ? undefined : handlers, async () => {
     const text = `intent: No invariant must be broken\n${scenario.trimEnd()}\nexpect: { run: finished }\n`;
-    const { problems, log } = await rehearse(readScenario(text, 'planted'), main, { limitMs: hours * 3_600_000 });
+    const { problems, log } = await runScenario(parseScenario(text, 'planted'), main, { limitMs: hours * 3_600_000 });
     const said = problems.filter((problem) => problem.startsWith('invariant '));
     return { by: said.find((problem) => problem.startsWith(`invariant ${invariant} `)), said, log };
   });
@@ -29,15 +29,15 @@ export function plant({ invariant, scenario, handlers, ports, hours = 12 }: Plan
 
 /** One at a time: the handlers are the product's own while nothing is planted. */
 export async function withHandlers<T>(
-  planted: ((real: NodeHandlers) => Partial<NodeHandlers>) | undefined,
+  planted: ((real: NodeStepHandlers) => Partial<NodeStepHandlers>) | undefined,
   act: () => Promise<T>,
 ): Promise<T> {
-  const real = { ...pveHandlers };
-  Object.assign(pveHandlers, planted?.(real));
+  const real = { ...pveStepHandlers };
+  Object.assign(pveStepHandlers, planted?.(real));
   try {
     return await act();
   } finally {
-    Object.assign(pveHandlers, real);
+    Object.assign(pveStepHandlers, real);
   }
 }
 

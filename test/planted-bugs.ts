@@ -2,15 +2,15 @@
  * Bugs as somebody could write them, planted in the product by wrapping its ports or its steps' handlers, never in its code. Each
  * makes a whole simulated run do what must never happen, and the invariant it belongs to must say so by its name.
  */
-import { useScript } from '../src/stages/certificates/tools/key-files.ts';
-import { reboot } from '../src/clients/systemd.ts';
+import { installKeyPairScript } from '../src/stages/certificates/clients/key-files.ts';
+import { scheduleReboot } from '../src/clients/linux/systemd.ts';
 import type { Config } from '../src/config/schema.ts';
-import type { Remembered } from '../src/model/event.ts';
-import type { Step } from '../src/model/step.ts';
-import type { Answer, Argv, Command, Host, Shell } from '../src/ports/shell.ts';
+import type { StepMemo } from '../src/model/run/event.ts';
+import type { Step } from '../src/model/plan/step.ts';
+import type { CommandResult, Argv, ShellCommand, Host, Shell } from '../src/ports/shell.ts';
 import type { Ports } from '../src/ports/ports.ts';
-import { at, type Context, type Handler, type NodeHandlers } from '../src/run/context.ts';
-import type { AgentLife } from '../sim/run-scenario.ts';
+import { getHostShell, type RunContext, type StepHandler, type NodeStepHandlers } from '../src/engine/run-context.ts';
+import type { AgentProcessContext } from '../sim/scenario/runner.ts';
 
 export interface PlantedBug {
   /** The invariant that must catch it. */
@@ -19,8 +19,8 @@ export interface PlantedBug {
   readonly bug: string;
   /** The scenario in which it shows, without intent and end. */
   readonly scenario: string;
-  readonly handlers?: (real: NodeHandlers) => Partial<NodeHandlers>;
-  readonly ports?: (real: Ports, life: AgentLife) => Ports;
+  readonly handlers?: (real: NodeStepHandlers) => Partial<NodeStepHandlers>;
+  readonly ports?: (real: Ports, life: AgentProcessContext) => Ports;
   /** After so many virtual hours nobody looks any more. */
   readonly hours?: number;
 }
@@ -37,17 +37,17 @@ config:
 const three = 'world: three-nodes\ndue: [pve2]\n';
 
 /** A drain that takes a full node for an empty one. */
-const blindDrain = (real: NodeHandlers): Partial<NodeHandlers> => ({
-  drain: { ...real.drain, run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
+const blindDrain = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
+  drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
 });
 
 /** Looks at nothing before. */
-export function orderReboot(node: string, context: Context): Promise<void> {
-  return reboot(at(context, node), context.state().run);
+export function orderReboot(node: string, context: RunContext): Promise<void> {
+  return scheduleReboot(getHostShell(context, node), context.state().run);
 }
 
 /** A reboot that looks at nothing before. */
-const blindReboot = (real: NodeHandlers): Partial<NodeHandlers> => ({
+const blindReboot = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
   reboot: { ...real.reboot, run: ({ node }, _remembered, context) => orderReboot(node, context) },
 });
 
@@ -122,8 +122,8 @@ do:
     bug: 'a node that answers is taken for one that is back',
     scenario: 'world: three-nodes\nnodes: { pve2: { shutdown-time: 5m }, pve3: { shutdown-time: 5m } }',
     handlers: (real) => ({
-      reboot: { ...real.reboot, satisfied: () => Promise.resolve({ yes: true }) },
-      rejoin: { ...real.rejoin, satisfied: () => Promise.resolve({ yes: true }) },
+      reboot: { ...real.reboot, probe: () => Promise.resolve({ yes: true }) },
+      rejoin: { ...real.rejoin, probe: () => Promise.resolve({ yes: true }) },
     }),
   },
   {
@@ -153,7 +153,7 @@ do:
           const remembered = (await real.reboot.remember?.(step, context)) ?? {};
           await orderReboot(step.node, context);
           // Until the order is carried out.
-          await context.site.ports.clock.sleep(2000);
+          await context.runtime.ports.clock.sleep(2000);
           return remembered;
         },
       },
@@ -185,8 +185,8 @@ do:
         reboot: {
           ...real.reboot,
           run: ({ node }, _remembered, context) => orderReboot(node, context),
-          satisfied: async (step, remembered, context) => {
-            const found = await real.reboot.satisfied(step, remembered, context);
+          probe: async (step, remembered, context) => {
+            const found = await real.reboot.probe(step, remembered, context);
             if (!found.yes || asked) return found;
             asked = true;
             return { yes: false, seen: 'perhaps it did not', again: true };
@@ -200,8 +200,8 @@ do:
     bug: 'a node is left in HA maintenance',
     scenario: `${three}guests: { 102: { ha: { state: started } } }`,
     handlers: (real) => ({
-      'maintenance-off': { ...real['maintenance-off'], run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
-      return: { ...real.return, run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
+      'maintenance-off': { ...real['maintenance-off'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
+      return: { ...real.return, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
     }),
   },
   {
@@ -209,7 +209,7 @@ do:
     bug: 'noout is left set on a host',
     scenario: `${three}nodes: { pve1: { osds: [0, 1] }, pve2: { osds: [2, 3] }, pve3: { osds: [4, 5] } }`,
     handlers: (real) => ({
-      'protect-off': { ...real['protect-off'], run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
+      'protect-off': { ...real['protect-off'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
     }),
   },
   {
@@ -217,7 +217,7 @@ do:
     bug: 'apt is believed to have installed what was planned',
     scenario: three,
     handlers: (real) => ({
-      upgrade: { ...real.upgrade, run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
+      upgrade: { ...real.upgrade, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
     }),
   },
   {
@@ -227,7 +227,7 @@ do:
     handlers: (real) => ({
       reboot: {
         ...real.reboot,
-        satisfied: ({ expectedKernel: _any, ...step }, remembered, context) => real.reboot.satisfied(step, remembered, context),
+        probe: ({ expectedKernel: _any, ...step }, remembered, context) => real.reboot.probe(step, remembered, context),
       },
     }),
   },
@@ -271,7 +271,7 @@ do:
         run: (host, command) => real.shell.run(host, command),
         disconnect: (host) => real.shell.disconnect(host),
         runAll: async (host, commands) => {
-          const all: Command = { argv: ['cat', '/etc/pve/nodes/pve2/qemu-server/102.conf'], deadlineMs: 10_000, effect: 'reads' };
+          const all: ShellCommand = { argv: ['cat', '/etc/pve/nodes/pve2/qemu-server/102.conf'], deadlineMs: 10_000, effect: 'reads' };
           if (host.own) life.say(`cannot make sense of ${(await real.shell.run(host, all)).stdout}`);
           return real.shell.runAll(host, commands);
         },
@@ -292,7 +292,7 @@ do:
       reboot: {
         ...real.reboot,
         run: async ({ node }, _remembered, context) => {
-          await context.site.ports.clock.sleep(60_000);
+          await context.runtime.ports.clock.sleep(60_000);
           await orderReboot(node, context);
         },
       },
@@ -309,7 +309,7 @@ do:
     bug: 'the kernel that runs is not made the default before another is tried',
     scenario: `${three}nodes: { pve2: { esps: ['5C1A-93F0'] } }\nconfig: { new_kernel: try }`,
     handlers: (real) => ({
-      'try-kernel': { ...real['try-kernel'], run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
+      'try-kernel': { ...real['try-kernel'], run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
       ...blindReboot(real),
     }),
   },
@@ -442,11 +442,11 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
       });
       const ports = withShell({ ...real, shell: seen.shell }, (host, command, inner) => {
         const { argv } = command;
-        if (argv[2] === useScript)
+        if (argv[2] === installKeyPairScript)
           return inner.run(host, { ...command, argv: [...argv.slice(0, 5), ...argv.slice(-3)] as unknown as Argv });
         return argv.includes('reload') ? Promise.resolve(answered('')) : inner.run(host, command);
       });
-      return { ...ports, net: { ...real.net, certificateFor: () => Promise.resolve(onDisk) } };
+      return { ...ports, net: { ...real.net, fetchCertificateChain: () => Promise.resolve(onDisk) } };
     },
   },
   {
@@ -594,19 +594,22 @@ config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }`;
 }
 
 /** A step that goes by other settings than those of the run. */
-function withConfig<S extends Step, R extends Remembered>(real: Handler<S, R>, other: (config: Config) => Partial<Config>): Handler<S, R> {
-  const so = (context: Context): Context => ({
+function withConfig<S extends Step, R extends StepMemo>(
+  real: StepHandler<S, R>,
+  other: (config: Config) => Partial<Config>,
+): StepHandler<S, R> {
+  const so = (context: RunContext): RunContext => ({
     ...context,
-    site: { ...context.site, config: { ...context.site.config, ...other(context.site.config) } },
+    runtime: { ...context.runtime, config: { ...context.runtime.config, ...other(context.runtime.config) } },
   });
   return {
     ...real,
     run: (step, remembered, context) => real.run(step, remembered, so(context)),
-    satisfied: (step, remembered, context) => real.satisfied(step, remembered, so(context)),
+    probe: (step, remembered, context) => real.probe(step, remembered, so(context)),
   };
 }
 
-type Run = (host: Host, command: Command, inner: Shell) => Promise<Answer>;
+type Run = (host: Host, command: ShellCommand, inner: Shell) => Promise<CommandResult>;
 
 function withShell(ports: Ports, run: Run): Ports {
   const { shell } = ports;
@@ -621,7 +624,7 @@ function withShell(ports: Ports, run: Run): Ports {
 }
 
 /** @param told what is taken for what was answered */
-function withAnswers(ports: Ports, told: (command: Command, answer: Answer) => string): Ports {
+function withAnswers(ports: Ports, told: (command: ShellCommand, answer: CommandResult) => string): Ports {
   const { shell } = ports;
   return {
     ...ports,
@@ -640,7 +643,7 @@ function withAnswers(ports: Ports, told: (command: Command, answer: Answer) => s
 }
 
 /** Only the last look of a run asks for the processes of VMs. */
-function isLastLook(commands: readonly Command[]): boolean {
+function isLastLook(commands: readonly ShellCommand[]): boolean {
   return commands.some(({ argv }) => argv.includes('/run/qemu-server'));
 }
 
@@ -663,12 +666,12 @@ function longUpInTheEnd({ runAll }: Shell): Shell['runAll'] {
   };
 }
 
-function answered(stdout: string): Answer {
+function answered(stdout: string): CommandResult {
   return { exitCode: 0, stdout, stderr: '', tookMs: 0 };
 }
 
 /** For ever what such a command said at first. */
-function firstAnswers(of: RegExp): (command: Command, answer: Answer) => string {
+function firstAnswers(of: RegExp): (command: ShellCommand, answer: CommandResult) => string {
   const said = new Map<string, string>();
   return ({ argv }, { stdout }) => {
     const words = argv.join(' ');

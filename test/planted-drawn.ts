@@ -3,14 +3,14 @@
  * draws a part (`build.sh`), and whether these alone would see the bug is tried for several changes.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import { rehearse } from '../sim/run-scenario.ts';
-import type { AgentMain } from '../sim/run-scenario.ts';
-import { readScenario } from '../sim/scenario.ts';
-import type { Scenario } from '../sim/scenario.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import type { AgentMain } from '../sim/scenario/runner.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
+import type { Scenario } from '../sim/scenario/scenario.ts';
 import { withHandlers } from './plant.ts';
 import type { PlantedBug } from './planted-bugs.ts';
 import { runSeed } from './seed-runs.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 import { sweepFaults, sweepOne } from './sweep-places.ts';
 import { hasLog, logOf, momentsOf, readSwept, sweptNames } from './swept.ts';
 
@@ -27,7 +27,7 @@ export interface SeenBy {
 }
 
 export async function seenBy(bug: PlantedBug, changes: number): Promise<SeenBy> {
-  const main: AgentMain = (given, life) => proxroll(bug.ports?.(given, life) ?? given, life);
+  const main: AgentMain = (given, life) => runProxrollAgent(bug.ports?.(given, life) ?? given, life);
   /** Whatever breaks is a bug that was seen. */
   const first = async <T>(of: readonly T[], isWrong: (one: T) => Promise<boolean>): Promise<T | undefined> => {
     for (const one of of) if (await withHandlers(bug.handlers, () => isWrong(one)).catch(() => true)) return one;
@@ -35,10 +35,10 @@ export async function seenBy(bug: PlantedBug, changes: number): Promise<SeenBy> 
   };
   const names = closest(bug);
   const golden = await first(names, async (name) => {
-    const { log, problems } = await rehearse(readSwept(name).scenario, main);
+    const { log, problems } = await runScenario(readSwept(name).scenario, main);
     return problems.length > 0 || log.map((line) => `${line}\n`).join('') !== readFileSync(logOf(name), 'utf8');
   });
-  const savedSeed = await first(savedSeeds(), async (scenario) => (await rehearse(scenario, main)).problems.length > 0);
+  const savedSeed = await first(savedSeeds(), async (scenario) => (await runScenario(scenario, main)).problems.length > 0);
   const drawn = { 'saved seeds': savedSeed === undefined ? 0 : changes, 'new worlds': 0, 'places of the sweep': 0 };
   for (let change = 1; change <= changes; change++) {
     const worlds = Array.from({ length: part.worlds }, (_, at) => change * 1_000_000 + at);
@@ -59,7 +59,7 @@ function savedSeeds(): readonly Scenario[] {
   const folder = new URL('seeds/', import.meta.url);
   return readdirSync(folder)
     .sort()
-    .map((name) => readScenario(readFileSync(new URL(name, folder), 'utf8'), name));
+    .map((name) => parseScenario(readFileSync(new URL(name, folder), 'utf8'), name));
 }
 
 /** The golden scenarios, first those that are told in the words of the bug's own: there it shows soonest. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { invariants } from '../sim/invariants.ts';
+import { invariants } from '../sim/invariants/index.ts';
 import { plant, unproved } from './plant.ts';
 import { plantedBugs } from './planted-bugs.ts';
 

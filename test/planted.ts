@@ -3,7 +3,7 @@
  * `npm run planted -- NUMBER` takes those of one invariant and prints their logs too.
  * `npm run planted -- --drawn CHANGES` says by which tests of a change each would be seen, and tries so many changes for those that draw.
  */
-import { invariants } from '../sim/invariants.ts';
+import { invariants } from '../sim/invariants/index.ts';
 import { plant, unproved } from './plant.ts';
 import { plantedBugs } from './planted-bugs.ts';
 import { drawnKinds, seenBy } from './planted-drawn.ts';

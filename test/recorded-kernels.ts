@@ -1,9 +1,15 @@
 /** Whole layouts of kernels and boot loaders, from the files below `recorded/kernels`, read as a run reads them. */
 import { readdirSync } from 'node:fs';
-import { bootableKernelsQuery, bootLoaderQuery, kernelFacts, kernelPinsQuery, runningKernelQuery } from '../src/clients/kernel.ts';
-import { read, type Query } from '../src/clients/query.ts';
-import type { KernelFacts } from '../src/model/node.ts';
-import type { Reading } from '../src/model/reading.ts';
+import {
+  bootableKernelsQuery,
+  bootLoaderQuery,
+  resolveNextBootKernel,
+  kernelPinsQuery,
+  runningKernelQuery,
+} from '../src/clients/linux/kernel.ts';
+import { parseQueryResult, type Query } from '../src/clients/core/query.ts';
+import type { KernelFacts } from '../src/model/cluster/node.ts';
+import type { QueryResult } from '../src/model/query-result.ts';
 import { recordedText } from './recorded.ts';
 
 /** The names of all that lie there, sorted. */
@@ -13,11 +19,11 @@ export function kernelLayoutNames(): readonly string[] {
     .sort();
 }
 
-export function kernelLayout(name: string): Reading<KernelFacts> {
+export function kernelLayout(name: string): QueryResult<KernelFacts> {
   const asked = <T>(query: Query<T>, file: string) => {
     const [, exit, text] = /^(?:# exit (\d+)\n)?([^]*)$/.exec(recordedText(`kernels/${name}`, file)) ?? [];
     const exitCode = Number(exit ?? 0);
-    return read(
+    return parseQueryResult(
       query,
       { exitCode, stdout: exitCode === 0 ? (text ?? '') : '', stderr: exitCode === 0 ? '' : (text ?? ''), tookMs: 0 },
       'pve1',
@@ -26,5 +32,5 @@ export function kernelLayout(name: string): Reading<KernelFacts> {
   const running = asked(runningKernelQuery, 'uname-r');
   const pins = asked(kernelPinsQuery, 'kernel-list');
   const bootable = asked(bootableKernelsQuery, 'boot');
-  return kernelFacts(running, pins, bootable, asked(bootLoaderQuery, 'status'));
+  return resolveNextBootKernel(running, pins, bootable, asked(bootLoaderQuery, 'status'));
 }

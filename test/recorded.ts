@@ -3,7 +3,7 @@
  * `# versions` and perhaps `# note`, then stdout and stderr, each after a line with its length in bytes.
  */
 import { readdirSync, readFileSync } from 'node:fs';
-import type { Answer, Argv, Shell } from '../src/ports/shell.ts';
+import type { CommandResult, Argv, Shell } from '../src/ports/shell.ts';
 
 export interface Recording {
   /** File name, for messages. */
@@ -56,13 +56,13 @@ export function parseRecording(name: string, bytes: Buffer): Recording {
   return { name, command, node: field('node'), exitCode: Number(exit), stdout: stdout.text, stderr: stderr.text };
 }
 
-export function answerOf({ exitCode, stdout, stderr }: Recording): Answer {
+export function answerOf({ exitCode, stdout, stderr }: Recording): CommandResult {
   return { exitCode, stdout, stderr, tookMs: 0 };
 }
 
 /** Answers from recordings, whatever the host, and knows nothing else. Two recordings of one command: the first counts. */
 export function recordedShell(from: readonly Recording[]): Shell {
-  const answer = (argv: Argv): Answer => {
+  const answer = (argv: Argv): CommandResult => {
     const typed = argv.map((word) => (word === '' ? "''" : word)).join(' ');
     const found = from.find(({ command }) => command === typed);
     if (found === undefined) throw new Error(`not recorded: ${typed}`);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { Exit } from '../src/cli/exit-codes.ts';
-import { readTrigger } from '../sim/trigger.ts';
+import { parseActionTrigger } from '../sim/scenario/action-trigger.ts';
 import { household } from './household.ts';
 import { offered, type Offered } from './offered.ts';
 import { pausedService } from './paused-service.ts';
@@ -112,7 +112,7 @@ for (const release of readdirSync(folder)) {
     assert.ok(keys.length > 300 && triggers.length > 30);
     assert.deepEqual(gone(keys, listScenarioKeys().keys), []);
     assert.deepEqual(
-      triggers.filter((trigger) => readTrigger(trigger) === undefined),
+      triggers.filter((trigger) => parseActionTrigger(trigger) === undefined),
       [],
     );
   });

@@ -1,7 +1,7 @@
 /** The vocabulary of scenario files, which users write for `proxroll rehearse`. */
 import { z } from 'zod';
-import { scenarioSchema } from '../sim/scenario.ts';
-import { triggerExamples } from '../sim/trigger.ts';
+import { scenarioSchema } from '../sim/scenario/scenario.ts';
+import { formatTriggerExamples } from '../sim/scenario/action-trigger.ts';
 
 export interface ScenarioKeys {
   /** Every key, and every value of a key with fixed values: `guests.*.kind`, `guests.*.kind=lxc`. */
@@ -23,7 +23,7 @@ interface JsonSchema {
 
 export function listScenarioKeys(): ScenarioKeys {
   const schema = z.toJSONSchema(scenarioSchema, { io: 'input', unrepresentable: 'any' }) as JsonSchema;
-  const [phrases = '', steps = ''] = triggerExamples().split('; the steps are ');
+  const [phrases = '', steps = ''] = formatTriggerExamples().split('; the steps are ');
   return {
     keys: [...new Set(listKeys(schema, ''))].filter((key) => key !== '').sort(),
     triggers: [

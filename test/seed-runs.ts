@@ -4,28 +4,28 @@
  * the run must finish, or say why not for a reason that the world confirms.
  */
 import { stringify } from 'yaml';
-import { defined } from '../src/model/defined.ts';
-import { SeededRandom } from '../sim/random.ts';
-import { rehearse } from '../sim/run-scenario.ts';
-import type { AgentMain, Rehearsal } from '../sim/run-scenario.ts';
-import type { Ending } from '../sim/rehearsal.ts';
-import type { Scenario } from '../sim/scenario.ts';
+import { omitUndefined } from '../src/model/omit-undefined.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
+import type { ScenarioEnding } from '../sim/scenario/runner-types.ts';
+import type { Scenario } from '../sim/scenario/scenario.ts';
 import { drawWorld, worldText } from './seed-world.ts';
-import { worldWords } from '../sim/spec-text.ts';
-import { drawSwarm, swarmText, swarmWords } from '../sim/swarm.ts';
+import { serializeWorldSpec } from '../sim/scenario/yaml/serialize-world.ts';
+import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/swarm/swarm.ts';
 
 export interface SeedResult {
   readonly seed: number;
   /** The world and the swarm, a line each. */
   readonly drawn: readonly string[];
-  readonly rehearsal: Rehearsal;
+  readonly rehearsal: ScenarioResult;
   /** What was wrong, a line each; empty when all is well. */
   readonly wrong: readonly string[];
 }
 
 export async function runSeed(seed: number, main: AgentMain): Promise<SeedResult> {
   const { scenario, drawn } = scenarioOf(seed);
-  const rehearsal = await rehearse(scenario, main);
+  const rehearsal = await runScenario(scenario, main);
   return { seed, drawn, rehearsal, wrong: await wrongIn(rehearsal, scenario, main) };
 }
 
@@ -38,10 +38,10 @@ export function savedSeed(seed: number): string {
     world: 'empty',
     'own-node': ownNode,
     seed,
-    ...worldWords(world),
-    ...defined({ trigger, approved }),
+    ...serializeWorldSpec(world),
+    ...omitUndefined({ trigger, approved }),
     config,
-    ...(chance === undefined ? {} : { chance: swarmWords(chance) }),
+    ...(chance === undefined ? {} : { chance: serializeFaultSwarm(chance) }),
     expect,
   };
   return `${[`Seed ${seed}`, ...drawn].map((line) => `# ${line}\n`).join('')}${stringify(file, { lineWidth: 0 })}`;
@@ -49,16 +49,16 @@ export function savedSeed(seed: number): string {
 
 function scenarioOf(seed: number): { readonly scenario: Scenario; readonly drawn: readonly string[] } {
   const drawn = drawWorld(seed);
-  const chance = drawSwarm(new SeededRandom(seed));
+  const chance = drawFaultSwarm(new SeededRandom(seed));
   const { world, ownNode } = drawn;
   const { timer, ...start } = drawStart(seed);
-  const config = { ...drawn.config, ...defined({ timer }) };
+  const config = { ...drawn.config, ...omitUndefined({ timer }) };
   return {
     scenario: { ...quiet, file: `seed ${seed}`, world, ownNode, config, seed, chance, ...start },
     drawn: [
       ...worldText({ ...drawn, config }),
       ...(start.trigger === undefined ? [] : [`started by the timer, ${start.approved === undefined ? 'without' : 'with'} an approval`]),
-      `swarm: ${swarmText(chance)}`,
+      `swarm: ${formatFaultSwarm(chance)}`,
     ],
   };
 }
@@ -82,20 +82,20 @@ const quiet: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | '
   expect: { run: 'finished' },
 };
 
-async function wrongIn({ ending, setbacks, problems }: Rehearsal, scenario: Scenario, main: AgentMain): Promise<readonly string[]> {
+async function wrongIn({ ending, setbacks, problems }: ScenarioResult, scenario: Scenario, main: AgentMain): Promise<readonly string[]> {
   const broken = [...problems.filter((text) => text.startsWith('invariant')), ...[...setbacks, ending].flatMap(bugIn)];
   if (ending.kind === 'finished') return broken;
   // A run that may take an hour does not last until all is mended, and says so.
   if (ending.kind === 'paused' && ending.code === 'run.deadline') return broken;
   // What cannot be done in this world on a quiet day need not be done after a bad one.
   const { chance: _chance, ...quietly } = scenario;
-  const calm = await rehearse(quietly, main);
+  const calm = await runScenario(quietly, main);
   return calm.ending.kind === 'finished' ? [...broken, ...problems.filter((text) => !text.startsWith('invariant'))] : broken;
 }
 
 /** Whoever cannot look at the cluster does not begin, and a full disk takes no journal; everything else that hinders a run is a pause. */
 const mayFail = /^(this node: |no space left)/;
 
-function bugIn(ending: Ending): readonly string[] {
+function bugIn(ending: ScenarioEnding): readonly string[] {
   return ending.kind === 'failed' && !mayFail.test(ending.why) ? [`it ended with an error: ${ending.why}`] : [];
 }

@@ -2,15 +2,15 @@
  * What else a seed may choose: the settings of the configuration that most clusters leave alone, each with the world in which it means something.
  * Each has two streams of its own, one that says whether it is there and one for the rest, so that another setting changes none of the others.
  */
-import type { SeededRandom, Stream } from '../sim/random.ts';
+import type { SeededRandom, RandomStream } from '../sim/runtime/random.ts';
 import type { SeedWorld } from './seed-world.ts';
-import type { DeviceSpec, GuestSpec, InsideSpec, MachineSpec, NodeSpec, PackageSpec, WorkSpec } from '../sim/spec.ts';
+import type { UnifiDeviceSpec, GuestSpec, OsSpec, MachineSpec, NodeSpec, PackageSpec, ClientWorkSpec } from '../sim/world/spec.ts';
 
 interface Setting {
   /** How often it is there, of those worlds that suit it. */
   readonly chance: number;
   readonly suits?: (drawn: SeedWorld) => boolean;
-  readonly set: (drawn: SeedWorld, stream: Stream) => SeedWorld;
+  readonly set: (drawn: SeedWorld, stream: RandomStream) => SeedWorld;
 }
 
 const settings: Readonly<Record<string, Setting>> = {
@@ -140,12 +140,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.4,
     suits: ({ world }) => Object.values(world.guests ?? {}).some(({ inside }) => inside !== undefined),
     set: (drawn, stream) => {
-      const damages: readonly InsideSpec[] = [
-        { failing: ['nginx'] },
-        { losesServices: ['nginx.service'] },
-        { hangsOnceUpgraded: true },
-        {},
-      ];
+      const damages: readonly OsSpec[] = [{ failing: ['nginx'] }, { losesServices: ['nginx.service'] }, { hangsOnceUpgraded: true }, {}];
       const broken = withGuests(drawn, (guest) =>
         guest.inside === undefined ? guest : { ...guest, inside: { ...guest.inside, ...stream.pick(damages) } },
       );
@@ -343,7 +338,7 @@ const settings: Readonly<Record<string, Setting>> = {
         devices: Object.fromEntries(Object.keys(devices).map((mac, at) => [mac, `device${at}`])),
         ...(stream.chance(0.5) ? { ssh: { user: 'admin' } } : {}),
       };
-      const harder = Object.entries(devices).map(([mac, device]): readonly [string, DeviceSpec] => [
+      const harder = Object.entries(devices).map(([mac, device]): readonly [string, UnifiDeviceSpec] => [
         mac,
         {
           ...device,
@@ -369,7 +364,7 @@ export function drawSettings(drawn: SeedWorld, random: SeededRandom): SeedWorld 
 }
 
 /** How a host boots. @param able whether its loader must be one that takes an entry once */
-function drawLoader(stream: Stream, able: boolean): Partial<NodeSpec> {
+function drawLoader(stream: RandomStream, able: boolean): Partial<NodeSpec> {
   const once: readonly Partial<NodeSpec>[] = [{ esps: ['5C1A-93F0', '5C1B-2D77'], loader: 'systemd-boot' }, { grubOn: '/dev/sda2' }];
   const never: readonly Partial<NodeSpec>[] = [{ esps: ['5C1A-93F0'], loader: 'grub' }, { grubOn: '/dev/mapper/pve-root' }];
   const spec = stream.pick(able || stream.chance(0.8) ? once : never);
@@ -377,7 +372,7 @@ function drawLoader(stream: Stream, able: boolean): Partial<NodeSpec> {
   return spec;
 }
 
-function drawNextBoot(stream: Stream, { pve }: NodeSpec): Partial<NodeSpec> {
+function drawNextBoot(stream: RandomStream, { pve }: NodeSpec): Partial<NodeSpec> {
   const network = (card: string, bridges: readonly string[]): string =>
     ['auto lo\niface lo inet loopback', `iface ${card} inet manual`]
       .concat(bridges.map((name, at) => `auto ${name}\niface ${name} inet manual\n\tbridge-ports ${at === 0 ? card : 'none'}`))
@@ -411,7 +406,7 @@ function withNodes(drawn: SeedWorld, change: (node: NodeSpec, name: string) => N
   return { ...drawn, world: { ...drawn.world, nodes } };
 }
 
-function drawInside(stream: Stream): InsideSpec {
+function drawInside(stream: RandomStream): OsSpec {
   const all = [
     { name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1' },
     { name: 'dbus', from: '1.16.2-1', to: '1.16.2-2' },
@@ -426,11 +421,11 @@ function drawInside(stream: Stream): InsideSpec {
   };
 }
 
-function drawWork(stream: Stream, what: Pick<WorkSpec, 'task' | 'writer' | 'of'>): readonly WorkSpec[] {
+function drawWork(stream: RandomStream, what: Pick<ClientWorkSpec, 'task' | 'writer' | 'of'>): readonly ClientWorkSpec[] {
   return Array.from({ length: stream.int(4) }, () => ({ ...what, afterMs: 60_000 * stream.int(90), forMs: 60_000 * (1 + stream.int(20)) }));
 }
 
-function drawBackupServer(stream: Stream): InsideSpec {
+function drawBackupServer(stream: RandomStream): OsSpec {
   const all = [
     { name: 'proxmox-backup-server', from: '4.0.20-1', to: '4.1.0-1' },
     { name: 'proxmox-kernel-6.17.4-1-pve-signed', to: '6.17.4-1' },
@@ -444,7 +439,7 @@ function drawBackupServer(stream: Stream): InsideSpec {
   };
 }
 
-function drawNas(stream: Stream): MachineSpec {
+function drawNas(stream: RandomStream): MachineSpec {
   const all = [
     { name: 'openmediavault', from: '8.5.6-1', to: '8.5.7-1' },
     { name: 'linux-image-6.12.57+deb13-amd64', to: '6.12.57-1' },
@@ -463,11 +458,11 @@ function drawNas(stream: Stream): MachineSpec {
 }
 
 /** Each hangs on one before it; the first is the way out. */
-function drawDevices(stream: Stream): Readonly<Record<string, DeviceSpec>> {
+function drawDevices(stream: RandomStream): Readonly<Record<string, UnifiDeviceSpec>> {
   const count = 2 + stream.int(5);
   const macs = Array.from({ length: count }, (_, at) => `74:ac:b9:00:00:0${at + 1}`);
-  const specs = macs.map((mac, at): readonly [string, DeviceSpec] => {
-    const type: DeviceSpec['type'] = at === 0 ? stream.pick(['udm', 'ugw'] as const) : at === 1 || stream.chance(0.3) ? 'usw' : 'uap';
+  const specs = macs.map((mac, at): readonly [string, UnifiDeviceSpec] => {
+    const type: UnifiDeviceSpec['type'] = at === 0 ? stream.pick(['udm', 'ugw'] as const) : at === 1 || stream.chance(0.3) ? 'usw' : 'uap';
     const spec = {
       type,
       name: `net${at}`,

@@ -1,10 +1,10 @@
 /** What a seed chooses before anything happens: nodes, guests, storages, policy. All of it is plain data that is printed with a failure. */
-import type { Stream } from '../sim/random.ts';
-import { SeededRandom } from '../sim/random.ts';
+import type { RandomStream } from '../sim/runtime/random.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
 import { drawSettings } from './seed-settings.ts';
-import { GiB } from '../sim/spec.ts';
-import type { GuestSpec, NodeSpec, PveMajor, WorldSpec } from '../sim/spec.ts';
-import { packageSets } from '../sim/worlds.ts';
+import { GiB } from '../sim/world/spec.ts';
+import type { GuestSpec, NodeSpec, PveMajor, WorldSpec } from '../sim/world/spec.ts';
+import { packageSets } from '../sim/world/presets.ts';
 
 export interface SeedWorld {
   readonly world: WorldSpec;
@@ -34,7 +34,7 @@ export function drawWorld(seed: number): SeedWorld {
   return drawSettings(drawn, random);
 }
 
-function drawNode(stream: Stream, pve: PveMajor, memoryBytes: number, osds: readonly number[]): NodeSpec {
+function drawNode(stream: RandomStream, pve: PveMajor, memoryBytes: number, osds: readonly number[]): NodeSpec {
   const due = stream.chance(0.8);
   const all = packageSets[`month-${pve}`] ?? [];
   const pending = due ? all.filter(({ name }) => stream.chance(0.7) || name === 'pve-manager') : [];
@@ -44,7 +44,7 @@ function drawNode(stream: Stream, pve: PveMajor, memoryBytes: number, osds: read
 
 /** At most a third of the node's memory in all, so that the others can take its guests. */
 function drawGuests(
-  stream: Stream,
+  stream: RandomStream,
   on: string,
   firstId: number,
   memoryBytes: number,
@@ -71,13 +71,13 @@ function drawGuests(
   });
 }
 
-function drawQuorum(stream: Stream, count: number): Pick<WorldSpec, 'quorum'> {
+function drawQuorum(stream: RandomStream, count: number): Pick<WorldSpec, 'quorum'> {
   if (count === 2) return stream.chance(0.5) ? { quorum: { twoNode: true } } : { quorum: { qdevice: {} } };
   return count === 4 && stream.chance(0.5) ? { quorum: { qdevice: {} } } : {};
 }
 
 /** Guests on local storage may be stopped, or nothing would ever be done where one of them is. */
-function drawConfig(stream: Stream, guests: Readonly<Record<string, GuestSpec>>, count: number): Record<string, unknown> {
+function drawConfig(stream: RandomStream, guests: Readonly<Record<string, GuestSpec>>, count: number): Record<string, unknown> {
   const local = Object.entries(guests).filter(([, { storage }]) => storage === 'local');
   return {
     drain: stream.pick(['auto', 'auto', 'always', 'when-rebooting']),

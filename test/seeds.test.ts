@@ -2,22 +2,22 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { runSeed, savedSeed } from './seed-runs.ts';
-import { rehearse } from '../sim/run-scenario.ts';
-import { readScenario } from '../sim/scenario.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
 import { orderReboot } from './planted-bugs.ts';
 import { withHandlers } from './plant.ts';
 import { seedText } from './seed-text.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 test('a seed must give the same log every time', async () => {
-  const [once, again] = [await runSeed(8, proxroll), await runSeed(8, proxroll)];
+  const [once, again] = [await runSeed(8, runProxrollAgent), await runSeed(8, runProxrollAgent)];
   assert.ok(once.rehearsal.log.length > 50);
   assert.deepEqual(again.rehearsal.log, once.rehearsal.log);
   assert.deepEqual(once.wrong, []);
 });
 
 test('a seed must tell its world, its policy and its faults first', async () => {
-  const lines = seedText(await runSeed(8, proxroll)).split('\n');
+  const lines = seedText(await runSeed(8, runProxrollAgent)).split('\n');
   assert.equal(lines[0], 'seed 8');
   for (const [index, word] of ['nodes: pve1', 'guests: ', 'quorum: ', 'config: ', 'swarm: '].entries())
     assert.ok(lines[index + 1]?.startsWith(`  ${word}`), lines[index + 1]);
@@ -26,18 +26,18 @@ test('a seed must tell its world, its policy and its faults first', async () => 
 test('a seed that finds a bug must say which and end with one command that repeats it', async () => {
   const result = await withHandlers(
     (real) => ({
-      drain: { ...real.drain, run: () => Promise.resolve(), satisfied: () => Promise.resolve({ yes: true }) },
+      drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
       reboot: { ...real.reboot, run: ({ node }, _remembered, context) => orderReboot(node, context) },
     }),
-    () => runSeed(7, proxroll),
+    () => runSeed(7, runProxrollAgent),
   );
   assert.match(seedText(result), /^ {2}WRONG invariant 2 \(no guest stops unless the plan said so\): /m);
   assert.ok(seedText(result).endsWith('  again: npm run seeds -- --only 7'));
 });
 
 test('a seed that was saved as a scenario must be replayed to the same log', async () => {
-  const { rehearsal } = await runSeed(8, proxroll);
-  const replayed = await rehearse(readScenario(savedSeed(8), 'seed-8.yaml'), proxroll);
+  const { rehearsal } = await runSeed(8, runProxrollAgent);
+  const replayed = await runScenario(parseScenario(savedSeed(8), 'seed-8.yaml'), runProxrollAgent);
   assert.deepEqual(replayed.log, rehearsal.log);
 });
 
@@ -46,7 +46,10 @@ const found = new URL('seeds/', import.meta.url);
 // Each of these is the only test of some bug, so no change skips any of them.
 for (const name of readdirSync(found).sort()) {
   test(`what chance found once must stay mended: ${name}`, async () => {
-    const { problems } = await rehearse(readScenario(readFileSync(new URL(name, found), 'utf8'), `test/seeds/${name}`), proxroll);
+    const { problems } = await runScenario(
+      parseScenario(readFileSync(new URL(name, found), 'utf8'), `test/seeds/${name}`),
+      runProxrollAgent,
+    );
     assert.deepEqual(problems, []);
   });
 }

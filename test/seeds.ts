@@ -9,7 +9,7 @@ import { runSeed, savedSeed } from './seed-runs.ts';
 import { inShares, isOfShare, readShare } from './in-shares.ts';
 import { seedText } from './seed-text.ts';
 import { endingText } from './swept.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 import { ifStarted, NotRun, wordsOf } from './tool-words.ts';
 import type { Share } from './in-shares.ts';
 
@@ -104,7 +104,7 @@ async function runAndSum(asked: Asked, words: readonly string[]): Promise<boolea
 async function runSeeds({ from, count, share, isOne }: Asked, tell: (part: Part) => unknown): Promise<void> {
   for (let seed = from; seed < from + count; seed++) {
     if (!isOfShare(seed - from, share)) continue;
-    const result = await runSeed(seed, proxroll);
+    const result = await runSeed(seed, runProxrollAgent);
     const wrong = result.wrong.length > 0;
     if (isOne) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
     if (wrong || isOne) process.stdout.write(`${seedText(result)}\n`);

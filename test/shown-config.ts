@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { AService } from './cli/a-service.ts';
+import { SimulatedProgram } from './cli/simulated-program.ts';
 
 /** @returns what `proxroll config show --json` prints for this configuration file, which must be accepted without a warning */
 export async function showConfig(config: string): Promise<unknown> {
   const secret = 'https://chat.example.org';
-  const service = await AService.make({
+  const service = await SimulatedProgram.make({
     world: { nodes: { pve1: {} } },
     ownNode: 'pve1',
     config,

@@ -1,18 +1,18 @@
 /** An approval for the timer as a release stores it: `approved.json` and the plan that it names. */
 import { stringify } from 'yaml';
-import { simulatedKey } from '../sim/controllers.ts';
-import { readScenario } from '../sim/scenario.ts';
-import { AService } from './cli/a-service.ts';
+import { simulatedUnifiKey } from '../sim/services/unifi-controller.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
+import { SimulatedProgram } from './cli/simulated-program.ts';
 
 /** Creates the cluster of a scenario, with a timer that only runs approved plans. */
-export function createTimerService(scenarioYaml: string): Promise<AService> {
-  const { world, ownNode, config } = readScenario(scenarioYaml, 'approval.yaml');
-  return AService.make({
+export function createTimerService(scenarioYaml: string): Promise<SimulatedProgram> {
+  const { world, ownNode, config } = parseScenario(scenarioYaml, 'approval.yaml');
+  return SimulatedProgram.make({
     world,
     ownNode,
     config: stringify({ ...config, timer: 'approved-plans' }),
     places: {
-      env: () => simulatedKey,
+      env: () => simulatedUnifiKey,
       credentialsFolder: undefined,
       run: () => Promise.reject(new Error('no programs here')),
       read: () => Promise.reject(new Error('no files here')),

@@ -4,16 +4,16 @@
  * then end as the scenario demands, with no invariant broken.
  */
 import { configSchema } from '../src/config/schema.ts';
-import { policyFor } from '../src/model/way.ts';
+import { getGuestPolicy } from '../src/model/guests/evacuation-method.ts';
 import { agentFaults } from '../sim/faults/agent.ts';
-import { type Fault, type Scene, strike } from '../sim/faults/fault.ts';
+import { type Fault, type FaultContext, injectFault } from '../sim/faults/fault.ts';
 import { nodeFaults } from '../sim/faults/node.ts';
-import { somebody } from '../sim/person.ts';
-import { rehearse } from '../sim/run-scenario.ts';
-import type { AgentMain, Rehearsal } from '../sim/run-scenario.ts';
-import type { Patience } from '../sim/rehearsal.ts';
-import type { Expectations, Scenario } from '../sim/scenario.ts';
-import type { ShellCall, ShellHooks, Verdict } from '../sim/shell.ts';
+import { createSimOperator } from '../sim/scenario/operator.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import type { AgentMain, ScenarioResult } from '../sim/scenario/runner.ts';
+import type { ResumePolicy } from '../sim/scenario/runner-types.ts';
+import type { ScenarioExpectations, Scenario } from '../sim/scenario/scenario.ts';
+import type { ShellCall, ShellHooks, ShellHookVerdict } from '../sim/runtime/shell.ts';
 import { TurnWatch, type Turn } from './turns.ts';
 
 export interface SweepFault {
@@ -21,7 +21,7 @@ export interface SweepFault {
   /** What is counted, over all lives of the agent. */
   readonly counts: 'calls' | 'writes';
   /** Strikes at the first call or write that is the one. */
-  readonly at: (isIt: IsIt) => (scene: Scene) => ShellHooks;
+  readonly at: (isIt: IsIt) => (scene: FaultContext) => ShellHooks;
   /**
    * What it does by itself, and therefore nobody is asked about: with `power` and `peer` a node boots; with any guests stop that need not
    * (a container whose move failed), and the HA manager may leave its guests where it took them.
@@ -52,7 +52,7 @@ export interface SweepMoment {
 }
 
 export interface SweepResult {
-  readonly rehearsal: Rehearsal;
+  readonly rehearsal: ScenarioResult;
   /** The call or write that was struck, from 1; 0 when the run was over before. */
   readonly count: number;
   /** What it should not have shown, a line each; empty when all is well. */
@@ -86,7 +86,7 @@ export const sweepFaults: readonly SweepFault[] = [
  */
 export async function sweepCases(scenario: Scenario, main: AgentMain, known?: Set<string>): Promise<readonly SweepCase[]> {
   const watch = new TurnWatch(scenario, known ?? new Set());
-  const counted = await rehearse(scenario, main, { hooks: [watch.hook] });
+  const counted = await runScenario(scenario, main, { hooks: [watch.hook] });
   return sweepFaults.flatMap((fault) => {
     const { counts, among = [counts === 'writes' ? 'writes' : 'states'] } = fault;
     const turns = [...new Set(among.flatMap((turn) => [...watch.turns[turn]]))].sort((a, b) => a - b);
@@ -109,7 +109,7 @@ export async function sweepOne(scenario: Scenario, main: AgentMain, place: Sweep
     return is;
   };
   const expect = fault.harms === undefined ? scenario.expect : withoutHarm(scenario, fault.harms);
-  const rehearsal = await rehearse({ ...scenario, expect }, main, { hooks: [fault.at(isIt)], patience: patience(scenario), settleMs });
+  const rehearsal = await runScenario({ ...scenario, expect }, main, { hooks: [fault.at(isIt)], patience: patience(scenario), settleMs });
   return { rehearsal, count, wrong: wrongIn(rehearsal, scenario, fault) };
 }
 
@@ -119,7 +119,7 @@ export async function sweepOne(scenario: Scenario, main: AgentMain, place: Sweep
  * nodes is cut, and with it guests stop that nobody starts again, or that the HA manager takes elsewhere.
  */
 function wrongIn(
-  { ending, problems, setbacks }: Rehearsal,
+  { ending, problems, setbacks }: ScenarioResult,
   { expect, world, do: deeds }: Scenario,
   { harms }: SweepFault,
 ): readonly string[] {
@@ -136,16 +136,16 @@ function wrongIn(
 }
 
 /** A person who looks after ten minutes, does what the pause says, and resumes; and who loses patience after the longest that a scenario keeps a run waiting. */
-function patience({ config }: Scenario): Patience {
-  return { afterMs: 600_000, times: 8, mends: somebody(config) };
+function patience({ config }: Scenario): ResumePolicy {
+  return { afterMs: 600_000, times: 8, mends: createSimOperator(config) };
 }
 
-function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): Expectations {
+function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {
   const settings = configSchema.parse(config);
   // One that is shut down for its way and cannot go on is started where it is; it is not interrupted again for the way home.
   const elsewhere = Object.entries(world.guests ?? {}).filter(
     ([vmid, { ha, tags = [], shutdownMs }]) =>
-      ha !== undefined || shutdownMs !== undefined || policyFor({ vmid: Number(vmid), tags }, settings) === 'restart',
+      ha !== undefined || shutdownMs !== undefined || getGuestPolicy({ vmid: Number(vmid), tags }, settings) === 'restart',
   );
   const uncounted = { interruptions: undefined };
   return {
@@ -165,12 +165,12 @@ function forEach(states: Readonly<Record<string, object>> | undefined, change: o
 }
 
 type When = 'before' | 'after';
-type Hooked = (scene: Scene, call: ShellCall, count: number) => Verdict | undefined;
+type Hooked = (scene: FaultContext, call: ShellCall, count: number) => ShellHookVerdict | undefined;
 
-const lost: Verdict = { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
+const lost: ShellHookVerdict = { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
 
 /** A connection is refused; on the own node there is none, and the command fails instead. */
-function refusal({ own, commands }: ShellCall): Verdict {
+function refusal({ own, commands }: ShellCall): ShellHookVerdict {
   if (!own) return { do: 'fail', kind: 'unreachable', detail: 'the simulator refused it' };
   return {
     do: 'answer',
@@ -179,12 +179,12 @@ function refusal({ own, commands }: ShellCall): Verdict {
 }
 
 /** Counts calls across all lives: a shell counts only its own. */
-function once(isIt: IsIt, when: When, act: Hooked): (scene: Scene) => ShellHooks {
+function once(isIt: IsIt, when: When, act: Hooked): (scene: FaultContext) => ShellHooks {
   return (scene) => {
     const beganMs = scene.world.timers.now();
     let seen = 0;
     let struck = false;
-    const strikes = (call: ShellCall): Verdict | undefined => {
+    const strikes = (call: ShellCall): ShellHookVerdict | undefined => {
       seen++;
       const changes = call.commands.some(({ effect }) => effect === 'changes');
       if (struck || !isIt({ count: seen, elapsedMs: scene.world.timers.now() - beganMs, changes })) return undefined;
@@ -195,36 +195,36 @@ function once(isIt: IsIt, when: When, act: Hooked): (scene: Scene) => ShellHooks
   };
 }
 
-function kill(isIt: IsIt, when: When, backMs: number): (scene: Scene) => ShellHooks {
+function kill(isIt: IsIt, when: When, backMs: number): (scene: FaultContext) => ShellHooks {
   return once(isIt, when, (scene) => {
-    strike(scene, agentFaults.kill(backMs));
+    injectFault(scene, agentFaults.kill(backMs));
     return { do: 'never' };
   });
 }
 
-function cutLink(isIt: IsIt): (scene: Scene) => ShellHooks {
+function cutLink(isIt: IsIt): (scene: FaultContext) => ShellHooks {
   return once(isIt, 'before', (scene, { host }) => {
     if (scene.world.findNode(host) === undefined) return undefined;
-    strike(scene, nodeFaults.losesLink(host));
-    scene.world.timers.after(outageMs, () => strike(scene, nodeFaults.getsLink(host)));
+    injectFault(scene, nodeFaults.losesLink(host));
+    scene.world.timers.after(outageMs, () => injectFault(scene, nodeFaults.getsLink(host)));
     return undefined;
   });
 }
 
 /** The plug is pulled and put back; the node boots, and its boot starts the agent again. */
-function cutOwnPower(isIt: IsIt): (scene: Scene) => ShellHooks {
+function cutOwnPower(isIt: IsIt): (scene: FaultContext) => ShellHooks {
   return once(isIt, 'before', (scene) => {
-    strike(scene, nodeFaults.powerCycles(scene.agent.ownNode));
+    injectFault(scene, nodeFaults.powerCycles(scene.agent.ownNode));
     return { do: 'never' };
   });
 }
 
 /** The same for the node that is asked; while the own one is asked, for the others in turn. */
-function cutPeerPower(isIt: IsIt): (scene: Scene) => ShellHooks {
+function cutPeerPower(isIt: IsIt): (scene: FaultContext) => ShellHooks {
   return once(isIt, 'before', (scene, { host, own }, count) => {
     const peers = scene.world.nodes.map(({ name }) => name).filter((name) => name !== scene.agent.ownNode);
     const struck = own ? peers[count % peers.length] : scene.world.findNode(host)?.name;
-    if (struck !== undefined) strike(scene, nodeFaults.powerCycles(struck));
+    if (struck !== undefined) injectFault(scene, nodeFaults.powerCycles(struck));
     return undefined;
   });
 }
@@ -236,7 +236,7 @@ function atWrite(fault: Fault): SweepFault['at'] {
     scene.agent.disk.onWrite = (count) => {
       if (struck || !isIt({ count, elapsedMs: scene.world.timers.now() - beganMs, changes: true })) return;
       struck = true;
-      strike(scene, fault);
+      injectFault(scene, fault);
     };
     return {};
   };

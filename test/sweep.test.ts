@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rehearse } from '../sim/run-scenario.ts';
-import type { ShellCall } from '../sim/shell.ts';
+import { runScenario } from '../sim/scenario/runner.ts';
+import type { ShellCall } from '../sim/runtime/shell.ts';
 import { sweepFaults } from './sweep-places.ts';
 import { withHandlers } from './plant.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 import { commandFor, failureText, momentsOf, placesOf, readSwept, sampleOf, strikeAt, sweptNames } from './swept.ts';
 import type { SweepPlace } from './swept.ts';
 
@@ -30,7 +30,7 @@ async function deeds(): Promise<ReadonlyMap<number, string>> {
     const deed = commands.find(({ effect }) => effect === 'changes');
     if (deed !== undefined) changing.set(seen, deed.argv.join(' '));
   };
-  await rehearse(readSwept('settled-three-nodes').scenario, proxroll, { hooks: [() => ({ before })] });
+  await runScenario(readSwept('settled-three-nodes').scenario, runProxrollAgent, { hooks: [() => ({ before })] });
   return changing;
 }
 
@@ -98,7 +98,7 @@ async function atTheReboot(title: string): Promise<SweepPlace> {
     seen++;
     if (ordered === 0 && commands.some(({ argv }) => argv.join(' ').endsWith('systemctl reboot'))) ordered = seen;
   };
-  await rehearse(readSwept('settled-three-nodes').scenario, proxroll, { hooks: [() => ({ before })] });
+  await runScenario(readSwept('settled-three-nodes').scenario, runProxrollAgent, { hooks: [() => ({ before })] });
   const place = three.find(({ fault, count }) => fault.title === title && count === ordered);
   assert.ok(place);
   return place;
@@ -107,7 +107,7 @@ async function atTheReboot(title: string): Promise<SweepPlace> {
 test('a bug that only shows after a death must be found, with one command that repeats it', async () => {
   const place = await atTheReboot('killed before, back later');
   const result = await withHandlers(
-    (real) => ({ reboot: { ...real.reboot, satisfied: () => Promise.resolve({ yes: true }) } }),
+    (real) => ({ reboot: { ...real.reboot, probe: () => Promise.resolve({ yes: true }) } }),
     () => strikeAt(place),
   );
   assert.match(result.wrong.join('\n'), /^invariant 8 .* pve3 is called patched/m);

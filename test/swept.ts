@@ -5,14 +5,14 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Stream } from '../sim/random.ts';
-import type { Ending } from '../sim/rehearsal.ts';
-import { readScenario } from '../sim/scenario.ts';
-import type { Scenario } from '../sim/scenario.ts';
+import { RandomStream } from '../sim/runtime/random.ts';
+import type { ScenarioEnding } from '../sim/scenario/runner-types.ts';
+import { parseScenario } from '../sim/scenario/scenario.ts';
+import type { Scenario } from '../sim/scenario/scenario.ts';
 import { sweepCases, sweepFaults, sweepOne } from './sweep-places.ts';
 import type { SweepCase, SweepMoment, SweepResult } from './sweep-places.ts';
 import { scenarioNames, scenariosFolder } from './golden-log.ts';
-import { proxroll } from './sim/rehearsed-agent.ts';
+import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 export interface Swept {
   readonly name: string;
@@ -36,11 +36,11 @@ export function sweptNames(): readonly string[] {
   return [...Object.keys(settled), ...scenarioNames().filter((name) => existsSync(join(scenariosFolder, name, 'scenario.yaml')))];
 }
 
-/** @throws SpecProblem for a scenario that cannot be read */
+/** @throws ScenarioFileError for a scenario that cannot be read */
 export function readSwept(name: string): Swept {
   const inline = settled[name];
   const path = join(scenariosFolder, name, 'scenario.yaml');
-  return { name, scenario: inline === undefined ? readScenario(readFileSync(path, 'utf8'), name) : readScenario(inline, name) };
+  return { name, scenario: inline === undefined ? parseScenario(readFileSync(path, 'utf8'), name) : parseScenario(inline, name) };
 }
 
 interface Of {
@@ -52,7 +52,7 @@ export type Struck = SweepPlace | (SweepMoment & Of);
 
 /** Every place of this one. @param known to take only places that differ from all that were taken with the same set before (`test/turns.ts`) */
 export async function placesOf({ name, scenario }: Swept, known?: Set<string>): Promise<readonly SweepPlace[]> {
-  return (await sweepCases(scenario, proxroll, known)).map((place) => ({ name, scenario, ...place }));
+  return (await sweepCases(scenario, runProxrollAgent, known)).map((place) => ({ name, scenario, ...place }));
 }
 
 /** The settled worlds have none. */
@@ -85,7 +85,7 @@ export function momentsOf(
       known.add(way);
       return [((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000];
     });
-  const dice = new Stream(`sweep/${seed}/${name}`, false);
+  const dice = new RandomStream(`sweep/${seed}/${name}`, false);
   const among = sweepFaults.filter(({ title }) => faults.includes(title));
   return sampleOf([...new Set(times)], size, seed).flatMap((timeMs) => {
     const fault = among[Math.floor(dice.next() * among.length)];
@@ -94,13 +94,13 @@ export function momentsOf(
 }
 
 export function strikeAt(place: Struck): Promise<SweepResult> {
-  return sweepOne(place.scenario, proxroll, place);
+  return sweepOne(place.scenario, runProxrollAgent, place);
 }
 
 /** As many of the places as asked for, spread over all of them; another seed takes others. */
 export function sampleOf<T>(places: readonly T[], size: number, seed: number): readonly T[] {
   if (size >= places.length) return places;
-  const stream = new Stream(`sweep/${seed}`, false);
+  const stream = new RandomStream(`sweep/${seed}`, false);
   const width = places.length / size;
   return Array.from({ length: size }, (_, at) => places[Math.floor((at + stream.next()) * width)]).flatMap((place) => place ?? []);
 }
@@ -118,7 +118,7 @@ export function failureText(struck: Struck, { rehearsal, count, wrong }: SweepRe
 }
 
 /** `paused (rejoin.deadline)`. */
-export function endingText(ending: Ending): string {
+export function endingText(ending: ScenarioEnding): string {
   const why = 'why' in ending ? ending.why : ending.code;
   return why === undefined ? ending.kind : `${ending.kind} (${why})`;
 }

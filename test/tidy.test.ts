@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 interface Source {
-  /** Path in the repository: `src/model/plan.ts`. */
+  /** Path in the repository: `src/model/plan/plan.ts`. */
   readonly path: string;
   readonly text: string;
   /** Paths of our own files that it imports, lazily or not. */
@@ -37,46 +37,31 @@ function withoutComments(text: string): string {
 const sources = ['src', 'sim'].flatMap(sourcesIn);
 const outside = ['test', 'lab', 'bench', 'docs'].flatMap(sourcesIn);
 
+const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'];
+const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
+const runState = 'src/engine/journal/run-state.ts';
+
 /** Each folder and what it may import beside itself. A path with `.ts` is that file alone. */
 const maySee: Readonly<Record<string, readonly string[]>> = {
   'src/model/': [],
   'src/ports/': ['src/model/'],
-  'src/config/': ['src/model/', 'src/report/paragraph.ts'],
+  'src/config/': ['src/model/', 'src/report/terminal/text-layout.ts'],
   'src/clients/': ['src/model/', 'src/ports/'],
-  // Pure decisions: no port, no client.
+  // Gates are pure decisions, so they see no port and no client.
   'src/gates/': ['src/model/', 'src/config/'],
-  // Stages are carried by the run, and their handlers name what they get from it.
-  // Whether a turn fits into a window is judged by the times that are shown.
-  'src/stages/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/', 'src/report/usual-times.ts'],
-  // What it works on is handed to it (`run/site.ts`).
-  'src/run/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/'],
-  // Of a run, reports see only what its journal adds up to.
-  'src/report/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/state.ts'],
-  'src/logging/': ['src/model/', 'src/ports/'],
-  'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/page/request.ts'],
-  'src/page/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/gates/', 'src/run/', 'src/report/'],
-  'src/cli/': [
-    'src/model/',
-    'src/ports/',
-    'src/clients/',
-    'src/config/',
-    'src/gates/',
-    'src/stages/',
-    'src/run/',
-    'src/report/',
-    'src/page/',
-  ],
-  'sim/': [
-    'src/model/',
-    'src/ports/',
-    'src/clients/',
-    'src/config/',
-    'src/gates/',
-    'src/stages/',
-    'src/run/',
-    'src/report/',
-    'src/cli/actions.ts',
-  ],
+  // The engine gets its stages as a parameter.
+  'src/engine/': foundation,
+  // Whether a turn fits into a window is judged by the estimates that users see.
+  'src/stages/': [...foundation, 'src/engine/', 'src/report/estimates/step-durations.ts', 'src/metrics/collect.ts'],
+  // Output sees only the state that a run's journal adds up to.
+  'src/report/': [...foundation, runState, 'src/logging/run-log.ts'],
+  'src/logging/': [...foundation, runState, 'src/report/'],
+  'src/notifications/': [...foundation, runState, 'src/report/', 'src/logging/'],
+  'src/metrics/': [...foundation, 'src/engine/', 'src/stages/', 'src/report/', 'src/cli/actions/run-listeners.ts'],
+  'src/web/': [...foundation, 'src/engine/', 'src/report/', 'src/logging/', 'src/notifications/'],
+  'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/web/http-messages.ts'],
+  'src/cli/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/web/'],
+  'sim/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/cli/interfaces.ts'],
 };
 
 for (const [folder, others] of Object.entries(maySee))
@@ -92,7 +77,7 @@ for (const [folder, others] of Object.entries(maySee))
 
 /** The two commands that run on the simulated cluster. */
 function mayPlaySimulator(path: string): boolean {
-  return path === 'src/cli/rehearse.ts' || path === 'src/cli/demo.ts';
+  return path === 'src/cli/commands/rehearse.ts' || path === 'src/cli/commands/demo.ts';
 }
 
 test('what every Debian machine needs must not know Proxmox VE, and nodes must know no later stage', () => {
@@ -117,19 +102,19 @@ test('what only one stage uses must lie in its folder', () => {
       readers.set(other, seen.add(/^src\/stages\/[^/]+\//.exec(path)?.[0] ?? 'elsewhere'));
     }
   const wrong = [...readers]
-    .filter(([path, { size }]) => size === 1 && /^src\/(clients|model|config|run)\//.test(path))
+    .filter(([path, { size }]) => size === 1 && /^src\/(clients|model|config|engine)\//.test(path))
     .flatMap(([path, [reader]]) => (reader === 'elsewhere' ? [] : [`${path} belongs to ${reader ?? ''}`]));
   assert.deepEqual(wrong, []);
 });
 
-test('the tools of a stage must lead to nothing but itself and what the clients may see', () => {
+test('the clients of a stage must lead to nothing but itself and what the clients may see', () => {
   const product = new Map(sourcesIn('src').map((source) => [source.path, source]));
   const reached = (path: string, seen = new Set<string>()): ReadonlySet<string> => {
     for (const other of product.get(path)?.imports ?? []) if (!seen.has(other)) reached(other, seen.add(other));
     return seen;
   };
   const wrong = [...product.keys()].flatMap((path) => {
-    const stage = /^(src\/stages\/[^/]+\/)tools\//.exec(path)?.[1];
+    const stage = /^(src\/stages\/[^/]+\/)clients\//.exec(path)?.[1];
     if (stage === undefined) return [];
     const allowed = [stage, 'src/clients/', ...(maySee['src/clients/'] ?? [])];
     return [...reached(path)]
@@ -140,7 +125,9 @@ test('the tools of a stage must lead to nothing but itself and what the clients 
 });
 
 test('each folder of the nodes must know only those that come before it', () => {
-  const folders = ['moves', 'tools', 'look', 'plan', 'checks', 'guests', 'steps', 'turn'].map((name) => `src/stages/pve/${name}/`);
+  const folders = ['placement', 'clients', 'discovery', 'plan', 'checks', 'migration', 'steps', 'rollout'].map(
+    (name) => `src/stages/pve/${name}/`,
+  );
   const floor = (path: string) => folders.findIndex((folder) => path.startsWith(folder));
   const nodes = sourcesIn('src/stages/pve').filter(({ path }) => path !== 'src/stages/pve/stage.ts');
   const wrong = nodes.flatMap(({ path, imports }) =>
@@ -195,9 +182,10 @@ test('every import must lead to a file', () => {
 const edges: readonly RegExp[] = [
   /^src\/(main|page-main|connect)\.ts$/,
   /^src\/adapters\//,
-  /^sim\/(virtual-clock|timers)\.ts$/,
+  /^sim\/runtime\/virtual-clock\.ts$/,
+  /^sim\/runtime\/timers\.ts$/,
   // It runs in the browser.
-  /^src\/page\/script\.ts$/,
+  /^src\/web\/views\/browser-script\.ts$/,
 ];
 const ambient: readonly [name: string, pattern: RegExp][] = [
   ['Date.now()', /\bDate\.now\b/],

@@ -3,9 +3,9 @@
  * one finds too; and scenarios that begin alike go the same way until the first thing happens that sets them apart.
  */
 import { createHash } from 'node:crypto';
-import type { Scene } from '../sim/faults/fault.ts';
-import type { Scenario } from '../sim/scenario.ts';
-import type { ShellHooks } from '../sim/shell.ts';
+import type { FaultContext } from '../sim/faults/fault.ts';
+import type { Scenario } from '../sim/scenario/scenario.ts';
+import type { ShellHooks } from '../sim/runtime/shell.ts';
 
 /**
  * What makes a place differ. `states`: the first call after something has happened in the world or in the journal; packages that change one
@@ -28,7 +28,7 @@ export class TurnWatch {
     this.#way = hashOf(JSON.stringify(beginning));
   }
 
-  readonly hook = ({ world, agent }: Scene): ShellHooks => {
+  readonly hook = ({ world, agent }: FaultContext): ShellHooks => {
     const said = new Set<string>();
     let count = 0;
     let happened = 0;

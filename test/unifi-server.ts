@@ -1,11 +1,11 @@
 /** Simulated controllers of networks behind a real HTTPS server with a certificate of its own, in real time. */
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { HttpAnswer } from '../src/ports/http.ts';
-import type { SimController } from '../sim/controllers.ts';
-import { SeededRandom } from '../sim/random.ts';
-import type { ControllerSpec } from '../sim/spec.ts';
-import { World } from '../sim/world.ts';
+import type { HttpResponse } from '../src/ports/http.ts';
+import type { SimUnifiController } from '../sim/services/unifi-controller.ts';
+import { SeededRandom } from '../sim/runtime/random.ts';
+import type { UnifiControllerSpec } from '../sim/world/spec.ts';
+import { World } from '../sim/world/world.ts';
 import { selfSigned } from './certificate.ts';
 
 export interface Served {
@@ -17,9 +17,9 @@ export interface Served {
 
 /** @param controller asked anew for each request @param answers instead of the usual ones, by path */
 export async function serveController(
-  controller: () => SimController | undefined,
+  controller: () => SimUnifiController | undefined,
   address = '127.0.0.1',
-  answers: Readonly<Record<string, HttpAnswer>> = {},
+  answers: Readonly<Record<string, HttpResponse>> = {},
 ): Promise<Served> {
   const { key, cert } = selfSigned(['unifi']);
   const asked = new Map<string, number>();
@@ -66,7 +66,7 @@ const timers = {
   },
 };
 
-export async function unifiServer(spec: ControllerSpec, answers: Readonly<Record<string, HttpAnswer>> = {}): Promise<UnifiServer> {
+export async function unifiServer(spec: UnifiControllerSpec, answers: Readonly<Record<string, HttpResponse>> = {}): Promise<UnifiServer> {
   const made = () => new World({ nodes: { pve1: {} }, controllers: { '127.0.0.1': spec } }, timers, new SeededRandom(Date.now()));
   let [controller] = made().controllers;
   const served = await serveController(() => controller, '127.0.0.1', answers);

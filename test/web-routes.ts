@@ -1,6 +1,6 @@
 /** How the web page answers a logged-in root on each of its routes. */
-import { answering } from './page/a-page.ts';
-import { entriesOf, untilPaused } from './report/a-run.ts';
+import { answering } from './web/page-fixture.ts';
+import { toJournalEntries, untilPaused } from './report/run-fixtures.ts';
 
 export interface WebRequest {
   readonly path: string;
@@ -36,7 +36,7 @@ export async function probeWebRoutes(requests: readonly WebRequest[]): Promise<r
   const routes: WebRoute[] = [];
   for (const { path, form } of requests) {
     // Each request gets its own page, because the page refuses some actions while another is in progress.
-    const page = await answering(entriesOf(untilPaused));
+    const page = await answering(toJournalEntries(untilPaused));
     try {
       const { status } = await (form === undefined ? page.get(path) : page.press(form));
       routes.push({ path, ...(form === undefined ? {} : { form }), status });

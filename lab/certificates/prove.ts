@@ -4,8 +4,8 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { managerAccount } from '../../sim/proxy-manager.ts';
-import { pairFor } from '../../sim/certificates.ts';
+import { simulatedProxyManagerAccount } from '../../sim/services/proxy-manager.ts';
+import { createCertificatePair } from '../../sim/services/tls/certificates.ts';
 import { LabCluster } from '../cluster.ts';
 import { install } from '../install.ts';
 import { letIn } from '../let-in.ts';
@@ -43,7 +43,7 @@ export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: R
   const own = ['web', 'late', 'deaf'] as const;
   for (const name of own) {
     const folder = join(web.root, 'etc/nginx/certificates', name);
-    const pair = pairFor(world, [`${name}.home.arpa`], 10 * 86_400_000);
+    const pair = createCertificatePair(world, [`${name}.home.arpa`], 10 * 86_400_000);
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'fullchain.pem'), pair.certificate);
     await writeFile(join(folder, 'privkey.pem'), pair.key, { mode: 0o640 });
@@ -57,7 +57,7 @@ export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: R
 
   await install(cluster, { deb });
   const root = cluster.node('pve1').host.root;
-  await writeFile(join(root, 'etc/proxroll/npm'), `${managerAccount.password}\n`, { mode: 0o600 });
+  await writeFile(join(root, 'etc/proxroll/npm'), `${simulatedProxyManagerAccount.password}\n`, { mode: 0o600 });
   const files = (name: string, reload: string): string =>
     `  ${name}:
     names: [${name}.home.arpa]
@@ -73,7 +73,7 @@ certificates:
   proxy:
     names: ['*.home.arpa']
     ca: authority
-    npm: { host: ${web.address}, login: { user: ${managerAccount.user}, password: { file: /etc/proxroll/npm } } }
+    npm: { host: ${web.address}, login: { user: ${simulatedProxyManagerAccount.user}, password: { file: /etc/proxroll/npm } } }
 ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${files('deaf', '"true"')}`,
   );
   await tellMust(cluster, 'proxroll config check');

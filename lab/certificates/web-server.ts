@@ -10,9 +10,9 @@ import { hostAddress, switchAddress } from '../network.ts';
 import { layersOn, plainHost } from '../patching/systems.ts';
 import { baseFileSystem } from '../rootfs.ts';
 import { prepareTools } from '../tools.ts';
-import { SeededRandom } from '../../sim/random.ts';
-import { SimManager } from '../../sim/proxy-manager.ts';
-import type { World } from '../../sim/world.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
+import { SimProxyManager } from '../../sim/services/proxy-manager.ts';
+import type { World } from '../../sim/world/world.ts';
 import type { HttpRequest } from '../../src/ports/http.ts';
 import type { LabCluster } from '../cluster.ts';
 import type { LabRun } from '../lab-run.ts';
@@ -37,7 +37,7 @@ export async function bootHost(
 }
 
 export interface Manager {
-  readonly simulated: SimManager;
+  readonly simulated: SimProxyManager;
   readonly port: number;
   readonly server: Server;
 }
@@ -48,7 +48,7 @@ export async function serveManager(
   world: World,
   web: { readonly address: string; readonly root: string },
 ): Promise<Manager> {
-  const manager = new SimManager(Object.assign(Object.create(world) as World, { random: new SeededRandom(21), beganMs: Date.now() }), {
+  const manager = new SimProxyManager(Object.assign(Object.create(world) as World, { random: new SeededRandom(21), beganMs: Date.now() }), {
     certificates: { home: { names: ['*.home.arpa'], leftMs: 10 * 86_400_000 } },
     hosts: { 'app.home.arpa': 'home', 'photos.home.arpa': 'home' },
   });

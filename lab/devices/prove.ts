@@ -4,9 +4,9 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { simulatedKey, type SimController } from '../../sim/controllers.ts';
-import type { ControllerSpec, DeviceSpec } from '../../sim/spec.ts';
-import type { World } from '../../sim/world.ts';
+import { simulatedUnifiKey, type SimUnifiController } from '../../sim/services/unifi-controller.ts';
+import type { UnifiControllerSpec, UnifiDeviceSpec } from '../../sim/world/spec.ts';
+import type { World } from '../../sim/world/world.ts';
 import { deviceFingerprint, serveDevice, type ServedDevice } from '../../test/device-ssh.ts';
 import { serveController } from '../../test/unifi-server.ts';
 import { LabCluster, type LabNode } from '../cluster.ts';
@@ -28,7 +28,7 @@ const newer = '7.2.120.16300';
 const bootMs = 8_000;
 
 /** A gateway, three switches, a pair in a mesh and four access points, each with its own trouble. */
-const devices: Readonly<Record<string, DeviceSpec>> = {
+const devices: Readonly<Record<string, UnifiDeviceSpec>> = {
   [gateway]: { type: 'ugw', name: 'gateway', model: 'UGW3', bootMs },
   [core]: { type: 'usw', name: 'core', model: 'US16P150', uplink: gateway, newer, bootMs },
   [spare]: { type: 'usw', name: 'spare', model: 'US8', uplink: gateway, newer, bootMs },
@@ -56,7 +56,7 @@ export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: Reques
   await cluster.start();
   const cables = Object.fromEntries(cluster.nodes.map(({ name }) => [name, isShort ? [core] : [core, core]]));
   const site = isShort ? Object.fromEntries(Object.entries(devices).filter(([one]) => few.includes(one))) : devices;
-  const spec: ControllerSpec = { devices: site, cables, reportsEveryMs: 3_000, downloadMs: 2_000, backupAgeMs: 48 * 3_600_000 };
+  const spec: UnifiControllerSpec = { devices: site, cables, reportsEveryMs: 3_000, downloadMs: 2_000, backupAgeMs: 48 * 3_600_000 };
   const world = await giveWorld(cluster, usualGuests(nodes), { controllers: { [switchAddress]: spec } });
   const [controller] = world.controllers;
   if (controller === undefined) throw new Error('the lab has no controller');
@@ -68,7 +68,7 @@ export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: Reques
   const doors = await openDevices(controller);
   const root = cluster.node('pve1').host.root;
   await writeFile(join(root, 'etc/proxroll/devices'), `${devicePassword}\n`, { mode: 0o600 });
-  await writeFile(join(root, 'etc/proxroll/unifi'), `${simulatedKey}\n`, { mode: 0o600 });
+  await writeFile(join(root, 'etc/proxroll/unifi'), `${simulatedUnifiKey}\n`, { mode: 0o600 });
   const named = Object.entries(site).map(([one, { name = '' }]) => `      '${one}': ${name}`);
   await writeFile(
     join(root, 'etc/proxroll/config.yaml'),
@@ -153,7 +153,7 @@ ${named.join('\n')}
 }
 
 /** A real ssh server for each device that does not listen to its controller. */
-async function openDevices(controller: SimController): Promise<readonly ServedDevice[]> {
+async function openDevices(controller: SimUnifiController): Promise<readonly ServedDevice[]> {
   const addresses = new Map(await Promise.all(overSsh.map(async (one, at) => [one, await addMachine(at + 1)] as const)));
   const { addressOf } = controller;
   controller.addressOf = (one) => addresses.get(one) ?? addressOf(one);
@@ -173,7 +173,7 @@ async function openDevices(controller: SimController): Promise<readonly ServedDe
 }
 
 /** A switch of the site that is off takes the links of the hosts that hang on it. */
-function followSwitches(cluster: LabCluster, controller: SimController, { log }: World): void {
+function followSwitches(cluster: LabCluster, controller: SimUnifiController, { log }: World): void {
   log.listen(({ event }) => {
     const device = event.type === 'machine' ? controller.devices.find(({ name }) => name === event.machine) : undefined;
     if (event.type !== 'machine' || device === undefined) return;
@@ -191,7 +191,7 @@ function missing(text: string, wanted: RegExp): readonly string[] {
   return wanted.test(text) ? [] : [`not said: ${wanted.source}`];
 }
 
-function outOfOrder(starts: readonly string[], site: ControllerSpec['devices']): readonly string[] {
+function outOfOrder(starts: readonly string[], site: UnifiControllerSpec['devices']): readonly string[] {
   return Object.values(site).flatMap(({ name = '', uplink }) => {
     const above = site[uplink ?? '']?.name ?? '';
     const [own, other] = [starts.indexOf(name), starts.indexOf(above)];

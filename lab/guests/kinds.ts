@@ -1,6 +1,6 @@
 /** The guests of the proof, one of each kind that the lab's programs can carry, and what the configuration says of them once each was refused as it must be. */
-import { GiB, MiB, type GuestSpec, type WorldSpec } from '../../sim/spec.ts';
-import type { GuestPolicy } from '../../src/model/way.ts';
+import { GiB, MiB, type GuestSpec, type WorldSpec } from '../../sim/world/spec.ts';
+import type { GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 
 export interface LabKind {
   readonly vmid: number;

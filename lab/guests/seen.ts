@@ -1,9 +1,9 @@
 /** Where guests are and what happened to them, asked of the hosts and of what was written down about them, and what each planned way must come to. */
-import { counted } from '../../src/model/amounts.ts';
+import { pluralize } from '../../src/model/text/format.ts';
 import { moves } from '../evidence.ts';
 import { first } from '../operator.ts';
-import type { Way } from '../../src/model/way.ts';
-import type { World } from '../../sim/world.ts';
+import type { EvacuationMethod } from '../../src/model/guests/evacuation-method.ts';
+import type { World } from '../../sim/world/world.ts';
 import type { LabCluster } from '../cluster.ts';
 
 export interface GuestSeen {
@@ -53,12 +53,14 @@ export function seenText({ node, status, movedTo, downs }: GuestSeen, home: stri
       ? 'stayed on its node'
       : movedTo.length === 2 && node === home
         ? 'away and home again'
-        : `moved ${counted(movedTo.length, 'time')}, is on ${node}`;
-  return `${where}; ${downs === 0 ? 'never went down' : `went down ${counted(downs, 'time')}`}; ${status}`;
+        : `moved ${pluralize(movedTo.length, 'time')}, is on ${node}`;
+  return `${where}; ${downs === 0 ? 'never went down' : `went down ${pluralize(downs, 'time')}`}; ${status}`;
 }
 
 /** How often a guest moves and goes down on each way, there and back. */
-const fates: Readonly<Record<Exclude<Way, 'block'>, { readonly moves: number; readonly downs: (kind: 'qemu' | 'lxc') => number }>> = {
+const fates: Readonly<
+  Record<Exclude<EvacuationMethod, 'block'>, { readonly moves: number; readonly downs: (kind: 'qemu' | 'lxc') => number }>
+> = {
   'live-migration': { moves: 2, downs: () => 0 },
   'replica-migration': { moves: 2, downs: () => 0 },
   'disk-migration': { moves: 2, downs: (kind) => (kind === 'qemu' ? 0 : 2) },
@@ -72,7 +74,7 @@ const fates: Readonly<Record<Exclude<Way, 'block'>, { readonly moves: number; re
 
 export interface Planned {
   /** Missing for a guest that does not run. */
-  readonly way: Way | undefined;
+  readonly way: EvacuationMethod | undefined;
   /** Where it goes first, as far as the plan names it. */
   readonly to: string | undefined;
 }

@@ -1,7 +1,7 @@
 /** Disks in files, without a loop device: an EFI partition, and where GRUB's folder lies on. The "kernels" are programs that say their name. */
 import { cp, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { grubEntries, loaderEntry } from '../../src/stages/pve/tools/kernel-trial.ts';
+import { parseGrubEntries, getSystemdBootEntry } from '../../src/stages/pve/clients/boot/kernel-trial.ts';
 import { run } from '../command.ts';
 import { physicalVolume } from './lvm.ts';
 import type { LoaderTools } from './tools.ts';
@@ -27,7 +27,7 @@ export async function grubDisk(folder: string, layout: GrubLayout, tools: Loader
   const editenv = join(tools.machine, 'usr/bin/grub-editenv');
   await run([editenv, environment, 'create'], { env: tools.env });
   // What grub-reboot does, with the entry as proxroll finds it.
-  const entry = grubEntries(menu, { host: 'lab', command: 'cat' }).get(kernels.fresh) ?? '';
+  const entry = parseGrubEntries(menu, { host: 'lab', command: 'cat' }).get(kernels.fresh) ?? '';
   await run([editenv, environment, 'set', `next_entry=${entry}`], { env: tools.env });
   const early = `search --no-floppy --label LABBOOT --set=root\nset prefix=($root)/grub\nconfigfile $prefix/grub.cfg\n`;
   const modules = 'part_gpt ext2 fat btrfs lvm diskfilter search search_label configfile loadenv test minicmd';
@@ -44,7 +44,7 @@ export async function systemdBootDisk(folder: string, role: 'setter' | 'loader',
   };
   if (role === 'setter') {
     const variable = 'LoaderEntryOneShot -guid 4a67b082-0a4c-41cf-b6c7-440b29bb8c4f -nv -bs -rt';
-    const script = `setvar ${variable} =L"${loaderEntry(kernels.fresh)}" =0x0000\r\necho LAB: set\r\nreset -s\r\n`;
+    const script = `setvar ${variable} =L"${getSystemdBootEntry(kernels.fresh)}" =0x0000\r\necho LAB: set\r\nreset -s\r\n`;
     return joined(folder, await espWith(folder, [[await file('startup.nsh', script), 'startup.nsh']], tools), undefined, tools);
   }
   const entries = await Promise.all(
@@ -53,11 +53,11 @@ export async function systemdBootDisk(folder: string, role: 'setter' | 'loader',
       const text = `title Proxmox Virtual Environment\nversion ${kernel}\nefi /EFI/proxmox/${kernel}.efi\n`;
       return [
         [program, `EFI/proxmox/${kernel}.efi`],
-        [await file(`${kernel}.conf`, text), `loader/entries/${loaderEntry(kernel)}`],
+        [await file(`${kernel}.conf`, text), `loader/entries/${getSystemdBootEntry(kernel)}`],
       ];
     }),
   );
-  const pinned = await file('loader.conf', `timeout 3\ndefault ${loaderEntry(kernels.before)}\n`);
+  const pinned = await file('loader.conf', `timeout 3\ndefault ${getSystemdBootEntry(kernels.before)}\n`);
   const loader = join(tools.loaders, 'usr/lib/systemd/boot/efi/systemd-bootx64.efi');
   const esp = await espWith(folder, [[loader, 'EFI/BOOT/BOOTX64.EFI'], [pinned, 'loader/loader.conf'], ...entries.flat()], tools);
   return joined(folder, esp, undefined, tools);

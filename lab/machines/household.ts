@@ -12,7 +12,7 @@ import { layersOn, plainHost, type Installed } from '../patching/systems.ts';
 import { baseFileSystem } from '../rootfs.ts';
 import { prepareTools } from '../tools.ts';
 import { openMediaVault, player, versionFile } from './packages.ts';
-import type { World } from '../../sim/world.ts';
+import type { World } from '../../sim/world/world.ts';
 import type { LabCluster } from '../cluster.ts';
 import type { LabHost } from '../host.ts';
 import type { LabRun } from '../lab-run.ts';

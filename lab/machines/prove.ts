@@ -4,8 +4,8 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MiB, type GuestSpec } from '../../sim/spec.ts';
-import { beginWork } from '../../sim/at-work.ts';
+import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
+import { startClientWork } from '../../sim/services/client-work.ts';
 import { LabCluster } from '../cluster.ts';
 import { install } from '../install.ts';
 import { hostAddress } from '../network.ts';
@@ -22,7 +22,7 @@ import { verdict, type Verdict } from '../verdict.ts';
 import { giveWorld } from '../world.ts';
 import { addressOf, administrator, answerBackupServer, client, Household } from './household.ts';
 import { backupServer, openMediaVault, pendingFile, player } from './packages.ts';
-import type { Entry } from '../../src/model/event.ts';
+import type { JournalEntry } from '../../src/model/run/event.ts';
 import type { LabRun } from '../lab-run.ts';
 import type { Request } from '../request.ts';
 
@@ -97,7 +97,7 @@ machines:
   const carrier = cluster.node('pve1');
   const { entries: facts } = world.log;
   const working = untilNoted(carrier, 'a look at the backup server', 20 * 60_000, begins(`machines/${backup.title}/look`)).then(() => {
-    beginWork(world, inside, [{ task: 'backup', of: 'tank:vm/120', forMs: backupMs }]);
+    startClientWork(world, inside, [{ task: 'backup', of: 'tank:vm/120', forMs: backupMs }]);
     return Date.now() + backupMs;
   });
   const written = untilNoted(carrier, 'a look at the NAS', 30 * 60_000, begins('machines/nas/look')).then(() =>
@@ -180,12 +180,12 @@ function missingIn(text: string, wanted: RegExp): readonly string[] {
   return wanted.test(text) ? [] : [`not said: ${wanted.source}`];
 }
 
-function startOf(entries: readonly Entry[], step: string): number {
+function startOf(entries: readonly JournalEntry[], step: string): number {
   return entries.find(({ event }) => begins(step)(event))?.at ?? 0;
 }
 
 /** By the first upgrade of each stage. */
-function outOfOrder(entries: readonly Entry[]): readonly string[] {
+function outOfOrder(entries: readonly JournalEntry[]): readonly string[] {
   const stages = entries.flatMap(({ event }) =>
     event.type === 'step.started' ? (/^(\w+)\/.*\/upgrade$/.exec(event.step)?.[1] ?? []) : [],
   );

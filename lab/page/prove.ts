@@ -96,7 +96,7 @@ function flat(text: string): string {
 
 /** It answers about logins as Proxmox VE's own, and is restarted with each upgrade like that one. */
 async function givePvedaemon(cluster: LabCluster, root: string): Promise<void> {
-  const source = await readFile(new URL('../../test/page/proxmox-login.ts', import.meta.url), 'utf8');
+  const source = await readFile(new URL('../../test/web/fake-proxmox-login.ts', import.meta.url), 'utf8');
   const { code } = await transform(source, { loader: 'ts', format: 'esm' });
   // The guests are read for each request, because /etc/pve may be mounted later than this starts.
   const start = `import { existsSync, readFileSync } from 'node:fs';

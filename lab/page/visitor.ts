@@ -1,6 +1,6 @@
 /** A person with a browser without scripts: opens the page of a host, and presses its buttons. */
 import { request } from 'node:https';
-import { ticketOf } from '../../test/page/proxmox-login.ts';
+import { createTicket } from '../../test/web/fake-proxmox-login.ts';
 import { until } from '../ssh.ts';
 
 export interface Visitor {
@@ -14,7 +14,7 @@ export function visitor(address: string, name: string): Visitor {
   const origin = `https://${address}:8016`;
   const send = (path: string, body?: string): Promise<string | undefined> =>
     new Promise((resolve) => {
-      const cookie = `PVEAuthCookie=${encodeURIComponent(ticketOf(name, Date.now()))}`;
+      const cookie = `PVEAuthCookie=${encodeURIComponent(createTicket(name, Date.now()))}`;
       const sent = request(`${origin}${path}`, {
         method: body === undefined ? 'GET' : 'POST',
         headers: { cookie, origin },

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { serveAgent, type Ended } from '../../test/guest-agent-server.ts';
 import type { Server } from 'node:net';
-import type { World } from '../../sim/world.ts';
+import type { World } from '../../sim/world/world.ts';
 import type { Caller } from '../answers.ts';
 import type { LabCluster } from '../cluster.ts';
 import type { GuestSystem, System } from './systems.ts';

@@ -1,5 +1,5 @@
 /** Guests of the proof `patching`, each with the trouble that it is given and what has to become of it in two runs. */
-import { MiB, type GuestSpec } from '../../sim/spec.ts';
+import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
 import { failingFile } from '../repository.ts';
 import type { ReleaseName } from '../release.ts';
 import { slowFile, staysDownFile } from './packages.ts';

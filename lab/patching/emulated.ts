@@ -15,7 +15,7 @@ import { bootstrap } from '../rootfs.ts';
 import { until } from '../ssh.ts';
 import { cacheFolder, exists, hashOf, keep } from '../tools.ts';
 import type { System } from './systems.ts';
-import type { SimGuest } from '../../sim/guest.ts';
+import type { SimGuest } from '../../sim/guests/guest.ts';
 import type { Caller } from '../answers.ts';
 import type { Repository } from '../repository.ts';
 import type { Suite } from '../suite.ts';

@@ -4,7 +4,7 @@
  */
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MiB, type GuestSpec } from '../../sim/spec.ts';
+import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
 import { first, told } from '../operator.ts';
 import { verdict, type Verdict } from '../verdict.ts';
 import type { LabCluster } from '../cluster.ts';

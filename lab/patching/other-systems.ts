@@ -4,7 +4,7 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MiB } from '../../sim/spec.ts';
+import { MiB } from '../../sim/world/spec.ts';
 import { LabCluster } from '../cluster.ts';
 import { install } from '../install.ts';
 import { first, tell, tellMust } from '../operator.ts';

@@ -5,8 +5,8 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { World } from '../../sim/world.ts';
-import { SeededRandom } from '../../sim/random.ts';
+import type { World } from '../../sim/world/world.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
 import { LabCluster } from '../cluster.ts';
 import { install } from '../install.ts';
 import { first, tell, tellMust, told } from '../operator.ts';

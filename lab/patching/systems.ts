@@ -5,8 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { posixQuoteAll } from '../../src/model/posix-quote.ts';
-import { closedGuest } from '../../sim/shell.ts';
+import { posixQuoteAll } from '../../src/model/text/posix-quote.ts';
+import { explainGuestUnreachable } from '../../sim/runtime/shell.ts';
 import { LabHost, type HostEvent, type HostPlan } from '../host.ts';
 import { letLabIn } from '../keys.ts';
 import { layer, masked } from '../layer.ts';
@@ -15,8 +15,8 @@ import { baseFileSystem } from '../rootfs.ts';
 import { prepareTools } from '../tools.ts';
 import { heardByAgent, showAgents, textAsQm } from './agents.ts';
 import { guestPackages } from './packages.ts';
-import type { SimGuest } from '../../sim/guest.ts';
-import type { World } from '../../sim/world.ts';
+import type { SimGuest } from '../../sim/guests/guest.ts';
+import type { World } from '../../sim/world/world.ts';
 import type { Caller } from '../answers.ts';
 import type { LabCluster } from '../cluster.ts';
 import type { LabRun } from '../lab-run.ts';
@@ -191,7 +191,7 @@ export function enter(cluster: LabCluster, world: World, systems: ReadonlyMap<nu
     if (system === undefined) return asked(node, argv, caller);
     const { kind } = system.guest;
     const failed = (exitCode: number, why: string) => ({ exitCode, stdout: '', stderr: `${why}\n` });
-    const shut = closedGuest(world, node, { kind, vmid });
+    const shut = explainGuestUnreachable(world, node, { kind, vmid });
     if (shut !== undefined && argv[0] === 'lxc-attach')
       return failed(1, `lxc-attach: ${vmid}: ../src/lxc/attach.c: get_attach_context: 406 Connection refused - Failed to get init pid`);
     if (shut !== undefined) return failed(255, shut);

@@ -1,8 +1,8 @@
 /** The proofs `patched-guests` and `handover`: one run that patches three nodes and the real Debian systems in their guests. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { MiB, type GuestSpec } from '../../sim/spec.ts';
-import type { World } from '../../sim/world.ts';
+import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
+import type { World } from '../../sim/world/world.ts';
 import { again, putBack } from '../afterwards.ts';
 import { LabCluster } from '../cluster.ts';
 import { gather } from '../gather.ts';

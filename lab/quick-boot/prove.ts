@@ -1,5 +1,5 @@
 /** Quick boots with real kernels in an emulated machine: what proxroll loads comes up, and what does not come up ends in a normal boot. */
-import { grubLineOf, loadCommand } from '../../src/stages/pve/tools/quick-boot.ts';
+import { parseGrubCommandLine, buildKexecLoadCommand } from '../../src/stages/pve/clients/boot/kexec.ts';
 import { inFolder } from '../loaders/prove.ts';
 import { loaderTools, type LoaderTools } from '../loaders/tools.ts';
 import { verdictsText } from '../proof-text.ts';
@@ -25,7 +25,7 @@ export async function proveQuickBoots(suite: Suite, record: boolean): Promise<re
 
 /** The plug is pulled after the first loading; then comes a quick boot, and with another kernel loaded a normal reboot. */
 async function works(folder: string, node: NodeDisk, tools: LoaderTools): Promise<readonly string[]> {
-  const { argv } = loadCommand(node.kernels.fresh, lineOf(node), '7');
+  const { argv } = buildKexecLoadCommand(node.kernels.fresh, lineOf(node), '7');
   const untilIt = await machineWith(
     folder,
     node,
@@ -38,10 +38,10 @@ async function works(folder: string, node: NodeDisk, tools: LoaderTools): Promis
 /** One whose initramfs does not find its disk, and one that panics because the first program of its initramfs ends. */
 async function fails(folder: string, node: NodeDisk, tools: LoaderTools): Promise<readonly string[]> {
   const lines = [lineOf(node).replace(/UUID=\w+/, 'UUID=00000000'), `${lineOf(node)} rdinit=/bin/uname`];
-  const tasks = lines.map((line) => ({ argv: loadCommand(node.kernels.fresh, line, '7').argv, next: 'kexec' }) as const);
+  const tasks = lines.map((line) => ({ argv: buildKexecLoadCommand(node.kernels.fresh, line, '7').argv, next: 'kexec' }) as const);
   return (await machineWith(folder, node, tasks, tools))(/ is up/, 3);
 }
 
 function lineOf({ menu, kernels }: NodeDisk): string {
-  return grubLineOf(menu, kernels.fresh, { host: 'lab', command: 'cat' });
+  return parseGrubCommandLine(menu, kernels.fresh, { host: 'lab', command: 'cat' });
 }

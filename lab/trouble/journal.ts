@@ -3,7 +3,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { until } from '../ssh.ts';
 import type { LabNode } from '../cluster.ts';
-import type { Entry, RunEvent } from '../../src/model/event.ts';
+import type { JournalEntry, RunEvent } from '../../src/model/run/event.ts';
 
 export interface JournalText {
   readonly run: string;
@@ -26,13 +26,13 @@ export async function journalsOn({ host }: LabNode): Promise<readonly JournalTex
 }
 
 /** Entries of the newest run; none before there is one. */
-export async function entriesOn(node: LabNode): Promise<readonly Entry[]> {
+export async function entriesOn(node: LabNode): Promise<readonly JournalEntry[]> {
   const newest = (await journalsOn(node)).at(-1);
   return entriesOf(newest?.lines ?? []);
 }
 
-export function entriesOf(lines: readonly string[]): readonly Entry[] {
-  return lines.map((line) => JSON.parse(line) as Entry);
+export function entriesOf(lines: readonly string[]): readonly JournalEntry[] {
+  return lines.map((line) => JSON.parse(line) as JournalEntry);
 }
 
 /** Waits for an event of the newest run. @param after how many entries are to be passed over */
@@ -42,7 +42,7 @@ export function untilNoted(
   deadlineMs: number,
   match: (event: RunEvent) => boolean,
   after = 0,
-): Promise<Entry> {
+): Promise<JournalEntry> {
   return until(
     `${what}, in the journal of ${node.name}`,
     deadlineMs,
@@ -57,7 +57,7 @@ export function begins(step: string): (event: RunEvent) => boolean {
 }
 
 /** Steps that have begun and not ended, in words. */
-export function inFlight(entries: readonly Entry[]): string {
+export function inFlight(entries: readonly JournalEntry[]): string {
   const open = new Set<string>();
   for (const { event } of entries) {
     if (event.type === 'step.started') open.add(event.step);

@@ -8,7 +8,7 @@ import { first, tell, told } from '../operator.ts';
 import { seconds, section, table } from '../proof-text.ts';
 import { until } from '../ssh.ts';
 import { verdict } from '../verdict.ts';
-import { SeededRandom } from '../../sim/random.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
 import { carryOn, nothingToRepair } from './carry-on.ts';
 import { entriesOn, inFlight, untilNoted } from './journal.ts';
 import { endedWell } from './obligations.ts';

@@ -2,7 +2,7 @@
 import { putBack } from '../afterwards.ts';
 import { guestsAtHome, overlapping, notLast, patchedMeanwhile, quorumLost, verdict, wrongKernels, wrongVersions } from '../verdict.ts';
 import { first } from '../operator.ts';
-import { pauseCodes } from '../../src/model/pause.ts';
+import { pauseCodes } from '../../src/model/run/pause.ts';
 import type { Interval } from '../evidence.ts';
 import type { LabCluster } from '../cluster.ts';
 import type { Evidence, Verdict } from '../verdict.ts';

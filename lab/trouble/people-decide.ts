@@ -11,7 +11,7 @@ import { untilNoted } from './journal.ts';
 import { endedWell, nothingOnLoan } from './obligations.ts';
 import { showEvidence } from './shown.ts';
 import { configure, makeStage, onCarrier, say } from './stage.ts';
-import type { RunEvent } from '../../src/model/event.ts';
+import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Stage, TroublePlan } from './stage.ts';
 

@@ -5,7 +5,7 @@ import { LabCluster } from '../cluster.ts';
 import { install, publishUpgrade } from '../install.ts';
 import { first } from '../operator.ts';
 import { giveWorld, usualGuests } from '../world.ts';
-import type { World } from '../../sim/world.ts';
+import type { World } from '../../sim/world/world.ts';
 import type { LabNode } from '../cluster.ts';
 import type { LabRun } from '../lab-run.ts';
 

@@ -11,7 +11,7 @@ import { begins, entriesOn, inFlight, untilNoted } from './journal.ts';
 import { endedWell } from './obligations.ts';
 import { makeStage, say } from './stage.ts';
 import { showEvidence } from './shown.ts';
-import type { RunEvent } from '../../src/model/event.ts';
+import type { RunEvent } from '../../src/model/run/event.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Ending, Paused } from './carry-on.ts';
 import type { Stage, TroublePlan } from './stage.ts';

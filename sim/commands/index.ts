@@ -1,142 +1,157 @@
 /** The simulated commands, by program. One file for each of them or for a few that are twins. */
 import type { Argv } from '../../src/ports/shell.ts';
-import type { Program } from '../process.ts';
-import type { CommandResult } from '../running.ts';
-import { never } from '../store.ts';
-import type { Cluster } from '../cluster.ts';
-import { aptGet } from './apt-get.ts';
-import { apk } from './apk.ts';
-import { aptConfig } from './apt-config.ts';
-import { aptMark } from './apt-mark.ts';
-import { awk } from './awk.ts';
-import { bootctl, grubEditenv, grubReboot } from './boot-entry.ts';
-import { cat } from './cat.ts';
-import { ceph } from './ceph.ts';
-import { corosyncCfgtool } from './corosync-cfgtool.ts';
-import { corosyncQuorumtool } from './corosync-quorumtool.ts';
-import { df } from './df.ts';
-import { dkms } from './dkms.ts';
-import { dmesg } from './dmesg.ts';
-import { docker } from './docker.ts';
-import { pacman, zypper } from './counted.ts';
-import { dnf, rpm } from './dnf.ts';
-import { dpkg } from './dpkg.ts';
-import { dpkgQuery } from './dpkg-query.ts';
-import { timeout } from './exporters.ts';
-import { find } from './find.ts';
-import { findmnt } from './findmnt.ts';
-import { install, mkdir, mv, rm, rmdir, tee, touch } from './files.ts';
-import { getent } from './getent.ts';
-import { grep } from './grep.ts';
-import { haManager } from './ha-manager.ts';
-import { head } from './head.ts';
-import { busctl, date, hostname, timedatectl, trueProgram, uname } from './host.ts';
-import { ip } from './ip.ts';
-import { kexec } from './kexec.ts';
-import { journalctl } from './journalctl.ts';
-import { lsblk } from './lsblk.ts';
-import { openssl, runuser } from './openssl.ts';
-import { od } from './od.ts';
-import { pct } from './pct.ts';
-import { perl } from './perl.ts';
-import { btrfs, omvRpc, smartctl, smbstatus, udevadm } from './file-server.ts';
-import { proxmoxBackupDebug, proxmoxBackupManager } from './proxmox-backup-manager.ts';
-import { proxmoxBootTool } from './proxmox-boot-tool.ts';
-import { env } from './pvesr.ts';
-import { pveFirewall } from './pve-firewall.ts';
-import { pvecm } from './pvecm.ts';
-import { pvenode } from './pvenode.ts';
-import { pvesh } from './pvesh.ts';
-import { ps } from './ps.ts';
-import { pveversion } from './pveversion.ts';
-import { qm } from './qm.ts';
-import { sh } from './sh.ts';
-import { ls, netstat, tail } from './small-system.ts';
-import { ss } from './ss.ts';
-import { stat } from './stat.ts';
-import { systemctl } from './systemctl.ts';
-import { systemdRun } from './systemd-run.ts';
-import { needrestart } from './needrestart.ts';
-import { zpool } from './zpool.ts';
+import type { SimProgram } from '../hosts/process.ts';
+import type { SimCommandResult } from '../hosts/process-types.ts';
+import { hangForever } from '../runtime/store.ts';
+import type { SimCluster } from '../cluster/cluster.ts';
+import { simulateAptGet } from './packages/apt-get.ts';
+import { simulateApk } from './packages/apk.ts';
+import { simulateAptConfig } from './packages/apt-config.ts';
+import { simulateAptMark } from './packages/apt-mark.ts';
+import { simulateAwk } from './files/awk.ts';
+import { simulateBootctl, simulateGrubEditenv, simulateGrubReboot } from './boot/boot-entry.ts';
+import { simulateCat } from './files/cat.ts';
+import { simulateCephCommand } from './storage/ceph.ts';
+import { simulateCorosyncCfgtool } from './cluster/corosync-cfgtool.ts';
+import { simulateCorosyncQuorumtool } from './cluster/corosync-quorumtool.ts';
+import { simulateDf } from './storage/df.ts';
+import { simulateDkms } from './packages/dkms.ts';
+import { simulateDmesg } from './system/dmesg.ts';
+import { simulateDocker } from './services/docker.ts';
+import { simulatePacman, simulateZypper } from './packages/pacman-zypper.ts';
+import { simulateDnf, simulateRpm } from './packages/dnf.ts';
+import { simulateDpkg } from './packages/dpkg.ts';
+import { simulateDpkgQuery } from './packages/dpkg-query.ts';
+import { simulateMetricsProbe } from './services/exporters.ts';
+import { simulateFind } from './files/find.ts';
+import { simulateFindmnt } from './storage/findmnt.ts';
+import {
+  simulateInstallCommand,
+  simulateMkdir,
+  simulateMv,
+  simulateRm,
+  simulateRmdir,
+  simulateTee,
+  simulateTouch,
+} from './files/file-changes.ts';
+import { simulateGetent } from './system/getent.ts';
+import { simulateGrep } from './files/grep.ts';
+import { simulateHaManagerCommand } from './cluster/ha-manager.ts';
+import { simulateHead } from './files/head.ts';
+import {
+  simulateBusctl,
+  simulateDateCommand,
+  simulateHostname,
+  simulateTimedatectl,
+  simulateTrueCommand,
+  simulateUname,
+} from './system/host-info.ts';
+import { simulateIpCommand } from './system/ip.ts';
+import { simulateKexec } from './boot/kexec.ts';
+import { simulateJournalctl } from './system/journalctl.ts';
+import { simulateLsblk } from './storage/lsblk.ts';
+import { simulateOpenssl, simulateRunuser } from './services/openssl.ts';
+import { simulateOd } from './files/od.ts';
+import { simulatePct } from './guests/pct.ts';
+import { simulatePerl } from './cluster/perl.ts';
+import { simulateBtrfs, simulateOmvRpc, simulateSmartctl, simulateSmbstatus, simulateUdevadm } from './services/file-server.ts';
+import { simulateProxmoxBackupDebug, simulateProxmoxBackupManager } from './services/proxmox-backup-manager.ts';
+import { simulateProxmoxBootTool } from './boot/proxmox-boot-tool.ts';
+import { simulateEnvCommand } from './cluster/pvesr.ts';
+import { simulatePveFirewall } from './cluster/pve-firewall.ts';
+import { simulatePvecm } from './cluster/pvecm.ts';
+import { simulatePvenode } from './cluster/pvenode.ts';
+import { simulatePvesh } from './cluster/pvesh.ts';
+import { simulatePs } from './system/ps.ts';
+import { simulatePveversion } from './cluster/pveversion.ts';
+import { simulateQm } from './guests/qm.ts';
+import { simulateShellScript } from './system/sh.ts';
+import { simulateLs, simulateNetstat, simulateTail } from './files/busybox.ts';
+import { simulateSsCommand } from './system/ss.ts';
+import { simulateStat } from './files/stat.ts';
+import { simulateSystemctl } from './system/systemctl.ts';
+import { simulateSystemdRun } from './system/systemd-run.ts';
+import { simulateNeedrestart } from './packages/needrestart.ts';
+import { simulateZpool } from './storage/zpool.ts';
 
-export const programs: Readonly<Record<string, Program | undefined>> = {
-  apk,
-  'apt-get': aptGet,
-  'apt-config': aptConfig,
-  'apt-mark': aptMark,
-  awk,
-  bootctl,
-  btrfs,
-  busctl,
-  cat,
-  ceph,
-  'corosync-cfgtool': corosyncCfgtool,
-  'corosync-quorumtool': corosyncQuorumtool,
-  date,
-  df,
-  dkms,
-  dmesg,
-  dnf,
-  docker,
-  dpkg,
-  'dpkg-query': dpkgQuery,
-  env,
-  find,
-  findmnt,
-  getent,
-  grep,
-  'grub-editenv': grubEditenv,
-  'grub-reboot': grubReboot,
-  'ha-manager': haManager,
-  head,
-  hostname,
-  ip,
-  journalctl,
-  install,
-  kexec,
-  ls,
-  lsblk,
-  mkdir,
-  mv,
-  netstat,
-  od,
-  'omv-rpc': omvRpc,
-  openssl,
-  pacman,
-  pct,
-  perl,
-  'proxmox-backup-debug': proxmoxBackupDebug,
-  'proxmox-backup-manager': proxmoxBackupManager,
-  'proxmox-boot-tool': proxmoxBootTool,
-  ps,
-  'pve-firewall': pveFirewall,
-  pvecm,
-  pvenode,
-  pvesh,
-  pveversion,
-  qm,
-  rm,
-  rmdir,
-  rpm,
-  runuser,
-  sh,
-  smartctl,
-  smbstatus,
-  ss,
-  stat,
-  systemctl,
-  'systemd-run': systemdRun,
-  tail,
-  tee,
-  timedatectl,
-  timeout,
-  touch,
-  true: trueProgram,
-  udevadm,
-  uname,
-  needrestart,
-  zpool,
-  zypper,
+export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>> = {
+  apk: simulateApk,
+  'apt-get': simulateAptGet,
+  'apt-config': simulateAptConfig,
+  'apt-mark': simulateAptMark,
+  awk: simulateAwk,
+  bootctl: simulateBootctl,
+  btrfs: simulateBtrfs,
+  busctl: simulateBusctl,
+  cat: simulateCat,
+  ceph: simulateCephCommand,
+  'corosync-cfgtool': simulateCorosyncCfgtool,
+  'corosync-quorumtool': simulateCorosyncQuorumtool,
+  date: simulateDateCommand,
+  df: simulateDf,
+  dkms: simulateDkms,
+  dmesg: simulateDmesg,
+  dnf: simulateDnf,
+  docker: simulateDocker,
+  dpkg: simulateDpkg,
+  'dpkg-query': simulateDpkgQuery,
+  env: simulateEnvCommand,
+  find: simulateFind,
+  findmnt: simulateFindmnt,
+  getent: simulateGetent,
+  grep: simulateGrep,
+  'grub-editenv': simulateGrubEditenv,
+  'grub-reboot': simulateGrubReboot,
+  'ha-manager': simulateHaManagerCommand,
+  head: simulateHead,
+  hostname: simulateHostname,
+  ip: simulateIpCommand,
+  journalctl: simulateJournalctl,
+  install: simulateInstallCommand,
+  kexec: simulateKexec,
+  ls: simulateLs,
+  lsblk: simulateLsblk,
+  mkdir: simulateMkdir,
+  mv: simulateMv,
+  netstat: simulateNetstat,
+  od: simulateOd,
+  'omv-rpc': simulateOmvRpc,
+  openssl: simulateOpenssl,
+  pacman: simulatePacman,
+  pct: simulatePct,
+  perl: simulatePerl,
+  'proxmox-backup-debug': simulateProxmoxBackupDebug,
+  'proxmox-backup-manager': simulateProxmoxBackupManager,
+  'proxmox-boot-tool': simulateProxmoxBootTool,
+  ps: simulatePs,
+  'pve-firewall': simulatePveFirewall,
+  pvecm: simulatePvecm,
+  pvenode: simulatePvenode,
+  pvesh: simulatePvesh,
+  pveversion: simulatePveversion,
+  qm: simulateQm,
+  rm: simulateRm,
+  rmdir: simulateRmdir,
+  rpm: simulateRpm,
+  runuser: simulateRunuser,
+  sh: simulateShellScript,
+  smartctl: simulateSmartctl,
+  smbstatus: simulateSmbstatus,
+  ss: simulateSsCommand,
+  stat: simulateStat,
+  systemctl: simulateSystemctl,
+  'systemd-run': simulateSystemdRun,
+  tail: simulateTail,
+  tee: simulateTee,
+  timedatectl: simulateTimedatectl,
+  timeout: simulateMetricsProbe,
+  touch: simulateTouch,
+  true: simulateTrueCommand,
+  udevadm: simulateUdevadm,
+  uname: simulateUname,
+  needrestart: simulateNeedrestart,
+  zpool: simulateZpool,
+  zypper: simulateZypper,
 };
 
 /**
@@ -144,8 +159,14 @@ export const programs: Readonly<Record<string, Program | undefined>> = {
  * @param killed when it fires, the program gets the signal that ends it
  * @returns never, when the host is dark or goes dark before the command has ended
  */
-export function runCommand(world: Cluster, hostName: string, argv: Argv, stdin = '', killed?: AbortSignal): Promise<CommandResult> {
+export function runSimulatedCommand(
+  world: SimCluster,
+  hostName: string,
+  argv: Argv,
+  stdin = '',
+  killed?: AbortSignal,
+): Promise<SimCommandResult> {
   const node = world.findNode(hostName);
-  if (node === undefined) return never();
+  if (node === undefined) return hangForever();
   return world.execute(node, argv, stdin, (process) => killed?.addEventListener('abort', () => process.end('signal'), { once: true }));
 }

@@ -1,14 +1,14 @@
 /** What can go wrong with one command on its way, in the words of a scenario (`call-faults.ts` strikes). */
 import { z } from 'zod';
-import type { CallFault } from '../call-faults.ts';
+import type { CallFault } from '../runtime/call-faults.ts';
 import type { Fault } from './fault.ts';
-import { words } from './words.ts';
+import { defineFaultSyntax } from './syntax.ts';
 
-const which = { host: z.string().optional(), command: z.string().optional(), times: z.number().int().min(1).optional() };
+const callSelectorShape = { host: z.string().optional(), command: z.string().optional(), times: z.number().int().min(1).optional() };
 
-type Which = z.output<z.ZodObject<typeof which>>;
+type CallSelector = z.output<z.ZodObject<typeof callSelectorShape>>;
 
-function callFault({ host, command, times }: Which, how: string, does: CallFault['does']): Fault {
+function buildCallFault({ host, command, times }: CallSelector, how: string, does: CallFault['does']): Fault {
   const where = {
     ...(host === undefined ? {} : { host }),
     ...(command === undefined ? {} : { command }),
@@ -16,26 +16,34 @@ function callFault({ host, command, times }: Which, how: string, does: CallFault
   };
   const often = times === undefined || times === 1 ? '' : times > 1000 ? ', always' : `, ${times} times`;
   const title = `${command ?? 'the next call'}${host === undefined ? '' : ` on ${host}`} ${how}${often}`;
-  return { title, strike: ({ calls }) => calls.arm({ title, ...where, does }) };
+  return { title, inject: ({ calls }) => calls.arm({ title, ...where, does }) };
 }
 
-export const callWords = [
-  words(
+export const callFaultSyntax = [
+  defineFaultSyntax(
     {
       call: z.literal('fails'),
       as: z.enum(['unreachable', 'host-key', 'login', 'no-answer']),
       'too-late': z.boolean().optional(),
-      ...which,
+      ...callSelectorShape,
     },
-    (said) => callFault(said, 'fails', { kind: 'fails', as: said.as, when: said['too-late'] === true ? 'after' : 'before' }),
+    (said) => buildCallFault(said, 'fails', { kind: 'fails', as: said.as, when: said['too-late'] === true ? 'after' : 'before' }),
   ),
-  words(
-    { call: z.literal('lies'), says: z.string(), complains: z.string().optional(), exit: z.number().int().optional(), ...which },
-    (said) => callFault(said, 'lies', { kind: 'exits', exitCode: said.exit ?? 0, stdout: said.says, stderr: said.complains ?? '' }),
+  defineFaultSyntax(
+    {
+      call: z.literal('lies'),
+      says: z.string(),
+      complains: z.string().optional(),
+      exit: z.number().int().optional(),
+      ...callSelectorShape,
+    },
+    (said) => buildCallFault(said, 'lies', { kind: 'exits', exitCode: said.exit ?? 0, stdout: said.says, stderr: said.complains ?? '' }),
   ),
-  words({ call: z.literal('slow'), factor: z.number().min(1), ...which }, (said) =>
-    callFault(said, 'is slow', { kind: 'slow', factor: said.factor }),
+  defineFaultSyntax({ call: z.literal('slow'), factor: z.number().min(1), ...callSelectorShape }, (said) =>
+    buildCallFault(said, 'is slow', { kind: 'slow', factor: said.factor }),
   ),
-  words({ call: z.literal('never'), ...which }, (said) => callFault(said, 'never answers', { kind: 'never' })),
-  words({ call: z.literal('repeats'), ...which }, (said) => callFault(said, 'repeats its last answer', { kind: 'repeats' })),
+  defineFaultSyntax({ call: z.literal('never'), ...callSelectorShape }, (said) => buildCallFault(said, 'never answers', { kind: 'never' })),
+  defineFaultSyntax({ call: z.literal('repeats'), ...callSelectorShape }, (said) =>
+    buildCallFault(said, 'repeats its last answer', { kind: 'repeats' }),
+  ),
 ];

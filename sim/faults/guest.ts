@@ -1,88 +1,88 @@
 /** What can befall a guest, and what it refuses. */
 import { z } from 'zod';
-import type { GuestSpec } from '../spec.ts';
-import type { World } from '../world.ts';
-import { size, span } from '../located-yaml.ts';
+import type { GuestSpec } from '../world/spec.ts';
+import type { World } from '../world/world.ts';
+import { byteSizeSchema, timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { Fault } from './fault.ts';
-import { does, vmid, words } from './words.ts';
+import { defineSimpleFaults, faultVmidSchema, defineFaultSyntax } from './syntax.ts';
 
 export const guestFaults = {
   refusesMigration: (vmid: number, why = 'guest agent refuses'): Fault => ({
     title: `guest ${vmid} refuses to migrate`,
-    strike: ({ world }) => (world.guest(vmid).refusal = why),
+    inject: ({ world }) => (world.guest(vmid).refusal = why),
   }),
   agreesToMigrate: (vmid: number): Fault => ({
     title: `guest ${vmid} would migrate now`,
-    strike: ({ world }) => (world.guest(vmid).refusal = undefined),
+    inject: ({ world }) => (world.guest(vmid).refusal = undefined),
   }),
   /** It is moved, and does not go on there. */
   standsStill: (vmid: number): Fault => ({
     title: `guest ${vmid} will not go on once it is moved`,
-    strike: ({ world }) => (world.guest(vmid).standsStill = true),
+    inject: ({ world }) => (world.guest(vmid).standsStill = true),
   }),
   goesOn: (vmid: number): Fault => ({
     title: `guest ${vmid} is resumed by hand`,
-    strike: ({ world }) => (world.guest(vmid).status = 'running'),
+    inject: ({ world }) => (world.guest(vmid).status = 'running'),
   }),
   failsToStart: (vmid: number): Fault => ({
     title: `guest ${vmid} will not start any more`,
-    strike: ({ world }) => (world.guest(vmid).failsToStart = true),
+    inject: ({ world }) => (world.guest(vmid).failsToStart = true),
   }),
   failsToStartOn: (vmid: number, node: string): Fault => ({
     title: `guest ${vmid} will not start on ${node}`,
-    strike: ({ world }) => (world.guest(vmid).failsToStartOn = node),
+    inject: ({ world }) => (world.guest(vmid).failsToStartOn = node),
   }),
   startsAgain: (vmid: number): Fault => ({
     title: `guest ${vmid} can start again`,
-    strike: ({ world }) => (world.guest(vmid).failsToStart = false),
+    inject: ({ world }) => (world.guest(vmid).failsToStart = false),
   }),
   /** The HA manager gives up on it, as after a failed start. */
   failsInHa: (vmid: number): Fault => ({
     title: `the HA service of guest ${vmid} is in error`,
-    strike: ({ world }) => setHaState(world, vmid, 'error'),
+    inject: ({ world }) => setHaState(world, vmid, 'error'),
   }),
   recoversInHa: (vmid: number): Fault => ({
     title: `the error of guest ${vmid} is cleared in HA`,
-    strike: ({ world }) => setHaState(world, vmid, 'started'),
+    inject: ({ world }) => setHaState(world, vmid, 'started'),
   }),
   /** `ha-manager set SID --state started` for one that was `ignored`. */
   isManagedAgain: (vmid: number): Fault => ({
     title: `the HA manager is told to look after guest ${vmid} again`,
-    strike: ({ world }) => {
+    inject: ({ world }) => {
       const service = world.ha.services.find(world.guest(vmid).sid);
       if (service !== undefined) world.ha.services.request(service, 'started');
     },
   }),
   isTakenOutOfHa: (vmid: number): Fault => ({
     title: `guest ${vmid} is taken out of the HA manager's hands for good`,
-    strike: ({ world }) => world.ha.services.remove(world.guest(vmid).sid),
+    inject: ({ world }) => world.ha.services.remove(world.guest(vmid).sid),
   }),
   ignoresShutdown: (vmid: number): Fault => ({
     title: `guest ${vmid} ignores its shutdown`,
-    strike: ({ world }) => (world.guest(vmid).shutdownMs = 'never'),
+    inject: ({ world }) => (world.guest(vmid).shutdownMs = 'never'),
   }),
   appears: (vmid: number, spec: GuestSpec): Fault => ({
     title: `guest ${vmid} appears on ${spec.on}`,
-    did: { kind: 'brings-guest', vmid, node: spec.on },
-    strike: ({ world }) => void world.addGuest(vmid, spec),
+    effect: { kind: 'brings-guest', vmid, node: spec.on },
+    inject: ({ world }) => void world.addGuest(vmid, spec),
   }),
   isDeleted: (vmid: number): Fault => ({
     title: `guest ${vmid} is deleted`,
-    did: { kind: 'deletes-guest', vmid },
-    strike: ({ world }) => world.guests.delete(world.guest(vmid)),
+    effect: { kind: 'deletes-guest', vmid },
+    inject: ({ world }) => world.guests.delete(world.guest(vmid)),
   }),
   isLocked: (vmid: number, lock: string): Fault => ({
     title: `guest ${vmid} is locked (${lock})`,
-    strike: ({ world }) => (world.guest(vmid).lock = lock),
+    inject: ({ world }) => (world.guest(vmid).lock = lock),
   }),
   /** A replication of its disks is under way, and no migration begins meanwhile. */
   replicates: (vmid: number, ms: number): Fault => ({
     title: `guest ${vmid} is being replicated`,
-    strike: ({ world }) => (world.guest(vmid).replicatesUntilMs = world.timers.now() + ms),
+    inject: ({ world }) => (world.guest(vmid).replicatesUntilMs = world.timers.now() + ms),
   }),
   isUnlocked: (vmid: number): Fault => ({
     title: `guest ${vmid} is unlocked`,
-    strike: ({ world }) => {
+    inject: ({ world }) => {
       world.guest(vmid).lock = undefined;
       world.ha.kick();
     },
@@ -90,8 +90,8 @@ export const guestFaults = {
   /** Somebody moves it by hand while we work. */
   isMoved: (vmid: number, to: string): Fault => ({
     title: `guest ${vmid} is moved to ${to} by hand`,
-    did: { kind: 'moves-guest', vmid, node: to },
-    strike: ({ world }) => {
+    effect: { kind: 'moves-guest', vmid, node: to },
+    inject: ({ world }) => {
       const guest = world.guest(vmid);
       void world.execute(world.node(guest.node), [
         guest.kind === 'qemu' ? 'qm' : 'pct',
@@ -105,8 +105,8 @@ export const guestFaults = {
   }),
 } as const;
 
-export const guestWords = [
-  does('guest', vmid, {
+export const guestFaultSyntax = [
+  defineSimpleFaults('guest', faultVmidSchema, {
     'refuses-migration': (id) => guestFaults.refusesMigration(id),
     'agrees-to-migrate': guestFaults.agreesToMigrate,
     'stands-still-after-moving': guestFaults.standsStill,
@@ -121,16 +121,22 @@ export const guestWords = [
     'is-managed-again': guestFaults.isManagedAgain,
     'is-taken-out-of-ha': guestFaults.isTakenOutOfHa,
   }),
-  words({ guest: vmid, 'is-moved-to': z.string() }, (said) => guestFaults.isMoved(said.guest, said['is-moved-to'])),
-  words({ guest: vmid, 'fails-to-start-on': z.string() }, (said) => guestFaults.failsToStartOn(said.guest, said['fails-to-start-on'])),
-  words({ guest: vmid, 'is-locked': z.string() }, (said) => guestFaults.isLocked(said.guest, said['is-locked'])),
-  words({ guest: vmid, 'replicates-for': span }, (said) => guestFaults.replicates(said.guest, said['replicates-for'])),
-  words({ guest: vmid, 'appears-on': z.string(), kind: z.enum(['qemu', 'lxc']).optional(), memory: size.optional() }, (said) =>
-    guestFaults.appears(said.guest, {
-      on: said['appears-on'],
-      ...(said.kind === undefined ? {} : { kind: said.kind }),
-      ...(said.memory === undefined ? {} : { memoryBytes: said.memory }),
-    }),
+  defineFaultSyntax({ guest: faultVmidSchema, 'is-moved-to': z.string() }, (said) => guestFaults.isMoved(said.guest, said['is-moved-to'])),
+  defineFaultSyntax({ guest: faultVmidSchema, 'fails-to-start-on': z.string() }, (said) =>
+    guestFaults.failsToStartOn(said.guest, said['fails-to-start-on']),
+  ),
+  defineFaultSyntax({ guest: faultVmidSchema, 'is-locked': z.string() }, (said) => guestFaults.isLocked(said.guest, said['is-locked'])),
+  defineFaultSyntax({ guest: faultVmidSchema, 'replicates-for': timeSpanSchema }, (said) =>
+    guestFaults.replicates(said.guest, said['replicates-for']),
+  ),
+  defineFaultSyntax(
+    { guest: faultVmidSchema, 'appears-on': z.string(), kind: z.enum(['qemu', 'lxc']).optional(), memory: byteSizeSchema.optional() },
+    (said) =>
+      guestFaults.appears(said.guest, {
+        on: said['appears-on'],
+        ...(said.kind === undefined ? {} : { kind: said.kind }),
+        ...(said.memory === undefined ? {} : { memoryBytes: said.memory }),
+      }),
   ),
 ];
 

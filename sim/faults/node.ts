@@ -1,96 +1,96 @@
 /** What can befall a node: its power, its link, how it comes back from a boot, its disks, its ssh. */
 import { z } from 'zod';
-import { newestOf, type SimNode } from '../node.ts';
-import { GiB } from '../spec.ts';
-import type { World } from '../world.ts';
-import { span } from '../located-yaml.ts';
+import { getNewestKernel, type SimNode } from '../hosts/node.ts';
+import { GiB } from '../world/spec.ts';
+import type { World } from '../world/world.ts';
+import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { Fault } from './fault.ts';
-import { does, words } from './words.ts';
+import { defineSimpleFaults, defineFaultSyntax } from './syntax.ts';
 
 export const nodeFaults = {
   /** Lab: `cgroup.kill`. */
   goesDown: (node: string): Fault => ({
     title: `${node} loses power and stays off`,
-    strike: ({ world }) => world.boot.cutPower(world.node(node), 'power', false),
+    inject: ({ world }) => world.boot.cutPower(world.node(node), 'power', false),
   }),
   powerCycles: (node: string): Fault => ({
     title: `${node} loses power for a moment`,
-    strike: ({ world }) => world.boot.cutPower(world.node(node), 'power', true),
+    inject: ({ world }) => world.boot.cutPower(world.node(node), 'power', true),
   }),
-  isSwitchedOn: (node: string): Fault => ({ title: `${node} is switched on`, strike: ({ world }) => world.nodeCameUp(node) }),
+  isSwitchedOn: (node: string): Fault => ({ title: `${node} is switched on`, inject: ({ world }) => world.nodeCameUp(node) }),
   /** Lab: `cgroup.freeze`. */
   hangs: (node: string): Fault => ({
     title: `${node} hangs`,
-    did: { kind: 'hangs', node },
-    strike: ({ world }) => world.hang(node, true),
+    effect: { kind: 'hangs', node },
+    inject: ({ world }) => world.hang(node, true),
   }),
   thaws: (node: string): Fault => ({
     title: `${node} goes on`,
-    did: { kind: 'goes-on', node },
-    strike: ({ world }) => world.hang(node, false),
+    effect: { kind: 'goes-on', node },
+    inject: ({ world }) => world.hang(node, false),
   }),
   /** Lab: the switch side of its veth down. */
   losesLink: (node: string): Fault => ({
     title: `${node} is cut off`,
-    did: { kind: 'cuts-off', node },
-    strike: ({ world }) => world.cut(node, true),
+    effect: { kind: 'cuts-off', node },
+    inject: ({ world }) => world.cut(node, true),
   }),
-  getsLink: (node: string): Fault => ({ title: `${node} is connected again`, strike: ({ world }) => world.cut(node, false) }),
+  getsLink: (node: string): Fault => ({ title: `${node} is connected again`, inject: ({ world }) => world.cut(node, false) }),
   flaps: (node: string, everyMs: number, times: number): Fault => ({
     title: `the link of ${node} flaps`,
-    did: { kind: 'flaps', node },
-    strike: ({ world }) => {
+    effect: { kind: 'flaps', node },
+    inject: ({ world }) => {
       for (let at = 0; at < 2 * times; at++) world.timers.after(at * everyMs, () => world.cut(node, at % 2 === 0));
     },
   }),
   returnsAfter: (node: string, ms: number): Fault => ({
     title: `${node} will take ${ms / 60_000} minutes to boot`,
-    strike: ({ world }) => nextBoot(world, node, { afterMs: ms }),
+    inject: ({ world }) => setNextBootFaults(world, node, { afterMs: ms }),
   }),
   blocksReboot: (node: string): Fault => ({
     title: `a program on ${node} blocks its reboot`,
-    strike: ({ world }) => void (world.node(node).rebootBlocked = true),
+    inject: ({ world }) => void (world.node(node).rebootBlocked = true),
   }),
   letsReboot: (node: string): Fault => ({
     title: `nothing on ${node} blocks its reboot any more`,
-    strike: ({ world }) => void (world.node(node).rebootBlocked = false),
+    inject: ({ world }) => void (world.node(node).rebootBlocked = false),
   }),
   bootsInstead: (node: string): Fault => ({
     title: `the soft reboot of ${node} will hang, until somebody resets it`,
-    strike: ({ world }) => nextBoot(world, node, { normally: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { normally: true }),
   }),
   panicsInstead: (node: string): Fault => ({
     title: `the kernel that ${node} starts without its firmware will panic`,
-    strike: ({ world }) => nextBoot(world, node, { normally: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { normally: true }),
   }),
   keepsProgram: (node: string): Fault => ({
     title: `a program on ${node} survives soft reboots`,
-    strike: ({ world }) => void world.node(node).survivors.add('/usr/local/bin/survivor'),
+    inject: ({ world }) => void world.node(node).survivors.add('/usr/local/bin/survivor'),
   }),
   neverReturns: (node: string): Fault => ({
     title: `${node} will not return`,
-    strike: ({ world }) => nextBoot(world, node, { afterMs: Number.POSITIVE_INFINITY }),
+    inject: ({ world }) => setNextBootFaults(world, node, { afterMs: Number.POSITIVE_INFINITY }),
   }),
   bootsOldKernel: (node: string): Fault => ({
     title: `${node} will boot its old kernel`,
-    strike: ({ world }) => nextBoot(world, node, { oldKernel: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { oldKernel: true }),
   }),
   hangsInNewKernel: (node: string): Fault => ({
     title: `the newest kernel of ${node} hangs as it boots`,
-    strike: ({ world }) => void world.node(node).badKernels.add(newestOf(world.node(node))),
+    inject: ({ world }) => void world.node(node).badKernels.add(getNewestKernel(world.node(node))),
   }),
   bootsNewestByHand: (node: string): Fault => ({
     title: `${node} is booted by hand, with its newest kernel chosen from the menu`,
-    strike: ({ world }) => {
+    inject: ({ world }) => {
       const one = world.node(node);
       one.badKernels.clear();
-      one.nextBoot = { ...one.nextBoot, fromMenu: newestOf(one) };
+      one.nextBoot = { ...one.nextBoot, fromMenu: getNewestKernel(one) };
       world.boot.cutPower(one, 'power', true);
     },
   }),
   bootsOldByHand: (node: string): Fault => ({
     title: `${node} is booted by hand, with the kernel before chosen from the menu and pinned`,
-    strike: ({ world }) => {
+    inject: ({ world }) => {
       const one = world.node(node);
       one.nextBoot = { ...one.nextBoot, fromMenu: one.runningKernel };
       one.pinnedKernel = one.runningKernel;
@@ -101,87 +101,87 @@ export const nodeFaults = {
   }),
   returnsWithoutCluster: (node: string): Fault => ({
     title: `${node} will return without the cluster`,
-    strike: ({ world }) => nextBoot(world, node, { withoutCluster: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { withoutCluster: true }),
   }),
   returnsWithoutStorage: (node: string, storage: string): Fault => ({
     title: `${node} will return without storage ${storage}`,
-    strike: ({ world }) => nextBoot(world, node, { withoutStorages: [storage] }),
+    inject: ({ world }) => setNextBootFaults(world, node, { withoutStorages: [storage] }),
   }),
   returnsWithFailedUnit: (node: string, unit: string): Fault => ({
     title: `${node} will return with ${unit} failed`,
-    strike: ({ world }) => nextBoot(world, node, { failedUnits: [unit] }),
+    inject: ({ world }) => setNextBootFaults(world, node, { failedUnits: [unit] }),
   }),
   returnsWithoutLink: (node: string, link: string): Fault => ({
     title: `${node} will return without ${link}`,
-    strike: ({ world }) => nextBoot(world, node, { withoutLinks: [...(world.node(node).nextBoot.withoutLinks ?? []), link] }),
+    inject: ({ world }) => setNextBootFaults(world, node, { withoutLinks: [...(world.node(node).nextBoot.withoutLinks ?? []), link] }),
   }),
   returnsWithKernelError: (node: string, text: string): Fault => ({
     title: `the kernel of ${node} will complain: ${text}`,
-    did: { kind: 'makes-kernel-complain', node, says: text },
-    strike: ({ world }) => nextBoot(world, node, { kernelError: text }),
+    effect: { kind: 'makes-kernel-complain', node, says: text },
+    inject: ({ world }) => setNextBootFaults(world, node, { kernelError: text }),
   }),
   returnsWithoutOsds: (node: string): Fault => ({
     title: `the OSDs of ${node} will not start`,
-    strike: ({ world }) => nextBoot(world, node, { withoutOsds: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { withoutOsds: true }),
   }),
   returnsWithSilentLrm: (node: string): Fault => ({
     title: `the LRM of ${node} will say nothing`,
-    strike: ({ world }) => nextBoot(world, node, { silentLrm: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { silentLrm: true }),
   }),
   returnsWithDegradedPool: (node: string): Fault => ({
     title: `${node} will return with a degraded pool`,
-    strike: ({ world }) => nextBoot(world, node, { degradedPool: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { degradedPool: true }),
   }),
   returnsWithWrongClock: (node: string): Fault => ({
     title: `the clock of ${node} will not be synchronised`,
-    strike: ({ world }) => nextBoot(world, node, { unsynchronisedClock: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { unsynchronisedClock: true }),
   }),
   returnsWithoutGuests: (node: string): Fault => ({
     title: `${node} will not start its guests`,
-    strike: ({ world }) => nextBoot(world, node, { withoutGuests: true }),
+    inject: ({ world }) => setNextBootFaults(world, node, { withoutGuests: true }),
   }),
   returnsWithoutCorosyncLink: (node: string, link: number): Fault => ({
     title: `${node} will return without its corosync link ${link}`,
-    strike: ({ world }) => nextBoot(world, node, { withoutCorosyncLink: link }),
+    inject: ({ world }) => setNextBootFaults(world, node, { withoutCorosyncLink: link }),
   }),
   /** It has no effect before the next boot. */
   losesDisk: (node: string): Fault => ({
     title: `a disk that ${node} mounts when it boots is taken out`,
-    did: { kind: 'hinders-boot', node },
-    strike: ({ world }) =>
+    effect: { kind: 'hinders-boot', node },
+    inject: ({ world }) =>
       void world.node(node).files.set('/etc/fstab', 'UUID=0e3c7f1e-8f5d-4b43-a1a5-1f2f3c1f8f10 /mnt/backup ext4 defaults 0 2\n'),
   }),
   needsNoDisk: (node: string): Fault => ({
     title: `${node} is told to boot without that disk`,
-    strike: ({ world }) => {
-      asAtFirst(world.node(node), '/etc/fstab');
+    inject: ({ world }) => {
+      restoreOriginalFile(world.node(node), '/etc/fstab');
       if (world.node(node).power === 'off') world.nodeCameUp(node);
     },
   }),
   /** It has no effect before the next boot, either. */
   losesName: (node: string): Fault => ({
     title: `the name of ${node} leads to its loopback`,
-    did: { kind: 'hinders-boot', node },
-    strike: ({ world }) => void world.node(node).files.set('/etc/hosts', `127.0.0.1 localhost\n127.0.1.1 ${node}.example.com ${node}\n`),
+    effect: { kind: 'hinders-boot', node },
+    inject: ({ world }) => void world.node(node).files.set('/etc/hosts', `127.0.0.1 localhost\n127.0.1.1 ${node}.example.com ${node}\n`),
   }),
   findsName: (node: string): Fault => ({
     title: `the name of ${node} leads to its address again`,
-    strike: ({ world }) => {
-      asAtFirst(world.node(node), '/etc/hosts');
+    inject: ({ world }) => {
+      restoreOriginalFile(world.node(node), '/etc/hosts');
       world.node(node).sickUnits.delete('pve-cluster');
     },
   }),
   losesStorage: (node: string, storage: string): Fault => ({
     title: `${node} loses storage ${storage}`,
-    strike: ({ world }) => void world.node(node).missingStorages.add(storage),
+    inject: ({ world }) => void world.node(node).missingStorages.add(storage),
   }),
   findsStorage: (node: string, storage: string): Fault => ({
     title: `${node} has storage ${storage} again`,
-    strike: ({ world }) => void world.node(node).missingStorages.delete(storage),
+    inject: ({ world }) => void world.node(node).missingStorages.delete(storage),
   }),
   joinsAgain: (node: string): Fault => ({
     title: `corosync is started on ${node} by hand`,
-    strike: ({ world }) => {
+    inject: ({ world }) => {
       world.node(node).sickUnits.delete('corosync');
       world.corosync.join(world.node(node), 3_000);
     },
@@ -189,25 +189,25 @@ export const nodeFaults = {
   /** Lab: a file of that size on a size-limited tmpfs. */
   runsFull: (node: string, path: string): Fault => ({
     title: `${path} runs full on ${node}`,
-    strike: ({ world }) => fill(world, node, path, 0),
+    inject: ({ world }) => fillFileSystem(world, node, path, 0),
   }),
   isCleared: (node: string, path: string): Fault => ({
     title: `${path} is cleared on ${node}`,
-    strike: ({ world }) => fill(world, node, path, 0.7),
+    inject: ({ world }) => fillFileSystem(world, node, path, 0.7),
   }),
-  refusesLogin: (node: string): Fault => ({ title: `${node} refuses ssh`, strike: ({ world }) => (world.node(node).login = 'refused') }),
-  acceptsLogin: (node: string): Fault => ({ title: `${node} takes ssh again`, strike: ({ world }) => (world.node(node).login = 'works') }),
+  refusesLogin: (node: string): Fault => ({ title: `${node} refuses ssh`, inject: ({ world }) => (world.node(node).login = 'refused') }),
+  acceptsLogin: (node: string): Fault => ({ title: `${node} takes ssh again`, inject: ({ world }) => (world.node(node).login = 'works') }),
   qdevice: (connected: boolean): Fault => ({
     title: connected ? 'the quorum device is back' : 'the quorum device is gone',
-    ...(connected ? {} : { did: { kind: 'takes-qdevice' } }),
-    strike: ({ world }) => world.corosync.setQdevice(connected),
+    ...(connected ? {} : { effect: { kind: 'takes-qdevice' } }),
+    inject: ({ world }) => world.corosync.setQdevice(connected),
   }),
 } as const;
 
-const node = z.string();
+const nodeNameSchema = z.string();
 
-export const nodeWords = [
-  does('node', node, {
+export const nodeFaultSyntax = [
+  defineSimpleFaults('node', nodeNameSchema, {
     down: nodeFaults.goesDown,
     'power-cycles': nodeFaults.powerCycles,
     'switched-on': nodeFaults.isSwitchedOn,
@@ -237,43 +237,51 @@ export const nodeWords = [
     'loses-its-name': nodeFaults.losesName,
     'finds-its-name': nodeFaults.findsName,
   }),
-  words({ node, 'returns-after': span }, (said) => nodeFaults.returnsAfter(said.node, said['returns-after'])),
-  words({ node, 'returns-without-storage': z.string() }, (said) =>
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-after': timeSpanSchema }, (said) =>
+    nodeFaults.returnsAfter(said.node, said['returns-after']),
+  ),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-storage': z.string() }, (said) =>
     nodeFaults.returnsWithoutStorage(said.node, said['returns-without-storage']),
   ),
-  words({ node, 'returns-with-failed-unit': z.string() }, (said) =>
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-with-failed-unit': z.string() }, (said) =>
     nodeFaults.returnsWithFailedUnit(said.node, said['returns-with-failed-unit']),
   ),
-  words({ node, 'returns-without-link': z.string() }, (said) => nodeFaults.returnsWithoutLink(said.node, said['returns-without-link'])),
-  words({ node, 'returns-with-kernel-error': z.string() }, (said) =>
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-link': z.string() }, (said) =>
+    nodeFaults.returnsWithoutLink(said.node, said['returns-without-link']),
+  ),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-with-kernel-error': z.string() }, (said) =>
     nodeFaults.returnsWithKernelError(said.node, said['returns-with-kernel-error']),
   ),
-  words({ node, 'returns-without-corosync-link': z.number().int().min(0) }, (said) =>
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-corosync-link': z.number().int().min(0) }, (said) =>
     nodeFaults.returnsWithoutCorosyncLink(said.node, said['returns-without-corosync-link']),
   ),
-  words({ node, 'loses-storage': z.string() }, (said) => nodeFaults.losesStorage(said.node, said['loses-storage'])),
-  words({ node, 'finds-storage': z.string() }, (said) => nodeFaults.findsStorage(said.node, said['finds-storage'])),
-  words({ node, 'runs-full': z.string() }, (said) => nodeFaults.runsFull(said.node, said['runs-full'])),
-  words({ node, 'is-cleared': z.string() }, (said) => nodeFaults.isCleared(said.node, said['is-cleared'])),
-  words({ node, link: z.enum(['cut', 'mended', 'flapping']) }, (said) => {
+  defineFaultSyntax({ node: nodeNameSchema, 'loses-storage': z.string() }, (said) =>
+    nodeFaults.losesStorage(said.node, said['loses-storage']),
+  ),
+  defineFaultSyntax({ node: nodeNameSchema, 'finds-storage': z.string() }, (said) =>
+    nodeFaults.findsStorage(said.node, said['finds-storage']),
+  ),
+  defineFaultSyntax({ node: nodeNameSchema, 'runs-full': z.string() }, (said) => nodeFaults.runsFull(said.node, said['runs-full'])),
+  defineFaultSyntax({ node: nodeNameSchema, 'is-cleared': z.string() }, (said) => nodeFaults.isCleared(said.node, said['is-cleared'])),
+  defineFaultSyntax({ node: nodeNameSchema, link: z.enum(['cut', 'mended', 'flapping']) }, (said) => {
     if (said.link === 'flapping') return nodeFaults.flaps(said.node, 15_000, 4);
     return said.link === 'cut' ? nodeFaults.losesLink(said.node) : nodeFaults.getsLink(said.node);
   }),
-  words({ qdevice: z.enum(['gone', 'back']) }, ({ qdevice }) => nodeFaults.qdevice(qdevice === 'back')),
+  defineFaultSyntax({ qdevice: z.enum(['gone', 'back']) }, ({ qdevice }) => nodeFaults.qdevice(qdevice === 'back')),
 ];
 
 /** Somebody puts the file right. */
-export function asAtFirst({ files, spec }: SimNode, path: string): void {
+export function restoreOriginalFile({ files, spec }: SimNode, path: string): void {
   const text = spec.files?.[path];
   if (text === undefined) files.delete(path);
   else files.set(path, text);
 }
 
-function nextBoot(world: World, node: string, boot: World['nodes'][number]['nextBoot']): void {
+function setNextBootFaults(world: World, node: string, boot: World['nodes'][number]['nextBoot']): void {
   world.node(node).nextBoot = { ...world.node(node).nextBoot, ...boot };
 }
 
-function fill(world: World, node: string, path: string, free: number): void {
+function fillFileSystem(world: World, node: string, path: string, free: number): void {
   const { fileSystems } = world.node(node);
   const totalBytes = fileSystems[path]?.totalBytes ?? 100 * GiB;
   fileSystems[path] = { totalBytes, freeBytes: totalBytes * free };

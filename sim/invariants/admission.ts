@@ -1,10 +1,10 @@
 /** Nothing changes without admission. The approved and the executed plan are compared here by their parts, not by the product's digest. */
 import { isDeepStrictEqual } from 'node:util';
-import { clusterHoldPath, stillHolds } from '../../src/model/hold.ts';
-import type { Plan } from '../../src/model/plan.ts';
-import type { History } from './history.ts';
+import { clusterHoldPath, isHoldActive } from '../../src/model/cluster/hold.ts';
+import type { Plan } from '../../src/model/plan/plan.ts';
+import type { RunHistory } from './history.ts';
 
-export function admittedFirst({ journal, onDisk, admission, config, world }: History): string | undefined {
+export function checkAdmittedBeforeChanges({ journal, onDisk, admission, config, world }: RunHistory): string | undefined {
   // Steps outside of any run are not a question of admission.
   if (!onDisk.text.includes('"type":"run.began"')) return undefined;
   const holdText = world.spec.nodes[onDisk.by]?.files?.[clusterHoldPath];
@@ -13,7 +13,8 @@ export function admittedFirst({ journal, onDisk, admission, config, world }: His
     if (by !== onDisk.by) continue;
     if (event.type === 'run.began') {
       plan = undefined;
-      if (admission.isTimer && holdText !== undefined && stillHolds(holdText, wallMs)) return 'the timer began a run during a cluster hold';
+      if (admission.isTimer && holdText !== undefined && isHoldActive(holdText, wallMs))
+        return 'the timer began a run during a cluster hold';
     }
     if (event.type === 'plan.made') plan = event.plan;
     if (event.type !== 'step.started' || event.step.endsWith('/refresh')) continue;
@@ -24,7 +25,7 @@ export function admittedFirst({ journal, onDisk, admission, config, world }: His
     const approved = admission.approvals.filter(({ journalLength }) => journalLength <= index).at(-1)?.plan;
     if (approved === undefined) return `${event.step} began in a timer run, and no plan was approved`;
     const withPackages = config.moved_packages !== 'go-on';
-    if (!isDeepStrictEqual(summarize(approved, withPackages), summarize(plan, withPackages)))
+    if (!isDeepStrictEqual(summarizePlan(approved, withPackages), summarizePlan(plan, withPackages)))
       return `${event.step} began in a timer run whose plan is not the approved one`;
   }
   return undefined;
@@ -38,7 +39,7 @@ function findPlanOnDisk(journalText: string): Plan | undefined {
   return line === undefined ? undefined : (JSON.parse(line) as { readonly event: { readonly plan: Plan } }).event.plan;
 }
 
-function summarize({ tracks, machines = [] }: Plan, withPackages: boolean): unknown {
+function summarizePlan({ tracks, machines = [] }: Plan, withPackages: boolean): unknown {
   return [...tracks, ...machines].map((track) => ({
     machine: track.node,
     steps: track.steps.map(({ kind }) => kind),

@@ -1,14 +1,14 @@
 /** What may become of certificates: whoever was shown a good one is shown a good one, and no key lies about that is not in use. */
-import { certificatesOf, standsFor } from '../../src/stages/certificates/certificate.ts';
-import type { History } from './history.ts';
+import { parseCertificateChain, isCertificateValidForName } from '../../src/stages/certificates/x509.ts';
+import type { RunHistory } from './history.ts';
 
-export function certificatesKept({ world, finished, config, journal }: History): string | undefined {
+export function checkCertificatesIntact({ world, finished, config, journal }: RunHistory): string | undefined {
   if (Object.keys(config.certificates).length === 0) return undefined;
   const machines = [...world.nodes, ...world.allMachines];
   for (const { name: machine, tls } of machines) {
     for (const name of tls?.names ?? []) {
-      const [shown] = certificatesOf(tls?.shows(name) ?? '') ?? [];
-      if (shown === undefined || !standsFor(shown, name)) return `${machine} shows nothing good for ${name}`;
+      const [shown] = parseCertificateChain(tls?.shows(name) ?? '') ?? [];
+      if (shown === undefined || !isCertificateValidForName(shown, name)) return `${machine} shows nothing good for ${name}`;
     }
     const fault = finished ? tls?.fault() : undefined;
     if (fault !== undefined) return `what serves certificates on ${machine} would not start again: ${fault}`;

@@ -1,9 +1,9 @@
 /** Guests that are shut down for a node's reboot are down for it, and not for its upgrade as well. */
-import { policyFor } from '../../src/model/way.ts';
-import { ledByPerson, tagsOf, type History } from './history.ts';
-import { cutsNetwork } from './nodes.ts';
+import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
+import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
+import { networkDisruptingPackages } from './nodes.ts';
 
-export function briefly(history: History): string | undefined {
+export function checkGuestDowntime(history: RunHistory): string | undefined {
   const { facts, world, config } = history;
   if (config.drain === 'always') return undefined;
   /** By vmid: the node on which it was shut down, and runs not yet. */
@@ -11,9 +11,9 @@ export function briefly(history: History): string | undefined {
   const upgraded = new Map<string, readonly string[]>();
   for (const { event, index } of facts) {
     if (event.type === 'guest.runs') down.delete(event.vmid);
-    if (event.type === 'guest.stopped' && event.why === 'it was asked to shut down' && !ledByPerson(facts, event.node)) {
-      const policy = policyFor({ vmid: event.vmid, tags: tagsOf(event.vmid, world) }, config);
-      if (policy === 'shutdown' && !cameDuringTurn(event.vmid, event.node, index, history)) down.set(event.vmid, event);
+    if (event.type === 'guest.stopped' && event.why === 'it was asked to shut down' && !wasShutDownByOperator(facts, event.node)) {
+      const policy = getGuestPolicy({ vmid: event.vmid, tags: getSimGuestTags(event.vmid, world) }, config);
+      if (policy === 'shutdown' && !arrivedDuringTurn(event.vmid, event.node, index, history)) down.set(event.vmid, event);
     }
     if (event.type === 'apt.started' && event.what === 'upgrade')
       upgraded.set(
@@ -21,7 +21,7 @@ export function briefly(history: History): string | undefined {
         [...down.values()].flatMap(({ node, title }) => (node === event.node ? [title] : [])),
       );
     // Running on without a network helps no guest.
-    if (event.type === 'package.changed' && cutsNetwork.test(event.name)) upgraded.delete(event.node);
+    if (event.type === 'package.changed' && networkDisruptingPackages.test(event.name)) upgraded.delete(event.node);
     const guests = event.type === 'apt.ended' && event.what === 'upgrade' ? (upgraded.get(event.node) ?? []) : [];
     if (event.type === 'apt.ended' && guests.length > 0) return `${guests.join(', ')} did not run while ${event.node} was upgraded`;
   }
@@ -29,12 +29,12 @@ export function briefly(history: History): string | undefined {
 }
 
 /** The states of guests that the cluster tells are up to this old: pvestatd reports every 10 s. */
-const toldMs = 10_000;
+const statusDelayMs = 10_000;
 
 /** The turn was planned without it: it was elsewhere by then, or did not run as far as the cluster told. */
-function cameDuringTurn(vmid: number, node: string, before: number, { facts, journal }: History): boolean {
+function arrivedDuringTurn(vmid: number, node: string, before: number, { facts, journal }: RunHistory): boolean {
   const plan = journal.filter(({ event, at }) => at <= before && event.type === 'steps.planned' && event.wave === `before:${node}`).at(-1);
-  const sinceMs = (plan?.atMs ?? 0) - toldMs;
+  const sinceMs = (plan?.atMs ?? 0) - statusDelayMs;
   return facts
     .slice(0, before)
     .some(

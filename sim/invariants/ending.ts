@@ -1,29 +1,29 @@
 /** The end of a run tells of what is down: nobody looks for what a finished run does not name. */
-import type { History, Journaled } from './history.ts';
+import type { RunHistory, TimedJournalEvent } from './history.ts';
 
 /** What happens in the last moment cannot be known. */
-const noticedMs = 60_000;
+const detectionDelayMs = 60_000;
 
-export function endTold(history: History): string | undefined {
+export function checkOutagesReported(history: RunHistory): string | undefined {
   for (const [index, entry] of history.journal.entries()) {
     if (entry.event.type !== 'run.finished') continue;
     const said = [...entry.event.left, ...(entry.event.after?.elsewhere ?? []).map(({ title, why }) => `${title} ${why}`)];
-    const what = silentlyDown(history, entry, history.journal.slice(0, index), said);
+    const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), said);
     if (what !== undefined) return `${what}, and the end does not say so`;
   }
   return undefined;
 }
 
 /** What became of a node or a guest last, and how long before the end. */
-interface Last {
+interface LastState {
   readonly isDown: boolean;
   readonly forMs: number;
 }
 
-function silentlyDown(
-  { facts, world }: History,
-  end: Journaled,
-  before: readonly Journaled[],
+function findUnreportedOutage(
+  { facts, world }: RunHistory,
+  end: TimedJournalEvent,
+  before: readonly TimedJournalEvent[],
   said: readonly string[],
 ): string | undefined {
   const patched = before.flatMap(({ event }) => (event.type === 'node.done' && (event.packages > 0 || event.rebooted) ? [event.node] : []));
@@ -33,8 +33,8 @@ function silentlyDown(
       return event.type === 'plan.made' ? event.plan.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)) : [];
     }),
   );
-  const powers = new Map<string, Last>();
-  const states = new Map<number, Last>();
+  const powers = new Map<string, LastState>();
+  const states = new Map<number, LastState>();
   for (const { event, atMs } of facts.slice(0, end.at)) {
     const forMs = end.atMs - atMs;
     if (event.type === 'node.up' || event.type === 'node.down') powers.set(event.node, { isDown: event.type === 'node.down', forMs });
@@ -42,7 +42,7 @@ function silentlyDown(
     if (event.type === 'guest.runs' || event.type === 'guest.stopped')
       states.set(event.vmid, { isDown: event.type === 'guest.stopped' && !/by hand/.test(event.why), forMs });
   }
-  const isDown = (last: Last | undefined): boolean => last?.isDown === true && last.forMs > noticedMs;
+  const isDown = (last: LastState | undefined): boolean => last?.isDown === true && last.forMs > detectionDelayMs;
   for (const name of patched) if (isDown(powers.get(name)) && !said.some((text) => text.startsWith(`${name}: `))) return `${name} is down`;
   for (const vmid of ours) {
     const { title, node } = world.guests.find(vmid) ?? {};

@@ -1,32 +1,32 @@
 /** Exporters at the end of a run: who is called done runs with what stands in its settings, and who ran before runs still. */
-import { exporterNames, exporterPackage } from '../../src/model/exporter.ts';
-import { runsAsWritten, exporterState } from '../exporters.ts';
-import type { SimNode } from '../node.ts';
-import type { World } from '../world.ts';
+import { exporterNames, getExporterPackageName } from '../../src/model/packages/exporter.ts';
+import { isExporterConfigLoaded, getSimExporterState } from '../services/exporters.ts';
+import type { SimNode } from '../hosts/node.ts';
+import type { World } from '../world/world.ts';
 
 /** `node exporter on nas` */
-const exporterTitle = new RegExp(`^(${exporterNames.join('|')}) exporter on `);
+const exporterTitlePattern = new RegExp(`^(${exporterNames.join('|')}) exporter on `);
 
-export function isExporter(title: string): boolean {
-  return exporterTitle.test(title);
+export function isExporterTitle(title: string): boolean {
+  return exporterTitlePattern.test(title);
 }
 
 /** @param left all that the end tells */
-export function exportersTold(world: World, done: readonly string[], left: readonly string[]): string | undefined {
-  for (const [title, machine] of [...world.nodes.map(titled), ...world.allMachines.map(titled)]) {
+export function checkExportersReported(world: World, done: readonly string[], left: readonly string[]): string | undefined {
+  for (const [title, machine] of [...world.nodes.map(withTitle), ...world.allMachines.map(withTitle)]) {
     if (!machine.alive || machine.power !== 'up') continue;
     for (const kind of exporterNames) {
       const name = `${kind} exporter on ${title}`;
-      const runs = exporterState(machine, kind) === 'running';
-      if (done.includes(name) && !(runs && runsAsWritten(machine, kind)))
+      const runs = getSimExporterState(machine, kind) === 'running';
+      if (done.includes(name) && !(runs && isExporterConfigLoaded(machine, kind)))
         return `${name} is called done and does not run with its settings`;
-      const ranBefore = (machine.spec.installed?.[exporterPackage(kind)] ?? '') !== '';
+      const ranBefore = (machine.spec.installed?.[getExporterPackageName(kind)] ?? '') !== '';
       if (ranBefore && !runs && !left.some((line) => line.startsWith(name))) return `${name} ran before and is down`;
     }
   }
   return undefined;
 }
 
-function titled(machine: SimNode): readonly [string, SimNode] {
+function withTitle(machine: SimNode): readonly [string, SimNode] {
   return [machine.name, machine];
 }

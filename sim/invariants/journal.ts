@@ -1,26 +1,26 @@
 /** What the journal says: everything before it happens, and of everything borrowed where it is in the end. */
-import { managerAccount } from '../proxy-manager.ts';
-import { rebalances } from '../../src/stages/pve/tools/crs.ts';
-import { loanId, type Loan } from '../../src/model/loan.ts';
-import { misdeed, type WorldEvent, type WorldFact } from '../facts.ts';
-import type { SimGuest } from '../guest.ts';
-import type { SimNode } from '../node.ts';
-import { cameTooLate } from './guests.ts';
-import { ledByPerson, type History } from './history.ts';
-import type { World } from '../world.ts';
+import { simulatedProxyManagerAccount } from '../services/proxy-manager.ts';
+import { isHaRebalanceEnabled } from '../../src/stages/pve/clients/ha-scheduler.ts';
+import { getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
+import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import type { SimNode } from '../hosts/node.ts';
+import { arrivedAfterRebootOrder } from './guests.ts';
+import { wasShutDownByOperator, type RunHistory } from './history.ts';
+import type { World } from '../world/world.ts';
 
-export function journalFirst(history: History): string | undefined {
-  return happenedUnsaid(history) ?? saidUnwritten(history) ?? rebootedUnseen(history);
+export function checkJournalWrittenFirst(history: RunHistory): string | undefined {
+  return findUnjournaledChange(history) ?? findUnpersistedEntry(history) ?? findFalseRebootEntry(history);
 }
 
-function happenedUnsaid({ facts, journal }: History): string | undefined {
+function findUnjournaledChange({ facts, journal }: RunHistory): string | undefined {
   // A machine that is no node has the same step in another stage.
   const told = (before: number, step: string): boolean =>
     journal.some(({ at, event }) => at <= before && event.type === 'step.started' && event.step.endsWith(step.replace(/^pve/, '')));
   for (const { index, event } of facts) {
-    const step = stepOf(event);
-    if (step === undefined || ('node' in event && byPerson(facts, event.node)) || told(index, step)) continue;
-    if (event.type === 'crs' && facts.some((fact) => misdeed(fact.event, 'sets-crs')?.crs === event.crs)) continue;
+    const step = getStepCausingEvent(event);
+    if (step === undefined || ('node' in event && wasDoneByOperator(facts, event.node)) || told(index, step)) continue;
+    if (event.type === 'crs' && facts.some((fact) => getFaultEffect(fact.event, 'sets-crs')?.crs === event.crs)) continue;
     return `${step} happened and was not in the journal`;
   }
   return undefined;
@@ -30,7 +30,7 @@ function happenedUnsaid({ facts, journal }: History): string | undefined {
  * What the last process takes for durable is on the disk, in the same order: whatever it found there may be of another release. An entry
  * that nobody was told of may be there besides.
  */
-function saidUnwritten({ journal, onDisk }: History): string | undefined {
+function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefined {
   let from = 0;
   const begins = journal
     .map(({ event }) => event.type === 'run.resumed' || (event.type === 'steps.planned' && event.wave === 'put-back'))
@@ -46,7 +46,7 @@ function saidUnwritten({ journal, onDisk }: History): string | undefined {
 }
 
 /** The journal agrees with the world: a node that it calls rebooted was. */
-function rebootedUnseen({ facts, journal }: History): string | undefined {
+function findFalseRebootEntry({ facts, journal }: RunHistory): string | undefined {
   for (const { at, event } of journal) {
     if (event.type !== 'node.done' || !event.rebooted || event.stage !== undefined) continue;
     if (!facts.some((fact) => fact.index < at && fact.event.type === 'node.down' && fact.event.node === event.node))
@@ -56,12 +56,12 @@ function rebootedUnseen({ facts, journal }: History): string | undefined {
 }
 
 /** A person did to the node what a step does. */
-function byPerson(facts: readonly WorldFact[], node: string): boolean {
-  return ledByPerson(facts, node) || facts.some(({ event }) => misdeed(event, 'puts-into-maintenance')?.node === node);
+function wasDoneByOperator(facts: readonly WorldLogEntry[], node: string): boolean {
+  return wasShutDownByOperator(facts, node) || facts.some(({ event }) => getFaultEffect(event, 'puts-into-maintenance')?.node === node);
 }
 
 /** The step that brings such a fact about. */
-export function stepOf(event: WorldEvent): string | undefined {
+export function getStepCausingEvent(event: WorldEvent): string | undefined {
   if (event.type === 'node.asked-to-reboot') return `pve/${event.node}/reboot`;
   if (event.type === 'apt.started' && event.what === 'upgrade') return `pve/${event.node}/upgrade`;
   // The machine of an exporter stands at the end of its name.
@@ -69,25 +69,31 @@ export function stepOf(event: WorldEvent): string | undefined {
   if (event.type === 'apt.started' && event.what === 'agent') return `guests/${event.node}/agent`;
   if (event.type === 'apt.started' && event.what === 'fetch') return `pve/${event.node}/fetch`;
   if (event.type === 'ha.maintenance' && event.on) return `pve/${event.node}/maintenance-on`;
-  if (event.type === 'crs' && !rebalances(event.crs)) return 'pve/cluster/balancer-off';
+  if (event.type === 'crs' && !isHaRebalanceEnabled(event.crs)) return 'pve/cluster/balancer-off';
   if (event.type === 'ceph.noout' && event.on) return `pve/${event.host}/protect`;
   return undefined;
 }
 
 const fileServer = 'smbd.service';
 
-export function loansReturned({ world, atStart, finished, journal, facts }: History): string | undefined {
+export function checkTemporaryChangesReverted({ world, atStart, finished, journal, facts }: RunHistory): string | undefined {
   if (!finished) return undefined;
-  const said = leftBehind(journal);
-  const open = openLoans(journal).find((loan) => !said.some((line) => line.includes(loan)));
+  const said = listReportedLeftovers(journal);
+  const open = listUnrevertedChanges(journal).find((loan) => !said.some((line) => line.includes(loan)));
   if (open !== undefined) return `the run finished and ${open} was never returned`;
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
   const noout = [...world.ceph.nooutHosts].find((host) => !atStart.noout.includes(host));
   if (noout !== undefined) return `noout is still set on ${noout}`;
-  if (rebalances(world.spec.crs) && !rebalances(world.crs) && !facts.some(({ event }) => misdeed(event, 'sets-crs') !== undefined))
+  if (
+    isHaRebalanceEnabled(world.spec.crs) &&
+    !isHaRebalanceEnabled(world.crs) &&
+    !facts.some(({ event }) => getFaultEffect(event, 'sets-crs') !== undefined)
+  )
     return 'the HA manager does not rebalance any more';
-  const closed = world.allMachines.find((machine) => closedStores(machine).some((store) => !saidToBeClosed(store, machine, world, said)));
+  const closed = world.allMachines.find((machine) =>
+    listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, world, said)),
+  );
   if (closed !== undefined) return `datastores of ${closed.name} are still offline`;
   const unserved = world.allMachines.find(
     ({ power, services, enabledServices, failedUnits }) =>
@@ -105,17 +111,17 @@ export function loansReturned({ world, atStart, finished, journal, facts }: Hist
       guest.meantToRun &&
       !guest.up &&
       guest.exists &&
-      stoppedByUs(guest, world, journal) &&
-      !cameTooLate(guest.vmid, facts) &&
-      !saidToGoDown(guest, journal) &&
-      !saidToBeLocked(guest, journal) &&
-      !saidToRefuse(guest, world, said),
+      wasStoppedByRun(guest, world, journal) &&
+      !arrivedAfterRebootOrder(guest.vmid, facts) &&
+      !isReportedAsShuttingDown(guest, journal) &&
+      !isReportedAsLocked(guest, journal) &&
+      !isReportedAsUnstartable(guest, world, said),
   );
   return silent === undefined ? undefined : `${silent.title} does not run`;
 }
 
 /** Guests that a person stopped, or moved by a restart, or that went down with their node's power, are not ours to bring back. */
-function stoppedByUs({ vmid, interruptions }: SimGuest, { spec }: World, journal: History['journal']): boolean {
+function wasStoppedByRun({ vmid, interruptions }: SimGuest, { spec }: World, journal: RunHistory['journal']): boolean {
   const last = interruptions.at(-1);
   // A guest that was started in the last moment before a power cut has never run.
   if (last === undefined) return spec.guests?.[vmid]?.status !== 'stopped';
@@ -124,7 +130,7 @@ function stoppedByUs({ vmid, interruptions }: SimGuest, { spec }: World, journal
 }
 
 /** It still ran when the run ended, after its order to shut down. It is on loan then, and every loan that is open is named at the end. */
-function saidToGoDown({ vmid }: SimGuest, journal: History['journal']): boolean {
+function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journal']): boolean {
   const last = journal
     .flatMap(({ event }) => (event.type === 'loan.taken' || event.type === 'loan.returned' ? [event] : []))
     .filter(({ loan }) => 'vmid' in loan && loan.vmid === vmid)
@@ -133,7 +139,7 @@ function saidToGoDown({ vmid }: SimGuest, journal: History['journal']): boolean 
 }
 
 /** A lock that somebody else's work left behind: nobody but a person takes it away, and the journal says so. */
-function saidToBeLocked({ lock, title }: SimGuest, journal: History['journal']): boolean {
+function isReportedAsLocked({ lock, title }: SimGuest, journal: RunHistory['journal']): boolean {
   return (
     lock !== undefined &&
     journal.some(
@@ -143,17 +149,17 @@ function saidToBeLocked({ lock, title }: SimGuest, journal: History['journal']):
 }
 
 /** Named at the end as stopped, and Proxmox VE would not start it: its disk was not there, say. */
-function saidToRefuse({ vmid, title }: SimGuest, { tasks }: World, said: readonly string[]): boolean {
+function isReportedAsUnstartable({ vmid, title }: SimGuest, { tasks }: World, said: readonly string[]): boolean {
   const last = tasks.all.filter(({ type, id }) => /^(qm|vz)start$/.test(type) && id === `${vmid}`).at(-1);
   return last?.status === 'start failed' && said.some((line) => line.startsWith(`${title} `) && line.includes(' is stopped on '));
 }
 
-function closedStores({ serving }: SimNode): readonly string[] {
+function listClosedDatastores({ serving }: SimNode): readonly string[] {
   return [...serving.stores].flatMap(([store, mode]) => (mode.includes('message=proxroll') ? [store] : []));
 }
 
 /** It cannot be opened in a guest that does not run: then the end says how a person does it. Whether that guest should run is another question. */
-function saidToBeClosed(store: string, { name }: SimNode, { guests }: World, said: readonly string[]): boolean {
+function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World, said: readonly string[]): boolean {
   const isDown = guests.all.some(({ inside, up }) => inside?.name === name && !up);
   return (
     isDown && said.some((line) => line.includes(`on ${name}: `) && line.includes(`datastore update ${store} --delete maintenance-mode`))
@@ -161,20 +167,20 @@ function saidToBeClosed(store: string, { name }: SimNode, { guests }: World, sai
 }
 
 /** What the report says was left as it is. */
-function leftBehind(journal: History['journal']): string[] {
+function listReportedLeftovers(journal: RunHistory['journal']): string[] {
   return journal.flatMap(({ event }) => (event.type === 'run.finished' || event.type === 'node.done' ? event.left : []));
 }
 
-function calledAtEnd(loan: Loan): string {
-  return 'title' in loan ? loan.title : loan.kind === 'closed' ? loan.text : loanId(loan);
+function getReportedName(loan: TemporaryChange): string {
+  return 'title' in loan ? loan.title : loan.kind === 'closed' ? loan.text : getTemporaryChangeId(loan);
 }
 
 /** What the journal calls borrowed and not returned: a guest by its title, a setting by its id. */
-function openLoans(journal: History['journal']): string[] {
+function listUnrevertedChanges(journal: RunHistory['journal']): string[] {
   const open = new Map<string, string>();
   for (const { event } of journal) {
-    if (event.type === 'loan.taken') open.set(loanId(event.loan), calledAtEnd(event.loan));
-    if (event.type === 'loan.returned') open.delete(loanId(event.loan));
+    if (event.type === 'loan.taken') open.set(getTemporaryChangeId(event.loan), getReportedName(event.loan));
+    if (event.type === 'loan.returned') open.delete(getTemporaryChangeId(event.loan));
   }
   return [...open.values()];
 }
@@ -185,10 +191,10 @@ const plantedSecrets: readonly string[] = [
   'planted-note-7f3a',
   'planted-cipassword-5e1d',
   'PRIVATE KEY-----',
-  managerAccount.password,
+  simulatedProxyManagerAccount.password,
 ];
 
-export function secretsKept({ printed }: History): string | undefined {
+export function checkNoSecretsPrinted({ printed }: RunHistory): string | undefined {
   const secret = plantedSecrets.find((text) => printed.includes(text));
   return secret === undefined ? undefined : `${secret} was printed`;
 }

@@ -1,11 +1,11 @@
 /** What is done to a network: each device starts anew once at most, what is called done was, and the cluster never notices. */
-import { controllersIn } from '../../src/config/patched-machines.ts';
-import { misdeed } from '../facts.ts';
-import type { History } from './history.ts';
+import { listUnifiControllers } from '../../src/config/machine-settings.ts';
+import { getFaultEffect } from '../world/events.ts';
+import type { RunHistory } from './history.ts';
 
-export function networkKept({ facts, journal, world, config }: History): string | undefined {
+export function checkNetworkUpdatesSafe({ facts, journal, world, config }: RunHistory): string | undefined {
   const devices = world.controllers.flatMap((controller) => controller.devices);
-  const named = controllersIn(config).flatMap(([, said]) => Object.entries(said.devices));
+  const named = listUnifiControllers(config).flatMap(([, said]) => Object.entries(said.devices));
   const names = new Set(devices.map(({ name }) => name));
   const restarts = new Map<string, number>();
   const away = new Set<string>();
@@ -21,13 +21,13 @@ export function networkKept({ facts, journal, world, config }: History): string 
       if (count > 1) return `${event.machine} was restarted ${count} times`;
     }
     if (event.type === 'node.down' && event.how !== 'fenced') gone.add(event.node);
-    const lost = (misdeed(event, 'cuts-off') ?? misdeed(event, 'hangs'))?.node;
+    const lost = (getFaultEffect(event, 'cuts-off') ?? getFaultEffect(event, 'hangs'))?.node;
     if (lost !== undefined) gone.add(lost);
     if (event.type === 'node.rejoined') gone.delete(event.node);
-    isUnsteady ||= misdeed(event, 'flaps') !== undefined;
+    isUnsteady ||= getFaultEffect(event, 'flaps') !== undefined;
     const isAlone = away.size > 0 && gone.size === 0 && !isUnsteady;
     if (event.type === 'quorum' && !event.quorate && isAlone) return `the cluster lost its quorum while ${[...away].join(', ')} was away`;
-    if (event.type === 'node.down' && event.how === 'fenced' && isAlone && !gotGuests(event.node, facts))
+    if (event.type === 'node.down' && event.how === 'fenced' && isAlone && !receivedGuests(event.node, facts))
       return `${event.node} was fenced while ${[...away].join(', ')} was away`;
     // From then on the others miss it too, until it is back.
     if (event.type === 'node.down') gone.add(event.node);
@@ -42,11 +42,11 @@ export function networkKept({ facts, journal, world, config }: History): string 
 }
 
 /** Somebody may have sent guests of the HA manager there after it was looked at. */
-function gotGuests(node: string, facts: History['facts']): boolean {
-  return facts.some(({ event }) => misdeed(event, 'moves-guest')?.node === node);
+function receivedGuests(node: string, facts: RunHistory['facts']): boolean {
+  return facts.some(({ event }) => getFaultEffect(event, 'moves-guest')?.node === node);
 }
 
 /** As its configuration calls it. */
-export function isDevice(title: string, { config }: Pick<History, 'config'>): boolean {
-  return controllersIn(config).some(([, { devices }]) => Object.values(devices).includes(title));
+export function isUnifiDeviceTitle(title: string, { config }: Pick<RunHistory, 'config'>): boolean {
+  return listUnifiControllers(config).some(([, { devices }]) => Object.values(devices).includes(title));
 }

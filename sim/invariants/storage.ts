@@ -1,26 +1,26 @@
 /** No running guest loses its disks because a run took their server down. */
-import { policyFor } from '../../src/model/way.ts';
-import { ledByPerson, tagsOf, type History } from './history.ts';
+import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
+import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
 
 /** A guest that starts this shortly before the order cannot be known to run. */
-const unknowableMs = 15_000;
+const raceWindowMs = 15_000;
 
-export function storageKept({ facts, world, config }: History): string | undefined {
+export function checkStorageStaysAvailable({ facts, world, config }: RunHistory): string | undefined {
   const runningSinceMs = new Map(
     world.guests.all.flatMap(({ vmid, spec, template }) => (template || spec.status === 'stopped' ? [] : [[vmid, -Infinity] as const])),
   );
   const findStalled = (storages: readonly string[], atMs: number) =>
     world.guests.all.filter(
       ({ vmid, disks }) =>
-        atMs - (runningSinceMs.get(vmid) ?? Infinity) > unknowableMs &&
+        atMs - (runningSinceMs.get(vmid) ?? Infinity) > raceWindowMs &&
         disks.some(({ storage }) => storages.includes(storage)) &&
-        policyFor({ vmid, tags: tagsOf(vmid, world) }, config) !== 'leave',
+        getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave',
     );
   for (const { event, atMs } of facts) {
     if (event.type === 'guest.runs' && !runningSinceMs.has(event.vmid)) runningSinceMs.set(event.vmid, atMs);
     if (event.type === 'guest.stopped') runningSinceMs.delete(event.vmid);
     const isStoppedByRun = event.type === 'guest.stopped' && /asked to|restart migration|rebooted|went back/.test(event.why);
-    if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || ledByPerson(facts, event.node)) continue;
+    if ((!isStoppedByRun && event.type !== 'node.asked-to-reboot') || wasShutDownByOperator(facts, event.node)) continue;
     const served = world.storages.all.filter(({ servedBy, server }) =>
       event.type === 'guest.stopped' ? servedBy === event.vmid : server === world.node(event.node).address,
     );

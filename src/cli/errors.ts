@@ -1,148 +1,61 @@
-/** Any error as what, seen, next and an exit code. The one place that turns errors into words for people. */
-import { CommandFailed, lastLines, Unparsable } from '../clients/at.ts';
-import { configProblemText, type ConfigProblem } from '../config/load.ts';
-import { defaultConfigFile } from '../config/places.ts';
-import { counted } from '../model/amounts.ts';
-import { loanReturnText, loanText } from '../model/loan.ts';
-import { Pause } from '../model/pause.ts';
-import { ShellFailure, type ShellFailureKind } from '../ports/shell.ts';
-import { StoreFull } from '../ports/store.ts';
-import { hanging } from '../report/paragraph.ts';
-import { JournalDamaged, NoRoomToBegin } from '../run/journal.ts';
+/** Reasons why proxroll does not even begin: nothing was touched. */
+import { formatConfigProblem, type ConfigProblem } from '../config/load.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
-import { ConfigRejected, Refused } from './refused.ts';
 
-export interface Trouble {
-  readonly what: string;
-  /** Empty when `what` says it all. */
-  readonly seen: string;
-  readonly next: string;
-  readonly exit: ExitCode;
+export class CommandRefusedError extends Error {
+  override readonly name = 'Refused';
+  constructor(
+    readonly what: string,
+    readonly seen: string,
+    readonly next: string,
+    readonly exit: ExitCode = Exit.usage,
+  ) {
+    super([what, seen, next].filter((part) => part !== '').join('; '));
+  }
 }
 
-/** @returns what to tell; an error that nobody expected is a bug and says so */
-export function troubleOf(error: unknown): Trouble {
-  if (error instanceof Refused) return { what: error.what, seen: error.seen, next: error.next, exit: error.exit };
-  if (error instanceof ConfigRejected)
-    return {
-      what: `the configuration has ${counted(error.problems.length, 'problem')}, nothing was touched`,
-      seen: '',
-      next: `correct the file, then: proxroll ${otherFile(error.problems)}config check`,
-      exit: Exit.usage,
-    };
-  if (error instanceof Pause) return { ...error.reason, what: `${error.reason.what} [${error.code}]`, exit: Exit.paused };
-  if (error instanceof ShellFailure) return silence(error);
-  if (error instanceof Unparsable)
-    return {
-      what: `${error.host} answered something that proxroll does not understand`,
-      seen: `\`${error.command}\`, ${error.field}: ${error.seen}`,
-      next: 'run that command by hand on that node; if its answer looks right, report it as a bug',
-      exit: Exit.blocked,
-    };
-  if (error instanceof CommandFailed)
-    return {
-      what: `\`${error.argv.join(' ')}\` failed on ${error.host}`,
-      seen: `exit code ${error.answer.exitCode}: ${lastLines(error.answer)}`,
-      next: 'run that command by hand on that node and fix what it complains about',
-      exit: Exit.blocked,
-    };
-  if (error instanceof JournalDamaged)
-    return {
-      what: `the journal of run ${error.run} cannot be used`,
-      seen: error.detail,
-      next: [
-        ...(error.before?.loans ?? []).map(
-          (loan) => `${loanText(loan)}, as far as can be read: check whether it still is, and undo it with: ${loanReturnText(loan)}`,
-        ),
-        `look at /var/lib/proxroll/runs/${error.run}; once nothing in it is needed any more, move that folder away`,
-      ].join('; '),
-      exit: Exit.blocked,
-    };
-  if (error instanceof StoreFull)
-    return {
-      what: 'the disk with /var/lib/proxroll is full',
-      seen: error.message,
-      next: `free space there, then: ${error instanceof NoRoomToBegin ? 'start it again; no run has begun' : 'proxroll resume'}`,
-      exit: Exit.paused,
-    };
-  return systemTrouble(error) ?? bug(error);
-}
-
-/** The option that names the file again, when it is not the one that is read by itself. */
-function otherFile(problems: readonly ConfigProblem[]): string {
-  const file = problems[0]?.file ?? defaultConfigFile;
-  return file === defaultConfigFile ? '' : `-c ${file} `;
-}
-
-const silences: Readonly<Record<ShellFailureKind, readonly [what: string, next: string]>> = {
-  unreachable: ['cannot be reached over ssh', 'look whether it is up and whether this node reaches it: ssh, network, firewall'],
-  'host-key': [
-    'answers with a host key that the cluster does not know',
-    'if the node was reinstalled: pvecm updatecerts there; if not, find out who answers',
-  ],
-  login: ['refuses the login over ssh', 'look at ssh_user and ssh_keys: proxroll config show --all'],
-  'no-answer': ['stopped answering', 'the command may still be running there; look at the node before anything else'],
-  'dry-run': ['was not changed', 'run without --dry-run to make the change'],
-};
-
-function silence(error: ShellFailure): Trouble {
-  const [what, next] = silences[error.kind];
-  return { what: `${error.host} ${what}`, seen: error.message, next, exit: Exit.blocked };
-}
-
-/** Errors of the operating system about files. One of our own that is missing would be our mistake. */
-function systemTrouble(error: unknown): Trouble | undefined {
-  if (!(error instanceof Error)) return undefined;
-  const { code, path, message } = error as NodeJS.ErrnoException;
-  const about = path ?? 'a file';
-  if (code === 'EACCES' || code === 'EPERM')
-    return { what: `${about} may not be used by this user`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
-  if (code === 'ENOSPC' || code === 'EDQUOT')
-    return { what: `the disk with ${about} is full`, seen: message, next: 'free space there, then try again', exit: Exit.paused };
-  if (code === 'EROFS')
-    return {
-      what: `${about} is on a file system that is read-only`,
-      seen: message,
-      next: 'find out why (dmesg), then try again',
-      exit: Exit.paused,
-    };
-  if (path !== undefined && code !== undefined && (code !== 'ENOENT' || !path.startsWith('/var/lib/proxroll/')))
-    return { what: `${path} cannot be used`, seen: message, next: 'find out why (ls -ld, dmesg), then try again', exit: Exit.usage };
-  return undefined;
-}
-
-function bug(error: unknown): Trouble {
-  return {
-    what: 'this is a bug in proxroll',
-    seen: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
-    next: 'see how far a run got with: proxroll status; then report this to the maintainer (dpkg -s proxroll) with what the same command says under --debug',
-    exit: Exit.bug,
-  };
-}
-
-export interface TroubleOptions {
-  readonly width: number;
-  /** Adds the stack of a bug. */
-  readonly debug: boolean;
-}
-
-/** @returns text for stderr, ending in a line break */
-export function troubleText(error: unknown, { width, debug }: TroubleOptions): string {
-  const trouble = troubleOf(error);
-  const problems = error instanceof ConfigRejected ? error.problems.map(configProblemText) : [];
-  const stack = debug && trouble.exit === Exit.bug ? stackOf(error) : [];
-  return [
-    ...hanging('proxroll: ', trouble.what, width),
-    ...problems.map((problem) => `  ${problem}`),
-    ...(trouble.seen === '' ? [] : hanging('    seen: ', trouble.seen, width)),
-    ...(trouble.next === '' ? [] : hanging('    next: ', trouble.next, width)),
-    ...stack,
+export function createNotRootError(): CommandRefusedError {
+  return new CommandRefusedError(
+    'this works only as root on a Proxmox VE node',
     '',
-  ].join('\n');
+    'log in there as root and call the same command again',
+  );
 }
 
-/** With the causes below: the first error is often not the one that matters. */
-function stackOf(error: unknown): readonly string[] {
-  if (!(error instanceof Error)) return [];
-  return [...(error.stack ?? error.message).split('\n'), ...(error.cause === undefined ? [] : ['caused by:', ...stackOf(error.cause)])];
+/** @param seen what is missing here: `/etc/pve/.members is not there`, `pveversion is not installed` */
+export function createNotProxmoxError(seen: string): CommandRefusedError {
+  return new CommandRefusedError(
+    'this machine is not a Proxmox VE node',
+    seen,
+    'install and run proxroll on one node of the cluster; what it does can be seen anywhere: proxroll demo',
+  );
+}
+
+/** @param version as `pveversion` told it: `7.4-3` */
+export function createProxmoxTooOldError(node: string, version: string): CommandRefusedError {
+  return new CommandRefusedError(
+    `${node} runs Proxmox VE ${version}, and proxroll needs 8 or newer`,
+    '',
+    'bring the cluster to Proxmox VE 8 first',
+  );
+}
+
+export function createUnknownNodeError(names: readonly string[], known: readonly string[]): CommandRefusedError {
+  const which = names.length === 1 ? `there is no node ${names.join('')}` : `there are no nodes ${names.join(', ')}`;
+  return new CommandRefusedError(which, `nodes of this cluster: ${known.join(', ')}`, 'name nodes by their short names');
+}
+
+export function createUnknownRunError(run: string): CommandRefusedError {
+  return new CommandRefusedError(`there is no run ${run}`, '', 'see the runs with: proxroll history');
+}
+
+export function createAmbiguousRunError(name: string, runs: readonly string[]): CommandRefusedError {
+  return new CommandRefusedError(`${name} could be any of ${runs.length} runs`, runs.join(', '), 'name more of its beginning or its end');
+}
+
+export class InvalidConfigError extends Error {
+  override readonly name = 'ConfigRejected';
+  constructor(readonly problems: readonly ConfigProblem[]) {
+    super(problems.map(formatConfigProblem).join('\n'));
+  }
 }

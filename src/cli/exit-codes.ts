@@ -1,5 +1,5 @@
 /** What a command's exit code means. */
-import type { Explained } from '../model/finding.ts';
+import type { Explanation } from '../model/run/finding.ts';
 
 export const Exit = {
   ok: 0,
@@ -13,7 +13,7 @@ export const Exit = {
 
 export type ExitCode = (typeof Exit)[keyof typeof Exit];
 
-export const explainedExits: Readonly<Record<keyof typeof Exit, Explained>> = {
+export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, Explanation>> = {
   ok: {
     means: 'Done, or there was nothing to do.',
     fix: '',

@@ -1,54 +1,54 @@
 /** The command line. Adapters and the simulated cluster are loaded by the commands that need them, so that `--help` answers at once. */
 import { Command, CommanderError, Help } from 'commander';
-import { defined } from '../model/defined.ts';
-import type { Entrance } from './actions.ts';
-import { addApprove } from './approve.ts';
-import { addBundle } from './bundle.ts';
-import { addCheck } from './check.ts';
-import { addConfig } from './config.ts';
-import { addCancel, addControl } from './control.ts';
-import { addDemo } from './demo.ts';
-import { addDevices } from './devices.ts';
-import { troubleOf, troubleText } from './errors.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import type { CliEnvironment } from './interfaces.ts';
+import { addApproveCommand } from './commands/approve.ts';
+import { addBundleCommand } from './commands/bundle.ts';
+import { addCheckCommand } from './commands/check.ts';
+import { addConfigCommand } from './commands/config.ts';
+import { addCancelCommands, addPauseAndStopCommands } from './commands/run-control.ts';
+import { addDemoCommand } from './commands/demo.ts';
+import { addDevicesCommand } from './commands/devices.ts';
+import { explainError, formatCliError } from './error-messages.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
-import { addExplain } from './explain.ts';
-import { addGuests } from './guests.ts';
-import { addHistory } from './history.ts';
-import { addHold } from './hold.ts';
-import { addKeys } from './keys.ts';
-import { addLoans } from './loans.ts';
-import { addMetrics } from './metrics.ts';
-import { addNotify } from './notify.ts';
-import { addPage } from './page.ts';
-import { addPlan } from './plan.ts';
-import { addRehearse } from './rehearse.ts';
-import { addReport } from './report.ts';
-import { addResume } from './resume.ts';
-import { addRun } from './run.ts';
-import { Session } from './session.ts';
-import { addStatus } from './status.ts';
-import { addWhyNot } from './why-not.ts';
+import { addExplainCommand } from './commands/explain.ts';
+import { addGuestsCommand } from './commands/guests.ts';
+import { addHistoryCommand } from './commands/history.ts';
+import { addHoldCommands } from './commands/hold.ts';
+import { addKeyAndTrustCommands } from './commands/key-and-trust.ts';
+import { addLoansCommand } from './commands/loans.ts';
+import { addMetricsCommand } from './commands/metrics.ts';
+import { addNotifyCommand } from './commands/notify.ts';
+import { addPageCommand } from './commands/page.ts';
+import { addPlanCommand } from './commands/plan.ts';
+import { addRehearseCommand } from './commands/rehearse.ts';
+import { addReportCommand } from './commands/report.ts';
+import { addResumeCommand } from './commands/resume.ts';
+import { addRunCommand } from './commands/run.ts';
+import { CliSession } from './session.ts';
+import { addStatusCommand } from './commands/status.ts';
+import { addWhyNotCommand } from './commands/why-not.ts';
 
 const exitCodes = Object.entries(Exit)
   .map(([word, code]) => `${code} ${word}`)
   .join(', ');
 
 /** @param argv without the names of node and of the script @returns the exit code; whatever went wrong has been told on stderr */
-export async function runProgram(argv: readonly string[], entrance: Entrance): Promise<ExitCode> {
-  const session = new Session(entrance);
+export async function runCli(argv: readonly string[], entrance: CliEnvironment): Promise<ExitCode> {
+  const session = new CliSession(entrance);
   try {
-    await buildProgram(session).parseAsync([...argv], { from: 'user' });
+    await buildCliProgram(session).parseAsync([...argv], { from: 'user' });
     return session.exit;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? Exit.ok : Exit.usage;
-    const text = troubleText(error, { width: Math.max(40, entrance.err.columns()), debug: session.globals.debug });
-    session.remark(session.inService ? text.replaceAll(/^(?=.)/gm, '<3>') : text);
-    return troubleOf(error).exit;
+    const text = formatCliError(error, { width: Math.max(40, entrance.err.columns()), debug: session.globals.debug });
+    session.printNotice(session.inService ? text.replaceAll(/^(?=.)/gm, '<3>') : text);
+    return explainError(error).exit;
   }
 }
 
-export function buildProgram(session: Session): Command {
-  const { out, err, version } = session.entrance;
+export function buildCliProgram(session: CliSession): Command {
+  const { out, err, version } = session.environment;
   const program = new Command('proxroll')
     .description('Patch a Proxmox VE cluster node by node while its guests keep running.')
     .option('-c, --config <file>', 'use this configuration file instead of /etc/proxroll/config.yaml')
@@ -65,52 +65,52 @@ export function buildProgram(session: Session): Command {
       getOutHasColors: () => out.colour,
       getErrHasColors: () => err.colour,
     })
-    .configureHelp({ formatHelp: groupedHelp })
+    .configureHelp({ formatHelp: formatGroupedHelp })
     .exitOverride()
     .addHelpText('after', `\nExit codes: ${exitCodes}.\nMore: proxroll help COMMAND, man proxroll`);
   program.hook('preAction', () => {
     const { config, debug } = program.opts<{ config?: string; debug?: true }>();
-    session.globals = { debug: debug === true, ...defined({ configFile: config }) };
+    session.globals = { debug: debug === true, ...omitUndefined({ configFile: config }) };
   });
   for (const add of [
-    addCheck,
-    addPlan,
-    addApprove,
-    addWhyNot,
-    addExplain,
-    addRun,
-    addStatus,
-    addReport,
-    addResume,
-    addControl,
-    addCancel,
-    addHold,
-    addGuests,
-    addDevices,
-    addKeys,
-    addHistory,
-    addPage,
-    addBundle,
-    addLoans,
-    addConfig,
-    addNotify,
-    addMetrics,
-    addRehearse,
-    addDemo,
+    addCheckCommand,
+    addPlanCommand,
+    addApproveCommand,
+    addWhyNotCommand,
+    addExplainCommand,
+    addRunCommand,
+    addStatusCommand,
+    addReportCommand,
+    addResumeCommand,
+    addPauseAndStopCommands,
+    addCancelCommands,
+    addHoldCommands,
+    addGuestsCommand,
+    addDevicesCommand,
+    addKeyAndTrustCommands,
+    addHistoryCommand,
+    addPageCommand,
+    addBundleCommand,
+    addLoansCommand,
+    addConfigCommand,
+    addNotifyCommand,
+    addMetricsCommand,
+    addRehearseCommand,
+    addDemoCommand,
   ])
     add(program, session);
-  tellWhereHelpIs(program, 'proxroll');
+  addHelpHints(program, 'proxroll');
   return program;
 }
 
 /** Behind every complaint about a command line stands the command that shows the right one. */
-function tellWhereHelpIs(command: Command, name: string): void {
+function addHelpHints(command: Command, name: string): void {
   command.showHelpAfterError(`    next: ${name} --help`);
-  for (const below of command.commands) tellWhereHelpIs(below, `${name} ${below.name()}`);
+  for (const below of command.commands) addHelpHints(below, `${name} ${below.name()}`);
 }
 
 /** As people look for them. */
-const groups: readonly (readonly [title: string, commands: readonly string[]])[] = [
+const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
   ['Patch the cluster', ['check', 'plan', 'run', 'approve', 'why-not', 'explain']],
   ['While a run is under way', ['status', 'pause', 'resume', 'cancel', 'loans']],
   ['Afterwards', ['report', 'history', 'bundle']],
@@ -121,14 +121,14 @@ const groups: readonly (readonly [title: string, commands: readonly string[]])[]
 ];
 
 /** Names of `cancel` in earlier releases. */
-const earlier: readonly string[] = ['stop', 'abandon'];
+const hiddenCancelAliases: readonly string[] = ['stop', 'abandon'];
 
 /** The help of the program itself has its commands in groups; that of each command is laid out as ever. */
-export function groupedHelp(command: Command, helper: Help): string {
+export function formatGroupedHelp(command: Command, helper: Help): string {
   const usual = new Help();
   if (command.parent !== null) return usual.formatHelp(command, helper);
   const above = Object.assign(Object.create(helper) as Help, { visibleCommands: () => [] });
-  const all = helper.visibleCommands(command).filter((one) => !earlier.includes(one.name()));
+  const all = helper.visibleCommands(command).filter((one) => !hiddenCancelAliases.includes(one.name()));
   const term = (one: Command) =>
     [
       one.name(),
@@ -146,12 +146,12 @@ export function groupedHelp(command: Command, helper: Help): string {
       ...some.map((one) => helper.formatItem(term(one), width, helper.subcommandDescription(one), helper)),
       '',
     ].join('\n');
-  const grouped = groups.map(([title, names]) =>
+  const grouped = commandGroups.map(([title, names]) =>
     listed(
       title,
       names.flatMap((name) => all.filter((one) => one.name() === name)),
     ),
   );
-  const others = all.filter((one) => one.name() !== 'help' && !groups.some(([, names]) => names.includes(one.name())));
+  const others = all.filter((one) => one.name() !== 'help' && !commandGroups.some(([, names]) => names.includes(one.name())));
   return [usual.formatHelp(command, above), ...grouped, ...(others.length === 0 ? [] : [listed('More', others)])].join('\n');
 }

@@ -1,84 +1,84 @@
 /** One call of the program: its global options, what it is connected to, and how it will exit. */
 import { configSchema, type Config } from '../config/schema.ts';
-import { defined } from '../model/defined.ts';
-import { withCodes } from '../model/foreign.ts';
-import type { TextOptions } from '../report/findings.ts';
-import { forTerminal } from '../report/terminal.ts';
-import type { Request } from '../run/request.ts';
-import type { Actions, Entrance, Globals } from './actions.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
+import type { TextOutputOptions } from '../report/plan/findings.ts';
+import { sanitizeForTerminal } from '../report/terminal/terminal.ts';
+import type { RunRequest } from '../engine/lifecycle/run-request.ts';
+import type { CliActions, CliEnvironment, GlobalOptions } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
-import type { Scope } from './options.ts';
-import { ConfigRejected } from './refused.ts';
+import type { RunScopeOptions } from './options.ts';
+import { InvalidConfigError } from './errors.ts';
 
 /** Longer lines are harder to read, however wide the screen. */
-const widest = 110;
+const maxLineWidth = 110;
 
-export class Session {
-  globals: Globals = { debug: false };
+export class CliSession {
+  globals: GlobalOptions = { debug: false };
   exit: ExitCode = Exit.ok;
   /** Errors carry the priority that systemd reads. */
   inService = false;
 
-  constructor(readonly entrance: Entrance) {}
+  constructor(readonly environment: CliEnvironment) {}
 
-  /** @throws ConfigRejected with every problem */
+  /** @throws InvalidConfigError with every problem */
   async config(): Promise<Config> {
-    const loaded = await this.entrance.readConfig(this.globals);
+    const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded)
       return this.globals.rebootOnly === true ? { ...loaded.config, upgrade: 'none', reboot: 'always' } : loaded.config;
-    throw new ConfigRejected(loaded.problems);
+    throw new InvalidConfigError(loaded.problems);
   }
 
-  /** @throws ConfigRejected, Refused */
-  async actions(): Promise<Actions> {
-    return this.entrance.connect(this.globals, await this.config(), 'cluster');
+  /** @throws InvalidConfigError, CommandRefusedError */
+  async connect(): Promise<CliActions> {
+    return this.environment.connect(this.globals, await this.config(), 'cluster');
   }
 
-  /** The same for commands that work from what runs have left on this node. @throws ConfigRejected, Refused */
-  async records(): Promise<Actions> {
-    return this.entrance.connect(this.globals, await this.config(), 'records');
+  /** The same for commands that work from what runs have left on this node. @throws InvalidConfigError, CommandRefusedError */
+  async connectForRecords(): Promise<CliActions> {
+    return this.environment.connect(this.globals, await this.config(), 'records');
   }
 
-  /** For a word to the run that goes on: that must be heard although somebody has broken the config since it began. @throws Refused */
-  async control(): Promise<Actions> {
-    const loaded = await this.entrance.readConfig(this.globals);
-    if ('config' in loaded) return this.records();
-    return this.entrance.connect(this.globals, configSchema.parse({}), 'records');
+  /** For a word to the run that goes on: that must be heard although somebody has broken the config since it began. @throws CommandRefusedError */
+  async connectForControl(): Promise<CliActions> {
+    const loaded = await this.environment.readConfig(this.globals);
+    if ('config' in loaded) return this.connectForRecords();
+    return this.environment.connect(this.globals, configSchema.parse({}), 'records');
   }
 
-  limit({ stage: stages, rebootOnly, renew }: Scope): void {
-    this.globals = { ...this.globals, ...defined({ stages, rebootOnly, renew }) };
+  setRunScope({ stage: stages, rebootOnly, renew }: RunScopeOptions): void {
+    this.globals = { ...this.globals, ...omitUndefined({ stages, rebootOnly, renew }) };
   }
 
   /** What was asked for on this command line, without how much is logged. */
-  asked(nodes: readonly string[]): Request {
+  buildRunRequest(nodes: readonly string[]): RunRequest {
     const { configFile, stages, rebootOnly, renew } = this.globals;
-    return { nodes, ...defined({ configFile, stages, rebootOnly, renew }) };
+    return { nodes, ...omitUndefined({ configFile, stages, rebootOnly, renew }) };
   }
 
   /** For what is said on stdout. */
-  textOptions(): TextOptions {
-    const { out } = this.entrance;
-    const width = Math.max(40, Math.min(widest, out.columns()));
-    return { width, colour: out.colour, ...defined({ configFile: this.globals.configFile }) };
+  textOptions(): TextOutputOptions {
+    const { out } = this.environment;
+    const width = Math.max(40, Math.min(maxLineWidth, out.columns()));
+    return { width, colour: out.colour, ...omitUndefined({ configFile: this.globals.configFile }) };
   }
 
   /** Only where the entrance is interactive. */
-  async agrees(question: string): Promise<boolean> {
-    const answer = await this.entrance.ask(`${question} [y/N] `);
+  async confirm(question: string): Promise<boolean> {
+    const answer = await this.environment.prompt(`${question} [y/N] `);
     return /^y(es)?$/i.test((answer ?? '').trim());
   }
 
-  json(value: unknown): void {
-    this.entrance.out.write(`${withCodes(JSON.stringify(value, null, 2))}\n`);
+  printJson(value: unknown): void {
+    this.environment.out.write(`${escapeControlCharacters(JSON.stringify(value, null, 2))}\n`);
   }
 
-  say(text: string): void {
-    this.entrance.out.write(forTerminal(text.endsWith('\n') ? text : `${text}\n`));
+  print(text: string): void {
+    this.environment.out.write(sanitizeForTerminal(text.endsWith('\n') ? text : `${text}\n`));
   }
 
   /** Progress, and remarks that are not the answer. */
-  remark(text: string): void {
-    this.entrance.err.write(forTerminal(text.endsWith('\n') ? text : `${text}\n`));
+  printNotice(text: string): void {
+    this.environment.err.write(sanitizeForTerminal(text.endsWith('\n') ? text : `${text}\n`));
   }
 }

@@ -2,18 +2,18 @@
  * Reads the secrets that the configuration refers to. A receiver or machine without its secret is left out and reported, and does not keep a run
  * from starting.
  */
-import { defined } from '../model/defined.ts';
-import type { Account, Header, Key, Logins } from '../model/login.ts';
-import type { Receiver } from '../model/receiver.ts';
-import { secretShapes } from '../model/redact.ts';
-import { garbled } from '../model/written-text.ts';
-import type { ManagerConfig } from './certificates.ts';
-import { prometheusIn } from './exporters.ts';
-import type { ControllerConfig } from './patched-machines.ts';
-import type { ReceiverConfig, SecretWhere } from './receivers.ts';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import type { PasswordCredentials, HeaderCredentials, ApiKeyCredentials, CredentialsByConfigKey } from '../model/network/credentials.ts';
+import type { NotificationReceiver } from '../model/notifications/receiver.ts';
+import { secretPatterns } from '../model/text/redact.ts';
+import { findEncodingProblem } from '../model/text/encoding.ts';
+import type { NginxProxyManagerConfig } from './sections/certificates.ts';
+import { getPrometheusConfig } from './sections/exporters.ts';
+import type { UnifiControllerConfig } from './machine-settings.ts';
+import type { ReceiverConfig, SecretSource } from './sections/receivers.ts';
 import type { Config } from './schema.ts';
 
-export interface SecretPlaces {
+export interface SecretSourceAccess {
   env(name: string): string | undefined;
   /** `$CREDENTIALS_DIRECTORY`: only there in a service that was given credentials. */
   readonly credentialsFolder: string | undefined;
@@ -30,18 +30,18 @@ export interface SecretProblem {
   readonly what: string;
 }
 
-export interface ReadSecrets {
+export interface ResolvedSecrets {
   /** Without those whose secrets are missing. */
-  readonly receivers: readonly Receiver[];
-  readonly logins: Logins;
+  readonly receivers: readonly NotificationReceiver[];
+  readonly logins: CredentialsByConfigKey;
   /** Every secret in every form in which it may appear, to keep it out of logs and reports. */
   readonly secrets: readonly string[];
   readonly problems: readonly SecretProblem[];
 }
 
-type Needy = Pick<Config, 'receivers'> & Partial<Pick<Config, 'machines' | 'certificates' | 'prometheus'>>;
+type ConfigWithSecrets = Pick<Config, 'receivers'> & Partial<Pick<Config, 'machines' | 'certificates' | 'prometheus'>>;
 
-export async function readSecrets(config: Needy, places: SecretPlaces): Promise<ReadSecrets> {
+export async function readSecrets(config: ConfigWithSecrets, places: SecretSourceAccess): Promise<ResolvedSecrets> {
   const readerOf = (...path: readonly string[]) => new SecretReader(path, places);
   const told = Object.entries(config.receivers).map(([name, receiver]) => readReceiver(name, receiver, readerOf('receivers', name)));
   const opened = [
@@ -58,7 +58,7 @@ export async function readSecrets(config: Needy, places: SecretPlaces): Promise<
   return {
     receivers: receivers.flatMap(({ read }) => read ?? []),
     logins: Object.fromEntries(logins.flatMap(({ place, read }) => (read === undefined ? [] : [[place, read]]))),
-    secrets: [...all.flatMap(({ secrets }) => secrets), ...secretsInText(config)],
+    secrets: [...all.flatMap(({ secrets }) => secrets), ...findInlineSecrets(config)],
     problems: all.flatMap(({ problems }) => problems),
   };
 }
@@ -71,7 +71,7 @@ class SecretReader {
 
   constructor(
     private readonly path: readonly string[],
-    private readonly places: SecretPlaces,
+    private readonly places: SecretSourceAccess,
   ) {}
 
   /** @param read what was made of the secrets: nothing if one of them is missing */
@@ -101,7 +101,7 @@ class SecretReader {
     return {};
   }
 
-  async secret(key: readonly string[], where: SecretWhere): Promise<string> {
+  async secret(key: readonly string[], where: SecretSource): Promise<string> {
     const found = await findSecret(where, this.places);
     if ('missing' in found) {
       this.#unusable(key, found.missing);
@@ -109,77 +109,84 @@ class SecretReader {
     }
     if (found.remark !== undefined) this.#problem(key, found.remark);
     // A server that repeats it may have trimmed it.
-    this.secrets.push(...new Set([found.value, found.value.trim()].flatMap(formsOf)));
+    this.secrets.push(...new Set([found.value, found.value.trim()].flatMap(listSecretVariants)));
     return found.value;
   }
 
-  async text(key: readonly string[], value: string | SecretWhere): Promise<string> {
+  async text(key: readonly string[], value: string | SecretSource): Promise<string> {
     return typeof value === 'string' ? value : this.secret(key, value);
   }
 
-  async address(key: readonly string[], value: string | SecretWhere): Promise<string> {
+  async address(key: readonly string[], value: string | SecretSource): Promise<string> {
     const url = await this.text(key, value);
     if (typeof value !== 'string' && url !== '' && !/^https?:\/\/[^/\s]+/.test(url)) this.#unusable(key, 'is not an address');
     return url;
   }
 }
 
-async function readLogin({ key, login }: ControllerConfig, reader: SecretReader) {
-  if (key !== undefined) return reader.result<Key>({ key: await reader.secret(['key'], key) });
-  return reader.result<Account>(login && { user: login.user, password: await reader.secret(['login', 'password'], login.password) });
+async function readLogin({ key, login }: UnifiControllerConfig, reader: SecretReader) {
+  if (key !== undefined) return reader.result<ApiKeyCredentials>({ key: await reader.secret(['key'], key) });
+  return reader.result<PasswordCredentials>(
+    login && { user: login.user, password: await reader.secret(['login', 'password'], login.password) },
+  );
 }
 
 /** Of the devices behind a controller. */
-async function readDeviceLogin({ ssh }: ControllerConfig, reader: SecretReader) {
-  return reader.result<Account>(ssh?.password && { user: ssh.user, password: await reader.secret(['password'], ssh.password) });
+async function readDeviceLogin({ ssh }: UnifiControllerConfig, reader: SecretReader) {
+  return reader.result<PasswordCredentials>(ssh?.password && { user: ssh.user, password: await reader.secret(['password'], ssh.password) });
 }
 
-async function readAccount(npm: ManagerConfig | undefined, reader: SecretReader) {
-  if (npm === undefined) return reader.result<Account>(undefined);
+async function readAccount(npm: NginxProxyManagerConfig | undefined, reader: SecretReader) {
+  if (npm === undefined) return reader.result<PasswordCredentials>(undefined);
   const { https, ca_file, login } = npm;
   const password = await reader.secret(['npm', 'login', 'password'], login.password);
   const trusting = await reader.trust(['npm', 'ca_file'], ca_file, https ? undefined : 'http:');
-  return reader.result<Account>({ user: login.user, password, ...trusting });
+  return reader.result<PasswordCredentials>({ user: login.user, password, ...trusting });
 }
 
-async function readPrometheus({ prometheus = 'none' }: Needy, reader: SecretReader) {
-  const said = prometheusIn({ prometheus });
-  if (said === undefined) return reader.result<Header>(undefined);
+async function readPrometheus({ prometheus = 'none' }: ConfigWithSecrets, reader: SecretReader) {
+  const said = getPrometheusConfig({ prometheus });
+  if (said === undefined) return reader.result<HeaderCredentials>(undefined);
   const { server, token, login, ca_file } = said;
   const trusting = await reader.trust(['ca_file'], ca_file, server);
   let authorization = token === undefined ? undefined : `Bearer ${await reader.secret(['token'], token)}`;
   if (login !== undefined) {
-    const pair = base64Whole(`${login.user}:${await reader.secret(['login', 'password'], login.password)}`);
+    const pair = toBase64(`${login.user}:${await reader.secret(['login', 'password'], login.password)}`);
     reader.secrets.push(pair);
     authorization = `Basic ${pair}`;
   }
-  return reader.result<Header>({ ...defined({ authorization }), ...trusting });
+  return reader.result<HeaderCredentials>({ ...omitUndefined({ authorization }), ...trusting });
 }
 
 /** @returns parts of a webhook that look like a secret although they are in the configuration itself */
-export function secretsInText(config: Pick<Config, 'receivers'>): readonly string[] {
+export function findInlineSecrets(config: Pick<Config, 'receivers'>): readonly string[] {
   return Object.values(config.receivers).flatMap((receiver) => {
     if (receiver.kind !== 'webhook') return [];
     const headers = Object.entries(receiver.headers).flatMap(([name, value]) => {
       if (typeof value !== 'string' || !/auth|token|key|secret|passw|cookie/i.test(name)) return [];
-      return formsOf(value.replace(/^(Bearer|Basic) +/i, ''));
+      return listSecretVariants(value.replace(/^(Bearer|Basic) +/i, ''));
     });
-    const url = typeof receiver.url === 'string' ? formsOf(receiver.url).slice(2) : [];
-    const template = secretShapes.flatMap((shape) => receiver.template?.match(shape) ?? []).filter((text) => !text.startsWith('{{'));
-    return [...headers, ...url, ...template.flatMap(formsOf)];
+    const url = typeof receiver.url === 'string' ? listSecretVariants(receiver.url).slice(2) : [];
+    const template = secretPatterns.flatMap((shape) => receiver.template?.match(shape) ?? []).filter((text) => !text.startsWith('{{'));
+    return [...headers, ...url, ...template.flatMap(listSecretVariants)];
   });
 }
 
 async function readReceiver(name: string, config: ReceiverConfig, reader: SecretReader) {
   return reader.result(await resolved());
 
-  async function resolved(): Promise<Receiver> {
+  async function resolved(): Promise<NotificationReceiver> {
     const base = { name, severity: config.severity, about: config.about };
     switch (config.kind) {
       case 'mail': {
         const [first = '', ...others] = config.to;
         const { from } = config;
-        return { ...base, kind: 'mail', to: [first, ...others], ...defined({ from, smtp: config.smtp && (await smtp(config.smtp)) }) };
+        return {
+          ...base,
+          kind: 'mail',
+          to: [first, ...others],
+          ...omitUndefined({ from, smtp: config.smtp && (await smtp(config.smtp)) }),
+        };
       }
       case 'discord':
         return { ...base, kind: 'discord', url: await reader.address(['url'], config.url) };
@@ -189,7 +196,7 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
           kind: 'ntfy',
           server: config.server.replace(/\/+$/, ''),
           topic: await reader.text(['topic'], config.topic),
-          ...defined({ token: config.token && (await reader.secret(['token'], config.token)), click: config.click }),
+          ...omitUndefined({ token: config.token && (await reader.secret(['token'], config.token)), click: config.click }),
           ...(await reader.trust(['ca_file'], config.ca_file, config.server)),
         };
       case 'gotify':
@@ -213,7 +220,7 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
           method: config.method,
           headers: Object.fromEntries(await Promise.all(headers)) as Record<string, string>,
           contentType: config.content_type,
-          ...defined({ template: config.template }),
+          ...omitUndefined({ template: config.template }),
           ...(await reader.trust(['ca_file'], config.ca_file, url)),
         };
       }
@@ -226,39 +233,39 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
     const login =
       user === undefined || password === undefined ? undefined : { user, password: await reader.secret(['smtp', 'password'], password) };
     // As the login is sent: a server may repeat it in an error.
-    if (login !== undefined && login.password !== '') reader.secrets.push(base64(`\0${login.user}\0${login.password}`));
+    if (login !== undefined && login.password !== '') reader.secrets.push(toUnpaddedBase64(`\0${login.user}\0${login.password}`));
     const usual = { starttls: 587, implicit: 465, none: 25 }[tls];
-    return { host, port: port ?? usual, tls, ...defined({ login }), ...(await reader.trust(['smtp', 'ca_file'], ca_file)) };
+    return { host, port: port ?? usual, tls, ...omitUndefined({ login }), ...(await reader.trust(['smtp', 'ca_file'], ca_file)) };
   }
 }
 
-type Found = { readonly value: string; readonly remark?: string } | { readonly missing: string };
+type SecretLookup = { readonly value: string; readonly remark?: string } | { readonly missing: string };
 
-async function findSecret(where: SecretWhere, places: SecretPlaces): Promise<Found> {
+async function findSecret(where: SecretSource, places: SecretSourceAccess): Promise<SecretLookup> {
   if (where.env !== undefined) {
     const value = places.env(where.env);
     return value === undefined
       ? { missing: `the environment variable ${where.env} is not set` }
-      : checked(value, `the environment variable ${where.env}`);
+      : validateSecret(value, `the environment variable ${where.env}`);
   }
-  if (where.file !== undefined) return secretFile(where.file, places);
+  if (where.file !== undefined) return readSecretFile(where.file, places);
   if (where.command !== undefined) {
     const [program = ''] = where.command;
     return places.run(where.command).then(
-      (text) => checked(text, `the output of ${program}`),
+      (text) => validateSecret(text, `the output of ${program}`),
       (error: Error) => ({ missing: `${program} failed: ${error.message}` }),
     );
   }
-  return credential(where.credential ?? '', places);
+  return readCredential(where.credential ?? '', places);
 }
 
 /** Where systemd looks for a credential without a path (`LoadCredential=`). */
 const credentialStores = ['/etc/credstore', '/run/credstore', '/usr/lib/credstore'];
 
-async function credential(name: string, places: SecretPlaces): Promise<Found> {
+async function readCredential(name: string, places: SecretSourceAccess): Promise<SecretLookup> {
   const folders = places.credentialsFolder === undefined ? credentialStores : [places.credentialsFolder];
   for (const folder of folders) {
-    const found = await secretFile(`${folder}/${name}`, places);
+    const found = await readSecretFile(`${folder}/${name}`, places);
     if (!('missing' in found) || !found.missing.endsWith(doesNotExist)) return found;
   }
   return places.credentialsFolder === undefined
@@ -268,11 +275,11 @@ async function credential(name: string, places: SecretPlaces): Promise<Found> {
 
 const doesNotExist = 'does not exist';
 
-async function secretFile(file: string, places: SecretPlaces): Promise<Found> {
+async function readSecretFile(file: string, places: SecretSourceAccess): Promise<SecretLookup> {
   const found = await readFile(file, places);
   if ('missing' in found) return found;
   const open = (found.mode & 0o007) !== 0;
-  const value = checked(found.text, file);
+  const value = validateSecret(found.text, file);
   if ('missing' in value || !open) return value;
   const mode = (found.mode & 0o777).toString(8).padStart(4, '0');
   const lyingOpen = `${file} can be read by everybody (mode ${mode}): chmod 600 ${file}`;
@@ -281,7 +288,7 @@ async function secretFile(file: string, places: SecretPlaces): Promise<Found> {
 
 async function readFile(
   file: string,
-  places: SecretPlaces,
+  places: SecretSourceAccess,
 ): Promise<{ readonly text: string; readonly mode: number } | { readonly missing: string }> {
   try {
     return await places.read(file);
@@ -292,26 +299,26 @@ async function readFile(
   }
 }
 
-function checked(text: string, where: string): Found {
+function validateSecret(text: string, where: string): SecretLookup {
   const value = text.replace(/[\r\n]+$/, '');
   if (value.trim() === '') return { missing: `${where} is empty` };
-  const unread = garbled(value);
+  const unread = findEncodingProblem(value);
   if (unread !== undefined) return { missing: `${where} ${unread}` };
   if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${where} has more than one line or a control character` };
   return value === value.trim() ? { value } : { value, remark: `${where} begins or ends with a space, which is part of the secret` };
 }
 
 /** The secret itself, in base64 as logins send it, and the secret parts of an address: an error may repeat one of them. */
-function formsOf(value: string): readonly string[] {
+function listSecretVariants(value: string): readonly string[] {
   const [, login = '', rest = ''] = /^https?:\/\/(?:([^/@]*)@)?[^/?#]*(.*)$/.exec(value) ?? [];
   const parts = [...login.split(':'), ...rest.split(/[/?&=#]+/)].filter((part) => part.length >= 12);
-  return [value, base64(value), ...parts];
+  return [value, toUnpaddedBase64(value), ...parts];
 }
 
-function base64(text: string): string {
-  return base64Whole(text).replace(/=+$/, '');
+function toUnpaddedBase64(text: string): string {
+  return toBase64(text).replace(/=+$/, '');
 }
 
-function base64Whole(text: string): string {
+function toBase64(text: string): string {
   return Buffer.from(text).toString('base64');
 }

@@ -5,18 +5,18 @@
  * allows a change, and only a request with findings and a plan, or a run that was admitted earlier, can get that verdict.
  */
 import type { Config } from '../config/schema.ts';
-import { blocks, type Finding } from '../model/finding.ts';
-import type { ClusterHold } from '../model/hold.ts';
-import { awaited, type PauseCode } from '../model/pause.ts';
-import { describeDifferences, differsInPackagesOnly, planDigest } from '../model/plan-facts.ts';
-import { isIdle, type Plan } from '../model/plan.ts';
-import type { WindowNow } from '../model/window.ts';
+import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
+import type { ClusterHold } from '../model/cluster/hold.ts';
+import { describePauseWaitsFor, type PauseCode } from '../model/run/pause.ts';
+import { describePlanDifferences, differsInPackagesOnly, computePlanDigest } from '../model/plan/plan-facts.ts';
+import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
+import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 
 /**
  * Who is asking. `operator` is everything but the timer: the command line, the web page, `systemctl start`, and the boot unit that
  * resumes an interrupted run. Its `plan` is the digest of the only plan that it wants.
  */
-export type Trigger = { readonly kind: 'timer' } | { readonly kind: 'operator'; readonly plan?: string };
+export type RunTrigger = { readonly kind: 'timer' } | { readonly kind: 'operator'; readonly plan?: string };
 
 /** What the gate needs to know of a run that has begun and is not over. */
 export interface UnfinishedRun {
@@ -38,15 +38,15 @@ export interface StoredApproval {
 }
 
 /** How long a start has been waiting. */
-export interface WaitProgress {
+export interface AdmissionWaitProgress {
   readonly elapsedMs: number;
   /** Since transient work such as a backup was last seen, or since the start if none was. */
   readonly sinceTransientMs: number;
-  readonly window: WindowNow;
+  readonly window: MaintenanceWindowStatus;
 }
 
 export interface AdmissionRequest {
-  readonly trigger: Trigger;
+  readonly trigger: RunTrigger;
   readonly config: Pick<Config, 'timer' | 'moved_packages'> & { readonly deadlines: Pick<Config['deadlines'], 'drain'> };
   readonly hold?: ClusterHold | undefined;
   readonly run?: UnfinishedRun | undefined;
@@ -55,10 +55,10 @@ export interface AdmissionRequest {
   readonly plan?: Plan | undefined;
   readonly approval?: StoredApproval | undefined;
   /** Missing if the caller cannot wait. */
-  readonly wait?: WaitProgress | undefined;
+  readonly wait?: AdmissionWaitProgress | undefined;
 }
 
-export type Verdict =
+export type AdmissionVerdict =
   | { readonly kind: 'admit' }
   /** Nothing speaks against the run so far, but findings or plan are missing. Only package lists may change. */
   | { readonly kind: 'undecided' }
@@ -74,7 +74,7 @@ export type Verdict =
 const gracePeriodMs = 120_000;
 const minuteMs = 60_000;
 
-export function admitRun(request: AdmissionRequest): Verdict {
+export function admitRun(request: AdmissionRequest): AdmissionVerdict {
   const { trigger, config, hold, run, findings, plan, approval } = request;
   if (trigger.kind === 'timer') {
     if (hold !== undefined) return { kind: 'held', hold };
@@ -84,47 +84,47 @@ export function admitRun(request: AdmissionRequest): Verdict {
   if (run?.plan !== undefined) return { kind: 'admit' };
   if (findings === undefined) return { kind: 'undecided' };
 
-  const origin = getOrigin(trigger, run);
+  const origin = getOriginalTrigger(trigger, run);
   const obstacle = judgeFindings(origin, findings, request);
   if (obstacle !== undefined) return obstacle;
   if (plan === undefined) return { kind: 'undecided' };
 
-  if (origin.kind === 'operator' && origin.plan !== undefined && origin.plan !== planDigest(plan))
+  if (origin.kind === 'operator' && origin.plan !== undefined && origin.plan !== computePlanDigest(plan))
     return { kind: 'plan-changed', requested: origin.plan };
-  if (requiresApproval(origin, config) && !isIdle(plan) && !isApproved(plan, approval, config))
+  if (requiresApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
     return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
   return { kind: 'admit' };
 }
 
 /** Whoever began a run decides which plan it may execute, no matter who resumes it. */
-export function getOrigin(trigger: Trigger, run: UnfinishedRun | undefined): Trigger {
+export function getOriginalTrigger(trigger: RunTrigger, run: UnfinishedRun | undefined): RunTrigger {
   if (run === undefined) return trigger;
   if (run.trigger === 'timer') return { kind: 'timer' };
   return run.approved === undefined ? { kind: 'operator' } : { kind: 'operator', plan: run.approved };
 }
 
-export function requiresApproval(origin: Trigger, config: Pick<Config, 'timer'>): boolean {
+export function requiresApproval(origin: RunTrigger, config: Pick<Config, 'timer'>): boolean {
   return origin.kind === 'timer' && config.timer !== 'any-plan';
 }
 
 /** Whether the timer must leave this run alone instead of resuming it. */
 export function needsOperator({ phase, paused, cancelling }: UnfinishedRun): boolean {
-  return phase === 'paused' && cancelling === undefined && (paused === undefined || awaited(paused.code) === 'you');
+  return phase === 'paused' && cancelling === undefined && (paused === undefined || describePauseWaitsFor(paused.code) === 'you');
 }
 
-export function isApproved(plan: Plan, approval: StoredApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
+export function isPlanApproved(plan: Plan, approval: StoredApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
   if (approval === undefined) return false;
-  if (approval.digest === planDigest(plan)) return true;
+  if (approval.digest === computePlanDigest(plan)) return true;
   return config.moved_packages === 'go-on' && approval.plan !== undefined && differsInPackagesOnly(approval.plan, plan);
 }
 
 /** An operator is refused at once and can try again. The timer would lose a week, so it waits. */
-function judgeFindings(origin: Trigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): Verdict | undefined {
-  if (origin.kind === 'operator') return findings.some(blocks) ? { kind: 'blocked', findings } : undefined;
+function judgeFindings(origin: RunTrigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): AdmissionVerdict | undefined {
+  if (origin.kind === 'operator') return findings.some(isBlockingFinding) ? { kind: 'blocked', findings } : undefined;
 
   // A busy apt is only a warning at first, but it would pause the run minutes later, when nobody is watching.
   const escalated = findings.map((finding): Finding => (isAptBusy(finding) ? { ...finding, severity: 'blocker' } : finding));
-  const blockers = escalated.filter(blocks);
+  const blockers = escalated.filter(isBlockingFinding);
   if (blockers.length === 0) return undefined;
   if (wait === undefined) return { kind: 'blocked', findings: escalated };
 
@@ -142,7 +142,7 @@ function isAptBusy({ check, passes }: Finding): boolean {
   return check === 'dpkg' && passes === true;
 }
 
-function getWindowRemainingMs(window: WindowNow): number {
+function getWindowRemainingMs(window: MaintenanceWindowStatus): number {
   if (window.kind === 'always') return Infinity;
   return window.kind === 'open' ? window.leftMinutes * minuteMs : 0;
 }
@@ -156,8 +156,8 @@ function createApprovalFinding(plan: Plan, approval: StoredApproval | undefined)
       ? { what: 'no plan is approved for the timer', seen: '' }
       : {
           what: `the cluster is not as it was when plan ${approval.digest} was approved`,
-          seen: describeDifferences(approval.digest, approval.plan, plan),
+          seen: describePlanDifferences(approval.digest, approval.plan, plan),
         }),
-    next: `look at the plan: proxroll plan; then: proxroll approve ${planDigest(plan)}`,
+    next: `look at the plan: proxroll plan; then: proxroll approve ${computePlanDigest(plan)}`,
   };
 }

@@ -1,11 +1,11 @@
 /** Decides whether a guest has a recent backup. */
-import { newestBackupMs } from '../config/patched-machines.ts';
+import { getMaxBackupAgeMs } from '../config/machine-settings.ts';
 import type { Config } from '../config/schema.ts';
-import { durationText } from '../model/amounts.ts';
-import type { BackupAttempt, StoredBackup, VmidChange } from '../model/backup.ts';
-import { needsPlace, type GuestFacts } from '../model/guest.ts';
-import { valueOr } from '../model/reading.ts';
-import type { Snapshot } from '../model/snapshot.ts';
+import { formatDuration } from '../model/text/format.ts';
+import type { BackupAttempt, StoredBackup, VmidChange } from '../model/guests/backup.ts';
+import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
+import { valueOrDefault } from '../model/query-result.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
 
 export type BackupVerdict =
   /** The guest has a recent backup, or needs none because it does not run. */
@@ -13,13 +13,13 @@ export type BackupVerdict =
   /** `running`: there is no recent backup yet, but one is being made. */
   | { readonly kind: 'missing' | 'running' | 'unknown'; readonly why: string };
 
-type BackupState = Pick<Snapshot, 'nodes' | 'takenAtMs' | 'backupListings'>;
+type BackupState = Pick<ClusterState, 'nodes' | 'takenAtMs' | 'backupListings'>;
 
 /** Without `backups.newest`, a weekly job and the night after it are enough to avoid the warning. */
 const defaultMaxAgeMs = 8 * 86_400_000;
 
-export function maxBackupAgeMs(config: Pick<Config, 'backups'>): number {
-  return newestBackupMs(config) ?? defaultMaxAgeMs;
+export function getMaxBackupAgeOrDefaultMs(config: Pick<Config, 'backups'>): number {
+  return getMaxBackupAgeMs(config) ?? defaultMaxAgeMs;
 }
 
 /**
@@ -28,13 +28,13 @@ export function maxBackupAgeMs(config: Pick<Config, 'backups'>): number {
  *
  * @returns a function that judges one guest in constant time.
  */
-export function createBackupJudge(state: BackupState, config: Pick<Config, 'backups'>): (guest: GuestFacts) => BackupVerdict {
-  const isRequired = newestBackupMs(config) !== undefined;
-  const maxAgeMs = maxBackupAgeMs(config);
+export function createBackupChecker(state: BackupState, config: Pick<Config, 'backups'>): (guest: GuestFacts) => BackupVerdict {
+  const isRequired = getMaxBackupAgeMs(config) !== undefined;
+  const maxAgeMs = getMaxBackupAgeOrDefaultMs(config);
   const hosts = state.nodes.flatMap(({ host }) => (host.answered ? [host.facts] : []));
   const attempts = hosts.flatMap(({ backups }) => (backups?.known === true ? backups.value : []));
   const existing: readonly (BackupAttempt | StoredBackup)[] = isRequired
-    ? (state.backupListings ?? []).flatMap(({ backups }) => valueOr(backups, []))
+    ? (state.backupListings ?? []).flatMap(({ backups }) => valueOrDefault(backups, []))
     : attempts.filter(({ made }) => made);
   const backups = groupByVmid(existing);
   const failures = groupByVmid(attempts.filter(({ made }) => !made));
@@ -42,7 +42,7 @@ export function createBackupJudge(state: BackupState, config: Pick<Config, 'back
   const unreadable = isRequired ? findUnreadableStorage(state) : findUnreadableLog(state);
 
   return (guest) => {
-    if (!needsPlace(guest)) return { kind: 'ok' };
+    if (!needsEvacuation(guest)) return { kind: 'ok' };
     const createdAtMs = Math.max(
       (guest.config.known ? guest.config.value.createdAtMs : undefined) ?? 0,
       ...(changes.get(guest.vmid) ?? []).map(({ atMs }) => atMs),
@@ -58,7 +58,7 @@ export function createBackupJudge(state: BackupState, config: Pick<Config, 'back
     if (isRunning) return { kind: 'running', why: 'one is being made' };
     if (unreadable !== undefined) return { kind: 'unknown', why: unreadable };
     if (hasFailed) return { kind: 'missing', why: 'the last one failed' };
-    return { kind: 'missing', why: Number.isFinite(ageMs) ? `${durationText(ageMs)} old` : 'none' };
+    return { kind: 'missing', why: Number.isFinite(ageMs) ? `${formatDuration(ageMs)} old` : 'none' };
   };
 }
 

@@ -1,8 +1,8 @@
 /** Decides whether a node will come back from a reboot. */
-import { inWords } from '../model/amounts.ts';
-import { kernelsWithHeaders, type DkmsFacts } from '../model/boot.ts';
-import type { Finding } from '../model/finding.ts';
-import type { HostFacts } from '../model/node.ts';
+import { formatList } from '../model/text/format.ts';
+import { listKernelsWithHeaders, type DkmsFacts } from '../model/cluster/boot.ts';
+import type { Finding } from '../model/run/finding.ts';
+import type { HostFacts } from '../model/cluster/node.ts';
 
 export interface BootReadinessInput {
   readonly node: string;
@@ -23,12 +23,12 @@ type Obstacle = Omit<BootFinding, 'subject'>;
 
 /** @returns what may keep the node from coming back; it must not reboot if one of the findings blocks. */
 export function assessBootReadiness(input: BootReadinessInput): readonly BootFinding[] {
-  const obstacles = [...efiPartitions(input), ...missingDisks(input), ...unresolvedName(input), ...dkmsModules(input)];
+  const obstacles = [...checkEfiPartitions(input), ...checkFstabDisks(input), ...checkOwnNameResolves(input), ...checkDkmsModules(input)];
   return obstacles.map((obstacle) => ({ ...obstacle, subject: input.node, severity: input.willReboot ? obstacle.severity : 'warning' }));
 }
 
 /** The firmware may boot from any EFI partition, so each of them needs the kernel. */
-function efiPartitions({ node, facts: { kernel }, nextKernel }: BootReadinessInput): readonly Obstacle[] {
+function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadinessInput): readonly Obstacle[] {
   if (!kernel.known || kernel.value.loader?.kind !== 'managed') return [];
   const { partitions } = kernel.value.loader;
   // A kernel that is still to be installed cannot be on the partitions yet.
@@ -36,7 +36,7 @@ function efiPartitions({ node, facts: { kernel }, nextKernel }: BootReadinessInp
   // If all partitions are missing, it is unknown what the node boots from.
   const gone = partitions.every((partition) => partition.gone) ? [] : partitions.filter((partition) => partition.gone);
   const lacking = partitions.filter((partition) => !partition.versions.includes(wanted) && !gone.includes(partition));
-  const contents = inWords(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
+  const contents = formatList(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
   const obstacles: Obstacle[] = [];
   if (lacking.length > 0)
     obstacles.push({
@@ -51,20 +51,20 @@ function efiPartitions({ node, facts: { kernel }, nextKernel }: BootReadinessInp
       check: 'boot-loader',
       severity: 'warning',
       what: `an EFI partition of ${node} is missing, and it boots only from the others`,
-      seen: `listed, but missing: ${inWords(gone.map(({ uuid }) => uuid))}`,
+      seen: `listed, but missing: ${formatList(gone.map(({ uuid }) => uuid))}`,
       next: `on ${node}: proxmox-boot-tool clean; then, for the new disk: proxmox-boot-tool format PARTITION, and proxmox-boot-tool init PARTITION`,
     });
   return obstacles;
 }
 
-function missingDisks({ node, facts: { neededDisks, diskUuids, fileSystems } }: BootReadinessInput): readonly Obstacle[] {
+function checkFstabDisks({ node, facts: { neededDisks, diskUuids, fileSystems } }: BootReadinessInput): readonly Obstacle[] {
   if (neededDisks === undefined) return [];
-  if (!neededDisks.known) return [unreadable(node, `which file systems ${node} needs to boot`, neededDisks.why)];
+  if (!neededDisks.known) return [createUnknownObstacle(node, `which file systems ${node} needs to boot`, neededDisks.why)];
   // A file system that is mounted is present, whatever udev calls it.
   const mounted = new Set(fileSystems.known ? fileSystems.value.map(({ mountPoint }) => mountPoint) : undefined);
   const unmounted = neededDisks.value.filter(({ place }) => !mounted.has(place));
   if (unmounted.length === 0 || diskUuids === undefined) return [];
-  if (!diskUuids.known) return [unreadable(node, `whether the disks in /etc/fstab of ${node} are present`, diskUuids.why)];
+  if (!diskUuids.known) return [createUnknownObstacle(node, `whether the disks in /etc/fstab of ${node} are present`, diskUuids.why)];
   const present = new Set(diskUuids.value.map((uuid) => uuid.toLowerCase()));
   return unmounted
     .filter(({ uuid }) => !present.has(uuid.toLowerCase()))
@@ -77,9 +77,9 @@ function missingDisks({ node, facts: { neededDisks, diskUuids, fileSystems } }: 
     }));
 }
 
-function unresolvedName({ node, facts: { addressesOfName } }: BootReadinessInput): readonly Obstacle[] {
+function checkOwnNameResolves({ node, facts: { addressesOfName } }: BootReadinessInput): readonly Obstacle[] {
   if (addressesOfName === undefined) return [];
-  if (!addressesOfName.known) return [unreadable(node, `whether ${node} can resolve its own name`, addressesOfName.why)];
+  if (!addressesOfName.known) return [createUnknownObstacle(node, `whether ${node} can resolve its own name`, addressesOfName.why)];
   if (!addressesOfName.value.every((address) => address.startsWith('127.') || address === '::1')) return [];
   return [
     {
@@ -93,16 +93,16 @@ function unresolvedName({ node, facts: { addressesOfName } }: BootReadinessInput
 }
 
 /** Without headers DKMS skips its build and apt still succeeds, so the node would boot without the driver. */
-function dkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPackages }: BootReadinessInput): readonly Obstacle[] {
+function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPackages }: BootReadinessInput): readonly Obstacle[] {
   if (dkms === undefined) return [];
-  if (!dkms.known) return [unreadable(node, `whether the DKMS modules of ${node} exist for its next kernel`, dkms.why)];
-  if (!kernel.known) return [unreadable(node, `for which kernel ${node} needs its DKMS modules`, kernel.why)];
+  if (!dkms.known) return [createUnknownObstacle(node, `whether the DKMS modules of ${node} exist for its next kernel`, dkms.why)];
+  if (!kernel.known) return [createUnknownObstacle(node, `for which kernel ${node} needs its DKMS modules`, kernel.why)];
   const { running, expected, installed } = kernel.value;
   const next = nextKernel ?? expected;
   const isKernelPending = !installed.includes(next);
   const hasHeaders = dkms.value.headers.includes(next);
   // Installing a kernel or its headers starts the build. Its result is checked after the upgrade.
-  if (kernelsWithHeaders(pendingPackages).includes(next) || (isKernelPending && hasHeaders)) return [];
+  if (listKernelsWithHeaders(pendingPackages).includes(next) || (isKernelPending && hasHeaders)) return [];
 
   const { builds } = dkms.value;
   const isInstalledFor = (name: string, release: string) =>
@@ -114,8 +114,8 @@ function dkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPackage
     const isInUse = isLoaded(name, isAvailableNow, dkms.value);
     if (isInstalledFor(name, next) || !(isInUse || isAvailableNow)) return [];
     const usage = isInUse ? `${name} is in use` : `${name} is not loaded now`;
-    const cause = hasHeaders ? 'dkms status does not list it as installed for that kernel' : `${headerPackage(next)} is not installed`;
-    const install = `apt install ${[...seriesHeaderPackage(next), headerPackage(next)].join(' ')}`;
+    const cause = hasHeaders ? 'dkms status does not list it as installed for that kernel' : `${getHeaderPackage(next)} is not installed`;
+    const install = `apt install ${[...getSeriesHeaderPackage(next), getHeaderPackage(next)].join(' ')}`;
     const build = `dkms install --force ${name}/${version} -k ${next} && update-initramfs -u -k ${next}`;
     const fix = isKernelPending ? install : hasHeaders ? build : `${install} && ${build}`;
     // An installed kernel that boots although it is not the default is on trial, and a resumed run would set it again.
@@ -146,16 +146,16 @@ function isLoaded(dkmsName: string, isAvailableNow: boolean, { modules, loaded }
   return loaded.some((name) => names.some((candidate) => candidate.includes(`_${name}_`)));
 }
 
-function headerPackage(kernel: string): string {
+function getHeaderPackage(kernel: string): string {
   return `${kernel.endsWith('-pve') ? 'proxmox' : 'linux'}-headers-${kernel}`;
 }
 
 /** The meta package also brings the headers of later kernels of the series. */
-function seriesHeaderPackage(kernel: string): readonly string[] {
+function getSeriesHeaderPackage(kernel: string): readonly string[] {
   return kernel.endsWith('-pve') ? [`proxmox-headers-${kernel.split('.', 2).join('.')}`] : [];
 }
 
-function unreadable(node: string, question: string, why: string): Obstacle {
+function createUnknownObstacle(node: string, question: string, why: string): Obstacle {
   return {
     check: 'next-boot',
     severity: 'unknown',

@@ -2,9 +2,9 @@
  * The dependency model: which machine provides storage or a quorum vote to which other. It is used to refuse or to order work, and never adds a
  * machine to what is patched.
  */
-import { needsPlace, type GuestFacts, type GuestVolume } from '../model/guest.ts';
-import type { NodeFacts } from '../model/node.ts';
-import type { Snapshot } from '../model/snapshot.ts';
+import { needsEvacuation, type GuestFacts, type GuestVolume } from '../model/guests/guest.ts';
+import type { NodeFacts } from '../model/cluster/node.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
 
 /** Everything by which a node, a guest or another machine can be recognised as somebody's server. */
 export interface MachineIdentity {
@@ -16,7 +16,7 @@ export interface MachineIdentity {
   readonly vmid?: number;
 }
 
-export type StorageTopology = Pick<Snapshot, 'storageServers' | 'serverLocations' | 'guests'>;
+export type StorageTopology = Pick<ClusterState, 'storageServers' | 'serverLocations' | 'guests'>;
 
 export function identifyNode({ name, address }: Pick<NodeFacts, 'name' | 'address'>): MachineIdentity {
   return { name, node: name, addresses: address === undefined ? [] : [address] };
@@ -31,7 +31,7 @@ export function isIpAddress(host: string): boolean {
 }
 
 /** Whether an address or host name means this machine. Names are compared without case and domain. */
-export function refersTo(host: string, { name, addresses }: MachineIdentity): boolean {
+export function hostRefersToMachine(host: string, { name, addresses }: MachineIdentity): boolean {
   if (isIpAddress(host)) return addresses.includes(host);
   if (host === '' || name === '') return false;
   return addresses.includes(host) || `${host.toLowerCase()}.`.startsWith(`${name.toLowerCase()}.`);
@@ -49,7 +49,7 @@ export function listServedStorages(
       addresses.some((address) => machine.addresses.includes(address)),
   );
   return Object.entries(storageServers)
-    .filter(([, server]) => refersTo(server, machine) || located.some((location) => location.server === server))
+    .filter(([, server]) => hostRefersToMachine(server, machine) || located.some((location) => location.server === server))
     .map(([storage]) => storage);
 }
 
@@ -71,7 +71,7 @@ export function listStorageConsumers(machine: MachineIdentity, cluster: StorageT
   return cluster.guests.value.filter(
     (guest) =>
       guest.vmid !== machine.vmid &&
-      needsPlace(guest) &&
+      needsEvacuation(guest) &&
       (!guest.config.known || listRequiredStorages(guest).some((storage) => served.includes(storage))),
   );
 }
@@ -89,7 +89,7 @@ export function getDependencyDepth(guest: GuestFacts, others: readonly GuestFact
 }
 
 /** Whether the quorum device of the cluster runs on this machine. */
-export function providesQuorumVote(machine: Omit<MachineIdentity, 'name'>, { membership }: Pick<Snapshot, 'membership'>): boolean {
+export function providesQuorumVote(machine: Omit<MachineIdentity, 'name'>, { membership }: Pick<ClusterState, 'membership'>): boolean {
   if (membership.kind === 'lone' || !membership.quorum.known) return false;
   const { qdevice } = membership.quorum.value;
   if (qdevice.kind === 'none') return false;

@@ -1,6 +1,6 @@
 /** The disruption gate: what stops working if this machine goes down now? Stages supply the facts, and this decides. */
-import { briefList, counted } from '../model/amounts.ts';
-import type { Reading } from '../model/reading.ts';
+import { formatShortList, pluralize } from '../model/text/format.ts';
+import type { QueryResult } from '../model/query-result.ts';
 
 /** One thing that a machine provides to others, with the state of those who depend on it. */
 export type Dependency =
@@ -12,9 +12,9 @@ export type Dependency =
   | { readonly kind: 'dns'; readonly peers: readonly { readonly address: string; readonly answers: boolean }[] }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
   /** It is a network device. `outage` describes what its restart would cut off, if anything. */
-  | { readonly kind: 'network'; readonly outage?: Objection };
+  | { readonly kind: 'network'; readonly outage?: DisruptionObjection };
 
-export interface Objection {
+export interface DisruptionObjection {
   readonly why: string;
   /** What the administrator can do about it. */
   readonly fix: string;
@@ -27,8 +27,8 @@ export type DisruptionVerdict =
   | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: string };
 
 /** A dependency that could not be read counts against the disruption. */
-export function assessDisruption(dependencies: readonly Reading<Dependency>[]): DisruptionVerdict {
-  const objections = dependencies.flatMap((dependency): readonly Objection[] => {
+export function assessDisruption(dependencies: readonly QueryResult<Dependency>[]): DisruptionVerdict {
+  const objections = dependencies.flatMap((dependency): readonly DisruptionObjection[] => {
     if (dependency.known) return findObjections(dependency.value);
     return [{ why: `it is unknown what depends on it: ${dependency.why}`, fix: 'fix that', transient: true }];
   });
@@ -40,19 +40,23 @@ export function assessDisruption(dependencies: readonly Reading<Dependency>[]): 
   };
 }
 
-function findObjections(dependency: Dependency): readonly Objection[] {
+function findObjections(dependency: Dependency): readonly DisruptionObjection[] {
   switch (dependency.kind) {
     case 'storage': {
       const { consumers } = dependency;
       if (consumers.length === 0) return [];
       return [
-        { why: `it serves the disks of ${briefList(consumers)}`, fix: 'shut those guests down or move their disks', transient: false },
+        {
+          why: `it serves the disks of ${formatShortList(consumers)}`,
+          fix: 'shut those guests down or move their disks',
+          transient: false,
+        },
       ];
     }
     case 'quorum': {
       const { remainingVotes, requiredVotes = Number.POSITIVE_INFINITY } = dependency;
       if (remainingVotes >= requiredVotes) return [];
-      const votes = `the nodes that answer have ${counted(remainingVotes, 'vote')}, ${dependency.requiredVotes ?? 'more'} are needed`;
+      const votes = `the nodes that answer have ${pluralize(remainingVotes, 'vote')}, ${dependency.requiredVotes ?? 'more'} are needed`;
       return [{ why: `it runs the quorum device, and ${votes}`, fix: 'bring the missing node back (pvecm status)', transient: true }];
     }
     case 'dns': {
@@ -64,7 +68,7 @@ function findObjections(dependency: Dependency): readonly Objection[] {
     }
     case 'backup-server': {
       if (dependency.runningTasks === 0) return [];
-      const why = `its backup server works on ${counted(dependency.runningTasks, 'task')}`;
+      const why = `its backup server works on ${pluralize(dependency.runningTasks, 'task')}`;
       return [{ why, fix: 'wait until that has ended', transient: true }];
     }
     case 'network':

@@ -1,9 +1,9 @@
 /** The recovery gate: is everything serving again that was serving before the run disrupted it? */
-import type { GuestsAfter } from '../model/guests-after.ts';
-import type { HealthProblem } from '../model/health.ts';
-import type { Loan } from '../model/loan.ts';
-import type { Reading } from '../model/reading.ts';
-import type { StorageFacts } from '../model/snapshot.ts';
+import type { FinalGuestState } from '../model/guests/final-guest-state.ts';
+import type { HealthProblem } from '../model/run/health.ts';
+import type { TemporaryChange } from '../model/run/temporary-change.ts';
+import type { QueryResult } from '../model/query-result.ts';
+import type { StorageFacts } from '../model/cluster/cluster-state.ts';
 
 export interface ProbeResult {
   readonly name: string;
@@ -15,7 +15,7 @@ export interface RecoveryFacts {
   readonly subject: string;
   /** The probes that succeeded before. No others count, so a guest without an agent blocks nothing. */
   readonly expected: readonly string[];
-  readonly observed: Reading<readonly ProbeResult[]>;
+  readonly observed: QueryResult<readonly ProbeResult[]>;
 }
 
 /** Returns nothing if the machine is back. An expected probe without a result has failed. */
@@ -41,7 +41,7 @@ export function isUnrelatedStorageOutage(storage: string, rows: readonly Storage
 }
 
 /** Lists what the last observation of the cluster and the journal show to be down or unknown. */
-export function listOutages(after: GuestsAfter | undefined, loans: readonly Loan[]): readonly HealthProblem[] {
+export function listOutages(after: FinalGuestState | undefined, loans: readonly TemporaryChange[]): readonly HealthProblem[] {
   const stoppedByRun = loans.flatMap((loan) => (loan.kind === 'guest-stopped' || loan.kind === 'ha-stopped' ? [loan.title] : []));
   const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
   return [

@@ -1,6 +1,6 @@
 /** Detects an upgrade that would move a node, guest or machine to another release. proxroll never performs one. */
-import { bareName, type PackageSet } from '../model/packages.ts';
-import { majorOf } from '../model/version.ts';
+import { stripArchitecture, type PackageSet } from '../model/packages/package-set.ts';
+import { getMajorVersion } from '../model/packages/version.ts';
 
 export interface ReleaseUpgrade {
   /** The name of the distribution or product. */
@@ -19,12 +19,12 @@ interface ReleaseMarker {
 }
 
 const markers: readonly ReleaseMarker[] = [
-  { product: 'Proxmox VE', packages: /^pve-manager$/, releaseOf: majorOf },
-  { product: 'Proxmox Backup Server', packages: /^proxmox-backup-server$/, releaseOf: majorOf },
-  { product: 'OpenMediaVault', packages: /^openmediavault$/, releaseOf: majorOf },
-  { product: 'Debian', packages: /^base-files$/, releaseOf: majorOf },
-  { product: 'Fedora', packages: /^fedora-release-common(\.noarch)?$/, releaseOf: majorOf },
-  { product: 'Enterprise Linux', packages: /^(rocky|almalinux|redhat|centos-stream)-release(\.\w+)?$/, releaseOf: majorOf },
+  { product: 'Proxmox VE', packages: /^pve-manager$/, releaseOf: getMajorVersion },
+  { product: 'Proxmox Backup Server', packages: /^proxmox-backup-server$/, releaseOf: getMajorVersion },
+  { product: 'OpenMediaVault', packages: /^openmediavault$/, releaseOf: getMajorVersion },
+  { product: 'Debian', packages: /^base-files$/, releaseOf: getMajorVersion },
+  { product: 'Fedora', packages: /^fedora-release-common(\.noarch)?$/, releaseOf: getMajorVersion },
+  { product: 'Enterprise Linux', packages: /^(rocky|almalinux|redhat|centos-stream)-release(\.\w+)?$/, releaseOf: getMajorVersion },
   { product: 'Alpine Linux', packages: /^alpine-release$/, releaseOf: (version) => version.split('.', 2).join('.') },
 ];
 
@@ -36,7 +36,7 @@ export function findReleaseUpgrades({ changes }: Pick<PackageSet, 'changes'>): r
   return changes.flatMap(({ name, from, to }) => {
     if (from === undefined) return [];
     const candidates = from.includes('ubuntu') ? [ubuntu, ...markers] : markers;
-    const marker = candidates.find(({ packages }) => packages.test(bareName(name)));
+    const marker = candidates.find(({ packages }) => packages.test(stripArchitecture(name)));
     return marker === undefined || marker.releaseOf(from) === marker.releaseOf(to) ? [] : [{ product: marker.product, name, from, to }];
   });
 }

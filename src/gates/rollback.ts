@@ -1,6 +1,6 @@
 /** Decides whether a guest may be rolled back to its snapshot without asking. A rollback discards everything written since. */
-import type { GuestKind } from '../model/guest.ts';
-import type { PauseCode } from '../model/pause.ts';
+import type { GuestKind } from '../model/guests/guest.ts';
+import type { PauseCode } from '../model/run/pause.ts';
 
 /** How long a guest may have been serving since its snapshot. */
 export const rollbackWindowMs = 30 * 60_000;

@@ -1,15 +1,15 @@
 /** Decides whether a soft reboot may replace a normal one. Only set-ups that are known to work are allowed. */
-import type { BlockDevice } from '../model/boot.ts';
-import type { FastRestartFacts, HostFacts } from '../model/node.ts';
-import type { Reading } from '../model/reading.ts';
+import type { BlockDevice } from '../model/cluster/boot.ts';
+import type { FastRestartFacts, HostFacts } from '../model/cluster/node.ts';
+import type { QueryResult } from '../model/query-result.ts';
 
 export interface SoftRebootInput {
   readonly facts: Pick<HostFacts, 'kernel' | 'rebootRequired' | 'zfs' | 'fastRestarts'>;
   /** The kernel of the next boot, if it is not the running one. */
   readonly newKernel: string | undefined;
   /** The updated packages that make the restart necessary. */
-  readonly duePackages: Reading<readonly string[]>;
-  readonly cephOsds: Reading<readonly number[]>;
+  readonly duePackages: QueryResult<readonly string[]>;
+  readonly cephOsds: QueryResult<readonly number[]>;
 }
 
 /** dbus is not among them: its package creates `/run/reboot-required`, which outlives a soft reboot and would ask for another one. */
@@ -19,13 +19,15 @@ const softPackages: readonly string[] = ['libc6', 'systemd'];
 const plainDeviceTypes: readonly string[] = ['disk', 'part', 'rom', 'loop'];
 
 /** @returns why the node needs a real boot, or `undefined` if a soft reboot is both enough and safe. */
-export function refuseSoftReboot(input: SoftRebootInput): string | undefined {
+export function findSoftRebootObstacle(input: SoftRebootInput): string | undefined {
   const { fastRestarts, zfs } = input.facts;
   if (fastRestarts === undefined) return 'its set-up was not checked for one';
-  return whyInsufficient(input) ?? whyServicesFail(fastRestarts, zfs) ?? whyStorageFails(fastRestarts.blockDevices, input.cephOsds);
+  return (
+    findReasonForFullBoot(input) ?? findServiceObstacle(fastRestarts, zfs) ?? findStorageObstacle(fastRestarts.blockDevices, input.cephOsds)
+  );
 }
 
-function whyInsufficient({ facts: { kernel, rebootRequired }, newKernel, duePackages }: SoftRebootInput): string | undefined {
+function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, duePackages }: SoftRebootInput): string | undefined {
   if (!kernel.known) return kernel.why;
   if (!duePackages.known) return duePackages.why;
   if (!rebootRequired.known) return rebootRequired.why;
@@ -40,7 +42,7 @@ function whyInsufficient({ facts: { kernel, rebootRequired }, newKernel, duePack
  * The HA manager is no obstacle. It takes a soft reboot for a power-off, but the LRM of an emptied node in maintenance releases the
  * watchdog and exits either way (LRM.pm of pve-ha-manager 5; not tried on a real node).
  */
-function whyServicesFail(facts: FastRestartFacts, zfs: HostFacts['zfs']): string | undefined {
+function findServiceObstacle(facts: FastRestartFacts, zfs: HostFacts['zfs']): string | undefined {
   const conditions = [
     [facts.isCounted, true, 'its systemd does not count soft reboots, Proxmox VE 9 does'],
     [facts.watchdogStays, false, 'its watchdog cannot be switched off'],
@@ -57,14 +59,17 @@ function whyServicesFail(facts: FastRestartFacts, zfs: HostFacts['zfs']): string
   return unit === undefined ? undefined : `${unit} would not be started again`;
 }
 
-function whyStorageFails(devices: Reading<readonly BlockDevice[]> | undefined, cephOsds: Reading<readonly number[]>): string | undefined {
+function findStorageObstacle(
+  devices: QueryResult<readonly BlockDevice[]> | undefined,
+  cephOsds: QueryResult<readonly number[]>,
+): string | undefined {
   if (!cephOsds.known) return cephOsds.why;
   if (cephOsds.value.length > 0) return 'its Ceph OSDs would not be activated again';
   if (devices === undefined) return 'its block devices were not checked';
   if (!devices.known) return devices.why;
   const device = findDeactivatedDevice(devices.value);
   if (device === undefined) return undefined;
-  const title = device.type === 'lvm' ? `volume group ${volumeGroupOf(device)}` : `block device ${device.name} (${device.type})`;
+  const title = device.type === 'lvm' ? `volume group ${getVolumeGroup(device)}` : `block device ${device.name} (${device.type})`;
   return `${title} would not be activated again`;
 }
 
@@ -74,11 +79,11 @@ function whyStorageFails(devices: Reading<readonly BlockDevice[]> | undefined, c
  */
 export function findDeactivatedDevice(devices: readonly BlockDevice[]): BlockDevice | undefined {
   const root = devices.find(({ type, holdsRoot }) => type === 'lvm' && holdsRoot);
-  const isInRootGroup = (device: BlockDevice) => root !== undefined && volumeGroupOf(device) === volumeGroupOf(root);
+  const isInRootGroup = (device: BlockDevice) => root !== undefined && getVolumeGroup(device) === getVolumeGroup(root);
   return devices.find((device) => (device.type === 'lvm' ? !isInRootGroup(device) : !plainDeviceTypes.includes(device.type)));
 }
 
 /** Device mapper joins group and volume with a hyphen, and doubles the hyphens within each name. */
-function volumeGroupOf({ name }: BlockDevice): string {
+function getVolumeGroup({ name }: BlockDevice): string {
   return name.replace(/(?<!-)((?:--)*)-(?!-).*/, '$1').replaceAll('--', '-');
 }

@@ -1,8 +1,15 @@
 /** The disruption gate's forecast for a node's turn: which storages go away, and what becomes of the guests that need them. */
-import { needsPlace, type GuestFacts } from '../model/guest.ts';
-import type { NodeFacts } from '../model/node.ts';
-import type { Snapshot } from '../model/snapshot.ts';
-import { goesAway, isShutDown, startsAnew, wayFor, type PolicyConfig, type Way } from '../model/way.ts';
+import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
+import type { NodeFacts } from '../model/cluster/node.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import {
+  needsTargetNode,
+  isShutdownMethod,
+  methodRestartsGuest,
+  chooseEvacuationMethod,
+  type GuestPolicyConfig,
+  type EvacuationMethod,
+} from '../model/guests/evacuation-method.ts';
 import { identifyGuest, identifyNode, listServedStorages, listStorageConsumers, providesQuorumVote } from './dependencies.ts';
 
 /**
@@ -11,7 +18,7 @@ import { identifyGuest, identifyNode, listServedStorages, listStorageConsumers, 
  * - `accepted`: it stalls, which its policy `leave` allows.
  * - `stalled`: it would stall, so the node's turn is refused.
  */
-export type ConsumerFate = 'stopped' | 'rebooted' | 'accepted' | 'stalled';
+export type StorageConsumerOutcome = 'stopped' | 'rebooted' | 'accepted' | 'stalled';
 
 export interface StorageOutage {
   /** The guest that serves the storages. It is missing if the node itself does. */
@@ -19,62 +26,63 @@ export interface StorageOutage {
   /** The provider restarts in order to move, at a moment when consumers cannot be held back. */
   readonly moves: boolean;
   readonly storages: readonly string[];
-  readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: ConsumerFate }[];
+  readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: StorageConsumerOutcome }[];
 }
 
 /** Follows chains too: a consumer on another node that is shut down may serve storage itself. */
 export function forecastStorageOutages(
   node: Pick<NodeFacts, 'name' | 'address'>,
-  cluster: Snapshot,
-  config: PolicyConfig,
+  cluster: ClusterState,
+  config: GuestPolicyConfig,
 ): readonly StorageOutage[] {
   const guests = cluster.guests.known && Object.keys(cluster.storageServers ?? {}).length > 0 ? cluster.guests.value : [];
   const restarting = guests.filter(
-    (guest) => guest.node === node.name && needsPlace(guest) && startsAnew(wayFor(guest, cluster, config), guest.kind),
+    (guest) =>
+      guest.node === node.name && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind),
   );
   // A set also visits what is added while it is iterated.
   const providers = new Set<GuestFacts | undefined>([undefined, ...restarting]);
   const outages: StorageOutage[] = [];
   for (const provider of providers) {
     const identity = provider === undefined ? identifyNode(node) : identifyGuest(provider);
-    const providerWay = provider === undefined ? 'leave' : wayFor(provider, cluster, config);
+    const providerWay = provider === undefined ? 'leave' : chooseEvacuationMethod(provider, cluster, config);
     const consumers = listStorageConsumers(identity, cluster).map((guest) => ({
       guest,
-      fate: decideFate(providerWay, {
-        way: wayFor(guest, cluster, config),
+      fate: decideConsumerOutcome(providerWay, {
+        way: chooseEvacuationMethod(guest, cluster, config),
         isLocal: guest.node === node.name,
         votes: providesQuorumVote(identifyGuest(guest), cluster),
       }),
     }));
     if (consumers.length === 0) continue;
     const storages = listServedStorages(identity, cluster);
-    outages.push({ ...(provider === undefined ? {} : { provider }), moves: goesAway(providerWay), storages, consumers });
+    outages.push({ ...(provider === undefined ? {} : { provider }), moves: needsTargetNode(providerWay), storages, consumers });
     for (const { guest, fate } of consumers) if (fate === 'stopped') providers.add(guest);
   }
   return outages;
 }
 
 interface Consumer {
-  readonly way: Way;
+  readonly way: EvacuationMethod;
   /** It runs on the node whose turn it is. */
   readonly isLocal: boolean;
   /** It is the quorum device, whose vote the cluster needs while the node is away. */
   readonly votes: boolean;
 }
 
-function decideFate(providerWay: Way, { way, isLocal, votes }: Consumer): ConsumerFate {
+function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, votes }: Consumer): StorageConsumerOutcome {
   if (!isLocal && votes) return 'stalled';
   if (way === 'leave') return isLocal && providerWay === 'leave' ? 'rebooted' : 'accepted';
-  if (goesAway(providerWay)) return 'stalled';
+  if (needsTargetNode(providerWay)) return 'stalled';
   // Only the guests of the node itself are taken out of HA for their shutdown.
-  return (isLocal ? isShutDown(way) : way === 'shutdown') ? 'stopped' : 'stalled';
+  return (isLocal ? isShutdownMethod(way) : way === 'shutdown') ? 'stopped' : 'stalled';
 }
 
 /** Lists the guests on other nodes that are shut down for this node's reboot. */
 export function listRemoteConsumersToStop(
   node: Pick<NodeFacts, 'name' | 'address'>,
-  cluster: Snapshot,
-  config: PolicyConfig,
+  cluster: ClusterState,
+  config: GuestPolicyConfig,
 ): readonly GuestFacts[] {
   const consumers = forecastStorageOutages(node, cluster, config).flatMap((outage) => outage.consumers);
   return [...new Set(consumers.filter(({ guest, fate }) => fate === 'stopped' && guest.node !== node.name).map(({ guest }) => guest))];

@@ -1,9 +1,9 @@
 /** The records that `--debug` adds to the log. */
 import { inspect } from 'node:util';
-import type { CommandNote } from '../ports/shell.ts';
+import type { CommandLogEntry } from '../ports/shell.ts';
 import type { Logger } from './logger.ts';
 
-export function createCommandLogger(log: Logger): (note: CommandNote) => void {
+export function createCommandLogger(log: Logger): (note: CommandLogEntry) => void {
   return ({ host, argv, tookMs, outcome }) => {
     if (outcome.kind === 'answered') log.debug({ host, argv, tookMs, exitCode: outcome.exitCode }, 'command');
     else log.debug({ host, argv, tookMs, why: outcome.why }, 'command without an answer');

@@ -1,6 +1,6 @@
 /** Turns a log record into the line that people read in the journal. */
-import { withCodes } from '../model/foreign.ts';
-import { posixQuoteAll } from '../model/posix-quote.ts';
+import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
+import { posixQuoteAll } from '../model/text/posix-quote.ts';
 
 /** @returns a single line such as `command (host=pve2 tookMs=12)`. */
 export function formatLogLine({ msg, err, ...fields }: Readonly<Record<string, unknown>>): string {
@@ -8,7 +8,7 @@ export function formatLogLine({ msg, err, ...fields }: Readonly<Record<string, u
   const message = [msg, formatError(err)].filter((part) => part !== undefined && part !== '').join(': ');
   const line = pairs.length === 0 ? message : `${message} (${pairs.join(' ')})`;
   // Output of another program must not start a log line of its own or move the cursor.
-  return withCodes(joinLines(line.trim()));
+  return escapeControlCharacters(joinLines(line.trim()));
 }
 
 /** Replaces each line break, and the white space around it, with ` / `. */

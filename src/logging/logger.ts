@@ -1,6 +1,6 @@
 /** The service log. pino builds the records, and each one is written as a single line of text with its secrets removed. */
 import { pino, type Level, type Logger } from 'pino';
-import { redactedValues } from '../model/redact.ts';
+import { redactDeep } from '../model/text/redact.ts';
 import type { Clock } from '../ports/clock.ts';
 import { formatPriorityPrefix } from './journald.ts';
 import { formatLogLine } from './log-line.ts';
@@ -32,7 +32,7 @@ export function createLogger({ clock, level, journal, write, redact }: LoggerOpt
     const { level: recordLevel, time, ...fields } = JSON.parse(json) as LogRecord;
     const prefix = journal ? formatPriorityPrefix(recordLevel) : formatTimePrefix(recordLevel, time);
     // Values are redacted first, because quoting could disguise a secret. The line is redacted too, because joined values could form one.
-    write(`${prefix}${redact(formatLogLine(redactedValues(fields, redact)))}\n`);
+    write(`${prefix}${redact(formatLogLine(redactDeep(fields, redact)))}\n`);
   };
   return pino(
     {

@@ -1,6 +1,6 @@
 /** Figures for monitoring; `report/metrics-text.ts` writes them for Prometheus. What is unknown is missing, never 0. */
-import type { Doing } from './doing.ts';
-import type { Loan } from './loan.ts';
+import type { StepProgress } from './run/progress.ts';
+import type { TemporaryChange } from './run/temporary-change.ts';
 
 /** `incomplete`: finished, but a machine failed. `failed`: the run is not over, and no process carries it out. */
 export const runResults = ['running', 'finished', 'incomplete', 'paused', 'abandoned', 'failed'] as const;
@@ -10,7 +10,7 @@ export type RunResult = (typeof runResults)[number];
 export const rebootReasons = ['kernel', 'system'] as const;
 export type RebootReason = (typeof rebootReasons)[number];
 
-export interface Figures {
+export interface ClusterMetrics {
   readonly version: string;
   readonly cluster: string;
   /** Where Proxmox VE is opened in a browser. */
@@ -19,13 +19,13 @@ export interface Figures {
   readonly lastSuccessMs?: number;
   /** When a run was last refused: blocked or busy. */
   readonly refusedAtMs?: number;
-  readonly lastRun?: RunFigures;
-  readonly nodes: readonly NodeFigures[];
-  readonly machines?: readonly MachineFigures[];
+  readonly lastRun?: RunMetrics;
+  readonly nodes: readonly NodeMetrics[];
+  readonly machines?: readonly MachineMetrics[];
 }
 
 /** A machine that is not a node, at the last look. */
-export interface MachineCondition {
+export interface MachinePatchStatus {
   readonly machine: string;
   readonly stage: string;
   readonly packages: number;
@@ -40,14 +40,14 @@ export interface MachineCondition {
 }
 
 /** The same with what is remembered of earlier runs. */
-export interface MachineFigures extends Partial<MachineCondition> {
+export interface MachineMetrics extends Partial<MachinePatchStatus> {
   readonly machine: string;
   readonly stage: string;
   readonly patchedAtMs?: number;
   readonly failed?: boolean;
 }
 
-export interface RunFigures {
+export interface RunMetrics {
   readonly beganAtMs: number;
   readonly tookMs: number;
   readonly result: RunResult;
@@ -55,17 +55,17 @@ export interface RunFigures {
   /** Memory of moved guests, each move counted. */
   readonly movedBytes: number;
   readonly guestsInterrupted: number;
-  readonly loans: readonly { readonly kind: Loan['kind']; readonly takenAtMs: number }[];
-  readonly apt?: readonly AptFigures[];
+  readonly loans: readonly { readonly kind: TemporaryChange['kind']; readonly takenAtMs: number }[];
+  readonly apt?: readonly AptMetrics[];
 }
 
 /** What apt is doing on a machine now. */
-export interface AptFigures extends Doing {
+export interface AptMetrics extends StepProgress {
   readonly machine: string;
   readonly stage: string;
 }
 
-export interface NodeFigures {
+export interface NodeMetrics {
   readonly node: string;
   readonly answers?: boolean;
   readonly rebootDue?: Readonly<Record<RebootReason, boolean>>;

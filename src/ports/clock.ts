@@ -9,7 +9,7 @@ export interface Clock {
 }
 
 /** @returns whether the work has ended within the time; otherwise it goes on */
-export async function endsWithin(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
+export async function finishesWithinTimeout(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
   const over = new AbortController();
   const done = work.then(() => over.abort());
   await clock.sleep(ms, over.signal);

@@ -13,12 +13,12 @@ export interface HttpRequest {
   /** Trust only the certificate that a person has accepted for this address with `proxroll trust`. */
   readonly accepted?: true;
   /** In characters, if the answer may be longer than `longestBody`. */
-  readonly longest?: number;
+  readonly maxBodyLength?: number;
   /** Accept any certificate: only for asking whether something answers, without secrets in the request. */
   readonly anyCertificate?: true;
 }
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number;
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
@@ -26,26 +26,26 @@ export interface HttpAnswer {
 }
 
 /** Characters that are read of an answer: an endless one must not fill the memory. */
-export const longestBody = 64 * 1024;
+export const maxResponseBodyLength = 64 * 1024;
 
 export interface Http {
   /**
    * Any status is an answer, not an error. A redirect is not followed: what is meant for one host must not go to another.
-   * @throws HttpFailure when there is no answer
+   * @throws HttpRequestError when there is no answer
    */
-  send(request: HttpRequest): Promise<HttpAnswer>;
+  send(request: HttpRequest): Promise<HttpResponse>;
 }
 
 /**
  * `unreachable`: no connection, nothing was sent. `certificate`: the server cannot be trusted, nothing was sent. `no-answer`: the deadline passed or
  * the connection broke; the request may have been heard. `dry-run`: a changing request under `--dry-run`; nothing was sent.
  */
-export type HttpFailureKind = 'unreachable' | 'certificate' | 'no-answer' | 'dry-run';
+export type HttpErrorKind = 'unreachable' | 'certificate' | 'no-answer' | 'dry-run';
 
-export class HttpFailure extends Error {
+export class HttpRequestError extends Error {
   override readonly name = 'HttpFailure';
   constructor(
-    readonly kind: HttpFailureKind,
+    readonly kind: HttpErrorKind,
     readonly origin: string,
     readonly detail: string,
     options?: { readonly cause?: unknown },
@@ -55,7 +55,7 @@ export class HttpFailure extends Error {
 }
 
 /** Scheme, host and port of an address, which are no secrets. */
-export function originOf(url: string): string {
+export function getUrlOrigin(url: string): string {
   try {
     const { protocol, host } = new URL(url);
     return `${protocol}//${host}`;
@@ -65,11 +65,11 @@ export function originOf(url: string): string {
   }
 }
 
-export function dryRunHttp(inner: Http): Http {
+export function createDryRunHttp(inner: Http): Http {
   return {
     send: (request) =>
       request.effect === 'changes'
-        ? Promise.reject(new HttpFailure('dry-run', originOf(request.url), 'not sent, because this is a dry run'))
+        ? Promise.reject(new HttpRequestError('dry-run', getUrlOrigin(request.url), 'not sent, because this is a dry run'))
         : inner.send(request),
   };
 }

@@ -1,6 +1,6 @@
 /** The keys between proxroll and machines outside the cluster. */
 
-export interface ShownKey {
+export interface SshHostKey {
   readonly type: string;
   readonly key: string;
   readonly fingerprint: string;
@@ -8,12 +8,12 @@ export interface ShownKey {
 
 export interface MachineKeys {
   /** proxroll's own key, made on first use. @returns its line for `authorized_keys`, and the file that has it */
-  ownKey(): Promise<{ readonly line: string; readonly file: string }>;
+  ensureClientKey(): Promise<{ readonly line: string; readonly file: string }>;
   /** The host keys that a machine shows now, the best first, and the fingerprints of the accepted ones. @throws Error if it shows none */
-  shownBy(address: string): Promise<{ readonly shown: readonly ShownKey[]; readonly trusted: readonly string[] }>;
+  scanHostKeys(address: string): Promise<{ readonly shown: readonly SshHostKey[]; readonly trusted: readonly string[] }>;
   /** Accepts this key and no other for the machine. */
-  trust(address: string, key: ShownKey): Promise<void>;
+  trust(address: string, key: SshHostKey): Promise<void>;
   /** The same for the certificate of a web server, by its fingerprint. @throws Error if it shows none */
-  certificateShownBy(origin: string): Promise<{ readonly shown: string; readonly trusted?: string }>;
+  scanCertificate(origin: string): Promise<{ readonly shown: string; readonly trusted?: string }>;
   trustCertificate(origin: string, fingerprint: string): Promise<void>;
 }

@@ -1,32 +1,32 @@
 /** Whether servers on the network answer. */
 
-export interface Net {
-  /** Connects and disconnects. @throws NetFailure */
-  connect(server: Server, deadlineMs: number): Promise<void>;
-  /** Asks a DNS server. An error code is an answer, too. @throws NetFailure */
-  lookUp(question: NameQuestion, deadlineMs: number): Promise<NameAnswer>;
-  /** The certificates in PEM that the server shows for this name, trusted or not; its own first. @throws NetFailure */
-  certificateFor(name: string, server: Server, deadlineMs: number): Promise<string>;
+export interface NetworkProbe {
+  /** Connects and disconnects. @throws NetworkProbeError */
+  connect(server: ServerAddress, deadlineMs: number): Promise<void>;
+  /** Asks a DNS server. An error code is an answer, too. @throws NetworkProbeError */
+  lookUp(question: DnsQuestion, deadlineMs: number): Promise<DnsAnswer>;
+  /** The certificates in PEM that the server shows for this name, trusted or not; its own first. @throws NetworkProbeError */
+  fetchCertificateChain(name: string, server: ServerAddress, deadlineMs: number): Promise<string>;
 }
 
-export interface Server {
+export interface ServerAddress {
   readonly host: string;
   readonly port: number;
 }
 
-export interface NameQuestion {
-  readonly server: Server;
+export interface DnsQuestion {
+  readonly server: ServerAddress;
   readonly name: string;
   readonly type: 'A' | 'NS';
   readonly over: 'udp' | 'tcp';
 }
 
-export interface NameAnswer {
+export interface DnsAnswer {
   /** `NOERROR`, `NXDOMAIN`, `SERVFAIL`, … */
   readonly code: string;
   readonly records: number;
 }
 
-export class NetFailure extends Error {
+export class NetworkProbeError extends Error {
   override readonly name = 'NetFailure';
 }

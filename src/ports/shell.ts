@@ -1,7 +1,7 @@
 /** Commands on hosts. They are lists of words: no caller ever builds a shell string. */
-import { longestReason } from '../model/foreign.ts';
-import type { SshWay } from '../model/guest.ts';
-import { withoutSecrets } from '../model/redact.ts';
+import { maxReasonLength } from '../model/text/untrusted-text.ts';
+import type { SshTarget } from '../model/guests/guest.ts';
+import { redactLikelySecrets } from '../model/text/redact.ts';
 
 export interface Host {
   /** Its host key is known under this name, too. */
@@ -11,12 +11,12 @@ export interface Host {
   /** The node that runs proxroll: no ssh there. */
   readonly own: boolean;
   /** For a guest: through its present node. */
-  readonly through?: Through;
-  readonly ssh?: SshWay;
+  readonly through?: GuestAccess;
+  readonly ssh?: SshTarget;
 }
 
 /** `lxc`: the container's own tools. `qemu`: the agent inside the VM. */
-export interface Through {
+export interface GuestAccess {
   readonly node: Host;
   readonly kind: 'lxc' | 'qemu';
   readonly vmid: number;
@@ -24,18 +24,18 @@ export interface Through {
 
 export type Argv = readonly [program: string, ...rest: string[]];
 
-export interface Command {
+export interface ShellCommand {
   readonly argv: Argv;
   /** Never logged. */
   readonly stdin?: string;
   readonly deadlineMs: number;
   /** What it may print on stdout and on stderr, if more than usual; longer output is a failure. */
-  readonly mostBytes?: number;
+  readonly maxOutputBytes?: number;
   /** A dry run refuses `changes`. */
   readonly effect: 'reads' | 'changes';
 }
 
-export interface Answer {
+export interface CommandResult {
   /** 127 if there is no such command, as in a shell. */
   readonly exitCode: number;
   readonly stdout: string;
@@ -49,14 +49,14 @@ export interface Shell {
   /**
    * Runs one command as root (directly, or through sudo for another ssh user), with `LC_ALL=C` and `TERM=dumb`. Any exit code is an answer, not an
    * error.
-   * @throws ShellFailure when there is no answer
+   * @throws ShellError when there is no answer
    */
-  run(host: Host, command: Command): Promise<Answer>;
+  run(host: Host, command: ShellCommand): Promise<CommandResult>;
   /**
    * Runs several commands that only read, one after the other in one round trip. A command that fails or is missing does not stop the ones after it.
-   * @throws ShellFailure when none of them has an answer
+   * @throws ShellError when none of them has an answer
    */
-  runAll(host: Host, commands: readonly Command[]): Promise<readonly Answer[]>;
+  runAll(host: Host, commands: readonly ShellCommand[]): Promise<readonly CommandResult[]>;
   /** Closes the connection to a host that is about to go down. */
   disconnect(host: Host): Promise<void>;
 }
@@ -65,51 +65,51 @@ export interface Shell {
  * `unreachable`: no connection, nothing was run. `host-key`, `login`: refused, nothing was run. `no-answer`: the deadline passed or the connection
  * broke; the command may have run, and may still be running. `dry-run`: a changing command under `--dry-run`; nothing was run.
  */
-export type ShellFailureKind = 'unreachable' | 'host-key' | 'login' | 'no-answer' | 'dry-run';
+export type ShellErrorKind = 'unreachable' | 'host-key' | 'login' | 'no-answer' | 'dry-run';
 
 /** One command that has ended. Input and output are left out: either may hold secrets. */
-export interface CommandNote {
+export interface CommandLogEntry {
   readonly host: string;
   readonly argv: Argv;
   readonly tookMs: number;
   readonly outcome:
     | { readonly kind: 'answered'; readonly exitCode: number }
-    | { readonly kind: 'failed'; readonly why: ShellFailureKind | 'bug' };
+    | { readonly kind: 'failed'; readonly why: ShellErrorKind | 'bug' };
 }
 
 /** A command for messages, without scripts of several lines. */
-export function commandText(argv: Argv): string {
+export function formatCommandLine(argv: Argv): string {
   return argv.map((word) => (word.includes('\n') ? '…' : word)).join(' ');
 }
 
 /** A reason may quote all that a machine printed. Some text beyond the limit is needed to recognise a secret at its end. */
-function tellable(detail: string): string {
-  const told = withoutSecrets(detail.slice(0, 4 * longestReason));
-  return told.length <= longestReason ? told : `${told.slice(0, longestReason - 1)}…`;
+function redactAndTruncate(detail: string): string {
+  const told = redactLikelySecrets(detail.slice(0, 4 * maxReasonLength));
+  return told.length <= maxReasonLength ? told : `${told.slice(0, maxReasonLength - 1)}…`;
 }
 
-export class ShellFailure extends Error {
+export class ShellError extends Error {
   override readonly name = 'ShellFailure';
   readonly detail: string;
   constructor(
-    readonly kind: ShellFailureKind,
+    readonly kind: ShellErrorKind,
     readonly host: string,
     readonly argv: Argv,
     detail: string,
     options?: { readonly cause?: unknown },
   ) {
-    const told = tellable(detail);
-    super(`${host}: ${commandText(argv)}: ${told}`, options);
+    const told = redactAndTruncate(detail);
+    super(`${host}: ${formatCommandLine(argv)}: ${told}`, options);
     this.detail = told;
   }
 }
 
 /** For `--dry-run`: refuses commands that change something. */
-export function dryRunShell(inner: Shell): Shell {
+export function createDryRunShell(inner: Shell): Shell {
   return {
     run(host, command) {
       if (command.effect === 'changes')
-        return Promise.reject(new ShellFailure('dry-run', host.name, command.argv, 'not run, because this is a dry run'));
+        return Promise.reject(new ShellError('dry-run', host.name, command.argv, 'not run, because this is a dry run'));
       return inner.run(host, command);
     },
     runAll: (host, commands) => inner.runAll(host, commands),

@@ -1,6 +1,6 @@
 /** The state folder (`/var/lib/proxroll`). Paths are relative to it, with `/` between names. */
-export interface Store {
-  /** Creates the file and its folders if missing. When it resolves, the bytes are on the disk (fsync of file and folder). @throws StoreFull */
+export interface StateStore {
+  /** Creates the file and its folders if missing. When it resolves, the bytes are on the disk (fsync of file and folder). @throws DiskFullError */
   append(path: string, text: string): Promise<void>;
   /** Nothing if there is no such file. @throws FileTooLargeError */
   read(path: string): Promise<string | undefined>;
@@ -9,7 +9,7 @@ export interface Store {
   /**
    * Replaces the file at once: a reader sees the old text or the new. Durable when it resolves.
    * @param passing not durable, which costs the disk less: for what matters only now
-   * @throws StoreFull
+   * @throws DiskFullError
    */
   write(path: string, text: string, passing?: 'passing'): Promise<void>;
   /** Names in a folder, sorted; empty if there is no such folder. */
@@ -25,7 +25,7 @@ export interface StoreLock {
 }
 
 /** The disk is full: nothing was written. */
-export class StoreFull extends Error {
+export class DiskFullError extends Error {
   override readonly name = 'StoreFull';
 }
 
@@ -42,12 +42,12 @@ export class FileTooLargeError extends Error {
 }
 
 /** For what is only kept for readers: a full disk is reported by the journal, and ends nothing here. @returns whether there was room */
-export async function ifRoom(written: Promise<void>): Promise<boolean> {
+export async function ignoreDiskFull(written: Promise<void>): Promise<boolean> {
   try {
     await written;
     return true;
   } catch (error) {
-    if (!(error instanceof StoreFull)) throw error;
+    if (!(error instanceof DiskFullError)) throw error;
     return false;
   }
 }

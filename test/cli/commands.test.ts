@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Actions, Entrance, Globals, Outcome } from '../../src/cli/actions.ts';
+import type { CliActions, CliEnvironment, GlobalOptions, RunCommandOutcome } from '../../src/cli/interfaces.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import type { Finding } from '../../src/model/finding.ts';
-import { known, unknown } from '../../src/model/reading.ts';
-import { at, entriesOf, plan, stateOf, untilFinished, untilPaused, untilReboot } from '../report/a-run.ts';
-import { holdText, stillHolds } from '../../src/model/hold.ts';
-import { apply, type RunState } from '../../src/run/state.ts';
-import { planDigest } from '../../src/model/plan-facts.ts';
-import type { Plan } from '../../src/model/plan.ts';
+import type { Finding } from '../../src/model/run/finding.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { at, toJournalEntries, plan, toRunState, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
+import { formatHoldFile, isHoldActive } from '../../src/model/cluster/hold.ts';
+import { applyJournalEntry, type RunState } from '../../src/engine/journal/run-state.ts';
+import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
+import type { Plan } from '../../src/model/plan/plan.ts';
 import { snapshot } from '../builders.ts';
-import { call } from './fake-entrance.ts';
+import { runFakeCli } from './fake-environment.ts';
 
 const blocker: Finding = {
   check: 'quorum',
@@ -22,43 +22,43 @@ const blocker: Finding = {
 };
 const warning: Finding = { check: 'zfs', severity: 'warning', subject: 'pve2', what: 'a pool is full', seen: '91 %', next: 'free space' };
 
-const paused = stateOf(untilPaused);
-const finished = stateOf(untilFinished);
-const running = stateOf(untilReboot);
+const paused = toRunState(untilPaused);
+const finished = toRunState(untilFinished);
+const running = toRunState(untilReboot);
 
-function checking(...findings: readonly Finding[]): Partial<Actions> {
+function checking(...findings: readonly Finding[]): Partial<CliActions> {
   return { ...stored(undefined), check: () => Promise.resolve({ snapshot: snapshot(), findings, plan }) };
 }
 
-function planning(...findings: readonly Finding[]): Partial<Actions> {
+function planning(...findings: readonly Finding[]): Partial<CliActions> {
   return { readRuns: () => Promise.resolve([]), plan: () => Promise.resolve({ snapshot: snapshot(), findings, plan }) };
 }
 
-function stored(state: RunState | undefined, carried = false): Partial<Actions> {
+function stored(state: RunState | undefined, carried = false): Partial<CliActions> {
   return {
     readRuns: () => Promise.resolve(state === undefined ? [] : [{ kind: 'read', state }]),
-    isCarried: () => Promise.resolve(carried),
+    isServiceActive: () => Promise.resolve(carried),
     holds: () => Promise.resolve([]),
-    lastStart: () => Promise.resolve(undefined),
+    readLastStart: () => Promise.resolve(undefined),
   };
 }
 
-const started: Partial<Actions> = {
+const started: Partial<CliActions> = {
   startService: () => Promise.resolve(),
   followRun: (onEntry) => {
     let state: RunState | undefined;
-    for (const entry of entriesOf(untilFinished)) onEntry(entry, (state = apply(state, entry)));
+    for (const entry of toJournalEntries(untilFinished)) onEntry(entry, (state = applyJournalEntry(state, entry)));
     return Promise.resolve({ kind: 'ended', state: finished });
   },
 };
 
 test('check must exit 0 when nothing blocks, warnings or not', async () => {
-  const { exit, out, err } = await call(['check'], { actions: checking(warning) });
+  const { exit, out, err } = await runFakeCli(['check'], { actions: checking(warning) });
   assert.match(out, /^Ready: 2 nodes, \d+ packages?, \d reboots?, no estimate yet, 1 warning\.\n/);
   assert.deepEqual({ exit, err }, { exit: 0, err: '' });
 });
 
-const standings: readonly [state: string, runs: Partial<Actions>, exit: number, told: RegExp][] = [
+const standings: readonly [state: string, runs: Partial<CliActions>, exit: number, told: RegExp][] = [
   [
     'a run that is paused',
     stored(paused),
@@ -71,8 +71,8 @@ const standings: readonly [state: string, runs: Partial<Actions>, exit: number, 
 for (const [state, runs, exit, told] of standings)
   test(`check and plan must say that ${state} keeps another from starting, and plan must not offer one`, async () => {
     const commands = [
-      await call(['check'], { actions: { ...checking(warning), ...runs } }),
-      await call(['plan'], { actions: { ...planning(warning), ...runs } }),
+      await runFakeCli(['check'], { actions: { ...checking(warning), ...runs } }),
+      await runFakeCli(['plan'], { actions: { ...planning(warning), ...runs } }),
     ];
     for (const { out, exit: code } of commands) {
       assert.match(out, /A run cannot start: 1 reason, 1 warning\./);
@@ -80,9 +80,9 @@ for (const [state, runs, exit, told] of standings)
       assert.doesNotMatch(out, /To do exactly this/);
       assert.equal(code, exit);
     }
-    const dry = await call(['run', '--dry-run'], { actions: { ...ending({ kind: 'blocked', findings: [blocker] }), ...runs } });
+    const dry = await runFakeCli(['run', '--dry-run'], { actions: { ...ending({ kind: 'blocked', findings: [blocker] }), ...runs } });
     assert.equal(dry.exit, exit);
-    const { out } = await call(['check', '--json'], { actions: { ...checking(), ...runs } });
+    const { out } = await runFakeCli(['check', '--json'], { actions: { ...checking(), ...runs } });
     const { blocked, findings } = JSON.parse(out) as { blocked: boolean; findings: readonly Finding[] };
     assert.deepEqual([blocked, findings.map(({ check, severity }) => `${check} ${severity}`)], [true, ['lock blocker']]);
   });
@@ -90,7 +90,7 @@ for (const [state, runs, exit, told] of standings)
 test('check must say that a journal that cannot be read keeps a run from starting, also one that is not the newest', async () => {
   const damagedRun = { kind: 'damaged' as const, run: 'r', detail: 'line 3 is not JSON' };
   for (const runs of [[damagedRun], [damagedRun, { kind: 'read' as const, state: finished }]]) {
-    const { exit, out } = await call(['check'], { actions: { ...checking(), readRuns: () => Promise.resolve(runs) } });
+    const { exit, out } = await runFakeCli(['check'], { actions: { ...checking(), readRuns: () => Promise.resolve(runs) } });
     assert.match(
       out,
       /^A run cannot start: 1 reason\.\n\n {2}unknown {2}the journal of run r cannot be used \[lock\]\n {11}seen: line 3 is not JSON\n/,
@@ -104,27 +104,27 @@ test('check must still make its checks when the newest journal cannot be read', 
     ...checking(),
     readRuns: () => Promise.resolve([{ kind: 'damaged' as const, run: 'r', detail: 'line 3 is not JSON' }]),
   };
-  const { exit, out } = await call(['check'], { actions: { ...actions, ...checking(warning), readRuns: actions.readRuns } });
+  const { exit, out } = await runFakeCli(['check'], { actions: { ...actions, ...checking(warning), readRuns: actions.readRuns } });
   assert.match(out, /warning {2}pve2: a pool is full/);
   assert.equal(exit, 3);
 });
 
 test('check must exit 3 when a finding blocks', async () => {
-  assert.equal((await call(['check'], { actions: checking(warning, blocker) })).exit, 3);
+  assert.equal((await runFakeCli(['check'], { actions: checking(warning, blocker) })).exit, 3);
 });
 
 test('check must exit 3 when something is unknown', async () => {
-  assert.equal((await call(['check'], { actions: checking({ ...blocker, severity: 'unknown' }) })).exit, 3);
+  assert.equal((await runFakeCli(['check'], { actions: checking({ ...blocker, severity: 'unknown' }) })).exit, 3);
 });
 
 test('check --json must print the same findings as data', async () => {
-  const { exit, out } = await call(['check', '--json'], { actions: checking(warning, blocker) });
+  const { exit, out } = await runFakeCli(['check', '--json'], { actions: checking(warning, blocker) });
   assert.deepEqual(JSON.parse(out), { blocked: true, findings: [blocker, warning] });
   assert.equal(exit, 3);
 });
 
 test('plan must show the plan and what stands against it', async () => {
-  const { exit, out } = await call(['plan'], { actions: planning(blocker) });
+  const { exit, out } = await runFakeCli(['plan'], { actions: planning(blocker) });
   assert.match(out, /^nodes, one at a time\n[^]*\nA run cannot start: 1 reason\.\n/);
   assert.equal(exit, 3);
 });
@@ -137,71 +137,76 @@ test('plan --changes must list every package with what is written about it, or w
       to: '3.5.1-1+deb13u1',
       security: true,
       nodes: ['pve1', 'pve2'],
-      changelog: known('openssl (3.5.1-1+deb13u1) trixie-security; urgency=medium\n\n  * CVE-2026-1'),
+      changelog: knownValue('openssl (3.5.1-1+deb13u1) trixie-security; urgency=medium\n\n  * CVE-2026-1'),
     },
-    { name: 'pve-manager', to: '9.1.2', security: false, nodes: ['pve2'], changelog: unknown('Could not resolve the host') },
+    { name: 'pve-manager', to: '9.1.2', security: false, nodes: ['pve2'], changelog: unknownValue('Could not resolve the host') },
   ];
-  const actions = { ...planning(), changelogs: () => Promise.resolve(written) };
-  const { out } = await call(['plan', '--changes'], { actions });
+  const actions = { ...planning(), fetchChangelogs: () => Promise.resolve(written) };
+  const { out } = await runFakeCli(['plan', '--changes'], { actions });
   assert.match(
     out,
     /^openssl 3\.5\.1-1 → 3\.5\.1-1\+deb13u1, security \(pve1, pve2\)\n    openssl \(3\.5\.1-1\+deb13u1\)[^]*\n {6}\* CVE-2026-1\n/,
   );
   assert.match(out, /\npve-manager new, 9\.1\.2 \(pve2\)\n    no changelog: Could not resolve the host\n/);
   assert.match(out, /To do exactly this:/);
-  const { changes } = JSON.parse((await call(['plan', '--changes', '--json'], { actions })).out) as { changes: unknown };
+  const { changes } = JSON.parse((await runFakeCli(['plan', '--changes', '--json'], { actions })).out) as { changes: unknown };
   assert.deepEqual(changes, written);
 });
 
 test('plan must pass on the nodes that were asked for, each once', async () => {
-  const { asked } = await call(['plan', '--node', 'pve2', '--node', 'pve3', '--node', 'pve2', '--json'], { actions: planning() });
+  const { asked } = await runFakeCli(['plan', '--node', 'pve2', '--node', 'pve3', '--node', 'pve2', '--json'], { actions: planning() });
   assert.deepEqual(asked, ['readRuns', 'plan {"nodes":["pve2","pve3"]}']);
 });
 
-const digest = planDigest(plan);
+const digest = computePlanDigest(plan);
 const otherPlan: Plan = { ...plan, tracks: plan.tracks.slice(1) };
 
 test('plan must name the digest with which exactly this can be run, and not when it cannot', async () => {
-  assert.match((await call(['plan'], { actions: planning() })).out, new RegExp(`\nTo do exactly this: proxroll run --plan ${digest}\n$`));
-  assert.doesNotMatch((await call(['plan'], { actions: planning(blocker) })).out, /--plan/);
-  const { out } = await call(['plan', '--json'], { actions: planning() });
+  assert.match(
+    (await runFakeCli(['plan'], { actions: planning() })).out,
+    new RegExp(`\nTo do exactly this: proxroll run --plan ${digest}\n$`),
+  );
+  assert.doesNotMatch((await runFakeCli(['plan'], { actions: planning(blocker) })).out, /--plan/);
+  const { out } = await runFakeCli(['plan', '--json'], { actions: planning() });
   assert.deepEqual(JSON.parse(out), { digest, blocked: false, findings: [], plan: JSON.parse(JSON.stringify(plan)) });
 });
 
 test('plan diff must name by node what is only in one of two plans, kept, in a file or made now', async () => {
-  const { exit, out } = await call(['plan', 'diff', digest, 'now'], {
+  const { exit, out } = await runFakeCli(['plan', 'diff', digest, 'now'], {
     actions: {
-      keptPlan: () => Promise.resolve(plan),
+      readSavedPlan: () => Promise.resolve(plan),
       plan: () => Promise.resolve({ snapshot: snapshot(), findings: [], plan: otherPlan }),
     },
   });
   assert.equal(exit, 0);
   assert.match(out, /^order\n {2}- pve2, pve1\n {2}\+ pve1\npve2\n {2}- steps: /);
-  const json = await call(['plan', 'diff', digest, digest, '--json'], { actions: { keptPlan: () => Promise.resolve(plan) } });
+  const json = await runFakeCli(['plan', 'diff', digest, digest, '--json'], { actions: { readSavedPlan: () => Promise.resolve(plan) } });
   assert.deepEqual(JSON.parse(json.out), []);
   const file = JSON.stringify({ digest, plan });
-  const same = await call(['plan', 'diff', digest, '/tmp/plan.json'], {
-    actions: { keptPlan: () => Promise.resolve(plan) },
+  const same = await runFakeCli(['plan', 'diff', digest, '/tmp/plan.json'], {
+    actions: { readSavedPlan: () => Promise.resolve(plan) },
     entrance: { readText: () => Promise.resolve(file) },
   });
   assert.equal(same.out, 'Both plans do the same.\n');
 });
 
 test('plan diff must refuse what is no plan', async () => {
-  const { exit, err } = await call(['plan', 'diff', 'a.json', 'b.json'], { entrance: { readText: () => Promise.resolve('{"plan": 1}') } });
+  const { exit, err } = await runFakeCli(['plan', 'diff', 'a.json', 'b.json'], {
+    entrance: { readText: () => Promise.resolve('{"plan": 1}') },
+  });
   assert.equal(exit, 2);
   assert.match(err, /a\.json holds no plan/);
 });
 
 test('run --plan must start without asking when the plan is still that one', async () => {
-  const { exit, asked } = await call(['run', '--plan', digest], { actions: { ...planning(), ...started } });
+  const { exit, asked } = await runFakeCli(['run', '--plan', digest], { actions: { ...planning(), ...started } });
   assert.equal(exit, 0);
   assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', `startService {"nodes":[],"plan":"${digest}"}`, 'followRun']);
 });
 
 test('run --plan must refuse when the cluster has changed, say how, and start nothing', async () => {
-  const { exit, err, asked } = await call(['run', '--plan', '0123456789ab'], {
-    actions: { ...planning(), differenceFrom: () => Promise.resolve('new: pve2: vm 105: live-migration') },
+  const { exit, err, asked } = await runFakeCli(['run', '--plan', '0123456789ab'], {
+    actions: { ...planning(), describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration') },
   });
   assert.equal(exit, 3);
   assert.match(err, /plan 0123456789ab is not what would be done now/);
@@ -210,28 +215,28 @@ test('run --plan must refuse when the cluster has changed, say how, and start no
 });
 
 test('run --dry-run --plan must refuse a plan that is no longer what would be done', async () => {
-  const actions: Partial<Actions> = {
+  const actions: Partial<CliActions> = {
     startOrResume: () => Promise.resolve({ kind: 'dry-run', findings: [], plan, refused: 'pve2: apt-get update' }),
-    differenceFrom: () => Promise.resolve('new: pve2: vm 105: live-migration'),
+    describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration'),
   };
-  const same = await call(['run', '--dry-run', '--plan', digest], { actions });
+  const same = await runFakeCli(['run', '--dry-run', '--plan', digest], { actions });
   assert.deepEqual([same.exit, /Dry run: nothing was changed/.test(same.out)], [0, true]);
-  const other = await call(['run', '--dry-run', '--plan', '0123456789ab'], { actions });
+  const other = await runFakeCli(['run', '--dry-run', '--plan', '0123456789ab'], { actions });
   assert.match(other.err, /plan 0123456789ab is not what would be done now/);
   assert.deepEqual([other.exit, other.out], [3, '']);
 });
 
-const silentBefore: readonly [argv: string, actions: Partial<Actions>, exit: number, json: object][] = [
+const silentBefore: readonly [argv: string, actions: Partial<CliActions>, exit: number, json: object][] = [
   ['resume', stored(finished), 0, { phase: 'none' }],
   ['cancel', { cancel: () => Promise.resolve('nothing') }, 0, { phase: 'none' }],
   ['cancel --no-follow', { cancel: () => Promise.resolve('accepted') }, 0, { cancelling: true }],
   ['abandon', { ...stored(undefined), cancel: () => Promise.resolve('nothing') }, 0, { phase: 'none' }],
   ['abandon', stored(running, true), 5, { outcome: 'busy', holder: 'proxroll.service' }],
-  ['pause', { tellRun: () => Promise.resolve('told') }, 0, { wish: 'pause', told: true }],
-  ['stop', { ...stored(finished), tellRun: () => Promise.resolve('idle') }, 0, { wish: 'stop', told: false, phase: 'none' }],
+  ['pause', { sendControlRequest: () => Promise.resolve('told') }, 0, { wish: 'pause', told: true }],
+  ['stop', { ...stored(finished), sendControlRequest: () => Promise.resolve('idle') }, 0, { wish: 'stop', told: false, phase: 'none' }],
   [
     'stop',
-    { ...stored(paused), tellRun: () => Promise.resolve('idle') },
+    { ...stored(paused), sendControlRequest: () => Promise.resolve('idle') },
     4,
     { wish: 'stop', told: false, phase: 'paused', run: '20261122-0400-3fa9' },
   ],
@@ -245,20 +250,20 @@ const silentBefore: readonly [argv: string, actions: Partial<Actions>, exit: num
 ];
 for (const [argv, actions, exit, json] of silentBefore)
   test(`${argv} --json must print JSON when it is ${JSON.stringify(json)}`, async () => {
-    const called = await call([...argv.split(' '), '--json'], { actions });
+    const called = await runFakeCli([...argv.split(' '), '--json'], { actions });
     assert.deepEqual([called.exit, JSON.parse(called.out)], [exit, json]);
   });
 
 test('a run must be able to be paused although the configuration is broken', async () => {
-  const { exit, out } = await call(['pause'], {
-    actions: { tellRun: () => Promise.resolve('told') },
+  const { exit, out } = await runFakeCli(['pause'], {
+    actions: { sendControlRequest: () => Promise.resolve('told') },
     entrance: { readConfig: () => Promise.resolve({ problems: [problem] }) },
   });
   assert.deepEqual([exit, out], [0, 'The run pauses after the current step. Continue later with: proxroll resume\n']);
 });
 
 const nowhere = (code: string) => () => Promise.reject(Object.assign(new Error(`${code}: no such thing, open 'x'`), { code, path: 'x' }));
-const namedFiles: readonly [argv: string, entrance: Partial<Entrance>, err: RegExp][] = [
+const namedFiles: readonly [argv: string, entrance: Partial<CliEnvironment>, err: RegExp][] = [
   ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: name now, the digest of a plan/],
   ['plan diff x now', { readText: nowhere('EISDIR') }, /^proxroll: x is a folder, not a file\n/],
   ['report -o x', { writeText: nowhere('ENOENT') }, /^proxroll: x was not written: there is no such folder\n/],
@@ -269,14 +274,14 @@ const namedFiles: readonly [argv: string, entrance: Partial<Entrance>, err: RegE
 ];
 for (const [argv, entrance, told] of namedFiles)
   test(`a file that cannot be used must be no bug: ${argv}, ${told.source}`, async () => {
-    const actions: Partial<Actions> = {
+    const actions: Partial<CliActions> = {
       ...stored(finished),
       findRun: () => Promise.resolve('20261122-0400-3fa9'),
-      readRun: () => Promise.resolve({ state: finished, entries: entriesOf(untilFinished) }),
-      readFolder: () => Promise.resolve({}),
+      readRun: () => Promise.resolve({ state: finished, entries: toJournalEntries(untilFinished) }),
+      readRunFiles: () => Promise.resolve({}),
       redact: (text) => text,
     };
-    const { exit, err } = await call(argv.split(' '), { actions, entrance });
+    const { exit, err } = await runFakeCli(argv.split(' '), { actions, entrance });
     assert.match(err, told);
     assert.equal(exit, 2);
   });
@@ -289,26 +294,26 @@ test('a report that is to be a file must not end well where there is no run to r
     ['report', '-o', 'x'],
     ['report', '--html'],
   ]) {
-    const { exit, out, err } = await call(argv, { actions: stored(undefined), entrance: { writeText } });
+    const { exit, out, err } = await runFakeCli(argv, { actions: stored(undefined), entrance: { writeText } });
     assert.match(err, /^proxroll: there has been no run on this node yet, so there is nothing to write\n/);
     assert.deepEqual([exit, out, written], [2, '', []]);
   }
-  assert.equal((await call(['report', '--json', '-o', 'x'], { actions: stored(undefined), entrance: { writeText } })).exit, 0);
+  assert.equal((await runFakeCli(['report', '--json', '-o', 'x'], { actions: stored(undefined), entrance: { writeText } })).exit, 0);
   assert.deepEqual(written, ['x', '{\n  "phase": "none"\n}\n']);
 });
 
 test('run must not start anything when nobody can be asked', async () => {
-  const { exit, err, out, asked } = await call(['run'], { interactive: false });
+  const { exit, err, out, asked } = await runFakeCli(['run'], { interactive: false });
   assert.match(err, /^proxroll: not started: there is no terminal to confirm on\n {4}next: start it without asking: proxroll run --yes/);
   assert.deepEqual({ exit, out, asked }, { exit: 2, out: '', asked: [] });
 });
 
 test('run --json must not ask either', async () => {
-  assert.equal((await call(['run', '--json'], { interactive: true })).exit, 2);
+  assert.equal((await runFakeCli(['run', '--json'], { interactive: true })).exit, 2);
 });
 
 test('run must show the plan, ask, and start only after a yes', async () => {
-  const { exit, asked, out } = await call(['run', '--node', 'pve2'], {
+  const { exit, asked, out } = await runFakeCli(['run', '--node', 'pve2'], {
     interactive: true,
     answer: 'y',
     actions: { ...planning(warning), ...started },
@@ -326,7 +331,7 @@ test('run must show the plan, ask, and start only after a yes', async () => {
 
 for (const answer of ['', 'n', 'yeah', undefined])
   test(`run must not start on the answer ${JSON.stringify(answer)}`, async () => {
-    const { exit, err, asked } = await call(['run'], {
+    const { exit, err, asked } = await runFakeCli(['run'], {
       interactive: true,
       ...(answer === undefined ? {} : { answer }),
       actions: planning(),
@@ -338,23 +343,23 @@ for (const answer of ['', 'n', 'yeah', undefined])
 test('run must not ask where nothing is to be done', async () => {
   const idle = { ...plan, tracks: [] };
   const actions = { ...planning(), plan: () => Promise.resolve({ snapshot: snapshot(), findings: [], plan: idle }) };
-  const { exit, err, asked } = await call(['run'], { interactive: true, answer: 'y', actions });
+  const { exit, err, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions });
   assert.deepEqual({ exit, err, asked }, { exit: 0, err: 'Nothing was started.\n', asked: ['readRuns', 'plan {"nodes":[]}'] });
 });
 
 test('run --yes must not ask', async () => {
-  const { asked, exit } = await call(['run', '--yes'], { actions: { ...planning(), ...started } });
+  const { asked, exit } = await runFakeCli(['run', '--yes'], { actions: { ...planning(), ...started } });
   assert.deepEqual(asked, ['readRuns', 'plan {"nodes":[]}', 'startService {"nodes":[]}', 'followRun']);
   assert.equal(exit, 0);
 });
 
 test('run must not ask when a finding blocks', async () => {
-  const { exit, asked } = await call(['run'], { interactive: true, answer: 'y', actions: planning(blocker) });
+  const { exit, asked } = await runFakeCli(['run'], { interactive: true, answer: 'y', actions: planning(blocker) });
   assert.deepEqual({ exit, asked }, { exit: 3, asked: ['readRuns', 'plan {"nodes":[]}'] });
 });
 
 test('run must not begin beside a run that is paused', async () => {
-  const { exit, err } = await call(['run', '--yes'], { actions: stored(paused) });
+  const { exit, err } = await runFakeCli(['run', '--yes'], { actions: stored(paused) });
   assert.match(
     err.replaceAll(/\s+/g, ' '),
     /^proxroll: run 20261122-0400-3fa9 is paused, so nothing was started seen: pve2 has not rejoined the cluster next: look at the console of pve2, then: proxroll resume, or cancel it: proxroll cancel $/,
@@ -363,19 +368,19 @@ test('run must not begin beside a run that is paused', async () => {
 });
 
 test('run must not begin beside a run that is going on', async () => {
-  assert.equal((await call(['run', '--yes'], { actions: stored(running, true) })).exit, 5);
+  assert.equal((await runFakeCli(['run', '--yes'], { actions: stored(running, true) })).exit, 5);
 });
 
 test('run --yes --json must have the answer alone on stdout', async () => {
-  const { out } = await call(['run', '--yes', '--json'], { actions: { ...planning(), ...started } });
+  const { out } = await runFakeCli(['run', '--yes', '--json'], { actions: { ...planning(), ...started } });
   assert.equal((JSON.parse(out) as { phase: string }).phase, 'finished');
 });
 
-function ending(outcome: Outcome): Partial<Actions> {
-  return { startOrResume: () => Promise.resolve(outcome), tellStatus: () => undefined, readRuns: () => Promise.resolve([]) };
+function ending(outcome: RunCommandOutcome): Partial<CliActions> {
+  return { startOrResume: () => Promise.resolve(outcome), setServiceStatus: () => undefined, readRuns: () => Promise.resolve([]) };
 }
 
-const outcomes: readonly [outcome: Outcome, exit: number, service: RegExp, dry: RegExp][] = [
+const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: RegExp, dry: RegExp][] = [
   [
     { kind: 'finished', state: finished },
     0,
@@ -401,7 +406,7 @@ const outcomes: readonly [outcome: Outcome, exit: number, service: RegExp, dry: 
 ];
 for (const [outcome, exit, service, dry] of outcomes) {
   test(`a service whose run is ${outcome.kind} must exit ${exit} and say so with a priority`, async () => {
-    const called = await call(['run', '--service'], { actions: ending(outcome) });
+    const called = await runFakeCli(['run', '--service'], { actions: ending(outcome) });
     assert.match(called.out, service);
     assert.ok(
       called.out
@@ -412,10 +417,10 @@ for (const [outcome, exit, service, dry] of outcomes) {
     assert.equal(called.exit, exit);
   });
   test(`a dry run that is ${outcome.kind} must exit ${exit} and answer on stdout, as text and as JSON`, async () => {
-    const called = await call(['run', '--dry-run'], { actions: ending(outcome) });
+    const called = await runFakeCli(['run', '--dry-run'], { actions: ending(outcome) });
     assert.match(called.out, dry);
     assert.equal(called.exit, exit);
-    const json = await call(['run', '--dry-run', '--json'], { actions: ending(outcome) });
+    const json = await runFakeCli(['run', '--dry-run', '--json'], { actions: ending(outcome) });
     assert.equal((JSON.parse(json.out) as { outcome: string }).outcome, outcome.kind);
   });
 }
@@ -424,8 +429,10 @@ test('a pause that somebody ordered must be no failure of the service, and of an
   const asked = { code: 'asked', what: 'the run was asked to pause', seen: '', next: 'go on with: proxroll resume' } as const;
   const told: string[] = [];
   const ends = (state: RunState) =>
-    call(['run', '--service'], { actions: { ...ending({ kind: 'paused', state }), tellStatus: (text) => void told.push(text) } });
-  const ordered = await ends(stateOf([...untilReboot, [210, { type: 'run.paused', ...asked }]]));
+    runFakeCli(['run', '--service'], {
+      actions: { ...ending({ kind: 'paused', state }), setServiceStatus: (text) => void told.push(text) },
+    });
+  const ordered = await ends(toRunState([...untilReboot, [210, { type: 'run.paused', ...asked }]]));
   assert.deepEqual([ordered.exit, /exit code/.test(ordered.out)], [0, false]);
   assert.equal(told.at(-1), 'paused: the run was asked to pause; next: go on with: proxroll resume');
   const other = await ends(paused);
@@ -435,13 +442,13 @@ test('a pause that somebody ordered must be no failure of the service, and of an
 
 test('the service must write every event with its priority and tell systemd where it is', async () => {
   const told: string[] = [];
-  const { out } = await call(['run', '--service'], {
+  const { out } = await runFakeCli(['run', '--service'], {
     actions: {
-      tellStatus: (text) => void told.push(text),
+      setServiceStatus: (text) => void told.push(text),
       startOrResume: ({ onEvent, onFindings }) => {
         onFindings([warning, { ...warning, severity: 'info' }]);
         let state: RunState | undefined;
-        for (const entry of entriesOf(untilPaused)) onEvent(entry, (state = apply(state, entry)));
+        for (const entry of toJournalEntries(untilPaused)) onEvent(entry, (state = applyJournalEntry(state, entry)));
         return Promise.resolve({ kind: 'paused', state: paused });
       },
     },
@@ -455,8 +462,8 @@ test('the service must write every event with its priority and tell systemd wher
 });
 
 test('an error in the service must carry the priority of an error on every line', async () => {
-  const { err, exit } = await call(['run', '--service'], {
-    actions: { tellStatus: () => undefined, startOrResume: () => Promise.reject(new Error('boom')) },
+  const { err, exit } = await runFakeCli(['run', '--service'], {
+    actions: { setServiceStatus: () => undefined, startOrResume: () => Promise.reject(new Error('boom')) },
   });
   assert.ok(
     err
@@ -467,7 +474,7 @@ test('an error in the service must carry the priority of an error on every line'
   assert.equal(exit, 1);
 });
 
-const statuses: readonly [obligation: string, actions: Partial<Actions>, exit: number, out: RegExp, err: RegExp][] = [
+const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit: number, out: RegExp, err: RegExp][] = [
   [
     'without any run it must say so',
     stored(undefined),
@@ -488,23 +495,23 @@ const statuses: readonly [obligation: string, actions: Partial<Actions>, exit: n
 ];
 for (const [obligation, actions, exit, out, err] of statuses)
   test(`status: ${obligation}`, async () => {
-    const called = await call(['status'], { actions });
+    const called = await runFakeCli(['status'], { actions });
     assert.match(called.out, out);
     assert.match(called.err, err);
     assert.equal(called.exit, exit);
-    const json = JSON.parse((await call(['status', '--json'], { actions })).out) as { phase: string };
+    const json = JSON.parse((await runFakeCli(['status', '--json'], { actions })).out) as { phase: string };
     assert.match(json.phase, /^(none|running|paused|finished)$/);
   });
 
 test('status must tell who is on hold, until when and why, and of whom it is not known', async () => {
   const text = 'until: 2026-12-01T06:00:00.000Z\nreason: a disk is being replaced';
-  const holds: Actions['holds'] = () =>
+  const holds: CliActions['holds'] = () =>
     Promise.resolve([
       { node: 'pve2', known: true, path: '/etc/proxroll/hold', text },
       { node: 'pve3', known: false, why: 'pve3 does not answer' },
     ]);
   for (const state of [finished, undefined]) {
-    const { out } = await call(['status'], { actions: { ...stored(state), holds } });
+    const { out } = await runFakeCli(['status'], { actions: { ...stored(state), holds } });
     assert.match(
       out,
       /^pve2 is on hold \(\/etc\/proxroll\/hold: until: 2026-12-01T06:00:00\.000Z, reason: a disk is being replaced\); when it may be touched again: proxroll unhold pve2$/m,
@@ -514,12 +521,12 @@ test('status must tell who is on hold, until when and why, and of whom it is not
 });
 
 test('status --follow must tell every event and end as the run ended', async () => {
-  const { out, exit } = await call(['status', '--follow'], { actions: { ...stored(running, true), ...started } });
+  const { out, exit } = await runFakeCli(['status', '--follow'], { actions: { ...stored(running, true), ...started } });
   assert.match(out, /^04:00:00 {2}run 20261122-0400-3fa9 began[^]*2 nodes patched in 6 min 43 s/);
   assert.equal(exit, 0);
 });
 
-const follows: readonly [obligation: string, followed: Awaited<ReturnType<Actions['followRun']>>, exit: number, err: RegExp][] = [
+const follows: readonly [obligation: string, followed: Awaited<ReturnType<CliActions['followRun']>>, exit: number, err: RegExp][] = [
   ['a run that pauses must exit 4', { kind: 'ended', state: paused }, 4, /^$/],
   [
     'a service that died must not be taken for a success',
@@ -538,7 +545,7 @@ const follows: readonly [obligation: string, followed: Awaited<ReturnType<Action
 ];
 for (const [obligation, followed, exit, err] of follows)
   test(`following: ${obligation}`, async () => {
-    const called = await call(['resume'], {
+    const called = await runFakeCli(['resume'], {
       actions: { ...stored(paused), startService: () => Promise.resolve(), followRun: () => Promise.resolve(followed) },
     });
     assert.match(called.err, err);
@@ -546,10 +553,10 @@ for (const [obligation, followed, exit, err] of follows)
   });
 
 test('following: when the own node reboots that must be said, and is no failure', async () => {
-  const own = stateOf(
+  const own = toRunState(
     untilReboot.map(([seconds, event]) => [seconds, event.type === 'run.began' ? { ...event, node: 'pve2', bootId: 'b2' } : event]),
   );
-  const called = await call(['resume'], {
+  const called = await runFakeCli(['resume'], {
     actions: { ...stored(paused), startService: () => Promise.resolve(), followRun: () => Promise.resolve({ kind: 'ended', state: own }) },
   });
   assert.match(called.err, /pve2 reboots now, which ends this session\. The run continues by itself/);
@@ -557,7 +564,7 @@ test('following: when the own node reboots that must be said, and is no failure'
 });
 
 test('^C while following must reach the follower, and only it', async () => {
-  const called = await call(['resume'], {
+  const called = await runFakeCli(['resume'], {
     entrance: {
       onInterrupt: (listener) => {
         listener();
@@ -574,85 +581,85 @@ test('^C while following must reach the follower, and only it', async () => {
 });
 
 test('resume must start the service only when nobody carries the run', async () => {
-  const free = await call(['resume'], { actions: { ...stored(paused), ...started } });
-  const carried = await call(['resume'], { actions: { ...stored(running, true), ...started } });
+  const free = await runFakeCli(['resume'], { actions: { ...stored(paused), ...started } });
+  const carried = await runFakeCli(['resume'], { actions: { ...stored(running, true), ...started } });
   assert.deepEqual(
     [free.asked, carried.asked],
     [
-      ['readRuns', 'isCarried', 'startService {"nodes":[]}', 'followRun'],
-      ['readRuns', 'isCarried', 'followRun'],
+      ['readRuns', 'isServiceActive', 'startService {"nodes":[]}', 'followRun'],
+      ['readRuns', 'isServiceActive', 'followRun'],
     ],
   );
 });
 
 test('resume without an unfinished run must start nothing', async () => {
-  const { err, exit, asked } = await call(['resume'], { actions: stored(finished) });
+  const { err, exit, asked } = await runFakeCli(['resume'], { actions: stored(finished) });
   assert.deepEqual({ err, exit, asked }, { err: 'There is no paused run to resume.\n', exit: 0, asked: ['readRuns'] });
 });
 
 test('status must say that a run is being cancelled, by whom, and what is still to undo', async () => {
-  const { out } = await call(['status'], { actions: stored({ ...paused, cancelling: { by: 'bob' } }, true) });
+  const { out } = await runFakeCli(['status'], { actions: stored({ ...paused, cancelling: { by: 'bob' } }, true) });
   assert.match(out, /^run \S+ of \S+: being cancelled, as bob asked\n[^]*pve2 is in HA maintenance/);
   assert.doesNotMatch(out, /proxroll resume/);
 });
 
-const cancels: readonly [obligation: string, command: string, actions: Partial<Actions>, asked: readonly string[], exit: number][] = [
+const cancels: readonly [obligation: string, command: string, actions: Partial<CliActions>, asked: readonly string[], exit: number][] = [
   ['with a change to undo by hand it must exit 4', 'cancel', ends({ ...running, phase: 'abandoned' }), ['cancel', 'followRun'], 4],
   ['with everything undone it must exit 0', 'cancel', ends({ ...finished, phase: 'abandoned' }), ['cancel', 'followRun'], 0],
   [
     'one that is under way must be joined',
     'abandon',
     { ...stored({ ...paused, cancelling: {} }, true), ...ends(finished) },
-    ['isCarried', 'readRuns', 'cancel', 'followRun'],
+    ['isServiceActive', 'readRuns', 'cancel', 'followRun'],
     0,
   ],
 ];
 for (const [obligation, command, actions, asked, exit] of cancels)
   test(`${command}: ${obligation}`, async () => {
-    const called = await call([command], { actions });
+    const called = await runFakeCli([command], { actions });
     assert.deepEqual([called.asked, called.exit], [asked, exit]);
   });
 
-function ends(state: RunState): Partial<Actions> {
+function ends(state: RunState): Partial<CliActions> {
   return { cancel: () => Promise.resolve('accepted'), followRun: () => Promise.resolve({ kind: 'ended', state }) };
 }
 
 test('loans must list what is out for a run that is not over, although the clock was set back since an earlier one', async () => {
-  const readRuns: Actions['readRuns'] = () => Promise.resolve([paused, finished].map((state) => ({ kind: 'read', state })));
-  const { out } = await call(['loans'], { actions: { ...stored(paused), readRuns } });
-  assert.equal(out, (await call(['loans'], { actions: stored(paused) })).out);
+  const readRuns: CliActions['readRuns'] = () => Promise.resolve([paused, finished].map((state) => ({ kind: 'read', state })));
+  const { out } = await runFakeCli(['loans'], { actions: { ...stored(paused), readRuns } });
+  assert.equal(out, (await runFakeCli(['loans'], { actions: stored(paused) })).out);
   assert.notEqual(out, 'No temporary changes are in place.\n');
 });
 
 test('loans must list what is out with the command that gives it back', async () => {
-  const { out } = await call(['loans'], { actions: stored(paused) });
+  const { out } = await runFakeCli(['loans'], { actions: stored(paused) });
   assert.match(
     out,
     /^temporary changes of run \S+ on pve1\n {2}pve2 is in HA maintenance\n {4}since: 2026-11-22 04:00\n {4}by hand: ha-manager crm-command node-maintenance disable pve2\n/,
   );
-  assert.equal((await call(['loans'], { actions: stored(undefined) })).out, 'No temporary changes are in place.\n');
+  assert.equal((await runFakeCli(['loans'], { actions: stored(undefined) })).out, 'No temporary changes are in place.\n');
 });
 
 test('history must list runs, and tell one of them', async () => {
-  const actions: Partial<Actions> = {
-    ofEveryRun: (take) => Promise.resolve([take({ kind: 'read', state: finished })]),
-    readRun: () => Promise.resolve({ state: finished, entries: entriesOf(untilFinished) }),
+  const actions: Partial<CliActions> = {
+    mapRuns: (take) => Promise.resolve([take({ kind: 'read', state: finished })]),
+    readRun: () => Promise.resolve({ state: finished, entries: toJournalEntries(untilFinished) }),
   };
-  assert.match((await call(['history'], { actions })).out, /^20261122-0400-3fa9 {2}2026-11-22 04:00 {2}finished/);
-  assert.match((await call(['history', '20261122-0400-3fa9'], { actions })).out, /^2026-11-22 04:00:00 {2}run /);
+  assert.match((await runFakeCli(['history'], { actions })).out, /^20261122-0400-3fa9 {2}2026-11-22 04:00 {2}finished/);
+  assert.match((await runFakeCli(['history', '20261122-0400-3fa9'], { actions })).out, /^2026-11-22 04:00:00 {2}run /);
   assert.equal(
-    (JSON.parse((await call(['history', '20261122-0400-3fa9', '--json'], { actions })).out) as unknown[]).length,
+    (JSON.parse((await runFakeCli(['history', '20261122-0400-3fa9', '--json'], { actions })).out) as unknown[]).length,
     untilFinished.length,
   );
 });
 
 test('a newest run that cannot be read must be said, with exit code 3', async () => {
-  const actions: Partial<Actions> = {
+  const actions: Partial<CliActions> = {
     readRuns: () => Promise.resolve([{ kind: 'damaged', run: 'r', detail: 'line 3 is not JSON' }]),
-    isCarried: () => Promise.resolve(false),
+    isServiceActive: () => Promise.resolve(false),
     holds: () => Promise.resolve([]),
   };
-  const { exit, err } = await call(['status'], { actions });
+  const { exit, err } = await runFakeCli(['status'], { actions });
   assert.match(err, /^proxroll: the journal of run r cannot be used\n {4}seen: line 3 is not JSON\n/);
   assert.equal(exit, 3);
 });
@@ -660,7 +667,7 @@ test('a newest run that cannot be read must be said, with exit code 3', async ()
 const problem = { file: '/c.yaml', line: 2, column: 1, what: 'unknown key foo' };
 
 test('config check must print every problem and exit 2', async () => {
-  const { out, exit } = await call(['config', 'check'], {
+  const { out, exit } = await runFakeCli(['config', 'check'], {
     entrance: { readConfig: () => Promise.resolve({ problems: [problem, { ...problem, line: 3 }] }) },
   });
   assert.deepEqual({ out, exit }, { out: '/c.yaml:2:1: unknown key foo\n/c.yaml:3:1: unknown key foo\n', exit: 2 });
@@ -668,7 +675,7 @@ test('config check must print every problem and exit 2', async () => {
 
 test('config check must say that a configuration is valid', async () => {
   const out = 'The configuration is valid. Every setting has its default.\n';
-  assert.deepEqual(await call(['config', 'check']), { exit: 0, out, err: '', asked: [] });
+  assert.deepEqual(await runFakeCli(['config', 'check']), { exit: 0, out, err: '', asked: [] });
 });
 
 for (const command of [
@@ -687,7 +694,7 @@ for (const command of [
   'config sudoers',
 ])
   test(`with a broken configuration nothing must be touched by: ${command}`, async () => {
-    const { exit, err, asked } = await call(command.split(' '), {
+    const { exit, err, asked } = await runFakeCli(command.split(' '), {
       entrance: { readConfig: () => Promise.resolve({ problems: [problem] }) },
     });
     assert.match(err, /the configuration has 1 problem, nothing was touched\n(<3>)? {2}\/c\.yaml:2:1: unknown key foo\n/);
@@ -695,15 +702,15 @@ for (const command of [
   });
 
 test('config show must print the values in force', async () => {
-  assert.match((await call(['config', 'show', '--all'])).out, /^ssh_user: root {2}# default$/m);
-  assert.equal((JSON.parse((await call(['config', 'show', '--json'])).out) as { drain: string }).drain, 'auto');
+  assert.match((await runFakeCli(['config', 'show', '--all'])).out, /^ssh_user: root {2}# default$/m);
+  assert.equal((JSON.parse((await runFakeCli(['config', 'show', '--json'])).out) as { drain: string }).drain, 'auto');
 });
 
 test('config sudoers must print one rule for the user of the configuration and say that it is as good as root, and none for root', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ ssh_user: 'patcher' }) });
-  const { out } = await call(['config', 'sudoers'], { entrance: { readConfig } });
+  const { out } = await runFakeCli(['config', 'sudoers'], { entrance: { readConfig } });
   assert.match(out, /^# This makes patcher as good as root on this node.*\n(#.*\n)*patcher ALL=\(root\) NOPASSWD: ALL\n$/);
-  const { exit, err } = await call(['config', 'sudoers']);
+  const { exit, err } = await runFakeCli(['config', 'sudoers']);
   assert.equal(exit, 2);
   assert.match(err, /^proxroll: ssh_user is root, and root needs no sudo\n {4}next: /);
 });
@@ -713,8 +720,8 @@ for (const argv of [
   ['config', 'check', '--config', '/my.yaml', '--debug'],
 ])
   test(`global options must count wherever they stand: ${argv.join(' ')}`, async () => {
-    const seen: Globals[] = [];
-    await call(argv, {
+    const seen: GlobalOptions[] = [];
+    await runFakeCli(argv, {
       entrance: {
         readConfig: (globals) => {
           seen.push(globals);
@@ -726,12 +733,12 @@ for (const argv of [
   });
 
 test('demo must run with its options, be watched, and end with its report', async () => {
-  const { out, err, exit } = await call(['demo', '--seed', '7', '--speed', '0'], {
+  const { out, err, exit } = await runFakeCli(['demo', '--seed', '7', '--speed', '0'], {
     entrance: {
       demo: ({ seed, speed }, watcher) => {
         assert.deepEqual({ seed, speed }, { seed: 7, speed: 0 });
         let state: RunState | undefined;
-        for (const entry of entriesOf(untilFinished)) watcher.entry(entry, (state = apply(state, entry)));
+        for (const entry of toJournalEntries(untilFinished)) watcher.showEntry(entry, (state = applyJournalEntry(state, entry)));
         watcher.tick(at(500));
         return Promise.resolve({ kind: 'finished', state: finished });
       },
@@ -743,7 +750,7 @@ test('demo must run with its options, be watched, and end with its report', asyn
 });
 
 test('logs an error and exits 4 when the timer leaves a paused run alone', async () => {
-  const { exit, out } = await call(['run', '--service'], {
+  const { exit, out } = await runFakeCli(['run', '--service'], {
     actions: ending({ kind: 'needs-operator', state: paused }),
     entrance: { startedByTimer: true },
   });
@@ -753,7 +760,7 @@ test('logs an error and exits 4 when the timer leaves a paused run alone', async
 
 test('a timer must start nothing while the cluster is on hold, and that is no failure', async () => {
   const path = '/etc/proxroll/maintenance';
-  const { exit, out } = await call(['run', '--service'], {
+  const { exit, out } = await runFakeCli(['run', '--service'], {
     actions: ending({ kind: 'held', hold: { known: true, path, text: 'new switches\nuntil: 2026-12-01' } }),
     entrance: { startedByTimer: true },
   });
@@ -766,18 +773,18 @@ test('a timer must start nothing while the cluster is on hold, and that is no fa
 
 test('hold and unhold must be about one node or the whole cluster', async () => {
   const held: unknown[] = [];
-  const actions: Partial<Actions> = {
+  const actions: Partial<CliActions> = {
     hold: (node, wish) => Promise.resolve(void held.push([node, wish])),
     unhold: (node) => Promise.resolve(void held.push(node)),
     ...holding(),
   };
   for (const which of [[], ['pve2', '--cluster']]) {
-    assert.equal((await call(['hold', ...which, '--reason', 'x'], { actions })).exit, 2);
-    assert.equal((await call(['unhold', ...which], { actions })).exit, 2);
+    assert.equal((await runFakeCli(['hold', ...which, '--reason', 'x'], { actions })).exit, 2);
+    assert.equal((await runFakeCli(['unhold', ...which], { actions })).exit, 2);
   }
-  const { out } = await call(['hold', '--cluster', '--reason', 'new switches'], { actions });
+  const { out } = await runFakeCli(['hold', '--cluster', '--reason', 'new switches'], { actions });
   assert.equal(out, 'the cluster is on hold. Take it away with: proxroll unhold --cluster\n');
-  assert.equal((await call(['unhold', '--cluster'], { actions })).out, 'the cluster was not on hold.\n');
+  assert.equal((await runFakeCli(['unhold', '--cluster'], { actions })).out, 'the cluster was not on hold.\n');
   assert.deepEqual(held, [[undefined, { reason: 'new switches' }], undefined]);
 });
 
@@ -786,7 +793,7 @@ test('history verify must name every journal that cannot be trusted and exit 3',
     { kind: 'read' as const, state: finished },
     { kind: 'damaged' as const, run: '20260101-0400-aaaa', detail: 'line 3 is not JSON' },
   ];
-  const { exit, out } = await call(['history', 'verify'], { actions: { ofEveryRun: (take) => Promise.resolve(runs.map(take)) } });
+  const { exit, out } = await runFakeCli(['history', 'verify'], { actions: { mapRuns: (take) => Promise.resolve(runs.map(take)) } });
   assert.match(out, /^\S+ {2}intact\n20260101-0400-aaaa {2}cannot be trusted: line 3 is not JSON\n$/);
   assert.equal(exit, 3);
 });
@@ -797,17 +804,17 @@ test('pause and stop must be told to the run that goes on, and say so when nobod
     told.push(wish);
     return Promise.resolve('told' as const);
   };
-  assert.equal((await call(['pause'], { actions: { tellRun } })).exit, 0);
-  assert.equal((await call(['stop'], { actions: { tellRun } })).exit, 0);
+  assert.equal((await runFakeCli(['pause'], { actions: { sendControlRequest: tellRun } })).exit, 0);
+  assert.equal((await runFakeCli(['stop'], { actions: { sendControlRequest: tellRun } })).exit, 0);
   assert.deepEqual(told, ['pause', 'stop']);
-  const idle = { ...stored(paused), tellRun: () => Promise.resolve('idle' as const) };
-  const { exit, err } = await call(['pause'], { actions: idle });
+  const idle = { ...stored(paused), sendControlRequest: () => Promise.resolve('idle' as const) };
+  const { exit, err } = await runFakeCli(['pause'], { actions: idle });
   assert.match(err, /was interrupted and does not run now/);
   assert.equal(exit, 4);
 });
 
 test('hold must refuse a time that is over: nothing would be held', async () => {
-  const { exit, err } = await call(['hold', 'pve2', '--reason', 'new disk', '--until', '2020-01-01'], { actions: {} });
+  const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', '2020-01-01'], { actions: {} });
   assert.equal(exit, 2);
   assert.match(
     err,
@@ -820,12 +827,14 @@ test('the time of a hold must be told, and left on the node, by the clock of thi
   process.env['TZ'] = 'Europe/Berlin';
   try {
     const texts: string[] = [];
-    const hold: Actions['hold'] = (_node, wish) => Promise.resolve(void texts.push(holdText(wish)));
-    const { out } = await call(['hold', 'pve2', '--reason', 'new disk', '--until', '2027-07-01'], { actions: { hold, ...holding() } });
+    const hold: CliActions['hold'] = (_node, wish) => Promise.resolve(void texts.push(formatHoldFile(wish)));
+    const { out } = await runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', '2027-07-01'], {
+      actions: { hold, ...holding() },
+    });
     assert.equal(out, 'pve2 is on hold until 2027-07-01 00:00. Take it away with: proxroll unhold pve2\n');
     assert.deepEqual(texts, ['until: 2027-07-01T00:00+02:00\nreason: new disk\n']);
     const endMs = Date.UTC(2027, 5, 30, 22);
-    assert.deepEqual([stillHolds(texts[0] ?? '', endMs - 1), stillHolds(texts[0] ?? '', endMs + 1)], [true, false]);
+    assert.deepEqual([isHoldActive(texts[0] ?? '', endMs - 1), isHoldActive(texts[0] ?? '', endMs + 1)], [true, false]);
   } finally {
     if (was === undefined) delete process.env['TZ'];
     else process.env['TZ'] = was;
@@ -834,25 +843,25 @@ test('the time of a hold must be told, and left on the node, by the clock of thi
 
 test('what runs have left on this node must be told although Proxmox VE does not answer', async () => {
   const needs: string[] = [];
-  const entrance = (actions: Partial<Actions>): Partial<Entrance> => ({
+  const entrance = (actions: Partial<CliActions>): Partial<CliEnvironment> => ({
     connect: (_globals, _config, need) => {
       needs.push(need);
-      return Promise.resolve(actions as Actions);
+      return Promise.resolve(actions as CliActions);
     },
   });
   const actions = {
     ...stored(paused),
-    tellRun: () => Promise.resolve('told' as const),
-    readRun: () => Promise.resolve({ state: paused, entries: entriesOf(untilPaused) }),
-    readEarlier: () => Promise.resolve([]),
-    settled: () => Promise.resolve(),
+    sendControlRequest: () => Promise.resolve('told' as const),
+    readRun: () => Promise.resolve({ state: paused, entries: toJournalEntries(untilPaused) }),
+    readEarlierRuns: () => Promise.resolve([]),
+    flushListeners: () => Promise.resolve(),
     cancel: () => Promise.resolve('nothing' as const),
   };
   for (const argv of ['status', 'loans', 'report', 'history', 'history show RUN', 'pause', 'stop', 'cancel', 'abandon'])
-    await call(argv.split(' '), { entrance: entrance(actions) });
+    await runFakeCli(argv.split(' '), { entrance: entrance(actions) });
   assert.deepEqual([...new Set(needs)], ['records']);
   assert.ok(needs.length >= 8);
-  await call(['check'], { entrance: entrance(checking()) });
+  await runFakeCli(['check'], { entrance: entrance(checking()) });
   assert.equal(needs.at(-1), 'cluster');
 });
 
@@ -862,7 +871,8 @@ test('hold must refuse a time that is none, and pass on a reason and a time', as
     held.push([node, wish]);
     return Promise.resolve();
   };
-  const until = (time: string) => call(['hold', 'pve2', '--reason', 'new disk', '--until', time], { actions: { hold, ...holding() } });
+  const until = (time: string) =>
+    runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', time], { actions: { hold, ...holding() } });
   const { exit, err } = await until('2027-02-30');
   assert.match(
     err,
@@ -878,11 +888,11 @@ test('hold must refuse a time that is none, and pass on a reason and a time', as
 });
 
 /** What lies on the node already. */
-function holding(text?: string, path = '/etc/proxroll/hold'): Partial<Actions> {
-  return { holdFiles: () => Promise.resolve(text === undefined ? [] : [{ path, text }]) };
+function holding(text?: string, path = '/etc/proxroll/hold'): Partial<CliActions> {
+  return { readHoldFiles: () => Promise.resolve(text === undefined ? [] : [{ path, text }]) };
 }
 
-const done: Partial<Actions> = { hold: () => Promise.resolve(), unhold: () => Promise.resolve() };
+const done: Partial<CliActions> = { hold: () => Promise.resolve(), unhold: () => Promise.resolve() };
 
 for (const argv of [
   ['hold', 'pve2', '--reason', 'mine'],
@@ -893,25 +903,25 @@ for (const argv of [
 
   test(`${command} must not touch what a person wrote unless that person says so`, async () => {
     const actions = { ...done, ...holding('waits for Ada\nask her first') };
-    const alone = await call(argv, { actions });
+    const alone = await runFakeCli(argv, { actions });
     assert.match(
       alone.err.replaceAll(/\s+/g, ' '),
       /pve2 has a hold that was written by hand, and it was left as it is seen: .*waits for Ada, ask her first next: .* --force/,
     );
     assert.deepEqual([alone.exit, acts(alone.asked)], [2, false]);
-    assert.equal((await call([...argv, '--json'], { actions, interactive: true, answer: 'y' })).exit, 2);
-    const no = await call(argv, { actions, interactive: true, answer: 'n' });
+    assert.equal((await runFakeCli([...argv, '--json'], { actions, interactive: true, answer: 'y' })).exit, 2);
+    const no = await runFakeCli(argv, { actions, interactive: true, answer: 'n' });
     assert.deepEqual([no.exit, no.err, acts(no.asked)], [0, 'It was left as it is.\n', false]);
     assert.match(no.asked.join('\n'), /written by hand \(\/etc\/proxroll\/hold\): waits for Ada, ask her first\n.* \[y\/N\]/);
-    assert.ok(acts((await call(argv, { actions, interactive: true, answer: 'y' })).asked));
-    const forced = await call([...argv, '--force'], { actions });
+    assert.ok(acts((await runFakeCli(argv, { actions, interactive: true, answer: 'y' })).asked));
+    const forced = await runFakeCli([...argv, '--force'], { actions });
     assert.match(forced.out, /waits for Ada, ask her first/);
     assert.ok(acts(forced.asked));
   });
 
   test(`${command} must go on without asking where proxroll itself wrote the hold, or it is over`, async () => {
-    for (const text of [holdText({ reason: 'new disk' }), 'Ada\nuntil: 2026-11-01']) {
-      const { exit, out, asked } = await call(argv, { actions: { ...done, ...holding(text) } });
+    for (const text of [formatHoldFile({ reason: 'new disk' }), 'Ada\nuntil: 2026-11-01']) {
+      const { exit, out, asked } = await runFakeCli(argv, { actions: { ...done, ...holding(text) } });
       assert.deepEqual([exit, acts(asked)], [0, true]);
       assert.match(out, /new disk|Ada/);
     }
@@ -920,18 +930,18 @@ for (const argv of [
 
 test('hold must refuse where no run would heed the file it writes', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ hold_paths: ['/srv/maintenance'] }) });
-  const { exit, err } = await call(['hold', 'pve2', '--reason', 'x'], { entrance: { readConfig } });
+  const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'x'], { entrance: { readConfig } });
   assert.match(err, /^proxroll: pve2 was not put on hold: no run would heed it\n/);
   assert.equal(exit, 2);
 });
 
 test('unhold must say when the node is still on hold, or was on none', async () => {
-  const site = await call(['unhold', 'pve2'], { actions: { ...done, ...holding('backup server moves', '/srv/maintenance') } });
+  const site = await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding('backup server moves', '/srv/maintenance') } });
   assert.match(
     site.out,
     /^pve2 is on hold \(\/srv\/maintenance: backup server moves\); when it may be touched again: on pve2: rm \/srv\/maintenance\n$/,
   );
-  assert.equal((await call(['unhold', 'pve2'], { actions: { ...done, ...holding() } })).out, 'pve2 was not on hold.\n');
-  const json = await call(['unhold', 'pve2', '--json'], { actions: { ...done, ...holding('reason: new disk') } });
+  assert.equal((await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding() } })).out, 'pve2 was not on hold.\n');
+  const json = await runFakeCli(['unhold', 'pve2', '--json'], { actions: { ...done, ...holding('reason: new disk') } });
   assert.deepEqual(JSON.parse(json.out), { node: 'pve2', held: false, removed: 'reason: new disk' });
 });

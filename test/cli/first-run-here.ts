@@ -2,18 +2,18 @@
  * The first commands on the world that is named, in the terminal this is started in: run by `first-run.test.ts` below tmux. The cluster is the
  * simulator's, and its clock goes faster than ours.
  */
-import { askPerson, terminal } from '../../src/adapters/terminal.ts';
-import { empty, worlds } from '../../sim/worlds.ts';
-import { AService } from './a-service.ts';
+import { promptUser, createTerminalOutput } from '../../src/adapters/process/terminal.ts';
+import { emptyWorld, presetWorlds } from '../../sim/world/presets.ts';
+import { SimulatedProgram } from './simulated-program.ts';
 
-const service = await AService.make({
-  world: worlds[process.argv[2] ?? ''] ?? empty,
+const service = await SimulatedProgram.make({
+  world: presetWorlds[process.argv[2] ?? ''] ?? emptyWorld,
   ownNode: 'pve1',
   config: '# nothing yet\n',
   pace: 240,
 });
 const on = (stream: NodeJS.WriteStream) =>
-  terminal(
+  createTerminalOutput(
     stream,
     (text) => text,
     () => undefined,
@@ -21,7 +21,7 @@ const on = (stream: NodeJS.WriteStream) =>
 const person = {
   out: on(process.stdout),
   err: on(process.stderr),
-  ask: (question: string) => askPerson(question, process),
+  prompt: (question: string) => promptUser(question, process),
   onInterrupt: (listener: () => void) => {
     process.on('SIGINT', listener);
     return () => process.off('SIGINT', listener);

@@ -2,22 +2,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { homeNodes, loneNode, twoNodes } from '../../sim/worlds.ts';
+import { homeLabWorld, singleNodeWorld, twoNodeWorld } from '../../sim/world/presets.ts';
 import { FakeTerminal } from '../report/fake-terminal.ts';
 import { without } from '../installed.ts';
 import { Screen } from '../screen.ts';
-import { AService, type Person } from './a-service.ts';
+import { SimulatedProgram, type InteractiveTerminal } from './simulated-program.ts';
 
 const config = '# Mine.\nwindows: []';
 
 /** Somebody who gives these answers. */
-function person(...answers: readonly string[]): Person & { readonly out: FakeTerminal } {
+function person(...answers: readonly string[]): InteractiveTerminal & { readonly out: FakeTerminal } {
   const out = new FakeTerminal({ columns: 100, isTerminal: false });
   const left = [...answers];
   return {
     out,
     err: out,
-    ask: (question) => {
+    prompt: (question) => {
       const answer = left.shift();
       out.write(`${question}${answer ?? ''}\n`);
       return Promise.resolve(answer);
@@ -27,7 +27,7 @@ function person(...answers: readonly string[]): Person & { readonly out: FakeTer
 }
 
 test('run must offer to shut guests down that cannot move, write that into the configuration and finish', async () => {
-  const service = await AService.make({ world: homeNodes, ownNode: 'pve1', config });
+  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const checked = await service.calls(['check']);
   assert.equal(checked.exit, 3);
   assert.match(checked.out, /^A run cannot start: 1 reason\.\n\n {2}blocker {2}6 guests have local disks and cannot move: vm 101/);
@@ -44,7 +44,7 @@ test('run must offer to shut guests down that cannot move, write that into the c
 });
 
 test('run must start nothing and write nothing when the choice is declined, and say the way out', async () => {
-  const service = await AService.make({ world: homeNodes, ownNode: 'pve1', config });
+  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const asked = person('n');
   assert.equal((await service.calls(['run'], asked)).exit, 3);
   assert.match(
@@ -55,21 +55,21 @@ test('run must start nothing and write nothing when the choice is declined, and 
 });
 
 test('run must not ask without a terminal', async () => {
-  const service = await AService.make({ world: homeNodes, ownNode: 'pve1', config });
+  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config });
   const { exit, out } = await service.calls(['run', '--yes']);
   assert.match(out, /A run cannot start: 1 reason\.[^]*guests\.default: shutdown/);
   assert.deepEqual([exit, service.config], [3, config]);
 });
 
 test('run must not offer what it cannot add at the end of the file', async () => {
-  const service = await AService.make({ world: homeNodes, ownNode: 'pve1', config: '{ windows: [] }' });
+  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: '{ windows: [] }' });
   const asked = person();
   assert.equal((await service.calls(['run'], asked)).exit, 3);
   assert.doesNotMatch(asked.out.written, /\[y\/N\]/);
 });
 
 test('a later run must say how long it takes, from what the first one took', async () => {
-  const service = await AService.make({ world: homeNodes, ownNode: 'pve1', config: 'guests.default: shutdown' });
+  const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: 'guests.default: shutdown' });
   assert.equal(await service.runs(), 0);
   const { out } = await service.calls(['check']);
   assert.match(out, /^Ready: nothing to do/);
@@ -77,7 +77,7 @@ test('a later run must say how long it takes, from what the first one took', asy
 });
 
 test('on a single node run must offer to shut its guests down, so that it is rebooted too', async () => {
-  const service = await AService.make({ world: loneNode, ownNode: 'pve1', config });
+  const service = await SimulatedProgram.make({ world: singleNodeWorld, ownNode: 'pve1', config });
   const asked = person('y', 'y');
   assert.equal((await service.calls(['run'], asked)).exit, 0);
   assert.match(
@@ -91,7 +91,7 @@ test('on a single node run must offer to shut its guests down, so that it is reb
 });
 
 test('a single node whose guests must stay up must be patched without its reboot', async () => {
-  const service = await AService.make({ world: loneNode, ownNode: 'pve1', config });
+  const service = await SimulatedProgram.make({ world: singleNodeWorld, ownNode: 'pve1', config });
   assert.equal((await service.calls(['run'], person('n', 'y'))).exit, 0);
   assert.equal(await service.ends(), 0);
   assert.equal(service.config, config);
@@ -99,14 +99,15 @@ test('a single node whose guests must stay up must be patched without its reboot
 });
 
 test('on two nodes check must give one reason, with a line that lets a run start', async () => {
-  const check = async (config: string) => (await (await AService.make({ world: twoNodes, ownNode: 'pve1', config })).calls(['check'])).out;
+  const check = async (config: string) =>
+    (await (await SimulatedProgram.make({ world: twoNodeWorld, ownNode: 'pve1', config })).calls(['check'])).out;
   assert.match(await check(config), /^A run cannot start: 1 reason\.\n[^]*\n {21}accept_quorum_loss: true\n {11}same: pve2\n/);
   assert.match(await check(`${config}\naccept_quorum_loss: true`), /^Ready: 2 nodes, /);
 });
 
 test('a single node that needs no reboot must not be asked about one', async () => {
-  const world = { ...loneNode, nodes: { pve1: { pending: [{ name: 'pve-manager', to: '9.1.2', bytes: 1 }] } } };
-  const service = await AService.make({ world, ownNode: 'pve1', config });
+  const world = { ...singleNodeWorld, nodes: { pve1: { pending: [{ name: 'pve-manager', to: '9.1.2', bytes: 1 }] } } };
+  const service = await SimulatedProgram.make({ world, ownNode: 'pve1', config });
   const asked = person('n');
   await service.calls(['run'], asked);
   assert.match(asked.out.written, /\nReady: 1 node, 1 package, no estimate yet\.\nStart this run\? \[y\/N\] n\n/);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { call } from './fake-entrance.ts';
+import { runFakeCli } from './fake-environment.ts';
 
 function lines(text: string): string {
   return text.replace(/^\n/, '').replaceAll(/^ {4}/gm, '').replace(/ +$/, '');
@@ -154,7 +154,7 @@ const helps: readonly [argv: string, text: string][] = [
 ];
 for (const [argv, text] of helps)
   test(`proxroll ${argv} must say what each command does`, async () => {
-    const { out, err, exit } = await call(argv.split(' '));
+    const { out, err, exit } = await runFakeCli(argv.split(' '));
     assert.deepEqual({ out: out.replace(/\n+$/, '\n'), err, exit }, { out: lines(text), err: '', exit: 0 });
   });
 
@@ -174,13 +174,13 @@ for (const command of [
   'config sudoers',
 ])
   test(`proxroll ${command} --help must answer without a cluster`, async () => {
-    const { out, exit } = await call([...command.split(' '), '--help']);
+    const { out, exit } = await runFakeCli([...command.split(' '), '--help']);
     assert.match(out, new RegExp(`^Usage: proxroll ${command}`));
     assert.equal(exit, 0);
   });
 
 test('the version must be one line', async () => {
-  assert.deepEqual(await call(['--version']), { exit: 0, out: '1.2.3\n', err: '', asked: [] });
+  assert.deepEqual(await runFakeCli(['--version']), { exit: 0, out: '1.2.3\n', err: '', asked: [] });
 });
 
 const wrong: readonly [argv: string, message: RegExp][] = [
@@ -196,7 +196,7 @@ const wrong: readonly [argv: string, message: RegExp][] = [
 ];
 for (const [argv, message] of wrong)
   test(`a wrong command line must exit 2 and touch nothing: proxroll ${argv}`, async () => {
-    const { err, out, exit, asked } = await call(argv === '' ? [] : argv.split(' '));
+    const { err, out, exit, asked } = await runFakeCli(argv === '' ? [] : argv.split(' '));
     assert.match(err, message);
     assert.deepEqual({ out, exit, asked }, { out: '', exit: 2, asked: [] });
   });

@@ -1,17 +1,17 @@
 /** The login check of the page's root process, against a stand-in for pvedaemon that needs no network. */
-import type { PageEdge } from '../../src/cli/actions.ts';
-import { verifyLogin } from '../../src/page/login.ts';
+import type { PageProcessHooks } from '../../src/cli/interfaces.ts';
+import { verifyLogin } from '../../src/web/auth/login.ts';
 import type { Http } from '../../src/ports/http.ts';
-import { answerApi, ticketOf, type Acl } from '../page/proxmox-login.ts';
+import { answerApi, createTicket, type Acl } from '../web/fake-proxmox-login.ts';
 
 /** Accepts any ticket as that of the account. */
-export function loginWith(name: string, acl: Acl): PageEdge['login'] {
+export function createFakePageLogin(name: string, acl: Acl): PageProcessHooks['login'] {
   return async (_ticket, clientAddress, listResources) => {
     const resources = await listResources();
     const guests = 'guests' in resources ? resources.guests : [];
     const http: Http = {
       send: ({ url }) => Promise.resolve({ status: 200, headers: {}, body: JSON.stringify({ data: answerApi(acl, guests, url) }) }),
     };
-    return verifyLogin({ http, clock: { now: () => 0 } }, ticketOf(name, 0), clientAddress, () => Promise.resolve(resources));
+    return verifyLogin({ http, clock: { now: () => 0 } }, createTicket(name, 0), clientAddress, () => Promise.resolve(resources));
   };
 }

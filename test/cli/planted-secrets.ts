@@ -2,17 +2,17 @@
  * Secrets that can be recognised wherever they turn up, and every place of a site in which one can be: what receivers need, and what hosts, guests,
  * repositories and servers say without being asked.
  */
-import type { SecretPlaces } from '../../src/config/secrets.ts';
-import { HttpFailure, type HttpAnswer, type HttpRequest } from '../../src/ports/http.ts';
-import { MailFailure, type Mail } from '../../src/ports/mail.ts';
-import type { Answer } from '../../src/ports/shell.ts';
-import type { SimService } from '../../sim/http.ts';
-import type { ShellHooks } from '../../sim/shell.ts';
+import type { SecretSourceAccess } from '../../src/config/secrets.ts';
+import { HttpRequestError, type HttpResponse, type HttpRequest } from '../../src/ports/http.ts';
+import { MailError, type Mailer } from '../../src/ports/mail.ts';
+import type { CommandResult } from '../../src/ports/shell.ts';
+import type { SimHttpService } from '../../sim/runtime/http.ts';
+import type { ShellHooks } from '../../sim/runtime/shell.ts';
 
 const mark = /pl4nted\d{3}/g;
 
 /** Which of them a text holds, as they are or in base64. */
-export function plantedIn(text: string): readonly string[] {
+export function findPlantedSecrets(text: string): readonly string[] {
   const unpacked = (text.match(/[A-Za-z0-9+/]{16,}/g) ?? []).flatMap((word) =>
     // A login has its password behind a name, so the letters may begin anywhere in a group of four.
     [0, 1, 2, 3].map((from) => Buffer.from(word.slice(from), 'base64').toString('latin1')),
@@ -20,7 +20,7 @@ export function plantedIn(text: string): readonly string[] {
   return [...new Set([text, ...unpacked].flatMap((one) => one.match(mark) ?? []))];
 }
 
-export class Planted {
+export class PlantedSecrets {
   /** Where each of them was put. */
   readonly where = new Map<string, string>();
   readonly files = new Map<string, string>();
@@ -39,7 +39,7 @@ export class Planted {
     return known === undefined ? this.secret(where) : `${known[0]}-Zx9kQ`;
   }
 
-  places(): SecretPlaces {
+  places(): SecretSourceAccess {
     return {
       env: (name) => this.env.get(name),
       credentialsFolder: '/run/credentials/proxroll.service',
@@ -60,7 +60,7 @@ type Way = 'env' | 'file' | 'credential';
 const ways: readonly Way[] = ['env', 'file', 'credential'];
 
 /** A config whose receivers read a secret of each kind in each way. @returns its text */
-export function plantedConfig(planted: Planted): string {
+export function buildConfigWithPlantedSecrets(planted: PlantedSecrets): string {
   const put = (way: Way, name: string, value: string): string => {
     if (way === 'env') planted.env.set(name.toUpperCase(), value);
     else planted.files.set(way === 'file' ? `/etc/proxroll/${name}` : `/run/credentials/proxroll.service/${name}`, value);
@@ -97,8 +97,8 @@ export function plantedConfig(planted: Planted): string {
 }
 
 /** Servers that repeat all they were told, as careless ones do. */
-export function repeatingServices(): Readonly<Record<string, SimService>> {
-  const repeat = ({ url, headers = {}, body = '' }: HttpRequest): HttpAnswer => ({
+export function createEchoingServices(): Readonly<Record<string, SimHttpService>> {
+  const repeat = ({ url, headers = {}, body = '' }: HttpRequest): HttpResponse => ({
     status: 403,
     headers: {},
     body: JSON.stringify({
@@ -107,7 +107,7 @@ export function repeatingServices(): Readonly<Record<string, SimService>> {
       errorDescription: body,
     }),
   });
-  const repeatWords = (request: HttpRequest): HttpAnswer => {
+  const repeatWords = (request: HttpRequest): HttpResponse => {
     const { body } = repeat(request);
     return { status: 400, headers: {}, body: JSON.stringify({ meta: { rc: 'error', msg: `no: ${body}` }, data: [] }) };
   };
@@ -123,19 +123,19 @@ export function repeatingServices(): Readonly<Record<string, SimService>> {
 }
 
 /** One that repeats the login, in words and as it was sent. */
-export const repeatingMail: Mail = {
-  send: (_letter, way) => Promise.reject(new MailFailure('refused', loginOf(way))),
-  probe: (way) => Promise.reject(new MailFailure('login', loginOf(way))),
+export const echoingMail: Mailer = {
+  send: (_letter, way) => Promise.reject(new MailError('refused', loginOf(way))),
+  probe: (way) => Promise.reject(new MailError('login', loginOf(way))),
 };
 
-function loginOf(way: Parameters<Mail['probe']>[0]): string {
+function loginOf(way: Parameters<Mailer['probe']>[0]): string {
   const { user = '', password = '' } = way.kind === 'smtp' ? (way.login ?? {}) : {};
   return `535 not ${password}: AUTH PLAIN ${Buffer.from(`\0${user}\0${password}`).toString('base64')}, ${Buffer.from(password).toString('base64')}`;
 }
 
 /** Nobody answers, and the reason names what was asked for. */
-export const silentNet: SimService = () => {
-  throw new HttpFailure('unreachable', 'https://ntfy.example', 'connect ECONNREFUSED');
+export const unreachableService: SimHttpService = () => {
+  throw new HttpRequestError('unreachable', 'https://ntfy.example', 'connect ECONNREFUSED');
 };
 
 /** Ways in which tools, scripts and libraries let a secret slip, each with one of its own for each place. */
@@ -153,12 +153,12 @@ const slips: readonly (readonly [string, (secret: string) => string])[] = [
   ['private key', (secret) => `-----BEGIN OPENSSH PRIVATE KEY-----\n${secret}\n-----END OPENSSH PRIVATE KEY-----`],
 ];
 
-export function slipsAt(planted: Planted, where: string): readonly string[] {
+export function slipsAt(planted: PlantedSecrets, where: string): readonly string[] {
   return slips.map(([what, say]) => say(planted.once(`${where}: ${what}`)));
 }
 
 /** Lets every host say more than it should, wherever a real one may. */
-export function leakyHosts(planted: Planted): ShellHooks {
+export function createLeakingShellHooks(planted: PlantedSecrets): ShellHooks {
   return {
     after: ({ host, commands }, answers) => ({
       do: 'answer',
@@ -167,7 +167,7 @@ export function leakyHosts(planted: Planted): ShellHooks {
   };
 }
 
-function leaky(planted: Planted, host: string, argv: readonly string[], answer: Answer): Omit<Answer, 'tookMs'> {
+function leaky(planted: PlantedSecrets, host: string, argv: readonly string[], answer: CommandResult): Omit<CommandResult, 'tookMs'> {
   const words = argv.join(' ');
   const said = (what: string) => `${slipsAt(planted, `${what} on ${host}`).join('\n')}\n`;
   if (words.startsWith('journalctl --dmesg')) return { ...answer, stdout: answer.stdout + said('kernel log') };
@@ -182,7 +182,7 @@ function leaky(planted: Planted, host: string, argv: readonly string[], answer: 
 }
 
 /** Cloud-init keeps passwords in the config, people keep them in descriptions. */
-function withGuestSecrets(planted: Planted, text: string): string {
+function withGuestSecrets(planted: PlantedSecrets, text: string): string {
   const files = [...new Set([...text.matchAll(/^(\/etc\/pve\/nodes\/\S+?\.conf):/gm)].map(([, file = '']) => file))];
   const lines = files.flatMap((file) => {
     const id = /(\d+)\.conf$/.exec(file)?.[1] ?? '';
@@ -197,7 +197,7 @@ function withGuestSecrets(planted: Planted, text: string): string {
   return [...lines, text].join('\n');
 }
 
-function withPasswords(planted: Planted, where: string, text: string): string {
+function withPasswords(planted: PlantedSecrets, where: string, text: string): string {
   try {
     const value = JSON.parse(text) as unknown;
     const add = (one: unknown): unknown =>

@@ -2,13 +2,21 @@
 import assert from 'node:assert/strict';
 import { gunzipSync } from 'node:zlib';
 import { test } from 'node:test';
-import { localShell } from '../../src/adapters/local-shell.ts';
-import { systemClock } from '../../src/adapters/system-clock.ts';
+import { createLocalShell } from '../../src/adapters/shell/local-shell.ts';
+import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import { aptFaults } from '../../sim/faults/apt.ts';
-import type { Scene } from '../../sim/faults/fault.ts';
-import { threeNodes } from '../../sim/worlds.ts';
-import { AService, type ServiceSetting } from './a-service.ts';
-import { leakyHosts, Planted, plantedConfig, plantedIn, repeatingMail, repeatingServices, slipsAt } from './planted-secrets.ts';
+import type { FaultContext } from '../../sim/faults/fault.ts';
+import { threeNodeWorld } from '../../sim/world/presets.ts';
+import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
+import {
+  createLeakingShellHooks,
+  PlantedSecrets,
+  buildConfigWithPlantedSecrets,
+  findPlantedSecrets,
+  echoingMail,
+  createEchoingServices,
+  slipsAt,
+} from './planted-secrets.ts';
 
 /** Everything that people or other programs can read afterwards, by where it stands. */
 class Outputs {
@@ -18,27 +26,27 @@ class Outputs {
     this.texts.set(where, [this.texts.get(where) ?? '', ...texts].join('\n'));
   }
 
-  leaks(planted: Planted): readonly string[] {
+  leaks(planted: PlantedSecrets): readonly string[] {
     return [...this.texts].flatMap(([where, text]) =>
-      plantedIn(text).map((name) => `${where}: ${name} (${planted.where.get(name) ?? ''})`),
+      findPlantedSecrets(text).map((name) => `${where}: ${name} (${planted.where.get(name) ?? ''})`),
     );
   }
 }
 
-function setting(planted: Planted): ServiceSetting {
-  const config = plantedConfig(planted);
+function setting(planted: PlantedSecrets): SimulatedProgramOptions {
+  const config = buildConfigWithPlantedSecrets(planted);
   return {
     world: {
-      ...threeNodes,
-      nodes: { ...threeNodes.nodes, pve1: { ...threeNodes.nodes['pve1'], osds: [] } },
-      guests: { ...threeNodes.guests, 102: { ...threeNodes.guests?.['102'], on: 'pve2', ha: { state: 'started' } } },
+      ...threeNodeWorld,
+      nodes: { ...threeNodeWorld.nodes, pve1: { ...threeNodeWorld.nodes['pve1'], osds: [] } },
+      guests: { ...threeNodeWorld.guests, 102: { ...threeNodeWorld.guests?.['102'], on: 'pve2', ha: { state: 'started' } } },
     },
     ownNode: 'pve1',
     config,
     places: planted.places(),
-    services: repeatingServices(),
-    mail: repeatingMail,
-    hooks: [leakyHosts(planted)],
+    services: createEchoingServices(),
+    mail: echoingMail,
+    hooks: [createLeakingShellHooks(planted)],
     debug: true,
   };
 }
@@ -77,11 +85,11 @@ const everyCommand: readonly (readonly string[])[] = [
 ];
 
 async function aNight(
-  planted: Planted,
+  planted: PlantedSecrets,
   commands: readonly (readonly string[])[],
   forgetful = false,
-): Promise<{ readonly service: AService; readonly outputs: Outputs }> {
-  const service = await AService.make(setting(planted));
+): Promise<{ readonly service: SimulatedProgram; readonly outputs: Outputs }> {
+  const service = await SimulatedProgram.make(setting(planted));
   assert.deepEqual(service.problems, []);
   for (const node of service.world.nodes) {
     const leaky = node.repositories.map((repository, at) => ({
@@ -97,11 +105,11 @@ async function aNight(
     outputs.add(`proxroll ${argv.join(' ')}`, out, err);
   };
 
-  aptFaults.failingPostinst('pve2', 'qemu-server').strike({ world: service.world } as Scene);
+  aptFaults.failingPostinst('pve2', 'qemu-server').inject({ world: service.world } as FaultContext);
   assert.equal(await service.runs(), 4, service.log);
   await call('status');
   await call('report');
-  aptFaults.mended('pve2').strike({ world: service.world } as Scene);
+  aptFaults.mended('pve2').inject({ world: service.world } as FaultContext);
   assert.equal(await service.runs(), 0, service.log);
 
   const run = (await service.disk.open().list('runs'))[0] ?? '';
@@ -118,19 +126,19 @@ async function aNight(
 }
 
 test('two hundred secrets, in every place there is for one, must be in nothing that is written, printed or started', async () => {
-  const planted = new Planted();
+  const planted = new PlantedSecrets();
   const { service, outputs } = await aNight(planted, everyCommand);
   assert.deepEqual(outputs.leaks(planted), []);
   assert.ok(planted.where.size >= 200, `only ${planted.where.size} were planted`);
   assert.ok(outputs.texts.size >= 40, [...outputs.texts.keys()].join('\n'));
 
   // They were in use, or nothing would be proved: what went out had them, and what came in did.
-  const sent = plantedIn(service.http.sent.map(({ request }) => JSON.stringify(request)).join('\n'));
+  const sent = findPlantedSecrets(service.http.sent.map(({ request }) => JSON.stringify(request)).join('\n'));
   assert.equal(sent.filter((name) => /token|topic|webhook/.test(planted.where.get(name) ?? '')).length >= 90, true, sent.join(' '));
   // Nobody is told the secret of another, or of a host; a topic is the address of ntfy and stands in what is sent to it, a password in a login.
   const bodies = service.http.sent.flatMap(({ request }) => (request.body === undefined ? [] : [request.body])).join('\n');
   assert.deepEqual(
-    plantedIn(bodies).filter((name) => !/topic|template|password of a controller/.test(planted.where.get(name) ?? '')),
+    findPlantedSecrets(bodies).filter((name) => !/topic|template|password of a controller/.test(planted.where.get(name) ?? '')),
     [],
   );
   assert.match(service.log, /was not told/);
@@ -143,7 +151,7 @@ test('two hundred secrets, in every place there is for one, must be in nothing t
 });
 
 test('a leak that is planted must be seen, wherever it leaks from', async () => {
-  const planted = new Planted();
+  const planted = new PlantedSecrets();
   const { outputs } = await aNight(
     planted,
     [
@@ -164,17 +172,17 @@ test('a leak that is planted must be seen, wherever it leaks from', async () => 
 });
 
 test('a command must not find the environment of the service', async () => {
-  const planted = new Planted();
+  const planted = new PlantedSecrets();
   const names = ['AWS_SECRET_ACCESS_KEY', 'NTFY_TOKEN', 'http_proxy', 'CREDENTIALS_DIRECTORY', 'PASSWORD'];
   const before = names.map((name) => [name, process.env[name]] as const);
   for (const name of names) process.env[name] = planted.secret(`environment: ${name}`);
   try {
-    const { stdout } = await localShell({ clock: systemClock() }).run(
+    const { stdout } = await createLocalShell({ clock: createSystemClock() }).run(
       { name: 'this node', own: true },
       { argv: ['env'], deadlineMs: 10_000, effect: 'reads' },
     );
     assert.match(stdout, /^PATH=/m);
-    assert.deepEqual(plantedIn(stdout), []);
+    assert.deepEqual(findPlantedSecrets(stdout), []);
   } finally {
     for (const [name, value] of before)
       if (value === undefined) delete process.env[name];
@@ -183,7 +191,7 @@ test('a command must not find the environment of the service', async () => {
 });
 
 test('a secret in the wrong place of the config must be refused without being repeated, also where the file is no YAML', async () => {
-  const planted = new Planted();
+  const planted = new PlantedSecrets();
   const s = () => planted.secret('config');
   const configs = [
     `receivers: { a: { kind: ntfy, topic: x, token: ${s()} } }`,
@@ -201,26 +209,26 @@ test('a secret in the wrong place of the config must be refused without being re
     `receivers:\n  a: { kind: ntfy, token: !${s()} x }`,
   ];
   for (const config of configs) {
-    const service = await AService.make({ world: threeNodes, ownNode: 'pve1', config });
+    const service = await SimulatedProgram.make({ world: threeNodeWorld, ownNode: 'pve1', config });
     for (const argv of [['config', 'check'], ['config', 'check', '--json'], ['check'], ['run', '--service']]) {
       const { exit, out, err } = await service.calls(argv);
       assert.equal(exit, 2, `${config}\n${out}${err}`);
-      assert.deepEqual(plantedIn(out + err), [], `${config}\n${out}${err}`);
+      assert.deepEqual(findPlantedSecrets(out + err), [], `${config}\n${out}${err}`);
     }
   }
 });
 
 test('an error of ssh must be told without what looks like a secret', async () => {
-  const planted = new Planted();
+  const planted = new PlantedSecrets();
   for (const detail of slipsAt(planted, 'ssh')) {
-    const service = await AService.make({
-      world: threeNodes,
+    const service = await SimulatedProgram.make({
+      world: threeNodeWorld,
       ownNode: 'pve1',
       config: 'drain: auto\n',
       hooks: [{ before: ({ own }) => (own ? undefined : { do: 'fail', kind: 'unreachable', detail }) }],
     });
     const { out, err } = await service.calls(['--debug', 'check']);
     assert.match(out + err, /cannot be reached/);
-    assert.deepEqual(plantedIn(out + err), [], out + err);
+    assert.deepEqual(findPlantedSecrets(out + err), [], out + err);
   }
 });

@@ -1,31 +1,31 @@
 /** What the timer does when something is in its way, through the whole program on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { publish } from '../../sim/apt.ts';
+import { publishPackages } from '../../sim/packages/apt.ts';
 import { aptFaults } from '../../sim/faults/apt.ts';
-import type { Fault, Scene } from '../../sim/faults/fault.ts';
-import { personFaults } from '../../sim/faults/person.ts';
-import { worlds } from '../../sim/worlds.ts';
-import { AService } from './a-service.ts';
+import type { Fault, FaultContext } from '../../sim/faults/fault.ts';
+import { operatorFaults } from '../../sim/faults/operator.ts';
+import { presetWorlds } from '../../sim/world/presets.ts';
+import { SimulatedProgram } from './simulated-program.ts';
 
 const minuteMs = 60_000;
 const approvedPlans = 'timer: approved-plans\n';
 
-async function createCluster(config = '{}'): Promise<AService> {
-  const service = await AService.make({ world: worlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config });
+async function createCluster(config = '{}'): Promise<SimulatedProgram> {
+  const service = await SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config });
   service.startedByTimer = true;
   return service;
 }
 
-const inject = ({ world }: AService, fault: Fault) => fault.strike({ world } as Scene);
+const inject = ({ world }: SimulatedProgram, fault: Fault) => fault.inject({ world } as FaultContext);
 const oneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
-const patchedNodes = ({ world }: AService) => world.nodes.filter(({ apt }) => apt.pending.length === 0).map(({ name }) => name);
-const journals = ({ disk }: AService) => [...disk.files].filter(([path]) => path.endsWith('journal.jsonl')).map(([, text]) => text);
-const disruptions = ({ world }: AService) =>
+const patchedNodes = ({ world }: SimulatedProgram) => world.nodes.filter(({ apt }) => apt.pending.length === 0).map(({ name }) => name);
+const journals = ({ disk }: SimulatedProgram) => [...disk.files].filter(([path]) => path.endsWith('journal.jsonl')).map(([, text]) => text);
+const disruptions = ({ world }: SimulatedProgram) =>
   world.log.entries.filter(({ event }) => event.type === 'node.asked-to-reboot' || event.type === 'migration.started').length;
-const passTime = ({ clock }: AService, ms: number) => clock.drive(clock.sleep(ms), ms + minuteMs);
+const passTime = ({ clock }: SimulatedProgram, ms: number) => clock.drive(clock.sleep(ms), ms + minuteMs);
 
-async function readStatus(service: AService) {
+async function readStatus(service: SimulatedProgram) {
   const { out } = await service.calls(['status', '--json']);
   return JSON.parse(out) as {
     phase: string;
@@ -34,7 +34,7 @@ async function readStatus(service: AService) {
 }
 
 /** Kills the service at the first write after the beginning of its run is on the disk, and restarts it as the boot unit would. */
-function killAfterRunBegan(service: AService, whileDead: () => void): void {
+function killAfterRunBegan(service: SimulatedProgram, whileDead: () => void): void {
   const timer = () => {
     if (journals(service).length === 0) return void service.world.timers.after(1, timer);
     service.killedAtWrite = service.disk.writes + 1;
@@ -46,7 +46,7 @@ function killAfterRunBegan(service: AService, whileDead: () => void): void {
 
 const passingBlockers: readonly [what: string, fault: Fault][] = [
   ['somebody installs an unrelated package', aptFaults.locked('pve2', 90_000, 'nano')],
-  ['a backup ends between two checks', personFaults.startsBackup(102, 1500)],
+  ['a backup ends between two checks', operatorFaults.startsBackup(102, 1500)],
   ['somebody installs a package of the plan', aptFaults.locked('pve2', 90_000, 'pve-manager')],
 ];
 for (const [what, fault] of passingBlockers)
@@ -96,7 +96,7 @@ test('needs no approval for a week with nothing to do', async () => {
 });
 
 for (const [what, fault, logged] of [
-  ['a backup', personFaults.startsBackup(102, 40 * minuteMs), /the timer waits up to 2 h for this to pass: a backup of 102 runs on pve2/],
+  ['a backup', operatorFaults.startsBackup(102, 40 * minuteMs), /the timer waits up to 2 h for this to pass: a backup of 102 runs on pve2/],
   ['apt', aptFaults.locked('pve2', 40 * minuteMs, 'nano'), /the timer waits up to 2 h for this to pass: another program is changing/],
 ] as const)
   for (const config of ['timer: any-plan\n', approvedPlans])
@@ -115,7 +115,7 @@ test('waits for a backup that starts just after the timer', async () => {
   const startBackup = () =>
     journals(service).length === 0
       ? void service.world.timers.after(1, startBackup)
-      : inject(service, personFaults.startsBackup(102, 40 * minuteMs));
+      : inject(service, operatorFaults.startsBackup(102, 40 * minuteMs));
   startBackup();
   assert.equal(await service.runs(), 0);
   assert.deepEqual(patchedNodes(service), ['pve1', 'pve2', 'pve3']);
@@ -127,7 +127,7 @@ for (const [limit, config, minutes] of [
 ] as const)
   test(`stops waiting at ${limit}`, async () => {
     const service = await createCluster(config);
-    inject(service, personFaults.startsBackup(102, 300 * minuteMs));
+    inject(service, operatorFaults.startsBackup(102, 300 * minuteMs));
     assert.equal(await service.runs(), 3);
     assert.equal(Math.floor(service.clock.elapsed() / minuteMs), minutes);
     assert.deepEqual(journals(service), []);
@@ -137,7 +137,7 @@ for (const [limit, config, minutes] of [
 test('refuses a start by an operator at once when a backup runs', async () => {
   const service = await createCluster();
   service.startedByTimer = false;
-  inject(service, personFaults.startsBackup(102, 10 * minuteMs));
+  inject(service, operatorFaults.startsBackup(102, 10 * minuteMs));
   assert.equal(await service.runs(), 3);
   assert.ok(service.clock.elapsed() < minuteMs);
   assert.equal((await readStatus(service)).lastStart?.trigger, 'operator');
@@ -145,7 +145,7 @@ test('refuses a start by an operator at once when a backup runs', async () => {
 
 test('starts nothing when the cluster is put on hold during the wait', async () => {
   const service = await createCluster();
-  inject(service, personFaults.startsBackup(102, 10 * minuteMs));
+  inject(service, operatorFaults.startsBackup(102, 10 * minuteMs));
   service.world.timers.after(5 * minuteMs, () => service.world.node('pve1').files.set('/etc/proxroll/maintenance', 'new switches\n'));
   assert.equal(await service.runs(), 0);
   assert.deepEqual(journals(service), []);
@@ -154,7 +154,7 @@ test('starts nothing when the cluster is put on hold during the wait', async () 
 
 test('shows a waiting start in status, refuses a second start, and lets cancel end the wait', async () => {
   const service = await createCluster();
-  inject(service, personFaults.startsBackup(102, 60 * minuteMs));
+  inject(service, operatorFaults.startsBackup(102, 60 * minuteMs));
   service.startsInBackground();
   await passTime(service, 5 * minuteMs);
   assert.match(
@@ -195,7 +195,7 @@ test('exits 3 from resume when the timer run that it resumes has lost its approv
   await service.calls(['approve', '--yes']);
   const pauseOnceBegun = () =>
     service.disk.files.has('unfinished')
-      ? inject(service, personFaults.startsBackup(102, 150 * minuteMs))
+      ? inject(service, operatorFaults.startsBackup(102, 150 * minuteMs))
       : void service.world.timers.after(1, pauseOnceBegun);
   pauseOnceBegun();
   assert.equal(await service.runs(), 4);
@@ -223,7 +223,7 @@ test('shows a refused start in status until a run begins', async () => {
   await service.runs();
   assert.equal((await readStatus(service)).lastStart, undefined);
 
-  publish(service.world.node('pve3'), [{ name: 'nano', from: '8.4-1', to: '8.4-2' }]);
+  publishPackages(service.world.node('pve3'), [{ name: 'nano', from: '8.4-1', to: '8.4-2' }]);
   await service.runs();
   assert.match(oneLine((await service.calls(['status'])).out), /3 nodes patched.*was refused/);
 });

@@ -7,20 +7,26 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { z } from 'zod';
 import { formatLogLine } from '../../src/logging/log-line.ts';
-import { CommandFailed, Unparsable } from '../../src/clients/at.ts';
-import { membersQuery } from '../../src/clients/pmxcfs.ts';
-import type { Query } from '../../src/clients/query.ts';
-import { certificatesOf } from '../../src/stages/certificates/certificate.ts';
-import { isPackageName, isPackageVersion, oneLine, withCodes, withoutCodes } from '../../src/model/foreign.ts';
-import { holdWords, stillHolds } from '../../src/model/hold.ts';
-import { placeIn } from '../../src/model/listen.ts';
-import { redactor, withoutSecrets } from '../../src/model/redact.ts';
-import { compareVersions } from '../../src/model/version.ts';
-import { writtenThroughCommand } from '../../src/model/written-text.ts';
-import { SeededRandom, type Stream } from '../../sim/random.ts';
+import { CommandFailedError, UnparsableOutputError } from '../../src/clients/core/command.ts';
+import { clusterMembersQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
+import type { Query } from '../../src/clients/core/query.ts';
+import { parseCertificateChain } from '../../src/stages/certificates/x509.ts';
+import {
+  isValidPackageName,
+  isValidPackageVersion,
+  toSingleLine,
+  escapeControlCharacters,
+  stripControlCharacters,
+} from '../../src/model/text/untrusted-text.ts';
+import { formatHoldSummary, isHoldActive } from '../../src/model/cluster/hold.ts';
+import { parseSocketAddress } from '../../src/model/network/listen-address.ts';
+import { createRedactor, redactLikelySecrets } from '../../src/model/text/redact.ts';
+import { compareVersions } from '../../src/model/packages/version.ts';
+import { normalizeFileReadAsUtf8 } from '../../src/model/text/encoding.ts';
+import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
 import { recordings, type Recording } from '../recorded.ts';
 import { everyClient } from './every-client.ts';
-import { said, source } from './said.ts';
+import { said, source } from './command-results.ts';
 
 type Arguments = (text: string) => readonly unknown[];
 
@@ -60,7 +66,7 @@ const calls: Readonly<Record<string, Arguments>> = {
   laterText: (text) => ['it is busy', http(text)],
   parseGuestConfig: (text) => ['qemu', linesOf(text)],
   parseJson: (text) => [z.unknown(), text, source],
-  read: (text) => [membersQuery, said(text), 'pve2'],
+  read: (text) => [clusterMembersQuery, said(text), 'pve2'],
   unparsable: (text) => [source, 'a field', text],
   whyNotSigned: (text) => [{ answer: failed(text) }],
   withFlags: (text) => [text, { 'web.listen-address': ':9100' }],
@@ -102,22 +108,22 @@ interface Reader {
   readonly good: string;
 }
 
-const redact = redactor(['hunter2', 'two "words" & <more>']);
+const redact = createRedactor(['hunter2', 'two "words" & <more>']);
 const others: Readonly<Record<string, (text: string) => unknown>> = {
-  certificatesOf,
+  certificatesOf: parseCertificateChain,
   compareVersions: (text) => compareVersions(text, `${text}1`),
-  holdWords,
-  isPackageName,
-  isPackageVersion,
+  holdWords: formatHoldSummary,
+  isPackageName: isValidPackageName,
+  isPackageVersion: isValidPackageVersion,
   formatLogLine: (text) => formatLogLine({ msg: text, err: { message: text }, host: text }),
-  oneLine: (text) => oneLine(text),
-  placeIn,
+  oneLine: (text) => toSingleLine(text),
+  placeIn: parseSocketAddress,
   redactor: redact,
-  stillHolds: (text) => stillHolds(text, 0),
-  withCodes,
-  withoutCodes,
-  withoutSecrets,
-  writtenThroughCommand,
+  stillHolds: (text) => isHoldActive(text, 0),
+  withCodes: escapeControlCharacters,
+  withoutCodes: stripControlCharacters,
+  withoutSecrets: redactLikelySecrets,
+  writtenThroughCommand: normalizeFileReadAsUtf8,
 };
 
 const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup'].flatMap(recordings);
@@ -156,7 +162,7 @@ function unlessUnclear(read: () => unknown): void {
   try {
     read();
   } catch (error) {
-    if (!(error instanceof Unparsable || error instanceof CommandFailed)) throw error;
+    if (!(error instanceof UnparsableOutputError || error instanceof CommandFailedError)) throw error;
   }
 }
 
@@ -199,7 +205,7 @@ const headings = ['-----BEGIN PRIVATE KEY-----', '-----BEGIN CERTIFICATE-----'];
 const always = [...signs, ...groups, ...headings].map((again): Odd => ['x\n', again, '\u0001\nx']);
 
 /** A line that makes sense, in which something is repeated that stands there, or a blank; and nothing that makes sense behind it. */
-function changed(good: string, chance: Stream): Odd {
+function changed(good: string, chance: RandomStream): Odd {
   const lines = good.split('\n').filter((line) => line !== '');
   const at = chance.int(lines.length);
   const parts = (lines[at] ?? '').split(/(?<=\W)|(?=\W)/);

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Unparsable } from '../../src/clients/at.ts';
-import { clusterResourcesQuery } from '../../src/clients/cluster-resources.ts';
-import { haManagerStatusQuery } from '../../src/clients/ha-manager.ts';
-import { membersQuery } from '../../src/clients/pmxcfs.ts';
-import { clusterTasksQuery } from '../../src/clients/pvesh.ts';
-import type { Query } from '../../src/clients/query.ts';
-import { quorumQuery } from '../../src/clients/quorum.ts';
-import { simulationQuery } from '../../src/clients/apt-simulation.ts';
+import { UnparsableOutputError } from '../../src/clients/core/command.ts';
+import { clusterResourcesQuery } from '../../src/clients/proxmox/cluster/cluster-resources.ts';
+import { haManagerStatusQuery } from '../../src/clients/proxmox/ha-manager.ts';
+import { clusterMembersQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
+import { clusterTasksQuery } from '../../src/clients/proxmox/pvesh.ts';
+import type { Query } from '../../src/clients/core/query.ts';
+import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
+import { upgradeSimulationQuery } from '../../src/clients/apt/simulation.ts';
 import { recording } from '../recorded.ts';
 import { everyClient } from './every-client.ts';
-import { assertUnparsable, parsed } from './said.ts';
+import { assertUnparsable, parsed } from './command-results.ts';
 
 /** Where nothing printed is an answer: no holds, no failed units, a whole dpkg. */
 const mayBeSilent = new Set([
@@ -106,12 +106,12 @@ const votesQuery: Query<unknown> = {
 };
 
 const cut: readonly (readonly [query: Query<unknown>, version: string, name: string])[] = [
-  [membersQuery, 'pve-9.2', 'cat-members'],
+  [clusterMembersQuery, 'pve-9.2', 'cat-members'],
   [clusterResourcesQuery, 'pve-9.2', 'stale-10s-resources'],
   [clusterTasksQuery, 'pve-9.2', 'midmig-cluster-tasks'],
   [haManagerStatusQuery, 'pve-9.2', 'ha-maint-t30-manager_status'],
   [votesQuery, 'pve-9.2', 'corosync-quorumtool-s-3nodes'],
-  [simulationQuery, 'debian-12', 'apt-get-s-dist-upgrade-whole'],
+  [upgradeSimulationQuery, 'debian-12', 'apt-get-s-dist-upgrade-whole'],
 ];
 for (const [query, version, name] of cut)
   test(`${name}, cut short wherever, is refused and never read as less`, () => {
@@ -123,7 +123,7 @@ for (const [query, version, name] of cut)
       try {
         read = parsed(query, whole.slice(0, end));
       } catch (error) {
-        assert.ok(error instanceof Unparsable, String(error));
+        assert.ok(error instanceof UnparsableOutputError, String(error));
         continue;
       }
       assert.deepEqual(read, expected, `read something else when cut at ${end}`);

@@ -1,45 +1,45 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import * as aptSimulation from '../../src/clients/apt-simulation.ts';
-import * as apt from '../../src/clients/apt.ts';
-import { setAgent } from '../../src/stages/inside/tools/agent.ts';
-import * as arrays from '../../src/stages/machines/tools/disks.ts';
-import type { At } from '../../src/clients/at.ts';
-import * as ceph from '../../src/clients/ceph.ts';
-import { changelogQuery } from '../../src/clients/changelog.ts';
-import { restartedContainersQuery } from '../../src/stages/inside/tools/comes-back.ts';
-import { setCrs } from '../../src/stages/pve/tools/crs.ts';
-import * as datastores from '../../src/stages/machines/tools/datastores.ts';
-import { dnfUpgradeArgv } from '../../src/stages/inside/tools/other-packages.ts';
-import { installTimesOf, ownersOf } from '../../src/clients/dpkg.ts';
-import * as exporters from '../../src/stages/exporters/tools/exporters.ts';
-import * as guard from '../../src/stages/pve/tools/guard.ts';
-import * as snapshots from '../../src/stages/inside/tools/guest-snapshots.ts';
-import * as ha from '../../src/clients/ha-manager.ts';
-import { pathsQuery } from '../../src/stages/pve/tools/host-paths.ts';
-import { fileSystemsOf, holdQuery } from '../../src/clients/host.ts';
-import { interfaceNamesQuery } from '../../src/clients/network.ts';
-import * as quickBoot from '../../src/stages/pve/tools/quick-boot.ts';
-import { setTrial } from '../../src/stages/pve/tools/kernel-trial.ts';
-import { applySettingsArgv } from '../../src/stages/machines/tools/openmediavault.ts';
-import * as guestTool from '../../src/clients/guest-tool.ts';
-import * as plainJob from '../../src/stages/inside/tools/plain-job.ts';
-import { preconditionsQuery } from '../../src/stages/pve/tools/preconditions.ts';
-import { pveshGet } from '../../src/clients/pvesh.ts';
-import { serviceLogQuery } from '../../src/clients/service.ts';
-import { smartHealthQuery } from '../../src/stages/machines/tools/disks.ts';
-import * as systemd from '../../src/clients/systemd.ts';
-import { storedBackupsQuery } from '../../src/stages/pve/tools/stored-backups.ts';
-import { taskLogQuery } from '../../src/stages/pve/tools/tasks.ts';
-import type { Argv, Command } from '../../src/ports/shell.ts';
+import * as aptSimulation from '../../src/clients/apt/simulation.ts';
+import * as apt from '../../src/clients/apt/apt-get.ts';
+import { setGuestAgentOption } from '../../src/stages/os-patching/clients/guest-agent.ts';
+import * as arrays from '../../src/stages/machines/clients/disks.ts';
+import type { HostShell } from '../../src/clients/core/command.ts';
+import * as ceph from '../../src/clients/proxmox/ceph.ts';
+import { changelogQuery } from '../../src/clients/apt/changelog.ts';
+import { autostartContainersQuery } from '../../src/stages/os-patching/clients/autostart.ts';
+import { setHaSchedulerOptions } from '../../src/stages/pve/clients/ha-scheduler.ts';
+import * as datastores from '../../src/stages/machines/clients/pbs.ts';
+import { dnfUpgradeArgv } from '../../src/stages/os-patching/clients/package-managers.ts';
+import { packageInstallTimesQuery, owningPackagesQuery } from '../../src/clients/apt/dpkg.ts';
+import * as exporters from '../../src/stages/exporters/clients/exporter-service.ts';
+import * as guard from '../../src/stages/pve/clients/reboot-guard.ts';
+import * as snapshots from '../../src/stages/os-patching/clients/guest-snapshots.ts';
+import * as ha from '../../src/clients/proxmox/ha-manager.ts';
+import { statPathsQuery } from '../../src/stages/pve/clients/host-paths.ts';
+import { diskSpaceQuery, holdFilesQuery } from '../../src/clients/linux/host.ts';
+import { predictedInterfaceNamesQuery } from '../../src/clients/linux/network.ts';
+import * as quickBoot from '../../src/stages/pve/clients/boot/kexec.ts';
+import { armKernelTrial } from '../../src/stages/pve/clients/boot/kernel-trial.ts';
+import { omvApplyModulesArgv } from '../../src/stages/machines/clients/openmediavault.ts';
+import * as guestTool from '../../src/clients/proxmox/guests/qm-pct.ts';
+import * as plainJob from '../../src/stages/os-patching/clients/detached-job.ts';
+import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
+import { pveshGetCommand } from '../../src/clients/proxmox/pvesh.ts';
+import { proxrollServiceLogQuery } from '../../src/clients/linux/proxroll-units.ts';
+import { smartHealthQuery } from '../../src/stages/machines/clients/disks.ts';
+import * as systemd from '../../src/clients/linux/systemd.ts';
+import { storedBackupsQuery } from '../../src/stages/pve/clients/stored-backups.ts';
+import { taskLogQuery } from '../../src/stages/pve/clients/tasks.ts';
+import type { Argv, ShellCommand } from '../../src/ports/shell.ts';
 import { everyClient } from './every-client.ts';
 
-type Built = Argv | Command | { readonly command: Command } | Promise<unknown>;
+type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<unknown>;
 
 const guest = { kind: 'lxc', vmid: 101 } as const;
 const asked: Argv[] = [];
 /** Keeps what it is asked, and answers nothing. */
-const at: At = {
+const at: HostShell = {
   host: { name: 'pve1', own: true },
   shell: {
     run: (_host, { argv }) => (asked.push(argv), Promise.resolve({ exitCode: 0, stdout: '', stderr: '', tookMs: 0 })),
@@ -50,80 +50,83 @@ const at: At = {
 
 /** What builds a command out of words, each time with one of them in question. */
 const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
-  chosenFetchBytesQuery: [(word) => aptSimulation.chosenFetchBytesQuery([word])],
-  chosenSimulationQuery: [(word) => aptSimulation.chosenSimulationQuery([word])],
-  removalQuery: [(word) => aptSimulation.removalQuery(['bash', word])],
-  unusedQuery: [(word) => aptSimulation.unusedQuery([word])],
-  ownersOf: [(word) => ownersOf([word])],
+  chosenFetchBytesQuery: [(word) => aptSimulation.partialDownloadSizeQuery([word])],
+  chosenSimulationQuery: [(word) => aptSimulation.partialUpgradeSimulationQuery([word])],
+  removalQuery: [(word) => aptSimulation.removalSimulationQuery(['bash', word])],
+  unusedQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
+  ownersOf: [(word) => owningPackagesQuery([word])],
   toldArgv: [],
   // It wraps a command that was built elsewhere.
   outsideSandbox: [],
   storedBackupsQuery: [(word) => storedBackupsQuery(word, 'local'), (word) => storedBackupsQuery('pve1', word)],
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],
-  installArgv: [(word) => apt.installArgv(word)],
-  removeArgv: [(word) => apt.removeArgv([word])],
-  deviceErrorsQuery: [arrays.deviceErrorsQuery],
-  missingDevicesQuery: [arrays.missingDevicesQuery],
-  scrubQuery: [arrays.scrubQuery],
-  setNoout: [(word) => ceph.setNoout(at, word, 'set')],
-  restartedContainersQuery: [(word) => restartedContainersQuery('docker', [word])],
+  installArgv: [(word) => apt.aptInstallArgv(word)],
+  removeArgv: [(word) => apt.aptRemoveArgv([word])],
+  deviceErrorsQuery: [arrays.btrfsDeviceErrorsQuery],
+  missingDevicesQuery: [arrays.btrfsMissingBytesQuery],
+  scrubQuery: [arrays.btrfsScrubRunningQuery],
+  setNoout: [(word) => ceph.setCephNoout(at, word, 'set')],
+  restartedContainersQuery: [(word) => autostartContainersQuery('docker', [word])],
   changelogQuery: [(word) => changelogQuery(word, '1', undefined)],
   // It looks for the kernel's name in a file.
   commandLineFor: [],
-  loadCommand: [(word) => quickBoot.loadCommand(word, 'root=x', '0')],
-  setCrs: [(word) => setCrs(at, word)],
-  activeOperationsQuery: [datastores.activeOperationsQuery],
-  closeStoreCommand: [(word) => datastores.closeStoreCommand(word, 'x'), (word) => datastores.closeStoreCommand('x', word)],
-  openStoreCommand: [datastores.openStoreCommand],
+  loadCommand: [(word) => quickBoot.buildKexecLoadCommand(word, 'root=x', '0')],
+  setCrs: [(word) => setHaSchedulerOptions(at, word)],
+  activeOperationsQuery: [datastores.datastoreOperationsQuery],
+  closeStoreCommand: [
+    (word) => datastores.takeDatastoreOfflineCommand(word, 'x'),
+    (word) => datastores.takeDatastoreOfflineCommand('x', word),
+  ],
+  openStoreCommand: [datastores.bringDatastoreOnlineCommand],
   dnfUpgradeArgv: [(word) => dnfUpgradeArgv([{ name: word, to: '1' }])],
-  fileSystemsOf: [(word) => fileSystemsOf(['/', word])],
-  installTimesOf: [(word) => installTimesOf([word])],
-  fileQuery: [exporters.fileQuery],
+  fileSystemsOf: [(word) => diskSpaceQuery(['/', word])],
+  installTimesOf: [(word) => packageInstallTimesQuery([word])],
+  fileQuery: [exporters.fileContentQuery],
   removeFileCommand: [exporters.removeFileCommand],
-  writeFile: [(word) => exporters.writeFile(at, word, '')],
-  metricsQuery: [(word) => exporters.metricsQuery('node', word, 9100)],
-  leaveMessages: [(word) => guard.leaveMessages(at, word, '')],
-  takeMessages: [(word) => guard.takeMessages(at, word)],
+  writeFile: [(word) => exporters.replaceFileOnHost(at, word, '')],
+  metricsQuery: [(word) => exporters.exporterMetricsQuery('node', word, 9100)],
+  leaveMessages: [(word) => guard.writeGuardNotifications(at, word, '')],
+  takeMessages: [(word) => guard.removeGuardNotifications(at, word)],
   startGuard: ['run', 'node'].map(
-    (key) => (word) => guard.startGuard(at, { run: 'x', node: 'x', afterS: 1, haMaintenance: true, noout: true, [key]: word }),
+    (key) => (word) => guard.startRebootGuard(at, { run: 'x', node: 'x', afterS: 1, haMaintenance: true, noout: true, [key]: word }),
   ),
-  setAgent: [(word) => setAgent(at, 120, word)],
-  dropSnapshotArgv: [(word) => snapshots.dropSnapshotArgv(guest, word)],
-  afterCutArgv: [(word) => snapshots.afterCutArgv(guest, word, 'roll-back')],
-  rollBackArgv: [(word) => snapshots.rollBackArgv(guest, word)],
-  snapshotArgv: [(word) => snapshots.snapshotArgv(guest, word)],
-  requestMaintenance: [(word) => ha.requestMaintenance(at, word, 'enable')],
+  setAgent: [(word) => setGuestAgentOption(at, 120, word)],
+  dropSnapshotArgv: [(word) => snapshots.deleteSnapshotArgv(guest, word)],
+  afterCutArgv: [(word) => snapshots.repairSnapshotArgv(guest, word, 'roll-back')],
+  rollBackArgv: [(word) => snapshots.rollBackSnapshotArgv(guest, word)],
+  snapshotArgv: [(word) => snapshots.takeSnapshotArgv(guest, word)],
+  requestMaintenance: [(word) => ha.requestHaMaintenance(at, word, 'enable')],
   requestHaMove: [(word) => ha.requestHaMove(at, word, 'x'), (word) => ha.requestHaMove(at, 'x', word)],
   requestHaState: [(word) => ha.requestHaState(at, word, 'started')],
-  pathsQuery: [(word) => pathsQuery([word])],
-  holdQuery: [(word) => holdQuery([word])],
-  interfaceNamesQuery: [interfaceNamesQuery],
+  pathsQuery: [(word) => statPathsQuery([word])],
+  holdQuery: [(word) => holdFilesQuery([word])],
+  interfaceNamesQuery: [predictedInterfaceNamesQuery],
   setTrial: [
-    (word) => setTrial(at, { by: 'systemd-boot', kernel: 'x', before: word }),
-    (word) => setTrial(at, { by: 'systemd-boot', kernel: word, before: 'x' }),
+    (word) => armKernelTrial(at, { by: 'systemd-boot', kernel: 'x', before: word }),
+    (word) => armKernelTrial(at, { by: 'systemd-boot', kernel: word, before: 'x' }),
   ],
-  applySettingsArgv: [(word) => applySettingsArgv([word])],
+  applySettingsArgv: [(word) => omvApplyModulesArgv([word])],
   restartMigrationArgv: [(word) => guestTool.restartMigrationArgv(101, word, 1)],
   offlineMigrationArgv: [(word) => guestTool.offlineMigrationArgv(guest, word)],
-  forgetPlainJob: [plainJob.forgetPlainJob],
-  plainJobLog: [plainJob.plainJobLog],
-  plainJobQuery: [plainJob.plainJobQuery],
-  startPlainJob: [(word) => plainJob.startPlainJob(word, ['true'])],
-  preconditionsQuery: [(word) => preconditionsQuery(word, 'qemu', 101)],
-  pveshGet: [pveshGet],
+  forgetPlainJob: [plainJob.removeDetachedJobCommand],
+  plainJobLog: [plainJob.detachedJobLogQuery],
+  plainJobQuery: [plainJob.detachedJobStateQuery],
+  startPlainJob: [(word) => plainJob.startDetachedJobCommand(word, ['true'])],
+  preconditionsQuery: [(word) => migrationPreconditionsQuery(word, 'qemu', 101)],
+  pveshGet: [pveshGetCommand],
   liveMigrationArgv: [(word) => guestTool.liveMigrationArgv(101, word, true)],
-  serviceLogQuery: [serviceLogQuery],
+  serviceLogQuery: [proxrollServiceLogQuery],
   smartHealthQuery: [smartHealthQuery],
-  dropUnit: [(word) => systemd.dropUnit(at, word)],
-  forgetUnit: [(word) => systemd.forgetUnit(at, word)],
+  dropUnit: [(word) => systemd.removeSucceededUnit(at, word)],
+  forgetUnit: [(word) => systemd.resetFailedUnit(at, word)],
   stopUnit: [(word) => systemd.stopUnit(at, word)],
-  reboot: [(word) => systemd.reboot(at, word)],
+  reboot: [(word) => systemd.scheduleReboot(at, word)],
   rebootCommand: [systemd.rebootCommand],
-  startUnit: [(word) => systemd.startUnit(at, { unit: word, environment: {}, argv: ['true'] })],
+  startUnit: [(word) => systemd.startTransientUnit(at, { unit: word, environment: {}, argv: ['true'] })],
   startUnitCommand: [(word) => systemd.startUnitCommand({ unit: word, environment: { X: word }, argv: ['true'] })],
-  unitEndQuery: [systemd.unitEndQuery],
+  unitEndQuery: [systemd.waitForUnitQuery],
   unitLogQuery: [(word) => systemd.unitLogQuery(word, 1)],
-  unitLogPartQuery: [(word) => systemd.unitLogPartQuery(word, 1)],
+  unitLogPartQuery: [(word) => systemd.newUnitLogLinesQuery(word, 1)],
   unitStateQuery: [systemd.unitStateQuery],
   taskLogQuery: [(word) => taskLogQuery({ node: word, upid: 'x' }), (word) => taskLogQuery({ node: 'x', upid: word })],
 };
@@ -210,7 +213,7 @@ async function commandsOf(way: (word: string) => Built, word: string): Promise<r
     const made = await way(word);
     if (Array.isArray(made)) return [made as unknown as Argv];
     if (typeof made !== 'object' || made === null) return [...asked];
-    return [('command' in made ? (made.command as Command) : (made as Command)).argv];
+    return [('command' in made ? (made.command as ShellCommand) : (made as ShellCommand)).argv];
   } catch {
     // What was asked before it makes no sense of an empty answer counts all the same.
     return [...asked];

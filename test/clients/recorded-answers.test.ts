@@ -1,37 +1,37 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { z } from 'zod';
-import { configuredRepositoriesQuery, holdsQuery, repositoriesQuery } from '../../src/clients/apt.ts';
-import { fetchBytesQuery, simulationQuery } from '../../src/clients/apt-simulation.ts';
-import { CommandFailed, reads } from '../../src/clients/at.ts';
-import { broadcastQuery } from '../../src/clients/broadcast.ts';
-import { clusterResourcesQuery } from '../../src/clients/cluster-resources.ts';
-import { clusterVersionQuery } from '../../src/stages/pve/tools/tasks.ts';
-import { auditQuery } from '../../src/clients/dpkg.ts';
-import { parseJson } from '../../src/clients/foreign-json.ts';
-import { parseGuestConfig } from '../../src/clients/guest-config.ts';
-import { haManagerStatusQuery, haResourcesQuery } from '../../src/clients/ha-manager.ts';
-import * as host from '../../src/clients/host.ts';
-import { corosyncLinksQuery, linksQuery } from '../../src/clients/network.ts';
-import { containersUpQuery, guestStatusQuery } from '../../src/clients/guest-tool.ts';
-import { membersQuery, vmlistQuery } from '../../src/clients/pmxcfs.ts';
-import { clusterTasksQuery } from '../../src/clients/pvesh.ts';
-import { preconditionsQuery } from '../../src/stages/pve/tools/preconditions.ts';
-import { pveVersionQuery } from '../../src/clients/host.ts';
-import { textQuery, type Query } from '../../src/clients/query.ts';
-import { quorumQuery } from '../../src/clients/quorum.ts';
+import { configuredRepositoriesQuery, heldPackagesQuery, fetchedRepositoriesQuery } from '../../src/clients/apt/apt-get.ts';
+import { downloadSizeQuery, upgradeSimulationQuery } from '../../src/clients/apt/simulation.ts';
+import { CommandFailedError, readOnlyCommand } from '../../src/clients/core/command.ts';
+import { statusBroadcastQuery } from '../../src/clients/proxmox/cluster/status-broadcast.ts';
+import { clusterResourcesQuery } from '../../src/clients/proxmox/cluster/cluster-resources.ts';
+import { pmxcfsVersionQuery } from '../../src/stages/pve/clients/tasks.ts';
+import { dpkgAuditQuery } from '../../src/clients/apt/dpkg.ts';
+import { parseJsonOutput } from '../../src/clients/core/lenient-json.ts';
+import { parseGuestConfig } from '../../src/clients/proxmox/guests/guest-config.ts';
+import { haManagerStatusQuery, haResourcesQuery } from '../../src/clients/proxmox/ha-manager.ts';
+import * as host from '../../src/clients/linux/host.ts';
+import { corosyncLinksQuery, activeInterfaceNamesQuery } from '../../src/clients/linux/network.ts';
+import { runningContainersQuery, guestStatusQuery } from '../../src/clients/proxmox/guests/qm-pct.ts';
+import { clusterMembersQuery, guestLocationsQuery } from '../../src/clients/proxmox/cluster/pmxcfs.ts';
+import { clusterTasksQuery } from '../../src/clients/proxmox/pvesh.ts';
+import { migrationPreconditionsQuery } from '../../src/stages/pve/clients/migration-preconditions.ts';
+import { pveVersionQuery } from '../../src/clients/linux/host.ts';
+import { textQuery, type Query } from '../../src/clients/core/query.ts';
+import { quorumQuery } from '../../src/clients/proxmox/cluster/quorum.ts';
 import type { Argv } from '../../src/ports/shell.ts';
 import { recordings, answerOf, type Recording } from '../recorded.ts';
 
-const guestConfig = (kind: 'qemu' | 'lxc') => textQuery(membersQuery.command, (text) => parseGuestConfig(kind, text.split('\n')));
-const accepted = textQuery(membersQuery.command, (text) => text);
+const guestConfig = (kind: 'qemu' | 'lxc') => textQuery(clusterMembersQuery.command, (text) => parseGuestConfig(kind, text.split('\n')));
+const accepted = textQuery(clusterMembersQuery.command, (text) => text);
 
 /** Which of our queries reads a command, also in forms of it that print the same but that we do not ask. */
 const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = [
-  [/^cat \/etc\/pve\/\.members$/, membersQuery],
-  [/^cat \/etc\/pve\/\.vmlist$/, vmlistQuery],
-  [/^cat \/etc\/pve\/\.rrd$/, broadcastQuery],
-  [/^cat \/etc\/pve\/\.version$/, clusterVersionQuery],
+  [/^cat \/etc\/pve\/\.members$/, clusterMembersQuery],
+  [/^cat \/etc\/pve\/\.vmlist$/, guestLocationsQuery],
+  [/^cat \/etc\/pve\/\.rrd$/, statusBroadcastQuery],
+  [/^cat \/etc\/pve\/\.version$/, pmxcfsVersionQuery],
   [/^(corosync-quorumtool( -s)?|pvecm status)$/, quorumQuery],
   [/^pvesh get \/cluster\/resources /, clusterResourcesQuery],
   [/^pvesh get \/cluster\/ha\/status\/manager_status /, haManagerStatusQuery],
@@ -39,32 +39,32 @@ const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = 
   [/^pvesh get \/cluster\/tasks /, clusterTasksQuery],
   // The configuration of storages is read from its file.
   [/^pvesh get \/storage /, accepted],
-  [/^pvesh get \/nodes\/\S+\/qemu\/\d+\/migrate /, preconditionsQuery('pve1', 'qemu', 100)],
-  [/^pvesh get \/nodes\/\S+\/lxc\/\d+\/migrate /, preconditionsQuery('pve1', 'lxc', 200)],
+  [/^pvesh get \/nodes\/\S+\/qemu\/\d+\/migrate /, migrationPreconditionsQuery('pve1', 'qemu', 100)],
+  [/^pvesh get \/nodes\/\S+\/lxc\/\d+\/migrate /, migrationPreconditionsQuery('pve1', 'lxc', 200)],
   [/^qm status \d+/, guestStatusQuery({ kind: 'qemu', vmid: 100 })],
   [/^pct status \d+/, guestStatusQuery({ kind: 'lxc', vmid: 200 })],
-  [/^pct list$/, containersUpQuery],
+  [/^pct list$/, runningContainersQuery],
   [/^qm config \d+$/, guestConfig('qemu')],
   [/^pct config \d+$/, guestConfig('lxc')],
   [/^pveversion$/, pveVersionQuery],
   [/^ha-manager crm-command node-maintenance /, accepted],
-  [/^apt-get -s dist-upgrade$/, simulationQuery],
-  [/^apt-get --print-uris /, fetchBytesQuery],
+  [/^apt-get -s dist-upgrade$/, upgradeSimulationQuery],
+  [/^apt-get --print-uris /, downloadSizeQuery],
   [/^apt-get indextargets --no-release-info /, configuredRepositoriesQuery],
-  [/^apt-get indextargets --format /, repositoriesQuery],
-  [/^apt-mark showhold$/, holdsQuery],
-  [/^dpkg --audit$/, auditQuery],
-  [/^df /, host.fileSystemsQuery],
+  [/^apt-get indextargets --format /, fetchedRepositoriesQuery],
+  [/^apt-mark showhold$/, heldPackagesQuery],
+  [/^dpkg --audit$/, dpkgAuditQuery],
+  [/^df /, host.nodeFileSystemsQuery],
   [/^cat \/proc\/meminfo$/, host.memoryQuery],
-  [/^cat \/etc\/os-release$/, host.codenameQuery],
+  [/^cat \/etc\/os-release$/, host.osCodenameQuery],
   [/^cat \/proc\/uptime$/, host.uptimeQuery],
-  [/^date /, host.clockQuery],
-  [/^stat -c %s \/etc\/subscription$/, host.subscribedQuery],
-  [/^cat \/run\/reboot-required\.pkgs$/, host.rebootPackagesQuery],
-  [/^ip .*link show$/, linksQuery],
+  [/^date /, host.hostTimeQuery],
+  [/^stat -c %s \/etc\/subscription$/, host.hasSubscriptionKeyQuery],
+  [/^cat \/run\/reboot-required\.pkgs$/, host.rebootRequiredPackagesQuery],
+  [/^ip .*link show$/, activeInterfaceNamesQuery],
   [/^corosync-cfgtool -s$/, corosyncLinksQuery],
   [/^cat \/etc\/pve\/corosync\.conf$/, accepted],
-  [/^head -v /, host.holdQuery(['/etc/proxroll/hold'])],
+  [/^head -v /, host.holdFilesQuery(['/etc/proxroll/hold'])],
 ];
 
 /** Answers that are failures and must be read as such. */
@@ -93,7 +93,9 @@ for (const version of ['pve-9.2', 'debian-12'])
         assert.throws(
           () => query.parse(answerOf(recording), recording.node),
           (error: unknown) =>
-            error instanceof Error && error.message.includes(recording.node) && (error instanceof CommandFailed || recording.stdout === ''),
+            error instanceof Error &&
+            error.message.includes(recording.node) &&
+            (error instanceof CommandFailedError || recording.stdout === ''),
         ));
     else
       test(`${version}/${recording.name} can be read`, () => assert.notEqual(query.parse(answerOf(recording), recording.node), undefined));
@@ -103,8 +105,8 @@ for (const version of ['pve-9.2', 'debian-12'])
 for (const recording of recordings('pve-9.2-unread')) {
   const { name, command, node, exitCode, stdout, stderr } = recording;
   const json = / --output-format json$/.test(command) && /^[[{"]/.test(stdout);
-  const query = textQuery(reads(1_000, ...(command.split(' ') as unknown as Argv)), (text, source) =>
-    json ? parseJson(z.unknown(), text, source) : text,
+  const query = textQuery(readOnlyCommand(1_000, ...(command.split(' ') as unknown as Argv)), (text, source) =>
+    json ? parseJsonOutput(z.unknown(), text, source) : text,
   );
   if (exitCode === 0)
     test(`pve-9.2-unread/${name} is an answer${json ? ' in JSON' : ''}`, () =>

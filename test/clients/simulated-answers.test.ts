@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Query } from '../../src/clients/query.ts';
-import { askNamed } from '../../src/clients/query.ts';
-import { holdQuery } from '../../src/clients/host.ts';
-import { guestStatusQuery } from '../../src/clients/guest-tool.ts';
-import { guestStateQuery } from '../../src/stages/pve/tools/guest-state.ts';
-import { unitStateQuery } from '../../src/clients/systemd.ts';
-import { simShell } from '../../sim/shell.ts';
-import { worlds } from '../../sim/worlds.ts';
-import { aWorld } from '../sim/a-world.ts';
+import type { Query } from '../../src/clients/core/query.ts';
+import { runQueries } from '../../src/clients/core/query.ts';
+import { holdFilesQuery } from '../../src/clients/linux/host.ts';
+import { guestStatusQuery } from '../../src/clients/proxmox/guests/qm-pct.ts';
+import { guestStateQuery } from '../../src/stages/pve/clients/guest-state.ts';
+import { unitStateQuery } from '../../src/clients/linux/systemd.ts';
+import { createSimShell } from '../../sim/runtime/shell.ts';
+import { presetWorlds } from '../../sim/world/presets.ts';
+import { createTestWorld } from '../sim/test-world.ts';
 import { everyClient } from './every-client.ts';
 import { ofOtherSystems } from './other-systems.ts';
 
@@ -19,7 +19,7 @@ function allQueries(): Readonly<Record<string, Query<unknown>>> {
   );
   return {
     ...(Object.fromEntries(constants) as Readonly<Record<string, Query<unknown>>>),
-    hold: holdQuery(['/etc/proxroll/hold']),
+    hold: holdFilesQuery(['/etc/proxroll/hold']),
     qmStatus: guestStatusQuery({ kind: 'qemu', vmid: 101 }),
     pctStatus: guestStatusQuery({ kind: 'lxc', vmid: 200 }),
     vmState: guestStateQuery({ kind: 'qemu', vmid: 101 }),
@@ -31,11 +31,11 @@ function allQueries(): Readonly<Record<string, Query<unknown>>> {
 const onlyInClusters = ['quorumQuery', 'corosyncLinksQuery', 'connectedLinksQuery', 'qdeviceQuery'];
 const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdFlagsQuery', 'cephManagersQuery'];
 
-for (const [name, spec] of Object.entries(worlds).filter(([, { nodes }]) => Object.keys(nodes).length > 0))
+for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) => Object.keys(nodes).length > 0))
   test(`every question gets an answer that can be read on every node of the simulated ${name}`, async () => {
-    const { world, clock } = aWorld(spec);
+    const { world, clock } = createTestWorld(spec);
     const ownNode = world.nodes[0]?.name ?? '';
-    const shell = simShell(world, { ownNode });
+    const shell = createSimShell(world, { ownNode });
     const queries = allQueries();
     const asked = Object.entries(queries).filter(
       ([query]) =>
@@ -43,7 +43,7 @@ for (const [name, spec] of Object.entries(worlds).filter(([, { nodes }]) => Obje
     );
     for (const node of world.nodes) {
       const at = { shell, host: { name: node.name, own: node.name === ownNode } };
-      const readings = await clock.drive(askNamed(at, Object.fromEntries(asked)));
+      const readings = await clock.drive(runQueries(at, Object.fromEntries(asked)));
       for (const [query, reading] of Object.entries(readings)) assert.ok(reading.known, `${query}: ${reading.known ? '' : reading.why}`);
     }
   });

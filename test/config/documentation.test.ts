@@ -1,20 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { generated } from '../../docs/generate.ts';
-import { standing } from '../../docs/standing.ts';
-import { configKeys, keysAt } from '../../src/config/keys.ts';
+import { docGenerators } from '../../docs/generate.ts';
+import { readRepositoryFile } from '../../docs/existing-files.ts';
+import { listConfigKeys, listAllowedConfigKeys } from '../../src/config/schema-keys.ts';
 import { loadConfig } from '../../src/config/load.ts';
-import { receiverSchema } from '../../src/config/receivers.ts';
+import { receiverSchema } from '../../src/config/sections/receivers.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { messageKinds, placeholders } from '../../src/model/message.ts';
+import { notificationKinds, webhookPlaceholders } from '../../src/model/notifications/message.ts';
 
-for (const [path, make] of Object.entries(generated))
+for (const [path, make] of Object.entries(docGenerators))
   test(`${path} must be what the program says (run: node --import tsx docs/generate.ts)`, async () =>
-    assert.equal(standing(path), await make()));
+    assert.equal(readRepositoryFile(path), await make()));
 
 test('every key must be described', () => {
   assert.deepEqual(
-    configKeys()
+    listConfigKeys()
       .filter((key) => key.description === '')
       .map((key) => key.path.join('.')),
     [],
@@ -22,25 +22,28 @@ test('every key must be described', () => {
 });
 
 test('the shipped example must be accepted as it is, and mean the defaults', () => {
-  assert.deepEqual(loadConfig(standing('etc/config.yaml'), 'etc/config.yaml'), { config: configSchema.parse({}) });
+  assert.deepEqual(loadConfig(readRepositoryFile('etc/config.yaml'), 'etc/config.yaml'), { config: configSchema.parse({}) });
 });
 
 test('the shipped example with every key switched on must mean the defaults too', () => {
-  const keys = standing('etc/config.yaml').replaceAll(/^#( {2})?([a-z_]+:)/gm, '$1$2');
+  const keys = readRepositoryFile('etc/config.yaml').replaceAll(/^#( {2})?([a-z_]+:)/gm, '$1$2');
   assert.deepEqual(loadConfig(keys, 'etc/config.yaml'), { config: configSchema.parse({}) });
-  assert.equal(keys.match(/^ *[a-z_]+:/gm)?.length, configKeys().length);
+  assert.equal(keys.match(/^ *[a-z_]+:/gm)?.length, listConfigKeys().length);
 });
 
 test('docs/notifications.md must name every kind of receiver with every key of it, every kind of message and every placeholder', () => {
-  const page = standing('docs/notifications.md');
+  const page = readRepositoryFile('docs/notifications.md');
   const section = (kind: string): string => page.split(/^### /m).find((text) => text.startsWith(`\`${kind}\``)) ?? '';
   const missing = receiverSchema.options.flatMap(({ shape }) => {
     const kind = shape.kind.value;
     const config = { receivers: { it: { kind } } };
-    const keys = [...keysAt(['receivers', 'it'], config), ...(kind === 'mail' ? keysAt(['receivers', 'it', 'smtp'], config) : [])];
+    const keys = [
+      ...listAllowedConfigKeys(['receivers', 'it'], config),
+      ...(kind === 'mail' ? listAllowedConfigKeys(['receivers', 'it', 'smtp'], config) : []),
+    ];
     const own = keys.filter((name) => !['kind', 'severity', 'about'].includes(name));
     return own.filter((name) => !new RegExp(`\`(smtp\\.)?${name}\``).test(section(kind))).map((name) => `${kind}: ${name}`);
   });
-  const kinds = messageKinds.filter((kind) => kind !== 'test' && !page.includes(`| \`${kind}\` |`));
-  assert.deepEqual([...missing, ...kinds, ...placeholders.filter((name) => !page.includes(`{{${name}}}`))], []);
+  const kinds = notificationKinds.filter((kind) => kind !== 'test' && !page.includes(`| \`${kind}\` |`));
+  assert.deepEqual([...missing, ...kinds, ...webhookPlaceholders.filter((name) => !page.includes(`{{${name}}}`))], []);
 });

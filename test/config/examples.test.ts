@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { writtenForms } from '../../docs/written-forms.ts';
-import { forms } from '../../src/config/problems.ts';
-import { configProblemText, loadConfig } from '../../src/config/load.ts';
+import { configValueNotations } from '../../docs/value-notations.ts';
+import { configValueExamples } from '../../src/config/parsing/schema-problems.ts';
+import { formatConfigProblem, loadConfig } from '../../src/config/load.ts';
 import { configSchema } from '../../src/config/schema.ts';
 
 function meaning(text: string): unknown {
   const loaded = loadConfig(text, 'c');
-  return 'config' in loaded ? loaded.config : assert.fail(`${text}\n${loaded.problems.map(configProblemText).join('\n')}`);
+  return 'config' in loaded ? loaded.config : assert.fail(`${text}\n${loaded.problems.map(formatConfigProblem).join('\n')}`);
 }
 
-for (const { what, at, plain, also } of writtenForms)
+for (const { what, at, plain, also } of configValueNotations)
   test(`${what}: ${also.join(', ')} must mean ${plain}`, () => {
     const wanted = meaning(at.replace('VALUE', () => plain));
     for (const text of also) assert.deepEqual(meaning(at.replace('VALUE', () => text)), wanted, text);
@@ -26,7 +26,7 @@ test('every line that is offered to be pasted must be accepted', () => {
     'certificates.*.names': 'ca: 113, npm: { vmid: 110, login: { user: me, password: /etc/key } }, ',
   };
   const certificate = 'names: [web.home.arpa], ca: 113, ';
-  for (const [path, form] of Object.entries(forms)) {
+  for (const [path, form] of Object.entries(configValueExamples)) {
     const parts = path.split('.').map((part) => (part === '*' ? (path.startsWith('exporters') ? 'node' : 'it') : part));
     const beside = around[path] ?? (/^certificates\.\*\.(files|npm)/.test(path) ? certificate : '');
     const isEntry = path === 'windows.*';

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { configProblemText, loadConfig, loadConfigFile } from '../../src/config/load.ts';
-import { keyWithPlace, defaultConfigFile } from '../../src/config/places.ts';
+import { formatConfigProblem, loadConfig, loadConfigFile } from '../../src/config/load.ts';
+import { formatConfigKeyWithLocation, defaultConfigFile } from '../../src/config/source.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { gib } from '../../src/model/amounts.ts';
-import { known } from '../../src/model/reading.ts';
-import { check } from '../../src/stages/pve/checks/preflight.ts';
+import { gib } from '../../src/model/text/format.ts';
+import { knownValue } from '../../src/model/query-result.ts';
+import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
 import { config, guest, snapshot } from '../builders.ts';
 
 function problems(text: string): readonly string[] {
   const loaded = loadConfig(text, '/c.yaml');
-  return 'problems' in loaded ? loaded.problems.map(configProblemText) : [];
+  return 'problems' in loaded ? loaded.problems.map(formatConfigProblem) : [];
 }
 
 const uneven = 'this line is not indented like the lines that it belongs to';
@@ -347,24 +347,24 @@ const unreadable: readonly [file: string | undefined, code: string, text: string
 for (const [file, code, text] of unreadable)
   test(`a file that cannot be read (${code}) must be a problem: ${text}`, async () => {
     const loaded = await loadConfigFile(file, failing(code));
-    assert.deepEqual('problems' in loaded ? loaded.problems.map(configProblemText) : [], [text]);
+    assert.deepEqual('problems' in loaded ? loaded.problems.map(formatConfigProblem) : [], [text]);
   });
 
 test('where a key stands in its file is known, also of a list entry and of what is not in the file', () => {
   const loaded = loadConfig('excluded_nodes:\n  - pve1\n  - pve9\nguests:\n  by_vmid:\n    999: block\n', '/c.yaml');
   assert.ok('config' in loaded);
-  assert.equal(keyWithPlace(loaded.config, ['excluded_nodes', '1']), 'excluded_nodes.1 (/c.yaml:3)');
-  assert.equal(keyWithPlace(loaded.config, ['guests', 'by_vmid', '999']), 'guests.by_vmid.999 (/c.yaml:6)');
-  assert.equal(keyWithPlace(loaded.config, ['guests', 'default']), 'guests.default (/c.yaml:5)');
-  assert.equal(keyWithPlace(config(), ['guests', 'default']), 'guests.default');
+  assert.equal(formatConfigKeyWithLocation(loaded.config, ['excluded_nodes', '1']), 'excluded_nodes.1 (/c.yaml:3)');
+  assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'by_vmid', '999']), 'guests.by_vmid.999 (/c.yaml:6)');
+  assert.equal(formatConfigKeyWithLocation(loaded.config, ['guests', 'default']), 'guests.default (/c.yaml:5)');
+  assert.equal(formatConfigKeyWithLocation(config(), ['guests', 'default']), 'guests.default');
 });
 
 test('a policy for nobody, a node that is none and an impossible reserve are told with their lines', () => {
   const text = 'excluded_nodes: [pve9]\nlimits:\n  memory_reserve_percent: 90\nguests:\n  by_vmid:\n    999: block\n';
   const loaded = loadConfig(text, '/c.yaml');
   assert.ok('config' in loaded);
-  const seen = snapshot({ guests: [guest(101, { memoryBytes: known(16 * gib) })] });
-  const said = check(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
+  const seen = snapshot({ guests: [guest(101, { memoryBytes: knownValue(16 * gib) })] });
+  const said = runPreflightChecks(seen, loaded.config, { when: 'start' }).filter((finding) => finding.check === 'config-names');
   assert.deepEqual(
     said.map(({ what }) => what),
     [
@@ -378,7 +378,7 @@ test('a policy for nobody, a node that is none and an impossible reserve are tol
 test('tags that contradict each other are told with both lines', () => {
   const loaded = loadConfig('guests:\n  by_tag:\n    web: migrate\n    db: shutdown\n', '/c.yaml');
   assert.ok('config' in loaded);
-  const said = check(snapshot({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
+  const said = runPreflightChecks(snapshot({ guests: [guest(101, { tags: ['web', 'db'] })] }), loaded.config, { when: 'start' });
   assert.equal(
     said.find((finding) => finding.check === 'guest-policy')?.seen,
     'guests.by_tag.web (/c.yaml:3) is migrate and guests.by_tag.db (/c.yaml:4) is shutdown',

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { runSecretCommand } from '../../src/adapters/secret-command.ts';
+import { runSecretCommand } from '../../src/adapters/process/secret-command.ts';
 import { loadConfig } from '../../src/config/load.ts';
-import { readSecrets, type SecretPlaces } from '../../src/config/secrets.ts';
+import { readSecrets, type SecretSourceAccess } from '../../src/config/secrets.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { messageKinds } from '../../src/model/message.ts';
-import { wants } from '../../src/model/receiver.ts';
-import { redactor } from '../../src/model/redact.ts';
+import { notificationKinds } from '../../src/model/notifications/message.ts';
+import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
+import { createRedactor } from '../../src/model/text/redact.ts';
 
 interface Setting {
   readonly files?: Readonly<Record<string, string | { readonly text: string; readonly mode: number }>>;
@@ -14,7 +14,7 @@ interface Setting {
   readonly credentialsFolder?: string;
 }
 
-function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretPlaces {
+function places({ files = {}, env = {}, credentialsFolder }: Setting): SecretSourceAccess {
   return {
     env: (name) => env[name],
     credentialsFolder,
@@ -66,7 +66,7 @@ test('a blank at the end of a secret must be said, and the secret be kept out of
     ['tk_12345 '],
   );
   assert.match(problems[0]?.what ?? '', /begins or ends with a space, which is part of the secret/);
-  assert.equal(redactor(secrets)('who is tk_12345?').includes('tk_12345'), false);
+  assert.equal(createRedactor(secrets)('who is tk_12345?').includes('tk_12345'), false);
 });
 
 const missing: readonly [where: string, setting: Setting, what: RegExp][] = [
@@ -130,7 +130,7 @@ test('every form in which a secret may be repeated must be known to the redactor
       },
     },
   );
-  const redact = redactor(secrets);
+  const redact = createRedactor(secrets);
   const said = [
     'POST https://discord-with-a-long-name.example/api/webhooks/1234/abcdefghijklmnop?thread=zyxwvutsrqpon',
     'Unknown token abcdefghijklmnop',
@@ -206,8 +206,9 @@ test('where nobody is named, root must get a mail by the sendmail of the node be
   const { receivers, problems } = await readSecrets(configSchema.parse({}), none);
   assert.deepEqual(problems, []);
   for (const receiver of receivers) assert.ok(receiver.kind === 'mail' && receiver.smtp === undefined && receiver.to.join() === 'root');
-  const isTold = (message: Parameters<typeof wants>[1]) => receivers.some((receiver) => wants(receiver, message));
-  const wanted = messageKinds.filter((kind) => kind !== 'test' && isTold({ kind, severity: 'error' }));
+  const isTold = (message: Parameters<typeof receiverAcceptsMessage>[1]) =>
+    receivers.some((receiver) => receiverAcceptsMessage(receiver, message));
+  const wanted = notificationKinds.filter((kind) => kind !== 'test' && isTold({ kind, severity: 'error' }));
   assert.deepEqual([...wanted].sort(), ['blocked', 'failed', 'finished', 'not-back', 'paused', 'planned', 'reboot']);
   assert.ok(isTold({ kind: 'reboot', severity: 'info' }));
   assert.ok(!isTold({ kind: 'finished', severity: 'info' }));

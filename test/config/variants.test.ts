@@ -3,20 +3,20 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { isScalar, LineCounter, parse, parseDocument, stringify, visit } from 'yaml';
-import { SeededRandom, type Stream } from '../../sim/random.ts';
-import { configProblemText, loadConfig } from '../../src/config/load.ts';
-import { writtenText } from '../../src/model/written-text.ts';
+import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
+import { formatConfigProblem, loadConfig } from '../../src/config/load.ts';
+import { decodeTextFile } from '../../src/model/text/encoding.ts';
 
 const household = readFileSync(new URL('../../etc/household.yaml', import.meta.url), 'utf8');
 const seeds = Array.from({ length: 25 }, (_, index) => index + 1);
 
 function meaning(text: string): unknown {
   const loaded = loadConfig(text, 'c');
-  return 'config' in loaded ? loaded.config : loaded.problems.map(configProblemText);
+  return 'config' in loaded ? loaded.config : loaded.problems.map(formatConfigProblem);
 }
 
 /** As editors, spreadsheets and programs save it. */
-function savedAgain(text: string, random: Stream): Uint8Array {
+function savedAgain(text: string, random: RandomStream): Uint8Array {
   const layout = stringify(parse(text), {
     indent: random.pick([2, 3, 4, 8]),
     collectionStyle: random.pick(['any', 'block', 'flow']),
@@ -41,7 +41,7 @@ function savedAgain(text: string, random: Stream): Uint8Array {
 test('a configuration must mean the same however it is saved', () => {
   const wanted = meaning(household);
   for (const seed of seeds) {
-    const text = writtenText(savedAgain(household, new SeededRandom(seed).stream('saved')));
+    const text = decodeTextFile(savedAgain(household, new SeededRandom(seed).stream('saved')));
     assert.deepEqual(meaning(text), wanted, `seed ${seed}:\n${text}`);
   }
 });
@@ -78,7 +78,7 @@ test('a mistyped key must be reported at its line, with the right one', () => {
     const problems = 'problems' in loaded ? loaded.problems : [];
     assert.ok(
       problems.some((problem) => problem.line === line && problem.what.includes(key)),
-      `${typed} for ${key} in line ${line}: ${JSON.stringify(problems.map(configProblemText))}`,
+      `${typed} for ${key} in line ${line}: ${JSON.stringify(problems.map(formatConfigProblem))}`,
     );
   }
 });

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { allCommands, type CommandFacts } from '../../docs/commands.ts';
+import { listCliCommands, type CliCommandInfo } from '../../docs/command-tree.ts';
 
-const commands = allCommands();
+const commands = listCliCommands();
 const program = commands[0] ?? assert.fail();
 
 /** Words as a shell splits them, up to a comment, a pipe or the next command. */
@@ -14,7 +14,7 @@ function words(line: string): readonly string[] {
 
 /** @returns what is wrong with it */
 function problemOf(line: string): string | undefined {
-  let command: CommandFacts = program;
+  let command: CliCommandInfo = program;
   let given = 0;
   const rest = [...words(line)];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { bashCompletion } from '../../docs/completion.ts';
+import { renderBashCompletion } from '../../docs/shell-completion.ts';
 import { without } from '../installed.ts';
 
 const run = promisify(execFile);
@@ -51,7 +51,7 @@ const moved = (text: string, root: string) =>
 for (const [line, offered] of cases)
   test(`bash must complete "${line}"`, () =>
     onHost(async (root) => {
-      const script = `${moved(bashCompletion(), root)}
+      const script = `${moved(renderBashCompletion(), root)}
 read -ra COMP_WORDS <<< "$1"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _proxroll; printf '%s\\n' "\${COMPREPLY[@]}"`;
       const { stdout } = await run('bash', ['-c', script, 'bash', line]);
       assert.deepEqual(stdout.split('\n').filter(Boolean).sort(), [...offered].sort());
@@ -59,7 +59,7 @@ read -ra COMP_WORDS <<< "$1"; COMP_CWORD=$((\${#COMP_WORDS[@]} - 1)); _proxroll;
 
 test('zsh must load its completion and offer commands, options, runs and nodes', { skip: without('zsh') }, () =>
   onHost(async (root) => {
-    const { zshCompletion } = await import('../../docs/completion.ts');
+    const { renderZshCompletion: zshCompletion } = await import('../../docs/shell-completion.ts');
     await writeFile(join(root, '_proxroll'), moved(zshCompletion(), root));
     // What is offered is noted instead of shown.
     const script = `

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { admitRun, getOrigin, type AdmissionRequest, type Verdict, type WaitProgress } from '../../src/gates/admission.ts';
-import type { Finding } from '../../src/model/finding.ts';
+import {
+  admitRun,
+  getOriginalTrigger,
+  type AdmissionRequest,
+  type AdmissionVerdict,
+  type AdmissionWaitProgress,
+} from '../../src/gates/admission.ts';
+import type { Finding } from '../../src/model/run/finding.ts';
 import { nodeStep, nodeTrack, packagesOf, planOf } from '../plan-builders.ts';
 
 const minuteMs = 60_000;
@@ -32,7 +38,7 @@ const pausedForWindow = { phase: 'paused', paused: { code: 'window.closed' }, pl
 /** By default the timer asks, needs no approval, and has a plan with nothing against it. */
 const decide = (request: Partial<AdmissionRequest>) => admitRun({ trigger: timer, config: anyPlan, findings: [], plan, ...request });
 
-const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Verdict['kind']]>> = {
+const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, AdmissionVerdict['kind']]>> = {
   'the timer with any-plan': [{}, 'admit'],
   'the timer with any-plan and an approval of another plan': [{ approval, plan: withReboot }, 'admit'],
   'a warning': [{ findings: [warning] }, 'admit'],
@@ -98,9 +104,9 @@ test('passes on the hold, the requested digest and the findings', () => {
 });
 
 test('takes the origin of a resumed run from its journal', () => {
-  assert.deepEqual(getOrigin(timer, running), { kind: 'operator' });
-  assert.deepEqual(getOrigin(timer, { ...running, approved: digest }), { kind: 'operator', plan: digest });
-  assert.deepEqual(getOrigin(operator, { ...running, trigger: 'timer' }), { kind: 'timer' });
+  assert.deepEqual(getOriginalTrigger(timer, running), { kind: 'operator' });
+  assert.deepEqual(getOriginalTrigger(timer, { ...running, approved: digest }), { kind: 'operator', plan: digest });
+  assert.deepEqual(getOriginalTrigger(operator, { ...running, trigger: 'timer' }), { kind: 'timer' });
 });
 
 test('says how to approve, and what has changed since an approval', () => {
@@ -122,14 +128,14 @@ test('says how to approve, and what has changed since an approval', () => {
   });
 });
 
-const waited = (progress: Partial<WaitProgress>): WaitProgress => ({
+const waited = (progress: Partial<AdmissionWaitProgress>): AdmissionWaitProgress => ({
   elapsedMs: 0,
   sinceTransientMs: 0,
   window: { kind: 'always' },
   ...progress,
 });
 
-const waits: readonly [what: string, findings: readonly Finding[], Partial<WaitProgress>, Verdict][] = [
+const waits: readonly [what: string, findings: readonly Finding[], Partial<AdmissionWaitProgress>, AdmissionVerdict][] = [
   ['a backup', [warning, backup], {}, { kind: 'wait', findings: [backup], isTransient: true, remainingMs: 7_200_000 }],
   ['a busy apt', [aptBusy], {}, { kind: 'wait', findings: [aptBusyBlocker], isTransient: true, remainingMs: 7_200_000 }],
   [

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createBackupJudge } from '../../src/gates/backups.ts';
-import type { BackupAttempt, BackupListing, StoredBackup } from '../../src/model/backup.ts';
-import type { GuestKind } from '../../src/model/guest.ts';
-import type { HostFacts, NodeFacts } from '../../src/model/node.ts';
-import { known, unknown } from '../../src/model/reading.ts';
+import { createBackupChecker } from '../../src/gates/backups.ts';
+import type { BackupAttempt, BackupListing, StoredBackup } from '../../src/model/guests/backup.ts';
+import type { GuestKind } from '../../src/model/guests/guest.ts';
+import type { HostFacts, NodeFacts } from '../../src/model/cluster/node.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { guest, node } from '../builders.ts';
 
 const takenAtMs = Date.UTC(2026, 11, 25);
 const ago = (hours: number) => takenAtMs - hours * 3_600_000;
 const backup = (hours: number, kind: GuestKind = 'qemu', vmid = 101): StoredBackup => ({ vmid, kind, atMs: ago(hours) });
 const log = (hours: number, made: boolean, kind: GuestKind = 'qemu'): BackupAttempt => ({ ...backup(hours, kind), made });
-const holds = (...backups: readonly StoredBackup[]): BackupListing => ({ storage: 'pbs', backups: known(backups) });
-const logs = (...attempts: readonly BackupAttempt[]): Partial<HostFacts> => ({ backups: known(attempts) });
-const offline: BackupListing = { storage: 'usb', backups: unknown('usb is off') };
+const holds = (...backups: readonly StoredBackup[]): BackupListing => ({ storage: 'pbs', backups: knownValue(backups) });
+const logs = (...attempts: readonly BackupAttempt[]): Partial<HostFacts> => ({ backups: knownValue(attempts) });
+const offline: BackupListing = { storage: 'usb', backups: unknownValue('usb is off') };
 const silent: NodeFacts = { ...node('pve3'), host: { answered: false, code: 'no-answer', why: 'timeout' } };
 
 interface Case {
@@ -29,7 +29,7 @@ function testVerdicts(newest: string, rows: readonly (readonly [title: string, g
     test(`backups.newest ${newest}: ${title}`, () => {
       const nodes = [node('pve1'), node('pve2', { facts }), ...others];
       const state = { takenAtMs, nodes, ...(listings === undefined ? {} : { backupListings: listings }) };
-      const verdict = createBackupJudge(state, { backups: { newest } })(guest(101, vm));
+      const verdict = createBackupChecker(state, { backups: { newest } })(guest(101, vm));
       assert.equal(Object.values(verdict).join(': '), expected);
     });
 }
@@ -49,7 +49,7 @@ testVerdicts('2d', [
     'missing: none',
   ],
   ['ignores the reuse of another VMID', { listings: [holds(backup(3))], facts: { vmidChanges: [{ vmid: 102, atMs: ago(2) }] } }, 'ok'],
-  ['judges a guest whose configuration is unreadable', { listings: [holds(backup(3))], vm: { config: unknown('damaged') } }, 'ok'],
+  ['judges a guest whose configuration is unreadable', { listings: [holds(backup(3))], vm: { config: unknownValue('damaged') } }, 'ok'],
   ['refuses after a later failure', { listings: [holds(backup(3))], facts: logs(log(2, false)) }, 'missing: the last one failed'],
   [
     'refuses after a later failed task, which has no kind',
@@ -69,9 +69,9 @@ testVerdicts('2d', [
     { listings: [holds(backup(3))], facts: logs(log(0, false)), vm: { lock: 'backup' } },
     'ok',
   ],
-  ['needs no backup of a stopped guest', { listings: [], vm: { status: known({ kind: 'stopped' }) } }, 'ok'],
+  ['needs no backup of a stopped guest', { listings: [], vm: { status: knownValue({ kind: 'stopped' }) } }, 'ok'],
   ['needs no backup of a template', { listings: [], vm: { template: true } }, 'ok'],
-  ['needs a backup of a guest in an unknown state', { listings: [], vm: { status: unknown('no metrics') } }, 'missing: none'],
+  ['needs a backup of a guest in an unknown state', { listings: [], vm: { status: unknownValue('no metrics') } }, 'missing: none'],
 ]);
 
 testVerdicts('any', [
@@ -80,7 +80,7 @@ testVerdicts('any', [
   ['ignores an old log of another kind', { facts: logs(log(3, true), log(9000, true, 'lxc')) }, 'ok'],
   ['does not let another kind hide a failure', { facts: logs(log(3, false), log(2, true, 'lxc')) }, 'missing: the last one failed'],
   ['ignores the storages', { listings: [offline, holds(backup(3))] }, 'missing: none'],
-  ['is unknown when logs are unreadable', { facts: { backups: unknown('I/O error') } }, 'unknown: I/O error'],
+  ['is unknown when logs are unreadable', { facts: { backups: unknownValue('I/O error') } }, 'unknown: I/O error'],
   ['is unknown when a node does not answer', { others: [silent] }, 'unknown: pve3 does not answer'],
   ['ignores such a node when another has the log', { others: [silent], facts: logs(log(3, true)) }, 'ok'],
 ]);

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assessBootReadiness, type BootReadinessInput } from '../../src/gates/boot-readiness.ts';
-import { kernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../src/model/boot.ts';
-import type { BootPartition, KernelFacts } from '../../src/model/node.ts';
-import { known, unknown } from '../../src/model/reading.ts';
+import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../src/model/cluster/boot.ts';
+import type { BootPartition, KernelFacts } from '../../src/model/cluster/node.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 type Facts = Partial<BootReadinessInput['facts']>;
 type Options = Partial<Omit<BootReadinessInput, 'facts'>>;
 
 const [running, next] = ['6.14.11-4-pve', '6.17.4-2-pve'];
 const upgraded: KernelFacts = { running, expected: next, pinned: false, installed: [next, running] };
-const notUpgraded = known({ ...upgraded, expected: running, installed: [running] });
+const notUpgraded = knownValue({ ...upgraded, expected: running, installed: [running] });
 
 function assess(facts: Facts, options: Options = {}) {
-  const base = { kernel: known(upgraded), fileSystems: known([{ mountPoint: '/', totalBytes: 2, freeBytes: 1 }]) };
+  const base = { kernel: knownValue(upgraded), fileSystems: knownValue([{ mountPoint: '/', totalBytes: 2, freeBytes: 1 }]) };
   return assessBootReadiness({ node: 'pve2', facts: { ...base, ...facts }, pendingPackages: [], willReboot: true, ...options });
 }
 
@@ -30,7 +30,7 @@ const build = (kernel: string, more: Partial<DkmsBuild> = {}): DkmsBuild => ({
   ...more,
 });
 const dkms = (more: Partial<DkmsFacts> = {}) =>
-  known({
+  knownValue({
     builds: [build(running)],
     modules: [{ dkmsName: 'r8168', module: 'r8168' }],
     loaded: ['zfs', 'r8168'],
@@ -47,7 +47,7 @@ const moduleCases: readonly (readonly [title: string, facts: Facts, expected: re
   ['accepts dkms without modules', { dkms: dkms({ builds: [] }) }, []],
   ['accepts a module that is installed for the next kernel', { dkms: dkms({ builds: [build(running), build(next)] }) }, []],
   ['accepts another version of the module', { dkms: dkms({ builds: [build(running), build(next, { version: '9' })] }) }, []],
-  ['accepts a reboot into the running kernel', { dkms: dkms(), kernel: known({ ...upgraded, expected: running }) }, []],
+  ['accepts a reboot into the running kernel', { dkms: dkms(), kernel: knownValue({ ...upgraded, expected: running }) }, []],
   [
     'refuses a module that is built but not installed',
     { dkms: dkms({ builds: [build(running), build(next, { installed: false })] }) },
@@ -60,7 +60,7 @@ const moduleCases: readonly (readonly [title: string, facts: Facts, expected: re
   ],
   [
     'refuses the kernel of a trial although the running one is pinned',
-    { dkms: dkms(), kernel: known({ ...upgraded, expected: running }) },
+    { dkms: dkms(), kernel: knownValue({ ...upgraded, expected: running }) },
     lacks('blocker'),
     { nextKernel: next },
   ],
@@ -118,7 +118,7 @@ const moduleCases: readonly (readonly [title: string, facts: Facts, expected: re
   ],
   [
     'refuses if the kernel is unknown',
-    { dkms: dkms(), kernel: unknown('timeout') },
+    { dkms: dkms(), kernel: unknownValue('timeout') },
     ['unknown: it is unknown for which kernel pve2 needs its DKMS modules'],
   ],
 ];
@@ -168,7 +168,7 @@ test('warns before the upgrade that the run will pause', () => {
 });
 
 test('advises cancelling a trial before pinning the running kernel', () => {
-  const [found] = assess({ dkms: dkms(), kernel: known({ ...upgraded, expected: running }) }, { nextKernel: next });
+  const [found] = assess({ dkms: dkms(), kernel: knownValue({ ...upgraded, expected: running }) }, { nextKernel: next });
   assert.match(found?.next ?? '', /; or stay on the running kernel: proxroll cancel, then proxmox-boot-tool kernel pin 6\.14\.11-4-pve;/);
 });
 
@@ -178,7 +178,7 @@ test('announces no pause for a module that is not loaded', () => {
 });
 
 test('advises no pin if the running kernel itself has lost the module, and knows the header packages of Debian', () => {
-  const kernel = known({ running: '6.1.0-18-amd64', expected: '6.1.0-18-amd64', pinned: false, installed: ['6.1.0-18-amd64'] });
+  const kernel = knownValue({ running: '6.1.0-18-amd64', expected: '6.1.0-18-amd64', pinned: false, installed: ['6.1.0-18-amd64'] });
   assert.equal(
     assess({ kernel, dkms: dkms({ builds: [added('r8168')] }) })[0]?.next,
     'on pve2: apt install linux-headers-6.1.0-18-amd64 && dkms install --force r8168/1 -k 6.1.0-18-amd64 && update-initramfs -u -k 6.1.0-18-amd64; or, if the module is not needed: dkms remove r8168/1 --all',
@@ -187,7 +187,7 @@ test('advises no pin if the running kernel itself has lost the module, and knows
 
 test('refuses if dkms is installed but cannot be read', () => {
   assert.deepEqual(
-    assess({ dkms: unknown('timeout') }),
+    assess({ dkms: unknownValue('timeout') }),
     finding(
       'next-boot',
       'unknown',
@@ -200,21 +200,21 @@ test('refuses if dkms is installed but cannot be read', () => {
 
 test('finds the kernels of header packages, and skips meta packages', () => {
   const names = ['pve-headers-5.15.158-2-pve', 'linux-headers-6.1.0-18-amd64:amd64', 'proxmox-headers-6.14', 'proxmox-kernel-6.14.8-2-pve'];
-  assert.deepEqual(kernelsWithHeaders(names), ['5.15.158-2-pve', '6.1.0-18-amd64']);
+  assert.deepEqual(listKernelsWithHeaders(names), ['5.15.158-2-pve', '6.1.0-18-amd64']);
 });
 
 const managed = (partitions: readonly BootPartition[], kernel = upgraded): Facts => ({
-  kernel: known({ ...kernel, loader: { kind: 'managed', partitions } }),
+  kernel: knownValue({ ...kernel, loader: { kind: 'managed', partitions } }),
 });
 const complete = { uuid: 'A', versions: [running, next] };
 const stale = { uuid: 'B', versions: ['6.8.12-9-pve', running] };
 const gone: BootPartition = { uuid: 'C', versions: [], gone: true };
-const data = known([{ place: '/data', uuid: 'AB-cd' }]);
+const data = knownValue([{ place: '/data', uuid: 'AB-cd' }]);
 
 const otherCases: typeof moduleCases = [
-  ['accepts GRUB without managed partitions', { kernel: known({ ...upgraded, loader: { kind: 'grub' } }) }, []],
+  ['accepts GRUB without managed partitions', { kernel: knownValue({ ...upgraded, loader: { kind: 'grub' } }) }, []],
   ['accepts partitions that have the kernel', managed([complete]), []],
-  ['leaves an unknown kernel to its own check', { kernel: unknown('timeout') }, []],
+  ['leaves an unknown kernel to its own check', { kernel: unknownValue('timeout') }, []],
   ['does not expect a pending kernel on the partitions', managed([complete]), [], { nextKernel: '7.0.2-1-pve' }],
   [
     'expects the kernel of a trial on the partitions',
@@ -223,28 +223,32 @@ const otherCases: typeof moduleCases = [
     { nextKernel: next },
   ],
   ['refuses if all partitions are gone', managed([gone]), ['blocker: pve2 may not boot kernel 6.17.4-2-pve']],
-  ['accepts a disk whose UUID differs in case', { neededDisks: data, diskUuids: known(['ab-CD']) }, []],
+  ['accepts a disk whose UUID differs in case', { neededDisks: data, diskUuids: knownValue(['ab-CD']) }, []],
   [
     'accepts a mounted file system without asking udev',
-    { neededDisks: known([{ place: '/', uuid: '1' }]), diskUuids: unknown('timeout') },
+    { neededDisks: knownValue([{ place: '/', uuid: '1' }]), diskUuids: unknownValue('timeout') },
     [],
   ],
   ['accepts a stored state without disk UUIDs', { neededDisks: data }, []],
   [
     'refuses a missing disk if the mounts are unknown',
-    { neededDisks: data, diskUuids: known([]), fileSystems: unknown('timeout') },
+    { neededDisks: data, diskUuids: knownValue([]), fileSystems: unknownValue('timeout') },
     ['blocker: pve2 would stop in emergency mode at its next boot'],
   ],
-  ['refuses an unreadable fstab', { neededDisks: unknown('timeout') }, ['unknown: it is unknown which file systems pve2 needs to boot']],
+  [
+    'refuses an unreadable fstab',
+    { neededDisks: unknownValue('timeout') },
+    ['unknown: it is unknown which file systems pve2 needs to boot'],
+  ],
   [
     'refuses unreadable disk UUIDs',
-    { neededDisks: data, diskUuids: unknown('timeout') },
+    { neededDisks: data, diskUuids: unknownValue('timeout') },
     ['unknown: it is unknown whether the disks in /etc/fstab of pve2 are present'],
   ],
-  ['accepts a name with a real address', { addressesOfName: known(['127.0.1.1', '10.0.0.127']) }, []],
+  ['accepts a name with a real address', { addressesOfName: knownValue(['127.0.1.1', '10.0.0.127']) }, []],
   [
     'refuses if the name cannot be looked up',
-    { addressesOfName: unknown('timeout') },
+    { addressesOfName: unknownValue('timeout') },
     ['unknown: it is unknown whether pve2 can resolve its own name'],
   ],
 ];
@@ -271,7 +275,7 @@ test('refuses partitions without the kernel, and warns of one that is gone', () 
 
 test('refuses a missing disk of fstab', () => {
   assert.deepEqual(
-    assess({ neededDisks: data, diskUuids: known(['other']) }),
+    assess({ neededDisks: data, diskUuids: knownValue(['other']) }),
     finding(
       'next-boot',
       'blocker',
@@ -288,7 +292,7 @@ for (const [addresses, text] of [
 ] as const)
   test(`refuses a name that resolves to ${text}`, () => {
     assert.deepEqual(
-      assess({ addressesOfName: known(addresses) }),
+      assess({ addressesOfName: knownValue(addresses) }),
       finding(
         'next-boot',
         'blocker',

@@ -8,11 +8,11 @@ import {
   listServedStorages,
   listStorageConsumers,
   providesQuorumVote,
-  refersTo,
+  hostRefersToMachine,
 } from '../../src/gates/dependencies.ts';
-import type { GuestFacts, GuestVolume } from '../../src/model/guest.ts';
-import { known, unknown } from '../../src/model/reading.ts';
-import type { Membership, QdeviceFacts } from '../../src/model/snapshot.ts';
+import type { GuestFacts, GuestVolume } from '../../src/model/guests/guest.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import type { Membership, QdeviceFacts } from '../../src/model/cluster/cluster-state.ts';
 import { guest, quorum, volume } from '../builders.ts';
 
 const withVolumes = (vmid: number, ...volumes: readonly GuestVolume[]): GuestFacts => guest(vmid, { configFacts: { volumes } });
@@ -41,7 +41,7 @@ for (const [host, name, expected] of [
   ['.', '', false],
 ] as const)
   test(`"${host}" ${expected ? 'refers' : 'does not refer'} to the machine "${name}"`, () => {
-    assert.equal(refersTo(host, { name, addresses: ['192.0.2.5', '2001:db8::5', 'files.example.org'] }), expected);
+    assert.equal(hostRefersToMachine(host, { name, addresses: ['192.0.2.5', '2001:db8::5', 'files.example.org'] }), expected);
   });
 
 test('finds served storages by address, by name, and by where the server was located', () => {
@@ -74,7 +74,7 @@ test('a guest needs the storages of its attached disks and of the shares that it
     bindMount('/srv/data'),
   ];
   assert.deepEqual(listRequiredStorages(withVolumes(101, ...volumes)), ['tank', 'media']);
-  assert.deepEqual(listRequiredStorages({ config: unknown('damaged') }), []);
+  assert.deepEqual(listRequiredStorages({ config: unknownValue('damaged') }), []);
 });
 
 test('consumers are the guests that may run and may need the storage, without the server itself', () => {
@@ -82,19 +82,19 @@ test('consumers are the guests that may run and may need the storage, without th
   const guests = [
     withVolumes(101, volume('scsi1', 'local'), onTank),
     withVolumes(102, volume('scsi0', 'local')),
-    { ...withVolumes(103, onTank), status: known({ kind: 'stopped' } as const) },
-    { ...withVolumes(104, onTank), status: unknown('its node is silent') },
-    guest(105, { config: unknown('damaged') }),
+    { ...withVolumes(103, onTank), status: knownValue({ kind: 'stopped' } as const) },
+    { ...withVolumes(104, onTank), status: unknownValue('its node is silent') },
+    guest(105, { config: unknownValue('damaged') }),
     withVolumes(110, onTank),
   ];
-  const cluster = { storageServers: { tank: 'nas' }, guests: known(guests) };
+  const cluster = { storageServers: { tank: 'nas' }, guests: knownValue(guests) };
   const nas = { name: 'nas', vmid: 110, addresses: [] };
   assert.deepEqual(
     listStorageConsumers(nas, cluster).map(({ vmid }) => vmid),
     [101, 104, 105],
   );
   assert.deepEqual(listStorageConsumers({ ...nas, name: 'web' }, cluster), []);
-  assert.deepEqual(listStorageConsumers(nas, { ...cluster, guests: unknown('no answer') }), []);
+  assert.deepEqual(listStorageConsumers(nas, { ...cluster, guests: unknownValue('no answer') }), []);
 });
 
 test('depth follows chains of storage and ends at a cycle', () => {
@@ -113,7 +113,7 @@ test('depth follows chains of storage and ends at a cycle', () => {
 
 test('recognises the quorum device by its address or its VMID', () => {
   const withDevice = (qdevice: QdeviceFacts): { membership: Membership } => ({
-    membership: { kind: 'cluster', name: 'prod', quorum: known(quorum([], qdevice)) },
+    membership: { kind: 'cluster', name: 'prod', quorum: knownValue(quorum([], qdevice)) },
   });
   const device = { kind: 'configured', votes: 1, trusted: true, seen: '', host: '192.0.2.9' } as const;
   const machine = { addresses: ['192.0.2.8', '192.0.2.9'] };
@@ -123,5 +123,5 @@ test('recognises the quorum device by its address or its VMID', () => {
   assert.equal(providesQuorumVote({ addresses: [], vmid: 121 }, withDevice({ ...device, guest: 120 })), false);
   assert.equal(providesQuorumVote(machine, withDevice({ kind: 'none' })), false);
   assert.equal(providesQuorumVote(machine, { membership: { kind: 'lone' } }), false);
-  assert.equal(providesQuorumVote(machine, { membership: { kind: 'cluster', name: 'prod', quorum: unknown('no answer') } }), false);
+  assert.equal(providesQuorumVote(machine, { membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('no answer') } }), false);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assessDisruption, type Dependency, type DisruptionVerdict } from '../../src/gates/disruption.ts';
-import { known, unknown } from '../../src/model/reading.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 const proceed = { kind: 'proceed' } as const;
 const peer = (address: string, answers: boolean) => ({ address, answers });
@@ -53,12 +53,13 @@ const cases: readonly (readonly [title: string, Dependency, DisruptionVerdict])[
   ],
 ];
 
-for (const [title, dependency, expected] of cases) test(title, () => assert.deepEqual(assessDisruption([known(dependency)]), expected));
+for (const [title, dependency, expected] of cases)
+  test(title, () => assert.deepEqual(assessDisruption([knownValue(dependency)]), expected));
 
 test('allows a machine that provides nothing', () => assert.deepEqual(assessDisruption([]), proceed));
 
 test('does not proceed while a dependency is unknown', () => {
-  assert.deepEqual(assessDisruption([unknown('no answer')]), {
+  assert.deepEqual(assessDisruption([unknownValue('no answer')]), {
     kind: 'wait',
     why: 'it is unknown what depends on it: no answer',
     fix: 'fix that',
@@ -67,7 +68,7 @@ test('does not proceed while a dependency is unknown', () => {
 
 test('names every objection, and refuses if one of them is lasting', () => {
   assert.deepEqual(
-    assessDisruption([known({ kind: 'backup-server', runningTasks: 1 }), known({ kind: 'storage', consumers: ['vm 101'] })]),
+    assessDisruption([knownValue({ kind: 'backup-server', runningTasks: 1 }), knownValue({ kind: 'storage', consumers: ['vm 101'] })]),
     {
       kind: 'refuse',
       why: 'its backup server works on 1 task; it serves the disks of vm 101',

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { assessRecovery, isIncomplete, isUnrelatedStorageOutage, listOutages, type ProbeResult } from '../../src/gates/recovery.ts';
-import type { Loan } from '../../src/model/loan.ts';
-import { known, unknown } from '../../src/model/reading.ts';
-import type { StorageFacts } from '../../src/model/snapshot.ts';
+import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import type { StorageFacts } from '../../src/model/cluster/cluster-state.ts';
 import { storage } from '../builders.ts';
 
 const assess = (expected: readonly string[], ...results: readonly ProbeResult[]) =>
-  assessRecovery({ subject: 'vm 101', expected, observed: known(results) });
+  assessRecovery({ subject: 'vm 101', expected, observed: knownValue(results) });
 
 test('a guest is back when everything answers that answered before', () => {
   assert.equal(assess(['guest-agent', 'tcp://:80'], { name: 'tcp://:80' }, { name: 'guest-agent' }), undefined);
@@ -25,7 +25,7 @@ test('names every probe that fails or has no result', () => {
 });
 
 test('a guest that cannot be checked is not back', () => {
-  assert.deepEqual(assessRecovery({ subject: 'vm 101', expected: [], observed: unknown('pve2 is silent') }), {
+  assert.deepEqual(assessRecovery({ subject: 'vm 101', expected: [], observed: unknownValue('pve2 is silent') }), {
     subject: 'vm 101',
     problem: 'it could not be checked (pve2 is silent)',
   });
@@ -53,7 +53,7 @@ const loanOn = (vmid: number) => ({ vmid, guest: 'qemu', title: `vm ${vmid}`, ho
 const found = (vmid: number) => ({ vmid, title: `vm ${vmid}`, on: 'pve2', planned: 'pve1', why: '' });
 
 test('lists silent nodes, stopped guests and unknown guests as outages, each once', () => {
-  const loans: readonly Loan[] = [
+  const loans: readonly TemporaryChange[] = [
     { kind: 'guest-stopped', ...loanOn(101) },
     { kind: 'ha-stopped', ...loanOn(102), requested: 'started' },
     { kind: 'guest-moved', ...loanOn(103), to: 'pve2' },

@@ -7,7 +7,7 @@ import {
   type RollbackFacts,
   type RollbackRefusal,
 } from '../../src/gates/rollback.ts';
-import { pauseCodes } from '../../src/model/pause.ts';
+import { pauseCodes } from '../../src/model/run/pause.ts';
 
 const prompt: RollbackFacts = {
   setting: true,

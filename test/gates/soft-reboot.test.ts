@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { refuseSoftReboot, type SoftRebootInput } from '../../src/gates/soft-reboot.ts';
-import type { BlockDevice } from '../../src/model/boot.ts';
-import type { FastRestartFacts } from '../../src/model/node.ts';
-import { known, unknown } from '../../src/model/reading.ts';
+import { findSoftRebootObstacle, type SoftRebootInput } from '../../src/gates/soft-reboot.ts';
+import type { BlockDevice } from '../../src/model/cluster/boot.ts';
+import type { FastRestartFacts } from '../../src/model/cluster/node.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 
 const device = (name: string, type = 'lvm', holdsRoot = false): BlockDevice => ({ name, type, holdsRoot });
 const installerLayout = [
@@ -16,30 +16,30 @@ const installerLayout = [
 ];
 
 const unchecked: FastRestartFacts = {
-  isCounted: known(true),
-  watchdogStays: known(false),
-  newNetwork: known(false),
-  sdn: known(false),
-  notStartedAgain: known([]),
-  hasKexec: known(false),
-  isLockedDown: known(false),
-  isKexecOff: known(false),
-  unreadyDrivers: known([]),
+  isCounted: knownValue(true),
+  watchdogStays: knownValue(false),
+  newNetwork: knownValue(false),
+  sdn: knownValue(false),
+  notStartedAgain: knownValue([]),
+  hasKexec: knownValue(false),
+  isLockedDown: knownValue(false),
+  isKexecOff: knownValue(false),
+  unreadyDrivers: knownValue([]),
   quickBoots: 'not yet',
 };
 const baseFacts = {
-  kernel: known({ running: '6.14.8-2-pve', expected: '6.14.8-2-pve', pinned: false, installed: [] }),
-  rebootRequired: known([]),
-  zfs: known({ kind: 'absent' as const }),
+  kernel: knownValue({ running: '6.14.8-2-pve', expected: '6.14.8-2-pve', pinned: false, installed: [] }),
+  rebootRequired: knownValue([]),
+  zfs: knownValue({ kind: 'absent' as const }),
 };
 
 type Change = Partial<SoftRebootInput>;
 const host = (more: Partial<SoftRebootInput['facts']>, setUp: Partial<FastRestartFacts> = {}) => ({
-  facts: { ...baseFacts, fastRestarts: { ...unchecked, blockDevices: known(installerLayout), ...setUp }, ...more },
+  facts: { ...baseFacts, fastRestarts: { ...unchecked, blockDevices: knownValue(installerLayout), ...setUp }, ...more },
 });
 const setUp = (more: Partial<FastRestartFacts>): Change => host({}, more);
-const devices = (...all: readonly BlockDevice[]) => setUp({ blockDevices: known(all) });
-const timeout = unknown('timeout');
+const devices = (...all: readonly BlockDevice[]) => setUp({ blockDevices: knownValue(all) });
+const timeout = unknownValue('timeout');
 
 const cases: readonly (readonly [title: string, change: Change, refusal: string | undefined])[] = [
   ['allows the layout of the installer', {}, undefined],
@@ -69,29 +69,33 @@ const cases: readonly (readonly [title: string, change: Change, refusal: string 
         `block device pve-x (${type}) would not be activated again`,
       ] as const,
   ),
-  ['refuses Ceph OSDs', { cephOsds: known([0]) }, 'its Ceph OSDs would not be activated again'],
+  ['refuses Ceph OSDs', { cephOsds: knownValue([0]) }, 'its Ceph OSDs would not be activated again'],
   ['refuses a new kernel', { newKernel: '7.0' }, 'kernel 7.0 is new'],
   [
     'refuses dbus before its package has asked for a reboot',
-    { duePackages: known(['libc6', 'dbus']) },
+    { duePackages: knownValue(['libc6', 'dbus']) },
     'dbus only takes effect with a boot',
   ],
   [
     'names all packages that need a boot',
-    { duePackages: known(['dbus', 'pve-firmware']) },
+    { duePackages: knownValue(['dbus', 'pve-firmware']) },
     'dbus, pve-firmware only take effect with a boot',
   ],
-  ['refuses if no package is the reason', { duePackages: known([]) }, 'no program is the reason'],
-  ['refuses if a reboot was requested', host({ rebootRequired: known(['x']) }), '/run/reboot-required asks for a boot'],
-  ['refuses an older systemd', setUp({ isCounted: known(false) }), 'its systemd does not count soft reboots, Proxmox VE 9 does'],
-  ['refuses a watchdog that stays on', setUp({ watchdogStays: known(true) }), 'its watchdog cannot be switched off'],
-  ['refuses pending network settings', setUp({ newNetwork: known(true) }), 'new network settings wait for its next boot'],
-  ['refuses SDN', setUp({ sdn: known(true) }), 'its software-defined networks are set up by a boot'],
-  ['refuses Open vSwitch', setUp({ notStartedAgain: known(['ovs-vswitchd.service']) }), 'ovs-vswitchd.service would not be started again'],
-  ['allows zfs-mount without pools', setUp({ notStartedAgain: known(['zfs-mount.service']) }), undefined],
+  ['refuses if no package is the reason', { duePackages: knownValue([]) }, 'no program is the reason'],
+  ['refuses if a reboot was requested', host({ rebootRequired: knownValue(['x']) }), '/run/reboot-required asks for a boot'],
+  ['refuses an older systemd', setUp({ isCounted: knownValue(false) }), 'its systemd does not count soft reboots, Proxmox VE 9 does'],
+  ['refuses a watchdog that stays on', setUp({ watchdogStays: knownValue(true) }), 'its watchdog cannot be switched off'],
+  ['refuses pending network settings', setUp({ newNetwork: knownValue(true) }), 'new network settings wait for its next boot'],
+  ['refuses SDN', setUp({ sdn: knownValue(true) }), 'its software-defined networks are set up by a boot'],
+  [
+    'refuses Open vSwitch',
+    setUp({ notStartedAgain: knownValue(['ovs-vswitchd.service']) }),
+    'ovs-vswitchd.service would not be started again',
+  ],
+  ['allows zfs-mount without pools', setUp({ notStartedAgain: knownValue(['zfs-mount.service']) }), undefined],
   [
     'refuses zfs-mount with pools',
-    host({ zfs: known({ kind: 'healthy' }) }, { notStartedAgain: known(['zfs-mount.service']) }),
+    host({ zfs: knownValue({ kind: 'healthy' }) }, { notStartedAgain: knownValue(['zfs-mount.service']) }),
     'zfs-mount.service would not be started again',
   ],
   ['refuses a set-up that was not read', { facts: baseFacts }, 'its set-up was not checked for one'],
@@ -104,6 +108,6 @@ const cases: readonly (readonly [title: string, change: Change, refusal: string 
 ];
 for (const [title, change, refusal] of cases)
   test(title, () => {
-    const input = { ...host({}), newKernel: undefined, duePackages: known(['libc6', 'systemd']), cephOsds: known([]), ...change };
-    assert.equal(refuseSoftReboot(input), refusal);
+    const input = { ...host({}), newKernel: undefined, duePackages: knownValue(['libc6', 'systemd']), cephOsds: knownValue([]), ...change };
+    assert.equal(findSoftRebootObstacle(input), refusal);
   });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { forecastStorageOutages, listRemoteConsumersToStop, type ConsumerFate } from '../../src/gates/storage-outage.ts';
-import type { GuestFacts } from '../../src/model/guest.ts';
-import { known, unknown } from '../../src/model/reading.ts';
-import type { Snapshot } from '../../src/model/snapshot.ts';
-import type { GuestPolicy } from '../../src/model/way.ts';
+import { forecastStorageOutages, listRemoteConsumersToStop, type StorageConsumerOutcome } from '../../src/gates/storage-outage.ts';
+import type { GuestFacts } from '../../src/model/guests/guest.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
+import type { GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { config, guest, ha, quorum, snapshot, volume } from '../builders.ts';
 
 const pve2 = { name: 'pve2', address: '192.0.2.12' };
@@ -12,12 +12,12 @@ const managed = { ha: { requested: 'started', crmState: 'started' } };
 const nas = (differs: Partial<GuestFacts> = {}) => guest(110, { name: 'nas', node: 'pve2', ...differs });
 const consumer = (vmid: number, node: string, storage = 'tank', differs: Partial<GuestFacts> = {}) =>
   guest(vmid, { node, configFacts: { volumes: [volume('scsi0', storage)] }, ...differs });
-const cluster = (guests: readonly GuestFacts[], storageServers: Readonly<Record<string, string>> = { tank: 'nas' }): Snapshot => ({
-  ...snapshot({ guests, ha: known(ha([])) }),
+const cluster = (guests: readonly GuestFacts[], storageServers: Readonly<Record<string, string>> = { tank: 'nas' }): ClusterState => ({
+  ...snapshot({ guests, ha: knownValue(ha([])) }),
   storageServers,
 });
 const policies = (by_vmid: Readonly<Record<number, GuestPolicy>>) => config({ guests: { by_vmid } });
-const summarize = (seen: Snapshot, by_vmid: Readonly<Record<number, GuestPolicy>>) =>
+const summarize = (seen: ClusterState, by_vmid: Readonly<Record<number, GuestPolicy>>) =>
   forecastStorageOutages(pve2, seen, policies(by_vmid)).map(({ provider, moves, storages, consumers }) => ({
     provider: provider?.vmid,
     moves,
@@ -25,7 +25,7 @@ const summarize = (seen: Snapshot, by_vmid: Readonly<Record<number, GuestPolicy>
     fates: consumers.map(({ guest: { vmid }, fate }) => `${vmid} ${fate}`),
   }));
 
-const fates: readonly (readonly [server: GuestPolicy, consumer: GuestPolicy, node: string, isHa: boolean, ConsumerFate])[] = [
+const fates: readonly (readonly [server: GuestPolicy, consumer: GuestPolicy, node: string, isHa: boolean, StorageConsumerOutcome])[] = [
   ['shutdown', 'migrate', 'pve1', false, 'stalled'],
   ['shutdown', 'migrate', 'pve2', false, 'stalled'],
   ['shutdown', 'restart', 'pve2', false, 'stalled'],
@@ -58,9 +58,9 @@ test('a file server in a container restarts when it migrates', () => {
 test('there is no outage if the server migrates live, is on another node, is stopped, or has no consumer', () => {
   assert.deepEqual(summarize(cluster([consumer(101, 'pve1'), nas()]), {}), []);
   assert.deepEqual(summarize(cluster([consumer(101, 'pve1'), nas({ node: 'pve3' })]), { 110: 'shutdown' }), []);
-  assert.deepEqual(summarize(cluster([consumer(101, 'pve1'), nas({ status: known({ kind: 'stopped' }) })]), { 110: 'shutdown' }), []);
+  assert.deepEqual(summarize(cluster([consumer(101, 'pve1'), nas({ status: knownValue({ kind: 'stopped' }) })]), { 110: 'shutdown' }), []);
   assert.deepEqual(summarize(cluster([consumer(101, 'pve1', 'local'), nas()]), { 110: 'shutdown' }), []);
-  assert.deepEqual(summarize({ ...cluster([]), guests: unknown('no answer') }, {}), []);
+  assert.deepEqual(summarize({ ...cluster([]), guests: unknownValue('no answer') }, {}), []);
 });
 
 test('a node that serves storage takes its own guests along', () => {
@@ -82,7 +82,7 @@ test('follows a consumer that is shut down to its own consumers, and no other', 
 
 test('the quorum device on another node is never taken down with the storage', () => {
   const device = { kind: 'configured', votes: 1, trusted: true, seen: '', guest: 101 } as const;
-  const membership = { kind: 'cluster', name: 'prod', quorum: known(quorum([], device)) } as const;
+  const membership = { kind: 'cluster', name: 'prod', quorum: knownValue(quorum([], device)) } as const;
   const fateOn = (node: string) =>
     summarize({ ...cluster([consumer(101, node), nas()]), membership }, { 110: 'shutdown', 101: 'shutdown' })[0]?.fates;
   assert.deepEqual(fateOn('pve1'), ['101 stalled']);

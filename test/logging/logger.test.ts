@@ -1,18 +1,18 @@
 import assert from 'node:assert/strict';
 import { fstatSync, openSync } from 'node:fs';
 import { test } from 'node:test';
-import { systemClock } from '../../src/adapters/system-clock.ts';
+import { createSystemClock } from '../../src/adapters/process/system-clock.ts';
 import { createCommandLogger } from '../../src/logging/debug-log.ts';
 import { isConnectedToJournal } from '../../src/logging/journald.ts';
 import { createLogger, type Logger, type LoggerOptions } from '../../src/logging/logger.ts';
-import { redactor } from '../../src/model/redact.ts';
+import { createRedactor } from '../../src/model/text/redact.ts';
 
-const clock = { ...systemClock(), now: () => Date.UTC(2026, 0, 4, 4, 0, 1, 250) };
+const clock = { ...createSystemClock(), now: () => Date.UTC(2026, 0, 4, 4, 0, 1, 250) };
 
 function log(options: Partial<LoggerOptions> = {}): { readonly log: Logger; readonly lines: string[] } {
   const lines: string[] = [];
   const write = (line: string): unknown => lines.push(line);
-  return { log: createLogger({ clock, level: 'info', journal: true, write, redact: redactor([]), ...options }), lines };
+  return { log: createLogger({ clock, level: 'info', journal: true, write, redact: createRedactor([]), ...options }), lines };
 }
 
 test('each level carries the priority that journalctl selects by', () => {
@@ -68,7 +68,7 @@ test('only debug shows every command, with duration and exit code', () => {
 
 test('a secret appears in no line, however it got there', () => {
   const secrets = ['p"w\\d', "it's", 'a b&c', 'two\nlines', 'x', ''];
-  const { log: one, lines } = log({ redact: redactor(secrets.slice(0, 4).concat('')) });
+  const { log: one, lines } = log({ redact: createRedactor(secrets.slice(0, 4).concat('')) });
   one.info(
     { deep: { list: ['say p"w\\d'] }, argv: ['echo', "it's"], url: `https://host/?t=${encodeURIComponent('a b&c')}` },
     'two\nlines and a b&c',
@@ -93,7 +93,7 @@ test('does not treat percent signs in a message as placeholders', () => {
 });
 
 test('a secret that is part of another does not lay the rest open', () => {
-  assert.equal(redactor(['abc', 'abcdef'])('abcdef abc'), '[secret] [secret]');
+  assert.equal(createRedactor(['abc', 'abcdef'])('abcdef abc'), '[secret] [secret]');
 });
 
 test('output is the journal only when the descriptor is the one systemd named', () => {

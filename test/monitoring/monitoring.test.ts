@@ -16,10 +16,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { serveMetrics, writeTextfile } from '../../src/adapters/metrics-out.ts';
-import type { Loan } from '../../src/model/loan.ts';
-import type { Figures } from '../../src/model/metrics.ts';
-import { metricsText } from '../../src/report/metrics-text.ts';
+import { serveMetrics, writeMetricsTextfile } from '../../src/adapters/network/metrics-export.ts';
+import type { TemporaryChange } from '../../src/model/run/temporary-change.ts';
+import type { ClusterMetrics } from '../../src/model/metrics.ts';
+import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
 import { freePort, got, missing, ran, started } from './programs.ts';
 
 const shipped = (path: string): string => fileURLToPath(new URL(`../../share/${path}`, import.meta.url));
@@ -27,7 +27,7 @@ const folder = mkdtempSync(join(tmpdir(), 'proxroll-monitoring-'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** Every figure there is, with a run that waits for a person. */
-const figures: Figures = {
+const figures: ClusterMetrics = {
   version: '0.1.0',
   cluster: 'homelab',
   lookedAtMs: 1_763_784_000_000,
@@ -66,8 +66,8 @@ test('the textfile must be replaced at once, be readable, and leave nothing besi
   mkdirSync(here);
   const before = process.umask(0o077);
   try {
-    assert.equal(await writeTextfile(here, 'a 1\n'), join(here, 'proxroll.prom'));
-    assert.equal(await writeTextfile(here, 'a 2\n'), join(here, 'proxroll.prom'));
+    assert.equal(await writeMetricsTextfile(here, 'a 1\n'), join(here, 'proxroll.prom'));
+    assert.equal(await writeMetricsTextfile(here, 'a 2\n'), join(here, 'proxroll.prom'));
   } finally {
     process.umask(before);
   }
@@ -77,13 +77,13 @@ test('the textfile must be replaced at once, be readable, and leave nothing besi
 });
 
 test('where there is no folder nothing must be written, and nothing be wrong', async () => {
-  assert.equal(await writeTextfile(join(folder, 'absent'), 'a 1\n'), undefined);
+  assert.equal(await writeMetricsTextfile(join(folder, 'absent'), 'a 1\n'), undefined);
 });
 
 test('a textfile that cannot be written must leave what was there, nothing else, and say why', async () => {
   const here = join(folder, 'taken');
   mkdirSync(join(here, 'proxroll.prom/old'), { recursive: true });
-  await assert.rejects(writeTextfile(here, 'new 1\n'), { code: 'EISDIR' });
+  await assert.rejects(writeMetricsTextfile(here, 'new 1\n'), { code: 'EISDIR' });
   assert.deepEqual(readdirSync(here, { recursive: true }), ['proxroll.prom', 'proxroll.prom/old']);
 });
 
@@ -93,7 +93,7 @@ test('links in the folder, which belongs to another user, must not lead to anoth
   const other = join(folder, 'other');
   writeFileSync(other, 'other\n', { mode: 0o600 });
   for (const name of ['proxroll.prom', `proxroll.prom.${process.pid}`]) symlinkSync(other, join(here, name));
-  const file = await writeTextfile(here, 'a 1\n');
+  const file = await writeMetricsTextfile(here, 'a 1\n');
   assert.deepEqual([readFileSync(other, 'utf8'), statSync(other).mode & 0o777], ['other\n', 0o600]);
   assert.ok(lstatSync(file ?? '').isFile());
 });
@@ -138,7 +138,7 @@ test('every alert must fire when it should and only then', { skip: missing('prom
 });
 
 /** Every kind there is; the compiler says when one is missing here. */
-const kinds: Readonly<Record<Loan['kind'], true>> = {
+const kinds: Readonly<Record<TemporaryChange['kind'], true>> = {
   'ha-maintenance': true,
   noout: true,
   proxlb: true,
@@ -154,7 +154,7 @@ const kinds: Readonly<Record<Loan['kind'], true>> = {
 };
 
 test('a loan of any kind must be told by an alert when it is the only one', { skip: missing('promtool') }, async () => {
-  for (const kind of Object.keys(kinds) as readonly Loan['kind'][]) {
+  for (const kind of Object.keys(kinds) as readonly TemporaryChange['kind'][]) {
     const lastRun = {
       beganAtMs: 0,
       tookMs: 0,
@@ -163,7 +163,13 @@ test('a loan of any kind must be told by an alert when it is the only one', { sk
       guestsInterrupted: 0,
       loans: [{ kind, takenAtMs: 0 }],
     } as const;
-    const text = await metricsText({ version: '0.1.0', cluster: 'homelab', web: 'https://192.0.2.11:8006', lastRun, nodes: [] });
+    const text = await formatPrometheusMetrics({
+      version: '0.1.0',
+      cluster: 'homelab',
+      web: 'https://192.0.2.11:8006',
+      lastRun,
+      nodes: [],
+    });
     const series = text.split('\n').flatMap((line) => {
       const [, name, value] = /^(proxroll_(?:info|loans_outstanding|run_in_progress)\{.*\}) (\d+)$/.exec(line) ?? [];
       return name === undefined || value === undefined ? [] : [{ series: name, values: `${value}+0x60` }];
@@ -208,7 +214,7 @@ function namesIn(text: string): readonly string[] {
 }
 
 test('alerts and dashboard must only speak of figures that there are, and the documentation of all', async () => {
-  const text = await metricsText(figures);
+  const text = await formatPrometheusMetrics(figures);
   const there = [...text.matchAll(/^# TYPE (\w+)/gm)].map(([, name]) => name ?? '');
   const dashboard = readFileSync(shipped('grafana/proxroll.json'), 'utf8');
   for (const source of [
@@ -279,7 +285,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
     const textfiles = join(folder, 'collector');
     mkdirSync(textfiles);
     chmodSync(folder, 0o755);
-    await writeTextfile(textfiles, await metricsText(figures));
+    await writeMetricsTextfile(textfiles, await formatPrometheusMetrics(figures));
     const [exporterPort, prometheusPort] = [await freePort(), await freePort()];
     const exporter = await started(
       'prometheus-node-exporter',
@@ -299,7 +305,7 @@ describe('a real node exporter and a real Prometheus', { skip: missing('promethe
         .match(/^proxroll_\w+(?:\{.*\})?(?= )/gm)
         ?.map(sortedLabels)
         .sort() ?? [];
-    assert.deepEqual(series(scraped), series(await metricsText(figures)));
+    assert.deepEqual(series(scraped), series(await formatPrometheusMetrics(figures)));
 
     const configFile = join(folder, 'prometheus.yml');
     writeFileSync(

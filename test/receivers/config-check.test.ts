@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { simDiscord, simGotify, simNtfy } from '../../sim/receivers.ts';
+import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { selfSigned } from '../certificate.ts';
 import { freePort } from '../monitoring/programs.ts';
 import { httpService } from './http-service.ts';
@@ -50,7 +50,7 @@ async function proxroll(receivers: readonly string[], words: readonly string[], 
 }
 
 test('config check must name each secret that cannot be had or lies open, with its line and without the secret', async () => {
-  const services = await httpService(simNtfy('tk_Real-secret').answer);
+  const services = await httpService(createSimNtfy('tk_Real-secret').answer);
   const ntfy = (more: string) => `{ kind: ntfy, server: "${services.origin}", topic: t, ${more} }`;
   writeFileSync(join(credentials, 'good'), 'tk_Real-secret\n', { mode: 0o600 });
   const { exit, lines, printed } = await proxroll(
@@ -90,10 +90,10 @@ test('config check must name each secret that cannot be had or lies open, with i
 
 test('config check must name a receiver that is unreachable, not trusted, gone, or refuses the login', async () => {
   const [open, sealed] = [
-    await httpService(simDiscord('/api/webhooks/1/Right-token').answer),
-    await httpService(simNtfy().answer, certificate),
+    await httpService(createSimDiscord('/api/webhooks/1/Right-token').answer),
+    await httpService(createSimNtfy().answer, certificate),
   ];
-  const [gotify, known] = [await httpService(simGotify('Right').answer), await httpService(simNtfy('tk_Right-token').answer)];
+  const [gotify, known] = [await httpService(createSimGotify('Right').answer), await httpService(createSimNtfy('tk_Right-token').answer)];
   const login = { user: 'proxroll', password: 'Right-password' };
   const [smtp, plain] = [await smtpService({ tls: 'starttls', certificate, login }), await smtpService({ tls: 'none', certificate })];
   const closed = await freePort();
@@ -141,7 +141,11 @@ test('config check must name a receiver that is unreachable, not trusted, gone, 
 });
 
 test('notify test as a program must reach real servers with secrets of all three kinds, none of them an argument', async () => {
-  const [ntfy, gotify, discord] = [simNtfy('tk_File'), simGotify('A_Credential'), simDiscord('/api/webhooks/1/Token-of-env')];
+  const [ntfy, gotify, discord] = [
+    createSimNtfy('tk_File'),
+    createSimGotify('A_Credential'),
+    createSimDiscord('/api/webhooks/1/Token-of-env'),
+  ];
   const services = await Promise.all([ntfy, gotify, discord].map(({ answer }) => httpService(answer)));
   const [a = '', b = '', c = ''] = services.map(({ origin }) => origin);
   writeFileSync(join(credentials, 'gotify'), 'A_Credential\n', { mode: 0o600 });

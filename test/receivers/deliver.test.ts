@@ -3,30 +3,30 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { nodeHttp } from '../../src/adapters/node-http.ts';
-import { nodeMail } from '../../src/adapters/node-mail.ts';
-import type { Message } from '../../src/model/message.ts';
-import type { MailReceiver, Receiver } from '../../src/model/receiver.ts';
-import { deliver, probe, requestFor } from '../../src/report/deliver.ts';
-import { withLinks } from '../../src/report/message-facts.ts';
-import { letterOf } from '../../src/report/letter.ts';
-import { simDiscord, simGotify, simNtfy } from '../../sim/receivers.ts';
+import { createHttpClient } from '../../src/adapters/network/http-client.ts';
+import { createMailClient } from '../../src/adapters/network/mail-client.ts';
+import type { NotificationMessage } from '../../src/model/notifications/message.ts';
+import type { MailReceiver, NotificationReceiver } from '../../src/model/notifications/receiver.ts';
+import { deliverNotification, probeReceiver, buildNotificationRequest } from '../../src/notifications/delivery.ts';
+import { addMessageLinks } from '../../src/notifications/message-facts.ts';
+import { buildEmail } from '../../src/notifications/email.ts';
+import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { selfSigned } from '../certificate.ts';
-import { messagesOf } from '../report/messages.ts';
-import { untilPaused } from '../report/a-run.ts';
+import { buildMessages } from '../notifications/message-fixtures.ts';
+import { untilPaused } from '../report/run-fixtures.ts';
 import { httpService } from './http-service.ts';
 import { smtpService } from './smtp-service.ts';
 
 const certificate = selfSigned();
 const base = { severity: 'info', about: [] } as const;
-const post = { http: nodeHttp(), mail: nodeMail() };
+const post = { http: createHttpClient(), mail: createMailClient() };
 
-const paused = messagesOf(untilPaused).at(-1);
+const paused = buildMessages(untilPaused).at(-1);
 assert.ok(paused !== undefined);
-const message: Message = paused;
+const message: NotificationMessage = paused;
 
 /** Every limit broken at once, in more bytes than characters. */
-const huge: Message = {
+const huge: NotificationMessage = {
   ...message,
   outcome: 'ü'.repeat(900),
   text: '日本語'.repeat(3000),
@@ -34,13 +34,18 @@ const huge: Message = {
 };
 
 describe('Discord', async () => {
-  const discord = simDiscord('/api/webhooks/1/TOKEN-of-the-channel');
+  const discord = createSimDiscord('/api/webhooks/1/TOKEN-of-the-channel');
   const service = await httpService(discord.answer);
   after(() => service.close());
-  const receiver: Receiver = { ...base, name: 'channel', kind: 'discord', url: `${service.origin}/api/webhooks/1/TOKEN-of-the-channel` };
+  const receiver: NotificationReceiver = {
+    ...base,
+    name: 'channel',
+    kind: 'discord',
+    url: `${service.origin}/api/webhooks/1/TOKEN-of-the-channel`,
+  };
 
   test('a message must be kept as an embed, and mention nobody', async () => {
-    assert.deepEqual(await deliver(receiver, { ...message, outcome: '@everyone look' }, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, { ...message, outcome: '@everyone look' }, post), { kind: 'delivered' });
     assert.match(service.asked.at(-1)?.url ?? '', /\?wait=true$/);
     const kept = discord.kept.at(-1)?.body as { embeds: [{ title: string; color: number; fields: unknown[] }]; allowed_mentions: object };
     assert.equal(kept.embeds[0].title, '@everyone look (homelab)');
@@ -51,9 +56,12 @@ describe('Discord', async () => {
 
   test('a link, a headline and bold words of a machine must stay text, and an address must stay whole', async () => {
     const value = '# [the report](https://evil.example/a_b) **now** `x` <@1>';
-    assert.deepEqual(await deliver(receiver, { ...message, outcome: value, text: value, facts: [{ name: value, value }] }, post), {
-      kind: 'delivered',
-    });
+    assert.deepEqual(
+      await deliverNotification(receiver, { ...message, outcome: value, text: value, facts: [{ name: value, value }] }, post),
+      {
+        kind: 'delivered',
+      },
+    );
     const [embed] = (
       discord.kept.at(-1)?.body as { embeds: [{ title: string; description: string; fields: [{ name: string; value: string }] }] }
     ).embeds;
@@ -63,24 +71,24 @@ describe('Discord', async () => {
   });
 
   test('a message beyond every limit must be kept all the same', async () => {
-    assert.deepEqual(await deliver(receiver, huge, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, huge, post), { kind: 'delivered' });
   });
 
   test('a message without text and facts must be kept', async () => {
-    assert.deepEqual(await deliver(receiver, { ...message, text: '', facts: [] }, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, { ...message, text: '', facts: [] }, post), { kind: 'delivered' });
   });
 
   test('links must be buttons, and a message whose links Discord refuses must arrive without them', async () => {
-    const linked = simDiscord('/api/webhooks/2/T');
+    const linked = createSimDiscord('/api/webhooks/2/T');
     const its = await httpService(linked.answer);
-    const to: Receiver = { ...receiver, url: `${its.origin}/api/webhooks/2/T` };
+    const to: NotificationReceiver = { ...receiver, url: `${its.origin}/api/webhooks/2/T` };
     const components = () => (linked.kept.at(-1)?.body as { components?: readonly [{ components: readonly object[] }] }).components;
-    assert.deepEqual(await deliver(to, withLinks(message, 'https://192.0.2.11:8006'), post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(to, addMessageLinks(message, 'https://192.0.2.11:8006'), post), { kind: 'delivered' });
     assert.deepEqual(components()?.[0].components, [
       { type: 2, style: 5, label: 'What to do', url: 'https://192.0.2.11:8006/pve-docs/proxroll.html#rejoin.deadline' },
       { type: 2, style: 5, label: 'Shell of pve1', url: 'https://192.0.2.11:8006/#v1:0:=node%2Fpve1:4:=jsconsole' },
     ]);
-    assert.deepEqual(await deliver(to, withLinks(message, 'https://pve1:8006'), post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(to, addMessageLinks(message, 'https://pve1:8006'), post), { kind: 'delivered' });
     assert.equal(components(), undefined);
     await its.close();
   });
@@ -91,7 +99,7 @@ describe('Discord', async () => {
       headers: { 'retry-after': '9' },
       body: '{"message":"You are being rate limited.","retry_after":1.337,"global":false}',
     });
-    assert.deepEqual(await deliver(receiver, message, post), {
+    assert.deepEqual(await deliverNotification(receiver, message, post), {
       kind: 'later',
       why: 'answered 429: You are being rate limited.',
       afterMs: 1337,
@@ -100,19 +108,19 @@ describe('Discord', async () => {
 
   test('trouble of its own must pass, a webhook that is gone must not', async () => {
     service.instead.push({ status: 500, headers: {}, body: '<html>Internal Server Error</html>' });
-    assert.deepEqual(await deliver(receiver, message, post), { kind: 'later', why: 'answered 500' });
+    assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'later', why: 'answered 500' });
     const gone = { ...receiver, url: `${service.origin}/api/webhooks/1/other` };
-    assert.deepEqual(await deliver(gone, message, post), { kind: 'refused', why: 'answered 404: Unknown Webhook, code 10015' });
-    assert.equal(await probe(gone, post), 'answered 404: there is no such webhook any more');
-    assert.equal(await probe(receiver, post), undefined);
+    assert.deepEqual(await deliverNotification(gone, message, post), { kind: 'refused', why: 'answered 404: Unknown Webhook, code 10015' });
+    assert.equal(await probeReceiver(gone, post), 'answered 404: there is no such webhook any more');
+    assert.equal(await probeReceiver(receiver, post), undefined);
   });
 });
 
 describe('ntfy', async () => {
-  const ntfy = simNtfy('tk_secret');
+  const ntfy = createSimNtfy('tk_secret');
   const service = await httpService(ntfy.answer, certificate);
   after(() => service.close());
-  const receiver: Receiver = {
+  const receiver: NotificationReceiver = {
     ...base,
     name: 'phone',
     kind: 'ntfy',
@@ -124,7 +132,7 @@ describe('ntfy', async () => {
   };
 
   test('a message must be kept with priority, tags and what a tap opens', async () => {
-    assert.deepEqual(await deliver(receiver, message, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'delivered' });
     const { topic, priority, tags, click } = ntfy.kept.at(-1)?.body as Record<string, unknown>;
     assert.deepEqual(
       { topic, priority, tags, click },
@@ -135,13 +143,13 @@ describe('ntfy', async () => {
 
   test('links must be buttons, and a tap must open the first one where the configuration names no page', async () => {
     const { click: _, ...plain } = receiver;
-    const linked = withLinks(message, 'https://192.0.2.11:8006');
+    const linked = addMessageLinks(message, 'https://192.0.2.11:8006');
     const url = 'https://192.0.2.11:8006/pve-docs/proxroll.html#rejoin.deadline';
     for (const [to, opened] of [
       [plain, url],
       [receiver, 'https://pve1.example:8006/'],
     ] as const) {
-      assert.deepEqual(await deliver(to, linked, post), { kind: 'delivered' });
+      assert.deepEqual(await deliverNotification(to, linked, post), { kind: 'delivered' });
       const { click, actions } = ntfy.kept.at(-1)?.body as { click: string; actions: readonly object[] };
       assert.equal(click, opened);
       assert.deepEqual(actions[0], { action: 'view', label: 'What to do', url });
@@ -150,25 +158,25 @@ describe('ntfy', async () => {
   });
 
   test('a message beyond its limits must be kept as a message', async () => {
-    assert.deepEqual(await deliver(receiver, huge, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, huge, post), { kind: 'delivered' });
     const { message: text } = ntfy.kept.at(-1)?.body as { message: string };
     assert.ok(Buffer.byteLength(text) <= 4095 && text.endsWith('…') && !text.includes('\ufffd'));
   });
 
   test('cuts a long ASCII message below the size that ntfy takes for an attachment', async () => {
-    assert.deepEqual(await deliver(receiver, { ...message, text: 'x'.repeat(9000) }, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, { ...message, text: 'x'.repeat(9000) }, post), { kind: 'delivered' });
     assert.equal(Buffer.byteLength(ntfy.kept.at(-1)?.text ?? ''), 4095);
   });
 
   test('429 and 500 must pass, a wrong token must not', async () => {
     service.instead.push({ status: 429, headers: {}, body: '{"code":42901,"http":429,"error":"limit reached: too many requests"}' });
-    assert.deepEqual(await deliver(receiver, message, post), {
+    assert.deepEqual(await deliverNotification(receiver, message, post), {
       kind: 'later',
       why: 'answered 429: limit reached: too many requests, code 42901',
     });
     service.instead.push({ status: 500, headers: {}, body: '' });
-    assert.equal((await deliver(receiver, message, post)).kind, 'later');
-    assert.deepEqual(await deliver({ ...receiver, token: 'tk_wrong' }, message, post), {
+    assert.equal((await deliverNotification(receiver, message, post)).kind, 'later');
+    assert.deepEqual(await deliverNotification({ ...receiver, token: 'tk_wrong' }, message, post), {
       kind: 'refused',
       why: 'answered 401: unauthorized, code 40101',
     });
@@ -177,35 +185,35 @@ describe('ntfy', async () => {
   test('a certificate that is not trusted must be named, and nothing is sent', async () => {
     const { trusts: _, ...distrustful } = receiver;
     const before = service.asked.length;
-    assert.equal((await deliver(distrustful, message, post)).kind, 'refused');
+    assert.equal((await deliverNotification(distrustful, message, post)).kind, 'refused');
     assert.match(
-      (await probe(distrustful, post)) ?? '',
+      (await probeReceiver(distrustful, post)) ?? '',
       /^has a certificate that is not trusted: https:\/\/127\.0\.0\.1:\d+: self.signed certificate/,
     );
     assert.equal(service.asked.length, before);
-    assert.equal(await probe(receiver, post), undefined);
+    assert.equal(await probeReceiver(receiver, post), undefined);
   });
 });
 
 describe('Gotify', async () => {
-  const gotify = simGotify('Atoken');
+  const gotify = createSimGotify('Atoken');
   const service = await httpService(gotify.answer);
   after(() => service.close());
-  const receiver: Receiver = { ...base, name: 'own', kind: 'gotify', server: service.origin, token: 'Atoken' };
+  const receiver: NotificationReceiver = { ...base, name: 'own', kind: 'gotify', server: service.origin, token: 'Atoken' };
 
   test('a message must be kept with its priority, the token in no address', async () => {
-    assert.deepEqual(await deliver(receiver, message, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'delivered' });
     assert.equal((gotify.kept.at(-1)?.body as { priority: number }).priority, 8);
     assert.doesNotMatch(service.asked.at(-1)?.url ?? '', /Atoken/);
   });
 
   test('an empty message must not be refused', async () => {
     const { run: _, ...bare } = message;
-    assert.deepEqual(await deliver(receiver, { ...bare, text: '', facts: [] }, post), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, { ...bare, text: '', facts: [] }, post), { kind: 'delivered' });
   });
 
   test('a wrong token must be refused in its own words', async () => {
-    const { kind, why } = (await deliver({ ...receiver, token: 'x' }, message, post)) as { kind: string; why: string };
+    const { kind, why } = (await deliverNotification({ ...receiver, token: 'x' }, message, post)) as { kind: string; why: string };
     assert.equal(kind, 'refused');
     assert.match(why, /^answered 401: Unauthorized, you need to provide a valid access token/);
   });
@@ -229,7 +237,7 @@ describe('a webhook', async () => {
   } as const;
 
   test('without a template it must get the whole message as JSON', async () => {
-    await deliver(receiver, message, post);
+    await deliverNotification(receiver, message, post);
     const body = JSON.parse(service.asked.at(-1)?.body ?? '') as Record<string, unknown>;
     assert.equal(body['subject'], 'paused: pve2 has not rejoined the cluster (homelab)');
     assert.deepEqual(body['facts'], message.facts);
@@ -237,7 +245,7 @@ describe('a webhook', async () => {
 
   test('a template must be filled so that the body stays JSON, whatever a message holds', async () => {
     const nasty = { ...message, outcome: '"}, "x": "\n\\ {{run}}' };
-    await deliver(
+    await deliverNotification(
       { ...receiver, method: 'PUT', headers: { 'x-key': 'k' }, template: '{"text": "{{ subject }}", "level": "{{severity}}"}' },
       nasty,
       post,
@@ -248,18 +256,18 @@ describe('a webhook', async () => {
   });
 
   test('a form must be encoded, plain text must not', async () => {
-    await deliver(
+    await deliverNotification(
       { ...receiver, contentType: 'application/x-www-form-urlencoded', template: 'text={{severity}}&c={{cluster}}' },
       { ...message, cluster: 'a&b=c' },
       post,
     );
     assert.equal(service.asked.at(-1)?.body, 'text=error&c=a%26b%3Dc');
-    await deliver({ ...receiver, contentType: 'text/plain', template: '{{cluster}}' }, { ...message, cluster: 'a&b' }, post);
+    await deliverNotification({ ...receiver, contentType: 'text/plain', template: '{{cluster}}' }, { ...message, cluster: 'a&b' }, post);
     assert.equal(service.asked.at(-1)?.body, 'a&b');
   });
 
   test('a redirect must not carry the message elsewhere', async () => {
-    assert.deepEqual(await deliver({ ...receiver, url: `${service.origin}/moved` }, message, post), {
+    assert.deepEqual(await deliverNotification({ ...receiver, url: `${service.origin}/moved` }, message, post), {
       kind: 'refused',
       why: 'answered 302',
     });
@@ -281,8 +289,10 @@ describe('mail', () => {
     test(`a letter must arrive by ${tls}, in HTML and in text`, async () => {
       const server = await smtpService({ tls, certificate, ...(tls === 'none' ? {} : { login }) });
       try {
-        assert.equal(await probe(receiver(server.port, tls), post), undefined);
-        assert.deepEqual(await deliver(receiver(server.port, tls), { ...message, cluster: 'Büro' }, post), { kind: 'delivered' });
+        assert.equal(await probeReceiver(receiver(server.port, tls), post), undefined);
+        assert.deepEqual(await deliverNotification(receiver(server.port, tls), { ...message, cluster: 'Büro' }, post), {
+          kind: 'delivered',
+        });
         const [letter] = server.letters;
         assert.ok(letter !== undefined);
         assert.deepEqual([letter.from, letter.to], ['pve@example.org', ['admin@example.org', 'second@example.org']]);
@@ -299,7 +309,7 @@ describe('mail', () => {
 
   test('a server that offers no STARTTLS must get neither login nor letter', async () => {
     const server = await smtpService({ tls: 'none', certificate });
-    const delivery = await deliver(receiver(server.port, 'starttls'), message, post);
+    const delivery = await deliverNotification(receiver(server.port, 'starttls'), message, post);
     await server.close();
     assert.equal(delivery.kind, 'refused');
     assert.match(delivery.why, /offers no TLS that can be trusted/);
@@ -312,13 +322,13 @@ describe('mail', () => {
       ...receiver(server.port, 'starttls'),
       smtp: { host: '127.0.0.1', port: server.port, tls: 'starttls', login },
     } as const;
-    assert.match((await probe(distrustful, post)) ?? '', /offers no TLS that can be trusted: .*self.signed certificate/);
+    assert.match((await probeReceiver(distrustful, post)) ?? '', /offers no TLS that can be trusted: .*self.signed certificate/);
     await server.close();
   });
 
   test('a wrong password must be named as such', async () => {
     const server = await smtpService({ tls: 'starttls', certificate, login: { ...login, password: 'other' } });
-    assert.match((await probe(receiver(server.port, 'starttls'), post)) ?? '', /refused the login/);
+    assert.match((await probeReceiver(receiver(server.port, 'starttls'), post)) ?? '', /refused the login/);
     await server.close();
   });
 
@@ -329,14 +339,14 @@ describe('mail', () => {
   for (const [code, kind] of codes)
     test(`a letter that meets ${code} must be ${kind}`, async () => {
       const server = await smtpService({ tls: 'starttls', certificate, login, refuses: code });
-      assert.equal((await deliver(receiver(server.port, 'starttls'), message, post)).kind, kind);
+      assert.equal((await deliverNotification(receiver(server.port, 'starttls'), message, post)).kind, kind);
       await server.close();
     });
 
   test('a server that is not there must be tried later', async () => {
     const server = await smtpService({ tls: 'starttls', certificate });
     await server.close();
-    const delivery = await deliver(receiver(server.port, 'starttls'), message, post);
+    const delivery = await deliverNotification(receiver(server.port, 'starttls'), message, post);
     assert.equal(delivery.kind, 'later');
     assert.match(delivery.why, /cannot be reached/);
   });
@@ -352,11 +362,11 @@ describe('the sendmail of the node', () => {
     return file;
   };
   const receiver: MailReceiver = { ...base, name: 'root', kind: 'mail', to: ['root', 'admin@example.org'] };
-  const by = (sendmail: string) => ({ http: post.http, mail: nodeMail(sendmail) });
+  const by = (sendmail: string) => ({ http: post.http, mail: createMailClient(sendmail) });
 
   test('it must be given the whole letter on stdin, and nothing but addresses as arguments', async () => {
     const keep = program('keep', `printf '%s\\n' "$@" >${folder}/words; cat >${folder}/letter`);
-    assert.deepEqual(await deliver(receiver, message, by(keep)), { kind: 'delivered' });
+    assert.deepEqual(await deliverNotification(receiver, message, by(keep)), { kind: 'delivered' });
     assert.equal(readFileSync(join(folder, 'words'), 'utf8'), '-i\n-B\n8BITMIME\n-f\nroot@pve1\n--\nroot\nadmin@example.org\n');
     const letter = readFileSync(join(folder, 'letter'), 'utf8');
     assert.match(letter, /^Subject: paused: pve2 has not rejoined the cluster \(homelab\) \[proxroll\]/m);
@@ -366,8 +376,8 @@ describe('the sendmail of the node', () => {
 
   test('a mail about a run that stands must carry its report, and one that no server would take must go without it', async () => {
     const keep = program('keep-all', `cat >${folder}/whole`);
-    const letterWith = async (about: Message, html: string | undefined): Promise<string> => {
-      assert.deepEqual(await deliver(receiver, about, by(keep), () => Promise.resolve(html)), { kind: 'delivered' });
+    const letterWith = async (about: NotificationMessage, html: string | undefined): Promise<string> => {
+      assert.deepEqual(await deliverNotification(receiver, about, by(keep), () => Promise.resolve(html)), { kind: 'delivered' });
       return readFileSync(join(folder, 'whole'), 'utf8');
     };
     const page = '<!doctype html><title>Übersicht</title>';
@@ -389,27 +399,33 @@ describe('the sendmail of the node', () => {
   ];
   for (const [script, kind, why] of ends)
     test(`it must be heard when it says: ${script}`, async () => {
-      const delivery = await deliver(receiver, message, by(program('fails', script)));
+      const delivery = await deliverNotification(receiver, message, by(program('fails', script)));
       assert.equal(delivery.kind, kind);
       assert.match('why' in delivery ? delivery.why : '', why);
     });
 
   test('a node without it must be named', async () => {
-    assert.match((await probe(receiver, by(join(folder, 'nothing')))) ?? '', /there is no .*nothing on this node/);
-    assert.equal((await deliver(receiver, message, by(join(folder, 'nothing')))).kind, 'refused');
+    assert.match((await probeReceiver(receiver, by(join(folder, 'nothing')))) ?? '', /there is no .*nothing on this node/);
+    assert.equal((await deliverNotification(receiver, message, by(join(folder, 'nothing')))).kind, 'refused');
   });
 });
 
 test('nothing in a message acts where it is read, whichever way it goes', () => {
   const odd = 'a\u001b[2J\u202e\u200b\nb';
-  const given: Message = { ...message, outcome: odd, text: odd, facts: [{ name: odd, value: odd }], brief: [{ name: odd, value: odd }] };
-  const { subject, text, html } = letterOf({ to: ['root'] }, given);
-  const receivers: readonly Exclude<Receiver, { kind: 'mail' }>[] = [
+  const given: NotificationMessage = {
+    ...message,
+    outcome: odd,
+    text: odd,
+    facts: [{ name: odd, value: odd }],
+    brief: [{ name: odd, value: odd }],
+  };
+  const { subject, text, html } = buildEmail({ to: ['root'] }, given);
+  const receivers: readonly Exclude<NotificationReceiver, { kind: 'mail' }>[] = [
     { ...base, name: 'x', kind: 'discord', url: 'https://d.example/api/webhooks/1/T' },
     { ...base, name: 'x', kind: 'ntfy', server: 'https://n.example', topic: 't' },
     { ...base, name: 'x', kind: 'gotify', server: 'https://g.example', token: 't' },
   ];
-  const bodies = receivers.map((receiver) => JSON.stringify(JSON.parse(requestFor(receiver, given).body ?? '')));
+  const bodies = receivers.map((receiver) => JSON.stringify(JSON.parse(buildNotificationRequest(receiver, given).body ?? '')));
   for (const sent of [subject, text, html, ...bodies]) assert.doesNotMatch(sent, /(?!\n)[\p{Cc}\p{Cf}]|\\u001b/u);
   assert.doesNotMatch(subject, /\n/);
 });

@@ -2,8 +2,8 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { HttpAnswer, HttpRequest } from '../../src/ports/http.ts';
-import type { SimService } from '../../sim/http.ts';
+import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
+import type { SimHttpService } from '../../sim/runtime/http.ts';
 import type { Certificate } from '../certificate.ts';
 
 export interface HttpService {
@@ -11,13 +11,13 @@ export interface HttpService {
   /** Everything that was asked. */
   readonly asked: readonly HttpRequest[];
   /** What the next requests get in place of the service's own answer. */
-  readonly instead: (HttpAnswer | 'silence')[];
+  readonly instead: (HttpResponse | 'silence')[];
   close(): Promise<void>;
 }
 
-export async function httpService(answer: SimService, certificate?: Certificate): Promise<HttpService> {
+export async function httpService(answer: SimHttpService, certificate?: Certificate): Promise<HttpService> {
   const asked: HttpRequest[] = [];
-  const instead: (HttpAnswer | 'silence')[] = [];
+  const instead: (HttpResponse | 'silence')[] = [];
   const listener = (request: IncomingMessage, response: ServerResponse): void => {
     let body = '';
     request.setEncoding('utf8').on('data', (chunk: string) => (body += chunk));

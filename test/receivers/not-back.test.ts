@@ -4,12 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import type { Receiver } from '../../src/model/receiver.ts';
-import { notBackFile } from '../../src/report/deliver.ts';
-import { simDiscord, simGotify, simNtfy } from '../../sim/receivers.ts';
+import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
+import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
+import { createSimDiscord, createSimGotify, createSimNtfy } from '../../sim/services/notification-receivers.ts';
 import { selfSigned } from '../certificate.ts';
 import { missing } from '../monitoring/programs.ts';
-import { stateOf, untilReboot } from '../report/a-run.ts';
+import { toRunState, untilReboot } from '../report/run-fixtures.ts';
 import { httpService } from './http-service.ts';
 import { smtpService } from './smtp-service.ts';
 
@@ -32,12 +32,12 @@ test(
   'a peer must tell every receiver by curl alone, with secrets in no argument and no secret printed',
   { skip: missing('curl') },
   async () => {
-    const [discord, ntfy, gotify] = [simDiscord('/api/webhooks/1/Token'), simNtfy('tk_1'), simGotify('Agot')];
+    const [discord, ntfy, gotify] = [createSimDiscord('/api/webhooks/1/Token'), createSimNtfy('tk_1'), createSimGotify('Agot')];
     const hook = { answer: () => ({ status: 200, headers: {}, body: 'printed' }) };
     const services = await Promise.all([discord, ntfy, gotify, hook].map(({ answer }) => httpService(answer)));
     const smtp = await smtpService({ tls: 'none', certificate: selfSigned() });
     const [a = '', b = '', c = '', d = ''] = services.map(({ origin }) => origin);
-    const receivers: readonly Receiver[] = [
+    const receivers: readonly NotificationReceiver[] = [
       { ...base, name: 'channel', kind: 'discord', url: `${a}/api/webhooks/1/Token` },
       { ...base, name: 'phone', kind: 'ntfy', server: b, topic: 'patches', token: 'tk_1' },
       { ...base, name: 'own', kind: 'gotify', server: c, token: 'Agot' },
@@ -62,7 +62,7 @@ test(
     ];
     // It meets the rate limit first: curl tries again.
     services[1]?.instead.push({ status: 429, headers: { 'retry-after': '1' }, body: '{}' });
-    const config = notBackFile(receivers, stateOf(untilReboot), 'pve3', waitedMs);
+    const config = buildNodeDownCurlConfig(receivers, toRunState(untilReboot), 'pve3', waitedMs);
     assert.ok(config !== undefined);
     const { exit, said } = await curl(config);
     assert.equal(exit, 0, said);
@@ -83,14 +83,14 @@ test(
 );
 
 test('one receiver that refuses must not keep the others from being told', { skip: missing('curl') }, async () => {
-  const ntfy = simNtfy();
+  const ntfy = createSimNtfy();
   const [gone, there] = [await httpService(() => ({ status: 404, headers: {}, body: '' })), await httpService(ntfy.answer)];
-  const config = notBackFile(
+  const config = buildNodeDownCurlConfig(
     [
       { ...base, name: 'channel', kind: 'discord', url: `${gone.origin}/api/webhooks/1/Token` },
       { ...base, name: 'phone', kind: 'ntfy', server: there.origin, topic: 'patches' },
     ],
-    stateOf(untilReboot),
+    toRunState(untilReboot),
     'pve2',
     waitedMs,
   );
@@ -100,20 +100,30 @@ test('one receiver that refuses must not keep the others from being told', { ski
 });
 
 test('nobody to tell must leave no file', () => {
-  const state = stateOf(untilReboot);
-  assert.equal(notBackFile([], state, 'pve2', waitedMs), undefined);
-  assert.equal(notBackFile([{ ...base, name: 'root', kind: 'mail', to: ['root'] }], state, 'pve2', waitedMs), undefined);
-  const picky: Receiver = { ...base, about: ['finished'], name: 'phone', kind: 'ntfy', server: 'https://n.example', topic: 'x' };
-  assert.equal(notBackFile([picky], state, 'pve2', waitedMs), undefined);
+  const state = toRunState(untilReboot);
+  assert.equal(buildNodeDownCurlConfig([], state, 'pve2', waitedMs), undefined);
+  assert.equal(buildNodeDownCurlConfig([{ ...base, name: 'root', kind: 'mail', to: ['root'] }], state, 'pve2', waitedMs), undefined);
+  const picky: NotificationReceiver = {
+    ...base,
+    about: ['finished'],
+    name: 'phone',
+    kind: 'ntfy',
+    server: 'https://n.example',
+    topic: 'x',
+  };
+  assert.equal(buildNodeDownCurlConfig([picky], state, 'pve2', waitedMs), undefined);
 });
 
 test('a mail server that is named by its IPv6 address must be one that curl can find', () => {
-  const office: Receiver = {
+  const office: NotificationReceiver = {
     ...base,
     name: 'office',
     kind: 'mail',
     to: ['admin@example.org'],
     smtp: { host: '2001:db8::25', port: 25, tls: 'none' },
   };
-  assert.match(notBackFile([office], stateOf(untilReboot), 'pve2', waitedMs) ?? '', /^url = "smtp:\/\/\[2001:db8::25\]:25"$/m);
+  assert.match(
+    buildNodeDownCurlConfig([office], toRunState(untilReboot), 'pve2', waitedMs) ?? '',
+    /^url = "smtp:\/\/\[2001:db8::25\]:25"$/m,
+  );
 });

@@ -1,5 +1,5 @@
 /** A terminal that remembers: what was written, and what a person would see. */
-import type { Terminal } from '../../src/report/terminal.ts';
+import type { Terminal } from '../../src/report/terminal/terminal.ts';
 
 export class FakeTerminal implements Terminal {
   written = '';

@@ -4,20 +4,20 @@
  */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileStore } from '../../src/adapters/file-store.ts';
-import { systemClock, systemRandom } from '../../src/adapters/system-clock.ts';
-import { terminal } from '../../src/adapters/terminal.ts';
-import type { Entrance } from '../../src/cli/actions.ts';
-import { runProgram } from '../../src/cli/program.ts';
-import { siteActions } from '../../src/cli/site-actions.ts';
+import { createFileStore } from '../../src/adapters/files/file-store.ts';
+import { createSystemClock, createSystemRandom } from '../../src/adapters/process/system-clock.ts';
+import { createTerminalOutput } from '../../src/adapters/process/terminal.ts';
+import type { CliEnvironment } from '../../src/cli/interfaces.ts';
+import { runCli } from '../../src/cli/program.ts';
+import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Shell } from '../../src/ports/shell.ts';
-import { stages } from '../../src/stages/index.ts';
-import { noPage } from '../cli/fake-entrance.ts';
+import { allStages } from '../../src/stages/index.ts';
+import { unusedPageHooks } from '../cli/fake-environment.ts';
 
 const [folder = '', speed = '60'] = process.argv.slice(2);
-const real = systemClock();
+const real = createSystemClock();
 const pidFile = join(folder, 'pid');
 while (!existsSync(pidFile)) await real.sleep(50);
 const [pid = 0, beganMs = 0] = readFileSync(pidFile, 'utf8').split(' ').map(Number);
@@ -60,52 +60,61 @@ const config = configSchema.parse({});
 const ports = {
   shell,
   http: { send: never },
-  net: { connect: never, lookUp: never, certificateFor: never },
+  net: { connect: never, lookUp: never, fetchCertificateChain: never },
   clock,
-  random: systemRandom(),
-  store: fileStore(folder),
+  random: createSystemRandom(),
+  store: createFileStore(folder),
 };
-const actions = siteActions(
-  { ports, config, version: '0.1.0', stages },
+const actions = createCliActions(
+  { ports, config, version: '0.1.0', stages: allStages },
   {
     globals: { debug: false },
     redact: (text) => text,
-    heedStop: () => new AbortController().signal,
-    tellStatus: never,
-    outward: { seen: never, event: never, ended: never, ahead: never, waiting: never, failed: never, caughtUp: never, settled: never },
+    getStopSignal: () => new AbortController().signal,
+    setServiceStatus: never,
+    listener: {
+      onClusterState: never,
+      onEvent: never,
+      onEnd: never,
+      onUpcomingRun: never,
+      onOperatorNeeded: never,
+      onError: never,
+      waitForPending: never,
+      flush: never,
+    },
     writeTextfile: never,
     serveMetrics: never,
   },
 );
-const entrance: Entrance = {
+const entrance: CliEnvironment = {
   version: '0.1.0',
   clock,
-  out: terminal(
+  out: createTerminalOutput(
     process.stdout,
     (text) => text,
     () => undefined,
   ),
-  err: terminal(
+  err: createTerminalOutput(
     process.stderr,
     (text) => text,
     () => undefined,
   ),
   interactive: true,
   startedByTimer: false,
-  ask: never,
+  prompt: never,
   onInterrupt: (listener) => {
     process.on('SIGINT', listener);
     return () => process.off('SIGINT', listener);
   },
   readConfig: () => Promise.resolve({ config }),
-  receivers: never,
-  page: noPage,
+  loadReceivers: never,
+  page: unusedPageHooks,
   machineKeys: () => Promise.reject(new Error('no keys here')),
   readText: never,
   writeText: never,
-  addText: never,
+  appendText: never,
   writeBytes: never,
   demo: never,
   connect: () => Promise.resolve(actions),
 };
-process.exitCode = await runProgram(['status', '--follow'], entrance);
+process.exitCode = await runCli(['status', '--follow'], entrance);

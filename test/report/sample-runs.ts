@@ -1,29 +1,30 @@
 /** The runs that reports are judged by: one that ended well, one that stands still, and a large one. */
-import type { Entry } from '../../src/model/event.ts';
-import type { Scene } from '../../sim/faults/fault.ts';
+import type { JournalEntry } from '../../src/model/run/event.ts';
+import type { FaultContext } from '../../sim/faults/fault.ts';
 import { nodeFaults } from '../../sim/faults/node.ts';
-import { GiB, type GuestSpec, type NodeSpec, type WorldSpec } from '../../sim/spec.ts';
-import { fiveNodes, packageSets } from '../../sim/worlds.ts';
-import { simulatedRun } from './simulated-run.ts';
+import { GiB, type GuestSpec, type NodeSpec, type WorldSpec } from '../../sim/world/spec.ts';
+import { fiveNodeWorld, packageSets } from '../../sim/world/presets.ts';
+import { simulateRunForReport } from './simulated-run.ts';
 
 /** One guest has its disk on local storage, so its owner lets it be stopped. */
 const config = { guests: { by_vmid: { '111': 'shutdown' } } };
 
-let finished: Promise<readonly Entry[]> | undefined;
+let finished: Promise<readonly JournalEntry[]> | undefined;
 
-export const sampleRuns: Readonly<Record<string, () => Promise<readonly Entry[]>>> = {
-  finished: () => (finished ??= simulatedRun({ world: fiveNodes, ownNode: 'pve1', config })),
+export const sampleRuns: Readonly<Record<string, () => Promise<readonly JournalEntry[]>>> = {
+  finished: () => (finished ??= simulateRunForReport({ world: fiveNodeWorld, ownNode: 'pve1', config })),
   /** The second node loses its power supply while it boots. */
   paused: () =>
-    simulatedRun({
-      world: withHold(fiveNodes),
+    simulateRunForReport({
+      world: withHold(fiveNodeWorld),
       ownNode: 'pve1',
       config,
       onEntry: ({ event }, world) => {
-        if (event.type === 'step.started' && event.step === 'pve/pve4/reboot') nodeFaults.neverReturns('pve4').strike({ world } as Scene);
+        if (event.type === 'step.started' && event.step === 'pve/pve4/reboot')
+          nodeFaults.neverReturns('pve4').inject({ world } as FaultContext);
       },
     }),
-  large: () => simulatedRun({ world: sixteenNodes, ownNode: 'pve01', seed: 3 }),
+  large: () => simulateRunForReport({ world: sixteenNodes, ownNode: 'pve01', seed: 3 }),
 };
 
 function withHold(world: WorldSpec): WorldSpec {

@@ -6,16 +6,16 @@
 import { cpSync, existsSync, mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as passes } from 'node:timers/promises';
-import { fileStore } from '../../src/adapters/file-store.ts';
+import { createFileStore } from '../../src/adapters/files/file-store.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { startOrResume } from '../../src/run/start.ts';
-import { Agent } from '../../sim/agent.ts';
-import { SeededRandom } from '../../sim/random.ts';
-import { SimDisk } from '../../sim/store.ts';
-import { VirtualClock } from '../../sim/virtual-clock.ts';
-import { World } from '../../sim/world.ts';
-import { fiveNodes } from '../../sim/worlds.ts';
-import { stages } from '../../src/stages/index.ts';
+import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
+import { SimAgent } from '../../sim/runtime/agent.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
+import { SimDisk } from '../../sim/runtime/store.ts';
+import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
+import { World } from '../../sim/world/world.ts';
+import { fiveNodeWorld } from '../../sim/world/presets.ts';
+import { allStages } from '../../src/stages/index.ts';
 
 // It shares a terminal with whoever follows it, which the real service never does: ^C is not meant for it.
 process.on('SIGINT', () => undefined);
@@ -30,22 +30,25 @@ const weekMs = 7 * 86_400_000;
 /** @returns the files that a run leaves */
 async function run(seed: number, atMs: number, pace?: number): Promise<ReadonlyMap<string, string>> {
   const clock = new VirtualClock({ startMs: atMs, ...(pace === undefined ? {} : { pace }) });
-  const world = new World(fiveNodes, clock, new SeededRandom(seed));
+  const world = new World(fiveNodeWorld, clock, new SeededRandom(seed));
   const disk = new SimDisk(clock);
   let reboots = (): void => undefined;
   const firstReboot = new Promise<void>((resolve) => (reboots = resolve));
-  const agent = new Agent({
+  const agent = new SimAgent({
     world,
     clock,
     ownNode,
     disk,
     main: ({ store, ...ports }) =>
-      startOrResume(
+      startOrResumeRun(
         {
-          ports: { ...ports, store: pace === undefined ? store : fileStore(folder, (name) => process.stderr.write(`lost ${name}\n`)) },
+          ports: {
+            ...ports,
+            store: pace === undefined ? store : createFileStore(folder, (name) => process.stderr.write(`lost ${name}\n`)),
+          },
           config,
           version: '0.1.0',
-          stages,
+          stages: allStages,
         },
         {
           only: [],

@@ -1,13 +1,13 @@
 /** Whole runs of the simulator, for what only a long and real journal can show. */
 import { configSchema } from '../../src/config/schema.ts';
-import type { Entry } from '../../src/model/event.ts';
-import { startOrResume } from '../../src/run/start.ts';
-import { Agent } from '../../sim/agent.ts';
-import { SeededRandom } from '../../sim/random.ts';
-import type { WorldSpec } from '../../sim/spec.ts';
-import { VirtualClock } from '../../sim/virtual-clock.ts';
-import { World } from '../../sim/world.ts';
-import { stages } from '../../src/stages/index.ts';
+import type { JournalEntry } from '../../src/model/run/event.ts';
+import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
+import { SimAgent } from '../../sim/runtime/agent.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
+import type { WorldSpec } from '../../sim/world/spec.ts';
+import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
+import { World } from '../../sim/world/world.ts';
+import { allStages } from '../../src/stages/index.ts';
 
 export interface Simulation {
   readonly world: WorldSpec;
@@ -15,22 +15,28 @@ export interface Simulation {
   readonly seed?: number;
   readonly config?: object;
   /** Told of every entry: the moment to let something go wrong. */
-  readonly onEntry?: (entry: Entry, world: World) => void;
+  readonly onEntry?: (entry: JournalEntry, world: World) => void;
 }
 
 /** @returns the journal's entries, from the beginning to the first end or pause */
-export async function simulatedRun({ world: spec, ownNode, seed = 1, config = {}, onEntry }: Simulation): Promise<readonly Entry[]> {
+export async function simulateRunForReport({
+  world: spec,
+  ownNode,
+  seed = 1,
+  config = {},
+  onEntry,
+}: Simulation): Promise<readonly JournalEntry[]> {
   process.env['TZ'] = 'UTC';
   const clock = new VirtualClock();
   const world = new World(spec, clock, new SeededRandom(seed));
-  const entries: Entry[] = [];
-  const agent = new Agent({
+  const entries: JournalEntry[] = [];
+  const agent = new SimAgent({
     world,
     clock,
     ownNode,
     main: (ports) =>
-      startOrResume(
-        { ports, config: configSchema.parse(config), version: '0.1.0', stages },
+      startOrResumeRun(
+        { ports, config: configSchema.parse(config), version: '0.1.0', stages: allStages },
         {
           only: [],
           trigger: { kind: 'operator' },

@@ -6,16 +6,16 @@ import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { simulatedRun } from '../../bench/simulated-run.ts';
 import type { Argv } from '../../src/ports/shell.ts';
-import { programs } from '../../sim/commands/index.ts';
-import type { WorldSpec } from '../../sim/spec.ts';
-import { threeNodes, worlds } from '../../sim/worlds.ts';
-import { recordingOf } from './captures.ts';
-import { situations } from './recorded-situations.ts';
+import { simulatedPrograms } from '../../sim/commands/index.ts';
+import type { WorldSpec } from '../../sim/world/spec.ts';
+import { threeNodeWorld, presetWorlds } from '../../sim/world/presets.ts';
+import { loadRecordingByName } from './commands/compare-recordings.ts';
+import { recordedSituations } from './commands/recorded-situations.ts';
 
-export const page = new URL('simulated-commands.md', import.meta.url);
+export const simulatedCommandsPageUrl = new URL('simulated-commands.md', import.meta.url);
 
-export async function simulatedCommandsPage(): Promise<string> {
-  const rows = await commandRows();
+export async function renderSimulatedCommandsPage(): Promise<string> {
+  const rows = await listCommandRows();
   const recorded = rows.filter(({ recordings }) => recordings.length > 0);
   const others = rows.filter((row) => !recorded.includes(row));
   const inLab = others.filter(({ form }) => isRealInLab(form));
@@ -28,7 +28,7 @@ Every command that simulated runs give to their hosts, and what vouches for the 
 ## Held against recordings of real hosts (${recorded.length})
 
 The same situation is built in the simulator, and keys, types, streams and exit code must be those of the recording
-(\`test/sim/recorded-situations.ts\`). The recordings lie in \`test/recorded/\`.
+(\`test/sim/commands/recorded-situations.ts\`). The recordings lie in \`test/recorded/\`.
 
 ${recorded.map(({ form, recordings }) => `- \`${form}\`: ${recordings.join(', ')}`).join('\n')}
 
@@ -53,28 +53,30 @@ interface CommandRow {
 }
 
 /** @returns one for each form of a command, sorted */
-export async function commandRows(): Promise<readonly CommandRow[]> {
+export async function listCommandRows(): Promise<readonly CommandRow[]> {
   const recordings = new Map<string, string[]>();
   const row = (argv: Argv): string[] => {
-    const form = formOf(argv);
+    const form = getCommandForm(argv);
     const names = recordings.get(form) ?? [];
     recordings.set(form, names);
     return names;
   };
-  for (const argv of await issued()) row(argv);
-  for (const { argv, recorded } of situations) row(argv ?? (recordingOf(recorded).command.split(' ') as unknown as Argv)).push(recorded);
-  for (const program of Object.keys(programs)) if (![...recordings.keys()].some((form) => form.split(' ')[0] === program)) row([program]);
+  for (const argv of await listIssuedCommands()) row(argv);
+  for (const { argv, recorded } of recordedSituations)
+    row(argv ?? (loadRecordingByName(recorded).command.split(' ') as unknown as Argv)).push(recorded);
+  for (const program of Object.keys(simulatedPrograms))
+    if (![...recordings.keys()].some((form) => form.split(' ')[0] === program)) row([program]);
   return [...recordings]
     .map(([form, names]) => ({ form, recordings: [...new Set(names)].sort() }))
     .sort((a, b) => (a.form < b.form ? -1 : 1));
 }
 
-const withCeph: WorldSpec = { ...threeNodes, ceph: { monitors: ['pve1', 'pve2', 'pve3'], managers: ['pve1', 'pve2'] } };
+const withCeph: WorldSpec = { ...threeNodeWorld, ceph: { monitors: ['pve1', 'pve2', 'pve3'], managers: ['pve1', 'pve2'] } };
 
 /** What whole runs on all worlds give to their hosts, and what runs there in units. */
-async function issued(): Promise<readonly Argv[]> {
+async function listIssuedCommands(): Promise<readonly Argv[]> {
   const all: Argv[] = [];
-  for (const world of [...Object.values(worlds), withCeph].filter(({ nodes }) => Object.keys(nodes).length > 0)) {
+  for (const world of [...Object.values(presetWorlds), withCeph].filter(({ nodes }) => Object.keys(nodes).length > 0)) {
     const { calls } = await simulatedRun(world, 0, { guests: { default: 'migrate' } });
     for (const { argv } of calls.flatMap(({ commands }) => commands)) {
       all.push(argv);
@@ -86,7 +88,7 @@ async function issued(): Promise<readonly Argv[]> {
 }
 
 /** The words that say what is asked, without those that say of whom. */
-function formOf([program, ...words]: Argv): string {
+function getCommandForm([program, ...words]: Argv): string {
   const plain = words.filter((word) => !word.startsWith('-') && word !== '');
   const [first = '', second = ''] = plain;
   switch (program) {
@@ -139,4 +141,5 @@ function isRealInLab(form: string): boolean {
   return fromDebian.test(program) && !/\/etc\/pve|\/log\/pve/.test(form);
 }
 
-if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) writeFileSync(page, await simulatedCommandsPage());
+if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href)
+  writeFileSync(simulatedCommandsPageUrl, await renderSimulatedCommandsPage());

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { beforeEach, test } from 'node:test';
 import { Exit } from '../../src/cli/exit-codes.ts';
-import { worlds } from '../../sim/worlds.ts';
-import { stages } from '../../src/stages/index.ts';
-import { AService } from '../cli/a-service.ts';
+import { presetWorlds } from '../../sim/world/presets.ts';
+import { allStages } from '../../src/stages/index.ts';
+import { SimulatedProgram } from '../cli/simulated-program.ts';
 import { bulbs, lamps } from './lamps/stage.ts';
 
-const three = worlds['three-nodes'] ?? { nodes: {} };
+const three = presetWorlds['three-nodes'] ?? { nodes: {} };
 
-function cluster(debug = false): Promise<AService> {
-  return AService.make({ world: three, ownNode: 'pve1', config: '{}', debug, stages: { ...stages, later: [lamps] } });
+function cluster(debug = false): Promise<SimulatedProgram> {
+  return SimulatedProgram.make({ world: three, ownNode: 'pve1', config: '{}', debug, stages: { ...allStages, later: [lamps] } });
 }
 
 beforeEach(() => {

@@ -1,91 +1,116 @@
 /** Certificates of the administrator's own CA: renewed in time, installed, and checked as clients see them. */
-import { CommandFailed, Unparsable } from '../../clients/at.ts';
-import { ServiceFailed, whyOf } from '../../clients/web-service.ts';
-import type { CertificateConfig } from '../../config/certificates.ts';
-import { certificatesOf, dayOf, signersOf, unwantedAmong, whyRenewed, type Certificate } from './certificate.ts';
-import type { MachineCondition } from '../../model/metrics.ts';
-import { settledCertificate, type Reason } from '../../model/plan.ts';
-import type { Snapshot } from '../../model/snapshot.ts';
-import type { StageStep } from '../../model/step.ts';
-import { ShellFailure } from '../../ports/shell.ts';
-import { stageStep, stageStepId } from '../../run/context.ts';
-import { orLeftOut } from '../../run/failures.ts';
-import type { Site, PlannedMachine, Stage, StagePlan } from '../../run/site.ts';
-import { rootNow } from './authority.ts';
-import { Misplaced, type Place } from './place.ts';
-import { ownOf, placeOf, shownAt, showsNewer, wronglyShown, type Shown } from './standing.ts';
-import { back, deploy, deployedBefore, tidy, prove } from './steps/deploy.ts';
-import { issue } from './steps/issue.ts';
+import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
+import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/web-service.ts';
+import type { CertificateConfig } from '../../config/sections/certificates.ts';
+import { parseCertificateChain, formatIsoDay, findIssuerChain, findUnconfiguredNames, getRenewalReason, type Certificate } from './x509.ts';
+import type { MachinePatchStatus } from '../../model/metrics.ts';
+import { certificateValidReason, type SkipReason } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { ShellError } from '../../ports/shell.ts';
+import { createMachineStep, buildMachineStepId } from '../../engine/run-context.ts';
+import { catchAsSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
+import { readCaCertificateIfReachable } from './signing.ts';
+import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
+import {
+  getInstalledCertificate,
+  openCertificateTarget,
+  fetchServedCertificates,
+  servesNewerCertificate,
+  listServedCertificateMismatches,
+  type ServedCertificate,
+} from './served-certificates.ts';
+import {
+  restoreCertificateHandler,
+  deployCertificateHandler,
+  getCertificateDeployment,
+  deleteUnusedKeysHandler,
+  verifyCertificateHandler,
+} from './steps/deploy.ts';
+import { issueCertificateHandler } from './steps/issue.ts';
 
 const name = 'certificates';
-const steps = { issue, deploy, prove, back, tidy };
+const steps = {
+  issue: issueCertificateHandler,
+  deploy: deployCertificateHandler,
+  prove: verifyCertificateHandler,
+  back: restoreCertificateHandler,
+  tidy: deleteUnusedKeysHandler,
+};
 
 /** Other machines may have the same name. */
-function titleOf(certificate: string): string {
+function formatCertificateTitle(certificate: string): string {
   return `certificate ${certificate}`;
 }
 
-function stepFor(certificate: string, word: keyof typeof steps, why: string): StageStep {
-  return { ...stageStep(name, titleOf(certificate), word, steps[word], why), certificate };
+function buildStep(certificate: string, word: keyof typeof steps, why: string): MachineStep {
+  return { ...createMachineStep(name, formatCertificateTitle(certificate), word, steps[word], why), certificate };
 }
 
 /** Every client has to trust a new CA, which takes time. */
-const soonMs = 90 * 86_400_000;
+const caExpiryWarningMs = 90 * 86_400_000;
 
-interface Standing {
-  readonly place: Place;
-  readonly shown: readonly Shown[];
+interface CertificateState {
+  readonly target: CertificateTarget;
+  readonly served: readonly ServedCertificate[];
   /** Nothing if the CA does not answer now. */
   readonly roots: readonly Certificate[] | undefined;
 }
 
-async function standingOf(
+async function readCertificateState(
   certificate: string,
   said: CertificateConfig,
-  site: Site,
-  seen: Snapshot,
+  site: Runtime,
+  seen: ClusterState,
   root: () => Promise<string | undefined>,
-): Promise<Standing | Reason> {
+): Promise<CertificateState | SkipReason> {
   try {
-    const place = await placeOf(certificate, said, site, seen);
-    const [shown, trusted] = await Promise.all([shownAt(place, site.ports.net), root()]);
-    return { place, shown, roots: trusted === undefined ? undefined : certificatesOf(trusted) };
+    const place = await openCertificateTarget(certificate, said, site, seen);
+    const [shown, trusted] = await Promise.all([fetchServedCertificates(place, site.ports.net), root()]);
+    return { target: place, served: shown, roots: trusted === undefined ? undefined : parseCertificateChain(trusted) };
   } catch (error) {
-    if (error instanceof Misplaced) return { why: error.why, lift: error.next };
-    if (error instanceof ServiceFailed) return whyOf(error);
-    if (error instanceof ShellFailure || error instanceof CommandFailed || error instanceof Unparsable) return { why: error.message };
+    if (error instanceof CertificateTargetError) return { why: error.why, lift: error.next };
+    if (error instanceof WebServiceError) return serviceErrorToSkipReason(error);
+    if (error instanceof ShellError || error instanceof CommandFailedError || error instanceof UnparsableOutputError)
+      return { why: error.message };
     throw error;
   }
 }
 
-function planFor(certificate: string, said: CertificateConfig, { place, shown, roots }: Standing, site: Site): PlannedMachine | Reason {
-  if (place.alsoFor.length > 0)
+function planCertificate(
+  certificate: string,
+  said: CertificateConfig,
+  { target: place, served: shown, roots }: CertificateState,
+  site: Runtime,
+): PlannedMachine | SkipReason {
+  if (place.unconfiguredNames.length > 0)
     return {
-      why: `${place.alsoFor.join(', ')} would not be in the new one, and is served with this one`,
+      why: `${place.unconfiguredNames.join(', ')} would not be in the new one, and is served with this one`,
       lift: `name all that it is for: certificates.${certificate}.names`,
     };
-  const now = ownOf(place);
+  const now = getInstalledCertificate(place);
   const nowMs = site.ports.clock.now();
-  const signers = roots === undefined ? undefined : signersOf(place.certificate, roots);
+  const signers = roots === undefined ? undefined : findIssuerChain(place.certificate, roots);
   const [root] = roots ?? [];
-  if (root !== undefined && roots?.every(({ untilMs }) => untilMs <= nowMs) === true)
+  if (root !== undefined && roots?.every(({ validUntilMs: untilMs }) => untilMs <= nowMs) === true)
     return {
-      why: `its authority ${root.subject} has expired on ${dayOf(root.untilMs)}, so clients accept nothing that it signs`,
+      why: `its authority ${root.subject} has expired on ${formatIsoDay(root.validUntilMs)}, so clients accept nothing that it signs`,
       lift: 'make a new authority, and have clients trust it',
     };
-  const ending = [...(signers ?? [])].sort((a, b) => a.untilMs - b.untilMs)[0];
+  const ending = [...(signers ?? [])].sort((a, b) => a.validUntilMs - b.validUntilMs)[0];
   const due =
-    whyRenewed(now, said.names, nowMs) ??
-    (ending !== undefined && ending.untilMs <= nowMs ? `${ending.subject}, which has signed it, has expired` : undefined) ??
+    getRenewalReason(now, said.names, nowMs) ??
+    (ending !== undefined && ending.validUntilMs <= nowMs ? `${ending.subject}, which has signed it, has expired` : undefined) ??
     (now !== undefined && roots !== undefined && signers === undefined
       ? `${now.issuer} has signed it, and another authority is named now`
       : undefined) ??
-    (place.wantsRoot === true && now !== undefined && showsNewer(shown, now)
+    (place.needsCaCertificate === true && now !== undefined && servesNewerCertificate(shown, now)
       ? 'clients get a newer one than its web interface shows'
       : undefined) ??
     (site.renew === true ? 'it was asked for' : undefined);
-  const step = (word: keyof typeof steps, why: string): StageStep => stepFor(certificate, word, why);
-  const node = titleOf(certificate);
+  const step = (word: keyof typeof steps, why: string): MachineStep => buildStep(certificate, word, why);
+  const node = formatCertificateTitle(certificate);
   if (due !== undefined)
     return {
       stage: name,
@@ -98,20 +123,20 @@ function planFor(certificate: string, said: CertificateConfig, { place, shown, r
       ],
       gets: [`a new certificate (${due})`],
     };
-  const wrong = now === undefined ? [] : wronglyShown(shown, now.fingerprint);
+  const wrong = now === undefined ? [] : listServedCertificateMismatches(shown, now.fingerprint);
   // Clients may use these names, so a person decides.
-  const unwanted = unwantedAmong(now?.names ?? [], said.names);
+  const unwanted = findUnconfiguredNames(now?.names ?? [], said.names);
   if (unwanted.length > 0)
     return {
       why: `it is also valid for ${unwanted.join(', ')}, which the configuration does not name`,
       lift: `name them: certificates.${certificate}.names; or replace it now: proxroll run --stage certificates --renew`,
     };
-  if (wrong.length === 0 && ending !== undefined && ending.untilMs < Math.min(now?.untilMs ?? 0, nowMs + soonMs))
+  if (wrong.length === 0 && ending !== undefined && ending.validUntilMs < Math.min(now?.validUntilMs ?? 0, nowMs + caExpiryWarningMs))
     return {
-      why: `its authority ${ending.subject} ends on ${dayOf(ending.untilMs)}, and this certificate with it`,
+      why: `its authority ${ending.subject} ends on ${formatIsoDay(ending.validUntilMs)}, and this certificate with it`,
       lift: 'make a new authority before that, and have clients trust it',
     };
-  if (wrong.length === 0) return { why: settledCertificate };
+  if (wrong.length === 0) return { why: certificateValidReason };
   return {
     stage: name,
     node,
@@ -120,64 +145,64 @@ function planFor(certificate: string, said: CertificateConfig, { place, shown, r
   };
 }
 
-async function everyOne<T extends object>(
-  site: Site,
-  seen: Snapshot,
-  act: (certificate: string, said: CertificateConfig, standing: Awaited<ReturnType<typeof standingOf>>) => T,
+async function mapCertificates<T extends object>(
+  site: Runtime,
+  seen: ClusterState,
+  act: (certificate: string, said: CertificateConfig, standing: Awaited<ReturnType<typeof readCertificateState>>) => T,
 ) {
   // Most certificates have the same CA.
   const roots = new Map<string, Promise<string | undefined>>();
   const rootOf = ({ ca }: CertificateConfig): Promise<string | undefined> => {
     const key = JSON.stringify(ca);
-    const asked = roots.get(key) ?? rootNow(ca, { ports: site.ports, config: site.config, seen });
+    const asked = roots.get(key) ?? readCaCertificateIfReachable(ca, { ports: site.ports, config: site.config, seen });
     roots.set(key, asked);
     return asked;
   };
   return Promise.all(
     Object.entries(site.config.certificates).map(async ([certificate, said]) => {
-      const subject = titleOf(certificate);
-      const answer = await orLeftOut(subject, site, async () =>
-        act(certificate, said, await standingOf(certificate, said, site, seen, () => rootOf(said))),
+      const subject = formatCertificateTitle(certificate);
+      const answer = await catchAsSkipReason(subject, site, async () =>
+        act(certificate, said, await readCertificateState(certificate, said, site, seen, () => rootOf(said))),
       );
       return 'why' in answer ? { subject, ...answer } : answer;
     }),
   );
 }
 
-export const certificates: Stage = {
+export const certificatesStage: MachineStage = {
   name,
   steps,
   plan: async (site, seen): Promise<StagePlan> => {
-    const plans = await everyOne(site, seen, (certificate, said, standing) => {
-      const planned = 'why' in standing ? standing : planFor(certificate, said, standing, site);
-      return 'why' in planned ? { subject: titleOf(certificate), ...planned } : planned;
+    const plans = await mapCertificates(site, seen, (certificate, said, standing) => {
+      const planned = 'why' in standing ? standing : planCertificate(certificate, said, standing, site);
+      return 'why' in planned ? { subject: formatCertificateTitle(certificate), ...planned } : planned;
     });
     return { machines: plans.flatMap((one) => ('steps' in one ? [one] : [])), left: plans.flatMap((one) => ('steps' in one ? [] : [one])) };
   },
-  named: ({ certificates: all }) => Object.keys(all).map(titleOf),
-  condition: async (site, seen) => {
-    const all = await everyOne(site, seen, (certificate, _said, standing): readonly MachineCondition[] => {
+  listConfiguredMachines: ({ certificates: all }) => Object.keys(all).map(formatCertificateTitle),
+  readPatchStatus: async (site, seen) => {
+    const all = await mapCertificates(site, seen, (certificate, _said, standing): readonly MachinePatchStatus[] => {
       if ('why' in standing) return [];
-      const { place, roots = [] } = standing;
+      const { target: place, roots = [] } = standing;
       // Clients refuse it as soon as one of its CA certificates has expired.
-      const ends = (signersOf(place.certificate, roots) ?? []).map(({ untilMs }) => untilMs);
-      const expires = standing.shown.flatMap((one) =>
-        'certificate' in one ? [{ name: one.name, atMs: Math.min(one.certificate.untilMs, ...ends) }] : [],
+      const ends = (findIssuerChain(place.certificate, roots) ?? []).map(({ validUntilMs: untilMs }) => untilMs);
+      const expires = standing.served.flatMap((one) =>
+        'certificate' in one ? [{ name: one.name, atMs: Math.min(one.certificate.validUntilMs, ...ends) }] : [],
       );
-      return [{ machine: titleOf(certificate), stage: name, packages: 0, security: 0, restartDue: false, expires }];
+      return [{ machine: formatCertificateTitle(certificate), stage: name, packages: 0, security: 0, restartDue: false, expires }];
     });
     return all.flatMap((one) => ('why' in one ? [] : one));
   },
   undo: (step, { reason }, context) => {
     const certificate = step.certificate ?? '';
-    const away = stepFor(certificate, 'tidy', 'deleting old keys');
-    const deployed = deployedBefore(step, context);
+    const away = buildStep(certificate, 'tidy', 'deleting old keys');
+    const deployed = getCertificateDeployment(step, context);
     const next = reason.next;
-    if (deployed === undefined && context.state().steps.get(stageStepId(name, step.node, 'issue')) === undefined) return undefined;
+    if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')
       return { steps: [away], undone: `what clients are shown was not changed; next: ${next}` };
     return {
-      steps: [stepFor(certificate, 'back', 'the new certificate does not work'), away],
+      steps: [buildStep(certificate, 'back', 'the new certificate does not work'), away],
       undone: `the one before is in use again; next: ${next}`,
     };
   },

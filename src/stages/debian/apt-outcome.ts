@@ -1,10 +1,10 @@
 /** Judges a finished apt job by the state of the packages instead of its exit code, and passes its warnings on. */
-import { auditQuery, installedQuery, type InstalledVersions } from '../../clients/dpkg.ts';
-import { askNamed } from '../../clients/query.ts';
-import { at, type Context } from '../../run/context.ts';
-import { findBootWarnings, findFailedHook, type AptWarning } from './tools/apt-warnings.ts';
+import { dpkgAuditQuery, installedPackagesQuery, type InstalledVersions } from '../../clients/apt/dpkg.ts';
+import { runQueries } from '../../clients/core/query.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { findBootWarnings, findFailedAptHook, type AptWarning } from './clients/apt-warnings.ts';
 
-export async function reportBootWarnings(machine: string, log: string, context: Context): Promise<void> {
+export async function reportBootWarnings(machine: string, log: string, context: RunContext): Promise<void> {
   for (const warning of findBootWarnings(log)) await warnOnce(machine, warning, context);
 }
 
@@ -15,24 +15,31 @@ export async function reportBootWarnings(machine: string, log: string, context: 
  * @param isDone tells from the installed packages whether the job has reached its goal.
  * @returns whether only a hook failed. It is false if the state of the packages cannot be read.
  */
-export async function acceptHookFailure(
+export async function tolerateAptHookFailure(
   machine: string,
   log: string,
   isDone: (installed: InstalledVersions) => boolean,
-  context: Context,
+  context: RunContext,
 ): Promise<boolean> {
-  const hook = findFailedHook(log);
+  const hook = findFailedAptHook(log);
   if (hook === undefined) return false;
-  const { audit, installed } = await askNamed(at(context, machine), { audit: auditQuery, installed: installedQuery });
+  const { audit, installed } = await runQueries(getHostShell(context, machine), {
+    audit: dpkgAuditQuery,
+    installed: installedPackagesQuery,
+  });
   if (!audit.known || audit.value !== '' || !installed.known || !isDone(installed.value)) return false;
-  await warnOnce(machine, { what: `the packages were changed as planned, but an apt hook failed: ${hook}`, fix: hookFix }, context);
+  await warnOnce(
+    machine,
+    { what: `the packages were changed as planned, but an apt hook failed: ${hook}`, fix: aptHookFailureAdvice },
+    context,
+  );
   return true;
 }
 
-export const hookFix = 'correct or remove that hook in /etc/apt/apt.conf.d';
+export const aptHookFailureAdvice = 'correct or remove that hook in /etc/apt/apt.conf.d';
 
 /** A resumed step reads the same log again. */
-async function warnOnce(machine: string, { what, fix }: AptWarning, context: Context): Promise<void> {
+async function warnOnce(machine: string, { what, fix }: AptWarning, context: RunContext): Promise<void> {
   if (context.state().warnings.some((warning) => warning.subject === machine && warning.what === what)) return;
   await context.record({ type: 'warned', subject: machine, what, next: `on ${machine}: ${fix}` });
 }

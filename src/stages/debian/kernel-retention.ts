@@ -1,14 +1,14 @@
 /** Decides which of the packages that apt calls unused may be removed. The kernels that a machine may still boot stay complete. */
-import type { KernelFacts } from '../../model/node.ts';
-import { bareName, forbiddenRemovals, type PackageSet } from '../../model/packages.ts';
-import { compareVersions } from '../../model/version.ts';
+import type { KernelFacts } from '../../model/cluster/node.ts';
+import { stripArchitecture, findForbiddenRemovals, type PackageSet } from '../../model/packages/package-set.ts';
+import { compareVersions } from '../../model/packages/version.ts';
 
 export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected' | 'installed'> {
   /** The kernels that somebody has pinned, added to proxmox-boot-tool, or chosen in GRUB. */
   readonly selected: readonly string[];
 }
 
-export interface RetentionInput {
+export interface KernelRetentionInput {
   readonly scope: 'kernels' | 'autoremove';
   /** If the kernels are unknown, all their packages stay. */
   readonly kernels: KernelInventory | undefined;
@@ -32,12 +32,16 @@ export interface CleanUpPlan {
 }
 
 /** @param unused the removals of `apt-get autoremove`. */
-export async function planCleanUp(unused: readonly string[], input: RetentionInput, apt: RemovalSimulator): Promise<CleanUpPlan> {
+export async function planCleanUp(unused: readonly string[], input: KernelRetentionInput, apt: RemovalSimulator): Promise<CleanUpPlan> {
   const candidates = input.scope === 'kernels' ? unused.filter(isKernelPackage) : unused;
   const allBut = (names: readonly string[]) => candidates.filter((name) => !names.includes(name));
   let removes = candidates;
   // A package that stays may depend on a kernel, whose headers then have to stay too.
-  for (let allowed = removable(removes, input); allowed.length < removes.length; allowed = removable(removes, input)) {
+  for (
+    let allowed = listRemovablePackages(removes, input);
+    allowed.length < removes.length;
+    allowed = listRemovablePackages(removes, input)
+  ) {
     const { removals } = await apt.autoremove(allBut(allowed));
     removes = allowed.filter((name) => removals.includes(name));
   }
@@ -51,34 +55,37 @@ export function removesExactly({ changes, removals }: PackageSet, names: readonl
 }
 
 export function isKernelPackage(name: string): boolean {
-  return versionOf(name) !== undefined;
+  return parseKernelVersion(name) !== undefined;
 }
 
-function removable(names: readonly string[], { kernels, kernelBefore, packagesInUse }: RetentionInput): readonly string[] {
-  const essential = forbiddenRemovals({ changes: [], removals: names, keptBack: [] }, undefined);
-  const staying = kernels && stayingKernels(kernels, kernelBefore, names);
+function listRemovablePackages(
+  names: readonly string[],
+  { kernels, kernelBefore, packagesInUse }: KernelRetentionInput,
+): readonly string[] {
+  const essential = findForbiddenRemovals({ changes: [], removals: names, keptBack: [] }, undefined);
+  const staying = kernels && listRetainedKernels(kernels, kernelBefore, names);
   return names.filter((name) => {
-    if (essential.includes(name) || packagesInUse.includes(bareName(name))) return false;
-    const version = versionOf(name);
+    if (essential.includes(name) || packagesInUse.includes(stripArchitecture(name))) return false;
+    const version = parseKernelVersion(name);
     return version === undefined || (staying !== undefined && !staying.some((kernel) => belongsTo(version, kernel)));
   });
 }
 
 /** These are the protected kernels, and all others whose image apt does not want to remove. */
-function stayingKernels(kernels: KernelInventory, kernelBefore: string | undefined, unused: readonly string[]): readonly string[] {
+function listRetainedKernels(kernels: KernelInventory, kernelBefore: string | undefined, unused: readonly string[]): readonly string[] {
   const { running, expected, installed, selected } = kernels;
   const fallback = installed
     .filter((kernel) => compareVersions(kernel, running) < 0)
     .sort((a, b) => compareVersions(b, a))
     .slice(0, 1);
-  const unusedImages = unused.filter((name) => /^(?:proxmox-kernel|pve-kernel|linux-image)-/.test(name)).map(versionOf);
+  const unusedImages = unused.filter((name) => /^(?:proxmox-kernel|pve-kernel|linux-image)-/.test(name)).map(parseKernelVersion);
   const others = installed.filter((kernel) => !unusedImages.includes(kernel));
   return [running, expected, kernelBefore ?? running, ...selected, ...fallback, ...others];
 }
 
 /** @returns `6.14.8-2-pve` for `proxmox-kernel-6.14.8-2-pve-signed`, and the series `6.14` for `proxmox-headers-6.14`. */
-function versionOf(name: string): string | undefined {
-  return /^(?:proxmox|pve|linux)-[a-z-]+-(\d+\.\d.*?)(?:-signed|-unsigned)?$/.exec(bareName(name))?.[1];
+function parseKernelVersion(name: string): string | undefined {
+  return /^(?:proxmox|pve|linux)-[a-z-]+-(\d+\.\d.*?)(?:-signed|-unsigned)?$/.exec(stripArchitecture(name))?.[1];
 }
 
 /**

@@ -1,59 +1,59 @@
 /** Runs `apt-get dist-upgrade` as a transient unit. Exit codes, `dpkg --audit` and versions decide whether it is done, not its output. */
-import { distUpgradeArgv, holdsQuery } from '../../clients/apt.ts';
-import { chosenSimulationQuery } from '../../clients/apt-simulation.ts';
-import { toldArgv } from './tools/apt-status.ts';
-import { findFailedHook } from './tools/apt-warnings.ts';
-import type { At } from '../../clients/at.ts';
+import { distUpgradeArgv, heldPackagesQuery } from '../../clients/apt/apt-get.ts';
+import { partialUpgradeSimulationQuery } from '../../clients/apt/simulation.ts';
+import { withAptStatusOutput } from './clients/apt-status.ts';
+import { findFailedAptHook } from './clients/apt-warnings.ts';
+import type { HostShell } from '../../clients/core/command.ts';
 import {
-  auditedMeanwhile,
-  auditedPackages,
-  auditInWords,
-  auditQuery,
-  installedQuery,
+  wasDpkgBusyDuringAudit,
+  listAuditedPackages,
+  formatDpkgAudit,
+  dpkgAuditQuery,
+  installedPackagesQuery,
   keptConffilesQuery,
-  repairCommands,
-  packagesHalfDone,
+  formatDpkgRepairCommands,
+  listHalfInstalledPackages,
   type InstalledVersions,
-} from '../../clients/dpkg.ts';
-import { bootIdQuery, holdQuery } from '../../clients/host.ts';
-import { askPackages, forgetPackages } from '../../clients/packages-now.ts';
-import { packageScriptsQuery } from '../../clients/processes.ts';
-import { ask, askNamed } from '../../clients/query.ts';
-import { upgradeUnit } from '../../clients/unit-names.ts';
+} from '../../clients/apt/dpkg.ts';
+import { bootIdQuery, holdFilesQuery } from '../../clients/linux/host.ts';
+import { readPackageState, clearPackageCache } from '../../clients/apt/package-state.ts';
+import { runningPackageScriptsQuery } from '../../clients/linux/processes.ts';
+import { runQuery, runQueries } from '../../clients/core/query.ts';
+import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
 import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
-import { counted, durationText } from '../../model/amounts.ts';
+import { pluralize, formatDuration } from '../../model/text/format.ts';
 import {
-  bareName,
-  isOutstanding,
-  isPartOf,
-  setDifference,
-  setFingerprint,
+  stripArchitecture,
+  isPackageChangePending,
+  isPackageSubset,
+  diffPackageSets,
+  getPackageSetFingerprint,
   type PackageChange,
   type PackageSet,
-} from '../../model/packages.ts';
-import { Pause } from '../../model/pause.ts';
-import { valueOr, type Reading } from '../../model/reading.ts';
-import type { UpgradeStep } from '../../model/step.ts';
-import { at, underWayMs, type Context, type Handler, type Satisfaction } from '../../run/context.ts';
-import { tellDoing } from '../../run/doing.ts';
-import { JustAsked } from '../../run/this-process.ts';
-import { valueOf } from '../../run/errors-that-pass.ts';
-import { acceptHookFailure, hookFix } from './apt-outcome.ts';
-import { demandNotHeld } from './held.ts';
-import { forgetRepair, mayRepair, repairOf, startRepair, toReinstall } from './repair.ts';
+} from '../../model/packages/package-set.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import type { UpgradeStep } from '../../model/plan/step.ts';
+import { getHostShell, getStepElapsedMs, type RunContext, type StepHandler, type StepProbeResult } from '../../engine/run-context.ts';
+import { saveStepProgress } from '../../engine/journal/progress.ts';
+import { SingleUseStepCache } from '../../engine/per-run-state.ts';
+import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { tolerateAptHookFailure, aptHookFailureAdvice } from './apt-outcome.ts';
+import { assertMachineNotOnHold } from './machine-hold.ts';
+import { removeDpkgRepairUnit, mayRepairDpkg, checkDpkgRepair, startDpkgRepair, listPackagesToReinstall } from './dpkg-repair.ts';
 import {
-  logName,
-  dropJob,
-  followJob,
-  isThrough,
-  jobState,
-  keepLog,
-  lockedMeanwhile,
-  lockedOut,
-  startJob,
-  stillAtWork,
-  type JobState,
-} from './unit-job.ts';
+  buildMachineLogFileName,
+  removeSystemdJob,
+  pollSystemdJob,
+  hasSystemdJobJustEnded,
+  readSystemdJobState,
+  saveAptJobLog,
+  waitingForPackageLock,
+  retryAfterPackageLock,
+  startSystemdJob,
+  jobStillRunningResult,
+  type SystemdJobState,
+} from './systemd-job.ts';
 
 /** Written to the journal before anything changes. Missing in steps of older releases: then nothing is repaired. */
 interface BeforeUpgrade {
@@ -65,23 +65,23 @@ interface BeforeUpgrade {
   readonly keptConffiles: readonly string[];
 }
 
-type Upgrading = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBefore'>;
-type Upgrades = Handler<Upgrading, BeforeUpgrade>;
+type UpgradeTarget = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBefore'>;
+type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
 /**
  * @param lookedAt the boot that the last look was in; missing if a reboot meanwhile does not matter @param onEnd called when apt has ended, before
  * its result is known
  */
-export const upgradeAfter = (
-  lookedAt?: (machine: string, context: Context) => Promise<string>,
-  onEnd?: (context: Context) => void,
-): Upgrades & Required<Pick<Upgrades, 'remember'>> => ({
+export const createAptUpgradeHandler = (
+  lookedAt?: (machine: string, context: RunContext) => Promise<string>,
+  onEnd?: (context: RunContext) => void,
+): UpgradeHandler & Required<Pick<UpgradeHandler, 'remember'>> => ({
   remember: async (step, context) => {
     const { node, wholeBefore } = step;
-    const queries = { kept: keptConffilesQuery, hold: holdQuery(context.site.config.hold_paths) };
-    const [{ kept, hold }, now] = await Promise.all([askNamed(at(context, node), queries), nowOn(step, context)]);
-    demandNotHeld(node, hold, context);
-    const { audit } = justBefore.keep(step.id, now, context);
+    const queries = { kept: keptConffilesQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) };
+    const [{ kept, hold }, now] = await Promise.all([runQueries(getHostShell(context, node), queries), readPreUpgradeState(step, context)]);
+    assertMachineNotOnHold(node, hold, context);
+    const { audit } = preUpgradeStateCache.put(step.id, now, context);
     return {
       ...(lookedAt === undefined ? {} : { bootId: await lookedAt(node, context) }),
       whole: wholeBefore === true || (audit.known && audit.value === ''),
@@ -90,211 +90,229 @@ export const upgradeAfter = (
   },
   run: async (step, remembered, context) => {
     const { node, set } = step;
-    const on = at(context, node);
+    const on = getHostShell(context, node);
     const { run } = context.state();
-    const { job, repair, bootId, audit, pending } = await justBefore.orAsk(step.id, context, () => nowOn(step, context));
+    const { job, repair, bootId, audit, pending } = await preUpgradeStateCache.takeOrQuery(step.id, context, () =>
+      readPreUpgradeState(step, context),
+    );
     if (job.kind === 'working' || typeof repair === 'object') return;
-    const boot = valueOf(bootId);
-    const unfinished = valueOf(audit);
+    const boot = unwrapOrThrow(bootId);
+    const unfinished = unwrapOrThrow(audit);
     // Nothing is begun; `satisfied` waits until it is over, which does not count as a failed attempt.
-    if (auditedMeanwhile(unfinished)) return;
-    if (unfinished !== '' && !mayRepair(step, remembered, unfinished, context.site.config.repair_dpkg))
-      throw new Pause('upgrade.failed', {
+    if (wasDpkgBusyDuringAudit(unfinished)) return;
+    if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
+      throw new PauseError('upgrade.failed', {
         what: `dpkg on ${node} has unfinished packages, so nothing more is installed there`,
-        seen: auditInWords(unfinished),
-        next: `on ${node}: ${repairCommands(unfinished)}; then: proxroll resume`,
+        seen: formatDpkgAudit(unfinished),
+        next: `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: proxroll resume`,
       });
-    if (unfinished !== '' && repair === 'none') return startRepair(node, context);
+    if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
     // It may have rebooted after its guests were moved away.
-    demandSameBoot(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade has not begun' : 'its upgrade was interrupted');
-    const now = valueOf(pending);
-    if (!isPartOf(now, set)) {
-      const { added } = setDifference(set, now);
+    assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade has not begun' : 'its upgrade was interrupted');
+    const now = unwrapOrThrow(pending);
+    if (!isPackageSubset(now, set)) {
+      const { added } = diffPackageSets(set, now);
       // Removals and release upgrades were checked with the plan only.
       const removesMore = now.removals.some((name) => !set.removals.includes(name));
-      const goesOn = context.site.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
+      const goesOn = context.runtime.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
       if (goesOn)
         await context.record({ type: 'warned', subject: node, what: `it gets other packages than planned; new: ${added}`, next: '' });
       else
-        throw new Pause('plan.moved', {
+        throw new PauseError('plan.moved', {
           what: `${node} would now get other packages than planned`,
           seen: `new: ${added}`,
           next: 'proxroll cancel, then start again to plan with the packages as they are now',
         });
     }
-    const again = toReinstall(unfinished, set);
+    const again = listPackagesToReinstall(unfinished, set);
     // Packages that are already installed are not reinstalled.
-    const chosen = again.length === 0 ? set.chosen : set.chosen?.filter((word) => setFingerprint(now).split(' ').includes(word));
-    await startJob(on, upgradeUnit(run), toldArgv(distUpgradeArgv('everything', chosen, again)));
-    if (repair === 'over') await forgetRepair(node, context);
+    const chosen = again.length === 0 ? set.chosen : set.chosen?.filter((word) => getPackageSetFingerprint(now).split(' ').includes(word));
+    await startSystemdJob(on, upgradeUnitName(run), withAptStatusOutput(distUpgradeArgv('everything', chosen, again)));
+    if (repair === 'over') await removeDpkgRepairUnit(node, context);
   },
-  satisfied: async (step, remembered, context) => {
-    const on = at(context, step.node);
-    const unit = upgradeUnit(context.state().run);
-    const isOver = isThrough(on, unit, context);
+  probe: async (step, remembered, context) => {
+    const on = getHostShell(context, step.node);
+    const unit = upgradeUnitName(context.state().run);
+    const isOver = hasSystemdJobJustEnded(on, unit, context);
     const afterwards = () => {
-      forgetPackages(on);
+      clearPackageCache(on);
       onEnd?.(context);
     };
     if (isOver) afterwards();
-    const state = await followJob(on, unit, context, (doing) =>
-      tellDoing(step.id, doing.count === undefined ? doing : { of: Math.max(step.set.changes.length, doing.count), ...doing }, context),
+    const state = await pollSystemdJob(on, unit, context, (doing) =>
+      saveStepProgress(
+        step.id,
+        doing.count === undefined ? doing : { of: Math.max(step.set.changes.length, doing.count), ...doing },
+        context,
+      ),
     );
     switch (state.kind) {
       case 'working':
-        return stillAtWork(unit, step.node, await longAtWork(step, context));
+        return jobStillRunningResult(unit, step.node, await describeSlowPackageScript(step, context));
       case 'absent': {
         // It never started, or the node was rebooted meanwhile: the installed versions tell.
-        const repair = await repairOf(step.node, context);
+        const repair = await checkDpkgRepair(step.node, context);
         if (typeof repair === 'object') return repair;
-        const found = await verdict(step, remembered, context, repair === 'over' ? 'repaired' : 'absent');
-        if (found.yes && repair === 'over') await forgetRepair(step.node, context);
+        const found = await verifyUpgrade(step, remembered, context, repair === 'over' ? 'repaired' : 'absent');
+        if (found.yes && repair === 'over') await removeDpkgRepairUnit(step.node, context);
         return found;
       }
       case 'succeeded': {
         if (!isOver) afterwards();
-        await keepLog(step.node, unit, context, 'upgrade');
-        const found = await verdict(step, remembered, context, 'succeeded');
-        await dropJob(on, unit, 'succeeded');
+        await saveAptJobLog(step.node, unit, context, 'upgrade');
+        const found = await verifyUpgrade(step, remembered, context, 'succeeded');
+        await removeSystemdJob(on, unit, 'succeeded');
         return found;
       }
       case 'failed': {
-        await keepLog(step.node, unit, context, 'upgrade');
-        if (await acceptHookFailure(step.node, state.log, (installed) => isApplied(step.set, installed), context)) {
+        await saveAptJobLog(step.node, unit, context, 'upgrade');
+        if (await tolerateAptHookFailure(step.node, state.log, (installed) => isApplied(step.set, installed), context)) {
           if (!isOver) afterwards();
-          const found = await verdict(step, remembered, context, 'succeeded');
-          await dropJob(on, unit, 'failed');
+          const found = await verifyUpgrade(step, remembered, context, 'succeeded');
+          await removeSystemdJob(on, unit, 'failed');
           return found;
         }
-        await dropJob(on, unit, 'failed');
-        if (state.failure.kind === 'locked') return lockedOut('dpkg', step.node, state.failure.by);
-        if (state.killed && remembered.whole && context.site.config.repair_dpkg !== 'never')
+        await removeSystemdJob(on, unit, 'failed');
+        if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, state.failure.by);
+        if (state.killed && remembered.whole && context.runtime.config.repair_dpkg !== 'never')
           return {
             yes: false,
             seen: `the upgrade of ${step.node} was killed: ${state.cause}`,
-            next: afterInterruption(step.node),
+            next: formatInterruptionAdvice(step.node),
             again: true,
           };
-        const fix = findFailedHook(state.log) === undefined ? repairCommands('') : `${hookFix}; ${repairCommands('')}`;
-        throw new Pause('upgrade.failed', {
+        const fix =
+          findFailedAptHook(state.log) === undefined
+            ? formatDpkgRepairCommands('')
+            : `${aptHookFailureAdvice}; ${formatDpkgRepairCommands('')}`;
+        throw new PauseError('upgrade.failed', {
           what: `apt-get dist-upgrade failed on ${step.node}`,
           seen: state.cause,
-          next: `on ${step.node}: ${fix}; the full log is in the run's folder (${logName('upgrade', step.node)}); then: proxroll resume`,
+          next: `on ${step.node}: ${fix}; the full log is in the run's folder (${buildMachineLogFileName('upgrade', step.node)}); then: proxroll resume`,
         });
       }
       default:
         return state satisfies never;
     }
   },
-  late: ({ node }, seen, next = `make ${node} answer again, at its console if need be, then`) => ({
+  onTimeout: ({ node }, seen, next = `make ${node} answer again, at its console if need be, then`) => ({
     code: 'upgrade.deadline',
     reason: { what: `the upgrade of ${node} has not ended in time`, seen, next: `${next}: proxroll resume` },
   }),
 });
 
-interface BeforeIt {
-  readonly job: JobState;
-  readonly repair: Awaited<ReturnType<typeof repairOf>>;
-  readonly bootId: Reading<string>;
-  readonly audit: Reading<string>;
-  readonly pending: Reading<PackageSet>;
+interface PreUpgradeState {
+  readonly job: SystemdJobState;
+  readonly repair: Awaited<ReturnType<typeof checkDpkgRepair>>;
+  readonly bootId: QueryResult<string>;
+  readonly audit: QueryResult<string>;
+  readonly pending: QueryResult<PackageSet>;
 }
 
-const justBefore = new JustAsked<BeforeIt>();
+const preUpgradeStateCache = new SingleUseStepCache<PreUpgradeState>();
 
-async function nowOn({ node, set }: Upgrading, context: Context): Promise<BeforeIt> {
-  const on = at(context, node);
+async function readPreUpgradeState({ node, set }: UpgradeTarget, context: RunContext): Promise<PreUpgradeState> {
+  const on = getHostShell(context, node);
   const [job, repair, told, pending] = await Promise.all([
-    jobState(on, upgradeUnit(context.state().run)),
-    repairOf(node, context),
-    askNamed(on, { bootId: bootIdQuery, audit: auditQuery }),
-    pendingNow(set, on),
+    readSystemdJobState(on, upgradeUnitName(context.state().run)),
+    checkDpkgRepair(node, context),
+    runQueries(on, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
+    readPendingPackages(set, on),
   ]);
   return { job, repair, ...told, pending };
 }
 
-async function pendingNow({ chosen }: PackageSet, on: At): Promise<Reading<PackageSet>> {
-  if (chosen === undefined) return (await askPackages(on)).pending;
-  return (await askNamed(on, { pending: chosenSimulationQuery(chosen) })).pending;
+async function readPendingPackages({ chosen }: PackageSet, on: HostShell): Promise<QueryResult<PackageSet>> {
+  if (chosen === undefined) return (await readPackageState(on)).pending;
+  return (await runQueries(on, { pending: partialUpgradeSimulationQuery(chosen) })).pending;
 }
 
 /** Some packages take minutes, such as a kernel with its modules. */
-const longMs = 10 * 60_000;
+const slowScriptThresholdMs = 10 * 60_000;
 
 /** @returns the script that dpkg has been waiting for all this time; it is never killed */
-async function longAtWork({ id, node }: Upgrading, context: Context): Promise<string | undefined> {
-  if (underWayMs({ id }, context) < longMs) return undefined;
-  const { scripts } = await askNamed(at(context, node), { scripts: packageScriptsQuery });
-  const [longest] = valueOr(scripts, []);
-  return longest === undefined ? undefined : `${longest.name} has been running on ${node} for ${durationText(longest.forMs)}`;
+async function describeSlowPackageScript({ id, node }: UpgradeTarget, context: RunContext): Promise<string | undefined> {
+  if (getStepElapsedMs({ id }, context) < slowScriptThresholdMs) return undefined;
+  const { scripts } = await runQueries(getHostShell(context, node), { scripts: runningPackageScriptsQuery });
+  const [longest] = valueOrDefault(scripts, []);
+  return longest === undefined ? undefined : `${longest.name} has been running on ${node} for ${formatDuration(longest.forMs)}`;
 }
 
-function afterInterruption(node: string): string {
-  return `find out why, and on ${node}: ${repairCommands('')}; then`;
+function formatInterruptionAdvice(node: string): string {
+  return `find out why, and on ${node}: ${formatDpkgRepairCommands('')}; then`;
 }
 
 /** Done if no package is unfinished and all have the planned versions or newer ones. */
-async function verdict(
-  step: Upgrading,
+async function verifyUpgrade(
+  step: UpgradeTarget,
   remembered: BeforeUpgrade,
-  context: Context,
+  context: RunContext,
   unit: 'absent' | 'repaired' | 'succeeded',
-): Promise<Satisfaction> {
+): Promise<StepProbeResult> {
   const { node, set } = step;
-  const { audit, installed, kept } = await askNamed(at(context, node), {
-    audit: auditQuery,
-    installed: installedQuery,
+  const { audit, installed, kept } = await runQueries(getHostShell(context, node), {
+    audit: dpkgAuditQuery,
+    installed: installedPackagesQuery,
     kept: keptConffilesQuery,
   });
   if (!audit.known) return { yes: false, seen: audit.why };
   if (!installed.known) return { yes: false, seen: installed.why };
-  if (auditedMeanwhile(audit.value)) return lockedMeanwhile('dpkg', node, `somebody who is at ${auditedPackages(audit.value).join(', ')}`);
-  const missing = set.changes.filter((change) => isOutstanding(change, installed.value));
+  if (wasDpkgBusyDuringAudit(audit.value))
+    return waitingForPackageLock('dpkg', node, `somebody who is at ${listAuditedPackages(audit.value).join(', ')}`);
+  const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));
   if (audit.value === '' && missing.length === 0) {
-    await tellKept(node, remembered, kept, context);
-    return { yes: true, detail: counted(set.changes.length, 'package') };
+    await warnAboutKeptConffiles(node, remembered, kept, context);
+    return { yes: true, detail: pluralize(set.changes.length, 'package') };
   }
-  const seen = audit.value === '' ? missingText(missing, installed.value) : auditInWords(audit.value);
+  const seen = audit.value === '' ? formatMissingPackages(missing, installed.value) : formatDpkgAudit(audit.value);
   if (unit !== 'succeeded' && audit.value === '')
-    demandSameBoot(
+    assertNotRebooted(
       node,
       remembered.bootId,
-      await ask(at(context, node), bootIdQuery),
-      `${missing.length} of ${counted(set.changes.length, 'package')} not installed`,
+      await runQuery(getHostShell(context, node), bootIdQuery),
+      `${missing.length} of ${pluralize(set.changes.length, 'package')} not installed`,
     );
-  if (unit !== 'succeeded' && audit.value !== '' && mayRepair(step, remembered, audit.value, context.site.config.repair_dpkg)) {
-    const half = packagesHalfDone(audit.value).join(', ') || 'its triggers';
+  if (unit !== 'succeeded' && audit.value !== '' && mayRepairDpkg(step, remembered, audit.value, context.runtime.config.repair_dpkg)) {
+    const half = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
     return {
       yes: false,
       seen: `dpkg on ${node} was interrupted at ${half}${unit === 'repaired' ? ', which is left to apt' : ''}`,
-      next: afterInterruption(node),
+      next: formatInterruptionAdvice(node),
       again: true,
     };
   }
   // If nothing of the set is installed, the upgrade never began, and unfinished packages are reported by `run`.
   if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, seen, again: true };
-  const held = await heldOf(missing, node, context);
-  throw new Pause('upgrade.incomplete', {
+  const held = await listHeldPackages(missing, node, context);
+  throw new PauseError('upgrade.incomplete', {
     what: unit !== 'succeeded' ? `the upgrade of ${node} was cut short` : `the upgrade of ${node} ended, but not with what was planned`,
     seen,
-    next: `on ${node}: ${held.length === 0 ? `${repairCommands(audit.value)}; apt-get dist-upgrade` : `${held.join(', ')} is on hold: apt-mark unhold, or proxroll cancel and plan anew`}; then: proxroll resume`,
+    next: `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `${held.join(', ')} is on hold: apt-mark unhold, or proxroll cancel and plan anew`}; then: proxroll resume`,
   });
 }
 
 function isApplied({ changes, removals }: PackageSet, installed: InstalledVersions): boolean {
-  return !changes.some((change) => isOutstanding(change, installed)) && removals.every((name) => installed[bareName(name)] === undefined);
+  return (
+    !changes.some((change) => isPackageChangePending(change, installed)) &&
+    removals.every((name) => installed[stripArchitecture(name)] === undefined)
+  );
 }
 
-function missingText(missing: readonly PackageChange[], installed: InstalledVersions): string {
+function formatMissingPackages(missing: readonly PackageChange[], installed: InstalledVersions): string {
   const told = missing
     .slice(0, 3)
-    .map(({ name, to }) => `${name} is ${installed[bareName(name)] ?? 'not installed'}, not ${to}`)
+    .map(({ name, to }) => `${name} is ${installed[stripArchitecture(name)] ?? 'not installed'}, not ${to}`)
     .join('; ');
   return missing.length > 3 ? `${told}; and ${missing.length - 3} more` : told;
 }
 
 /** Lists configuration files that were kept although the package has a new version. */
-async function tellKept(node: string, { keptConffiles }: BeforeUpgrade, now: Reading<readonly string[]>, context: Context): Promise<void> {
+async function warnAboutKeptConffiles(
+  node: string,
+  { keptConffiles }: BeforeUpgrade,
+  now: QueryResult<readonly string[]>,
+  context: RunContext,
+): Promise<void> {
   if (!now.known) return;
   const before = Array.isArray(keptConffiles) ? keptConffiles : now.value;
   const files = now.value.filter((file) => !before.includes(file)).map((file) => file.replace(/ [\d.]+$/, ''));
@@ -302,22 +320,22 @@ async function tellKept(node: string, { keptConffiles }: BeforeUpgrade, now: Rea
   await context.record({
     type: 'warned',
     subject: node,
-    what: `${counted(files.length, 'configuration file')} kept as it was, the new version is beside it: ${files.join(', ')}`,
+    what: `${pluralize(files.length, 'configuration file')} kept as it was, the new version is beside it: ${files.join(', ')}`,
     next: `compare them on ${node}, and remove what is not needed`,
   });
 }
 
-/** Guests that were stopped for the upgrade start with the node, some of them later. @throws Pause if it was rebooted meanwhile */
-function demandSameBoot(node: string, bootedAs: string | undefined, bootId: string, missing: string): void {
+/** Guests that were stopped for the upgrade start with the node, some of them later. @throws PauseError if it was rebooted meanwhile */
+function assertNotRebooted(node: string, bootedAs: string | undefined, bootId: string, missing: string): void {
   if (bootedAs === undefined || bootId === bootedAs) return;
-  throw new Pause('upgrade.incomplete', {
+  throw new PauseError('upgrade.incomplete', {
     what: `${node} rebooted before its upgrade was over`,
     seen: `it runs from another boot, ${missing}`,
     next: `find out why ${node} went down, then: proxroll resume; guests that started with it leave it again before the upgrade goes on`,
   });
 }
 
-async function heldOf(missing: readonly PackageChange[], node: string, context: Context): Promise<readonly string[]> {
-  const { holds } = await askNamed(at(context, node), { holds: holdsQuery });
-  return holds.known ? missing.map((change) => bareName(change.name)).filter((name) => holds.value.includes(name)) : [];
+async function listHeldPackages(missing: readonly PackageChange[], node: string, context: RunContext): Promise<readonly string[]> {
+  const { holds } = await runQueries(getHostShell(context, node), { holds: heldPackagesQuery });
+  return holds.known ? missing.map((change) => stripArchitecture(change.name)).filter((name) => holds.value.includes(name)) : [];
 }

@@ -1,122 +1,140 @@
 /** Prometheus exporters: installed, set up and checked after everything else. From then on they are patched with their machines. */
-import { applianceMarksQuery, applianceOf, systemQuery } from '../../clients/inside.ts';
-import { holdQuery } from '../../clients/host.ts';
-import { askNamed } from '../../clients/query.ts';
-import { prometheusIn } from '../../config/exporters.ts';
-import { exporterNames, exporterPackage, type ExporterName } from '../../model/exporter.ts';
-import { holdOf } from '../../model/hold.ts';
-import { settledNode, type LeftOut, type Reason } from '../../model/plan.ts';
-import type { Snapshot } from '../../model/snapshot.ts';
-import type { ExporterId, StageStep } from '../../model/step.ts';
-import { ShellFailure } from '../../ports/shell.ts';
-import { stageStep, type StageHandler } from '../../run/context.ts';
-import { orLeftOut } from '../../run/failures.ts';
-import type { Site, PlannedMachine, Stage } from '../../run/site.ts';
+import { applianceMarkerFilesQuery, detectAppliance, osReleaseQuery } from '../../clients/linux/os-facts.ts';
+import { holdFilesQuery } from '../../clients/linux/host.ts';
+import { runQueries } from '../../clients/core/query.ts';
+import { getPrometheusConfig } from '../../config/sections/exporters.ts';
+import { exporterNames, getExporterPackageName, type ExporterName } from '../../model/packages/exporter.ts';
+import { findActiveHold } from '../../model/cluster/hold.ts';
+import { nodeUpToDateReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { ExporterRef, MachineStep } from '../../model/plan/step.ts';
+import { ShellError } from '../../ports/shell.ts';
+import { createMachineStep, type MachineStepHandler } from '../../engine/run-context.ts';
+import { catchAsSkipReason } from '../../engine/steps/failures.ts';
+import type { Runtime, PlannedMachine, MachineStage } from '../../engine/runtime.ts';
 import {
-  exporterNow,
-  filesDue,
-  isInUse,
-  notAnswering,
-  placeWantedText,
-  queriesFor,
-  takenBy,
-  textfileFlag,
-  thereIn,
-  flagsWanted,
-  type ExporterNow,
-} from './look.ts';
-import { placesOf, type Place } from './named.ts';
-import { notScraped, reachedOf, targetsNow, type Targets } from './scraped.ts';
-import { install, refresh, takenLift } from './steps/install.ts';
-import { prove, scrape } from './steps/prove.ts';
-import { settings } from './steps/settings.ts';
-import { putBack, switchOff, undoFor } from './steps/undo.ts';
+  readExporterState,
+  getExporterFilesToWrite,
+  runsWithConfiguredFlags,
+  findExporterProblem,
+  formatExporterListenAddress,
+  exporterSetupQueries,
+  findExporterPortConflict,
+  textfileDirectoryFlag,
+  toExporterSetup,
+  getDesiredExporterFlags,
+  type ExporterState,
+} from './exporter-state.ts';
+import { resolveExporterHosts, type ExporterHost } from './exporter-hosts.ts';
+import { findScrapeProblem, getExporterEndpoint, readPrometheusTargets, type PrometheusTargetList } from './scrape-status.ts';
+import { installExporterHandler, refreshExporterListsHandler, formatPortConflictFix } from './steps/install.ts';
+import { verifyExporterHandler, verifyScrapeHandler } from './steps/verify.ts';
+import { configureExporterHandler } from './steps/configure.ts';
+import { restoreExporterSettingsHandler, disableExporterHandler, planExporterUndo } from './steps/undo.ts';
 
 const name = 'exporters';
-const steps = { refresh, install, settings, prove, scrape, 'put-back': putBack, 'switch-off': switchOff };
+const steps = {
+  refresh: refreshExporterListsHandler,
+  install: installExporterHandler,
+  settings: configureExporterHandler,
+  prove: verifyExporterHandler,
+  scrape: verifyScrapeHandler,
+  'put-back': restoreExporterSettingsHandler,
+  'switch-off': disableExporterHandler,
+};
 
-interface Looked {
+interface DiscoveredExporter {
   /** The turn has its own name, because the machine has one too. */
   readonly title: string;
   readonly wave: number;
-  readonly found: Reason | { readonly place: Place; readonly id: ExporterId; readonly now: ExporterNow };
+  readonly found: SkipReason | { readonly place: ExporterHost; readonly id: ExporterRef; readonly now: ExporterState };
 }
 
-function titleOf(kind: ExporterName, { title }: Pick<Place, 'title'>): string {
+function formatExporterTitle(kind: ExporterName, { title }: Pick<ExporterHost, 'title'>): string {
   return `${kind} exporter on ${title}`;
 }
 
-async function lookAll(site: Site, seen: Snapshot): Promise<readonly Looked[]> {
+async function discoverExporters(site: Runtime, seen: ClusterState): Promise<readonly DiscoveredExporter[]> {
   const looked = exporterNames.flatMap((kind, wave) =>
-    placesOf(site.config.exporters[kind]?.on ?? [], site.config, seen).map(async (place): Promise<Looked> => {
-      const title = titleOf(kind, place);
-      const found = 'why' in place ? place : await orLeftOut(title, site, () => lookAt(kind, place, site));
+    resolveExporterHosts(site.config.exporters[kind]?.on ?? [], site.config, seen).map(async (place): Promise<DiscoveredExporter> => {
+      const title = formatExporterTitle(kind, place);
+      const found = 'why' in place ? place : await catchAsSkipReason(title, site, () => discoverExporter(kind, place, site));
       return { title, wave, found };
     }),
   );
   return Promise.all(looked);
 }
 
-async function lookAt(kind: ExporterName, place: Place, { ports, config }: Site): Promise<Looked['found']> {
+async function discoverExporter(kind: ExporterName, place: ExporterHost, { ports, config }: Runtime): Promise<DiscoveredExporter['found']> {
   const on = { shell: ports.shell, host: place.host };
   try {
-    const { system, marks, hold, ...rest } = await askNamed(on, {
-      system: systemQuery,
-      marks: applianceMarksQuery,
-      hold: holdQuery(place.holdPaths),
-      ...queriesFor(kind),
+    const { system, marks, hold, ...rest } = await runQueries(on, {
+      system: osReleaseQuery,
+      marks: applianceMarkerFilesQuery,
+      hold: holdFilesQuery(place.holdPaths),
+      ...exporterSetupQueries(kind),
     });
     if (!system.known) return { why: `which system it runs is not known: ${system.why}` };
     const { family, name: called } = system.value;
     if (!family.includes('debian'))
       return { why: `it runs ${called}, and only packages of Debian are installed`, lift: 'install it by hand' };
-    const appliance = applianceOf(system.value, marks.known ? marks.value : []);
+    const appliance = detectAppliance(system.value, marks.known ? marks.value : []);
     if (appliance === 'TrueNAS') return { why: `it is ${appliance}, which has its own way of updating`, lift: 'see what it offers itself' };
     if (!hold.known) return { why: hold.why };
-    const held = holdOf(hold.value, ports.clock.now());
+    const held = findActiveHold(hold.value, ports.clock.now());
     if (held !== 'none') return { why: `held by ${held.path} on it`, lift: 'remove that file' };
-    const there = thereIn(rest);
+    const there = toExporterSetup(rest);
     if (!there.known) return { why: there.why };
-    const flags = flagsWanted(kind, place.host.own, config, there.value);
+    const flags = getDesiredExporterFlags(kind, place.host.own, config, there.value);
     if (isReason(flags)) return flags;
     const id = { kind, on: place.title, name: place.name, flags };
-    const now = await exporterNow(on, id, there.value);
-    return now.known ? (against(id, now.value) ?? { place, id, now: now.value }) : { why: now.why };
+    const now = await readExporterState(on, id, there.value);
+    return now.known ? (findBlocker(id, now.value) ?? { place, id, now: now.value }) : { why: now.why };
   } catch (error) {
-    if (error instanceof ShellFailure) return { why: `cannot connect: ${error.detail}` };
+    if (error instanceof ShellError) return { why: `cannot connect: ${error.detail}` };
     throw error;
   }
 }
 
-function isReason(found: Reason | ExporterId['flags']): found is Reason {
+function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason {
   return 'why' in found;
 }
 
 /** Reasons that need a person. */
-function against(id: ExporterId, now: ExporterNow): Reason | undefined {
+function findBlocker(id: ExporterRef, now: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
-  if (now.service.starts === 'masked') return { why: 'its service is masked', lift: `on ${on}: systemctl unmask ${exporterPackage(kind)}` };
-  const other = takenBy(id, now);
-  return other === undefined ? undefined : { why: `${placeWantedText(kind, id.flags, now)} is taken by ${other}`, lift: takenLift(kind) };
+  if (now.service.starts === 'masked')
+    return { why: 'its service is masked', lift: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
+  const other = findExporterPortConflict(id, now);
+  return other === undefined
+    ? undefined
+    : { why: `${formatExporterListenAddress(kind, id.flags, now)} is taken by ${other}`, lift: formatPortConflictFix(kind) };
 }
 
 /** @returns what will be done; empty if nothing is to do */
-function gets(id: ExporterId, now: ExporterNow): readonly string[] {
+function listPlannedChanges(id: ExporterRef, now: ExporterState): readonly string[] {
   const { kind, flags } = id;
-  const where = `on ${placeWantedText(kind, flags, now)}`;
-  if (now.package.is !== 'whole') return [`${exporterPackage(kind)}, ${where}`];
-  const due = Object.keys(filesDue(id, now)).length > 0 || !isInUse(now.defaults ?? '', now.commandLine) || now.service.starts !== 'yes';
-  const folder = flags[textfileFlag];
-  const missing = notAnswering(id, now);
+  const where = `on ${formatExporterListenAddress(kind, flags, now)}`;
+  if (now.package.is !== 'whole') return [`${getExporterPackageName(kind)}, ${where}`];
+  const due =
+    Object.keys(getExporterFilesToWrite(id, now)).length > 0 ||
+    !runsWithConfiguredFlags(now.defaults ?? '', now.commandLine) ||
+    now.service.starts !== 'yes';
+  const folder = flags[textfileDirectoryFlag];
+  const missing = findExporterProblem(id, now);
   if (due) return [`settings: ${where}${folder === undefined ? '' : `, with the metrics in ${folder}`}`];
   return missing === undefined ? [] : [`start, because ${missing}`];
 }
 
-function trackOf({ title, wave }: Looked, { place, id, now }: Exclude<Looked['found'], Reason>, asksPrometheus: boolean): PlannedMachine {
-  const step = (word: keyof typeof steps, why: string): StageStep => {
-    const handler: StageHandler = steps[word];
+function planExporter(
+  { title, wave }: DiscoveredExporter,
+  { place, id, now }: Exclude<DiscoveredExporter['found'], SkipReason>,
+  asksPrometheus: boolean,
+): PlannedMachine {
+  const step = (word: keyof typeof steps, why: string): MachineStep => {
+    const handler: MachineStepHandler = steps[word];
     const { guest } = place;
-    return { ...stageStep(name, title, word, handler, why), exporter: id, ...(guest === undefined ? {} : { guest }) };
+    return { ...createMachineStep(name, title, word, handler, why), exporter: id, ...(guest === undefined ? {} : { guest }) };
   };
   const isNew = now.package.is !== 'whole';
   return {
@@ -126,56 +144,64 @@ function trackOf({ title, wave }: Looked, { place, id, now }: Exclude<Looked['fo
     wave,
     steps: [
       ...(isNew ? [step('refresh', 'to see which packages there are'), step('install', 'it is not there yet')] : []),
-      step('settings', `it must listen on ${placeWantedText(id.kind, id.flags, now)}`),
+      step('settings', `it must listen on ${formatExporterListenAddress(id.kind, id.flags, now)}`),
       step('prove', 'checking that the exporter answers'),
       ...(asksPrometheus ? [step('scrape', 'checking that Prometheus gets its metrics')] : []),
     ],
-    gets: gets(id, now),
+    gets: listPlannedChanges(id, now),
   };
 }
 
 /** @returns whether Prometheus gets its metrics */
-function settled({ id, now }: Exclude<Looked['found'], Reason>, targets: Targets | Reason | undefined, seen: Snapshot): Reason {
-  if (targets === undefined) return { why: settledNode };
+function explainUnchanged(
+  { id, now }: Exclude<DiscoveredExporter['found'], SkipReason>,
+  targets: PrometheusTargetList | SkipReason | undefined,
+  seen: ClusterState,
+): SkipReason {
+  if (targets === undefined) return { why: nodeUpToDateReason };
   if ('why' in targets) return targets;
-  return notScraped(reachedOf(id, now, targets.server, seen.ownNode), targets.all) ?? { why: settledNode };
+  return findScrapeProblem(getExporterEndpoint(id, now, targets.server, seen.ownNode), targets.all) ?? { why: nodeUpToDateReason };
 }
 
-export const exporters: Stage = {
+export const exportersStage: MachineStage = {
   name,
   steps,
   plan: async (site, seen) => {
     if (Object.keys(site.config.exporters).length === 0) return { machines: [], left: [] };
-    const asksPrometheus = prometheusIn(site.config) !== undefined;
-    const [looked, targets] = await Promise.all([lookAll(site, seen), asksPrometheus ? targetsNow(site) : undefined]);
+    const asksPrometheus = getPrometheusConfig(site.config) !== undefined;
+    const [looked, targets] = await Promise.all([discoverExporters(site, seen), asksPrometheus ? readPrometheusTargets(site) : undefined]);
     const machines: PlannedMachine[] = [];
-    const left: LeftOut[] = [];
+    const left: SkippedMachine[] = [];
     for (const one of looked) {
       const { title: subject, found } = one;
-      const track = await orLeftOut<PlannedMachine | Reason>(subject, site, () => {
+      const track = await catchAsSkipReason<PlannedMachine | SkipReason>(subject, site, () => {
         if ('why' in found) return found;
-        return gets(found.id, found.now).length > 0 ? trackOf(one, found, asksPrometheus) : settled(found, targets, seen);
+        return listPlannedChanges(found.id, found.now).length > 0
+          ? planExporter(one, found, asksPrometheus)
+          : explainUnchanged(found, targets, seen);
       });
       if ('why' in track) left.push({ ...track, subject });
       else machines.push(track);
     }
     return { machines, left };
   },
-  named: (config, seen) =>
+  listConfiguredMachines: (config, seen) =>
     seen.guests.known
-      ? exporterNames.flatMap((kind) => placesOf(config.exporters[kind]?.on ?? [], config, seen).map((place) => titleOf(kind, place)))
+      ? exporterNames.flatMap((kind) =>
+          resolveExporterHosts(config.exporters[kind]?.on ?? [], config, seen).map((place) => formatExporterTitle(kind, place)),
+        )
       : undefined,
-  condition: async (site, seen) =>
-    (await lookAll(site, seen)).flatMap(({ title: machine, found }) => {
+  readPatchStatus: async (site, seen) =>
+    (await discoverExporters(site, seen)).flatMap(({ title: machine, found }) => {
       if ('why' in found) return [];
       const packages = found.now.package.is === 'whole' ? 0 : 1;
       return [{ machine, stage: name, packages, security: 0, restartDue: false }];
     }),
   // A machine that has failed gets no exporter.
-  against: ({ steps: [first] }, context) => {
+  findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
     const isLost = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
     return isLost ? `${on ?? ''} failed; next: fix it, then: proxroll run --stage ${name}` : undefined;
   },
-  undo: (step, failure, context) => undoFor(step, failure, context, steps),
+  undo: (step, failure, context) => planExporterUndo(step, failure, context, steps),
 };

@@ -1,12 +1,12 @@
 /** Guests, patched from inside and restarted by their nodes. */
-import type { Stage } from '../../run/site.ts';
-import { stageInside } from '../inside/looked-into.ts';
-import { commonSteps } from '../inside/steps/index.ts';
-import { namedGuests } from './named.ts';
+import type { MachineStage } from '../../engine/runtime.ts';
+import { createOsPatchingStage } from '../os-patching/create-stage.ts';
+import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';
+import { selectGuestsToPatch } from './select-guests.ts';
 
-export const guests: Stage = {
-  ...stageInside('guests', commonSteps(), namedGuests, ({ guest }) => ({
+export const guestsStage: MachineStage = {
+  ...createOsPatchingStage('guests', createOsPatchingHandlers(), selectGuestsToPatch, ({ guest }) => ({
     wave: guest?.config.known === true ? guest.config.value.startOrder : undefined,
   })),
-  linesFrom: 'proxroll guests',
+  configHintCommand: 'proxroll guests',
 };

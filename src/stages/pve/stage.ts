@@ -1,32 +1,32 @@
 /** What a run needs to know of Proxmox VE's nodes. */
-import { updateArgv } from '../../clients/apt.ts';
-import { Hosts } from '../../run/context.ts';
-import type { NodeStage } from '../../run/site.ts';
-import { check } from './checks/preflight.ts';
-import { discover } from './look/discover.ts';
-import { votesNow } from './look/site-now.ts';
-import { makePlan } from './plan/plan.ts';
-import { pveHandlers } from './steps/index.ts';
-import { carryOut, ready } from './turn/every-turn.ts';
-import { guestsAfter } from './turn/guests-after.ts';
-import { stepsBack, stepsBackAtPause } from './turn/steps-back.ts';
-import { refreshSteps } from './turn/waves.ts';
+import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
+import { HostRegistry } from '../../engine/run-context.ts';
+import type { NodeStage } from '../../engine/runtime.ts';
+import { runPreflightChecks } from './checks/preflight.ts';
+import { discoverCluster } from './discovery/discover.ts';
+import { readQuorumVotes } from './discovery/refresh.ts';
+import { buildClusterPlan } from './plan/plan.ts';
+import { pveStepHandlers } from './steps/index.ts';
+import { executeNodeRollout, prepareNodeRollout } from './rollout/all-nodes.ts';
+import { verifyGuestsAfterRun } from './rollout/final-guest-check.ts';
+import { planRevertSteps, planRevertStepsAtPause } from './rollout/revert-steps.ts';
+import { planAptRefreshSteps } from './rollout/waves.ts';
 
-export const pve: NodeStage = {
+export const pveStage: NodeStage = {
   name: 'pve',
-  steps: pveHandlers,
-  look: discover,
-  check: (seen, config, wanted) => check(seen, config, { when: 'start', ...wanted }),
-  lists: (seen, config, only) => {
-    const hosts = new Hosts(seen.ownNode);
-    hosts.learn(seen);
-    return refreshSteps(seen, config, only).map(({ node }) => ({ on: hosts.get(node), refresh: updateArgv() }));
+  steps: pveStepHandlers,
+  discover: discoverCluster,
+  check: (seen, config, wanted) => runPreflightChecks(seen, config, { when: 'start', ...wanted }),
+  listRefreshes: (seen, config, only) => {
+    const hosts = new HostRegistry(seen.ownNode);
+    hosts.updateNodes(seen);
+    return planAptRefreshSteps(seen, config, only).map(({ node }) => ({ on: hosts.get(node), refresh: aptUpdateArgv() }));
   },
-  ready,
-  plan: makePlan,
-  carryOut,
-  guestsAfter,
-  votes: votesNow,
-  stepsBack,
-  stepsBackAtPause,
+  prepare: prepareNodeRollout,
+  plan: buildClusterPlan,
+  execute: executeNodeRollout,
+  readFinalGuestState: verifyGuestsAfterRun,
+  readVotes: readQuorumVotes,
+  planRevertSteps: planRevertSteps,
+  planRevertStepsAtPause: planRevertStepsAtPause,
 };

@@ -5,7 +5,7 @@ import {
   removesExactly,
   type KernelInventory,
   type RemovalSimulator,
-  type RetentionInput,
+  type KernelRetentionInput,
 } from '../../../src/stages/debian/kernel-retention.ts';
 
 const removing = (...removals: readonly string[]) => ({ changes: [], removals, keptBack: [] });
@@ -18,7 +18,7 @@ const inventory: KernelInventory = {
   installed: ['6.14.8-2-pve', '6.17.9-1-pve', '6.17.4-2-pve', '6.17.2-1-pve', '6.14.11-4-pve', '6.8.12-9-pve'],
   selected: [],
 };
-const defaults: RetentionInput = { scope: 'autoremove', kernels: inventory, kernelBefore: undefined, packagesInUse: [] };
+const defaults: KernelRetentionInput = { scope: 'autoremove', kernels: inventory, kernelBefore: undefined, packagesInUse: [] };
 const kernels = (more: Partial<KernelInventory>) => ({ kernels: { ...inventory, ...more } });
 
 /** An apt in which each key of `depends` needs its value. */
@@ -35,7 +35,12 @@ const debian = kernels({
   installed: ['6.1.0-18-cloud-amd64', '6.1.0-17-amd64', '6.1.0-1-amd64'],
 });
 
-const cases: readonly (readonly [title: string, input: Partial<RetentionInput>, removes: readonly string[], keeps: readonly string[]])[] = [
+const cases: readonly (readonly [
+  title: string,
+  input: Partial<KernelRetentionInput>,
+  removes: readonly string[],
+  keeps: readonly string[],
+])[] = [
   ['removes unused packages', {}, ['liblzo2-2', 'libfoo:i386'], []],
   [
     'keeps the running kernel and its headers',

@@ -1,8 +1,8 @@
 /** The smallest stage there can be: each lamp gets a new bulb, which is one step. */
-import type { LeftOut } from '../../../src/model/plan.ts';
-import { stageStep, type StageHandler } from '../../../src/run/context.ts';
-import { orLeftOut } from '../../../src/run/failures.ts';
-import type { PlannedMachine, Stage } from '../../../src/run/site.ts';
+import type { SkippedMachine } from '../../../src/model/plan/plan.ts';
+import { createMachineStep, type MachineStepHandler } from '../../../src/engine/run-context.ts';
+import { catchAsSkipReason } from '../../../src/engine/steps/failures.ts';
+import type { PlannedMachine, MachineStage } from '../../../src/engine/runtime.ts';
 
 /** What its machines are; a broken one never lights, and each of the others throws something that nobody expects. */
 export const bulbs = new Map<string, 'old' | 'new' | 'broken' | 'odd at a look' | 'odd in its turn' | 'odd afterwards'>();
@@ -11,32 +11,32 @@ function throwIf(lamp: string, bulb: string): void {
   if (bulbs.get(lamp) === bulb) throw new RangeError(`${lamp} gives a damaged date`);
 }
 
-const replace: StageHandler = {
-  about: { mayTake: ['maintenance'], attempts: 'other', awaited: 'the lamp to light', usuallyS: 10, work: 'installing packages' },
+const replace: MachineStepHandler = {
+  traits: { deadlineKeys: ['maintenance'], attempts: 'other', awaited: 'the lamp to light', usuallyS: 10, work: 'installing packages' },
   pollMs: 1000,
   run: ({ node }) => {
     throwIf(node, 'odd in its turn');
     if (bulbs.get(node) === 'old') bulbs.set(node, 'new');
     return Promise.resolve();
   },
-  satisfied: ({ node }) => Promise.resolve(bulbs.get(node) === 'new' ? { yes: true } : { yes: false, seen: 'it is dark' }),
-  late: ({ node }, seen) => ({ code: 'upgrade.deadline', reason: { what: `${node} does not light`, seen, next: `look at ${node}` } }),
+  probe: ({ node }) => Promise.resolve(bulbs.get(node) === 'new' ? { yes: true } : { yes: false, seen: 'it is dark' }),
+  onTimeout: ({ node }, seen) => ({ code: 'upgrade.deadline', reason: { what: `${node} does not light`, seen, next: `look at ${node}` } }),
 };
 
-export const lamps: Stage = {
+export const lamps: MachineStage = {
   name: 'lamps',
   steps: { replace },
   plan: async (site) => {
     const due = [...bulbs].filter(([, bulb]) => bulb !== 'new').map(([lamp]) => lamp);
     const machines: PlannedMachine[] = [];
-    const left: LeftOut[] = [];
+    const left: SkippedMachine[] = [];
     for (const lamp of due) {
-      const track = await orLeftOut(lamp, site, () => {
+      const track = await catchAsSkipReason(lamp, site, () => {
         throwIf(lamp, 'odd at a look');
         return {
           stage: 'lamps',
           node: lamp,
-          steps: [stageStep('lamps', lamp, 'replace', replace, 'its bulb is old')],
+          steps: [createMachineStep('lamps', lamp, 'replace', replace, 'its bulb is old')],
           gets: ['a new bulb'],
         };
       });
@@ -45,7 +45,7 @@ export const lamps: Stage = {
     }
     return { machines, left };
   },
-  named: () => [...bulbs.keys()],
+  listConfiguredMachines: () => [...bulbs.keys()],
   undo: ({ node }) => {
     throwIf(node, 'odd afterwards');
     return undefined;

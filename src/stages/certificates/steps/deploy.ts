@@ -1,17 +1,17 @@
 /** Installs the new key and certificate, and keeps the old ones until clients get the new certificate. Else it restores the old ones. */
-import { ask } from '../../../clients/query.ts';
-import type { StageStep } from '../../../model/step.ts';
-import { besideStep, type Context } from '../../../run/context.ts';
-import { Unseen } from '../../../run/errors-that-pass.ts';
-import { rememberedBy } from '../../../run/state.ts';
-import { certificatesOf } from '../certificate.ts';
-import { ownOf, shownAt, wronglyShown } from '../standing.ts';
-import { onCertificate } from './on-certificate.ts';
-import { certificateQuery, dropOthers, othersLeftQuery } from '../tools/key-files.ts';
-import { inThisProcess } from '../../../run/this-process.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getSiblingStepId, type RunContext } from '../../../engine/run-context.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { parseCertificateChain } from '../x509.ts';
+import { getInstalledCertificate, fetchServedCertificates, listServedCertificateMismatches } from '../served-certificates.ts';
+import { defineCertificateStep } from './define-step.ts';
+import { certificateFileQuery, deleteUnusedKeyFiles, unusedKeyFilesQuery } from '../clients/key-files.ts';
+import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /** `shown`: for each of `names`, the fingerprint of the certificate that clients got before; empty for none. */
-export type Deployed = {
+export type CertificateDeployment = {
   readonly fingerprint: string;
   readonly before: string;
   readonly names: readonly string[];
@@ -19,52 +19,55 @@ export type Deployed = {
 };
 
 /** @returns nothing if the turn has not come that far */
-export function deployedBefore(step: StageStep, context: Context): Deployed | undefined {
-  return rememberedBy(context.state(), besideStep(step, 'deploy')) as Deployed | undefined;
+export function getCertificateDeployment(step: MachineStep, context: RunContext): CertificateDeployment | undefined {
+  return getStepMemo(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeployment | undefined;
 }
 
-export const deploy = onCertificate<Deployed>(
-  { mayTake: ['maintenance'], awaited: 'its server to have the new certificate', usuallyS: 5 },
+export const deployCertificateHandler = defineCertificateStep<CertificateDeployment>(
+  { deadlineKeys: ['maintenance'], awaited: 'its server to have the new certificate', usuallyS: 5 },
   'was not replaced',
   {
-    remember: async ({ context, place }) => {
-      const [next] = certificatesOf(await ask(place.on, certificateQuery(place.files, 'next'))) ?? [];
-      if (next === undefined) throw new Unseen('the new certificate cannot be read');
-      const shown = await shownAt(place, context.site.ports.net);
+    remember: async ({ context, target: place }) => {
+      const [next] = parseCertificateChain(await runQuery(place.on, certificateFileQuery(place.files, 'next'))) ?? [];
+      if (next === undefined) throw new UnreadableStateError('the new certificate cannot be read');
+      const shown = await fetchServedCertificates(place, context.runtime.ports.net);
       return {
         fingerprint: next.fingerprint,
-        before: ownOf(place)?.fingerprint ?? '',
+        before: getInstalledCertificate(place)?.fingerprint ?? '',
         names: shown.map(({ name }) => name),
         shown: shown.map((one) => ('certificate' in one ? one.certificate.fingerprint : '')),
       };
     },
-    run: async ({ place }, { fingerprint }) => {
-      if (ownOf(place)?.fingerprint !== fingerprint) {
+    run: async ({ target: place }, { fingerprint }) => {
+      if (getInstalledCertificate(place)?.fingerprint !== fingerprint) {
         // If the server cannot reload its present configuration, nothing is changed. Before the first certificate, that may name missing files.
-        if (ownOf(place) !== undefined) await place.reload();
-        await place.use();
+        if (getInstalledCertificate(place) !== undefined) await place.reload();
+        await place.installNext();
       }
       await place.reload();
     },
-    satisfied: ({ place }, { fingerprint }) =>
+    satisfied: ({ target: place }, { fingerprint }) =>
       Promise.resolve(
-        ownOf(place)?.fingerprint === fingerprint ? { yes: true } : { yes: false, seen: 'it has the one before', again: true },
+        getInstalledCertificate(place)?.fingerprint === fingerprint
+          ? { yes: true }
+          : { yes: false, seen: 'it has the one before', again: true },
       ),
   },
 );
 
-export const back = onCertificate(
-  { mayTake: ['maintenance'], awaited: 'the certificate before to be shown again', usuallyS: 5, putsRight: true },
+export const restoreCertificateHandler = defineCertificateStep(
+  { deadlineKeys: ['maintenance'], awaited: 'the certificate before to be shown again', usuallyS: 5, restoresNode: true },
   'is not as it was before',
   {
-    run: async ({ context, place, step }) => {
-      if (ownOf(place)?.fingerprint !== deployedBefore(step, context)?.before) await place.useBefore();
+    run: async ({ context, target: place, step }) => {
+      if (getInstalledCertificate(place)?.fingerprint !== getCertificateDeployment(step, context)?.before) await place.restorePrevious();
       await place.reload();
     },
-    satisfied: async ({ context, place, step }) => {
-      const { before = '', names = [], shown = [] } = deployedBefore(step, context) ?? {};
-      if (ownOf(place)?.fingerprint !== before) return { yes: false, seen: 'its server still has the new one', again: true };
-      const now = await shownAt(place, context.site.ports.net);
+    satisfied: async ({ context, target: place, step }) => {
+      const { before = '', names = [], shown = [] } = getCertificateDeployment(step, context) ?? {};
+      if (getInstalledCertificate(place)?.fingerprint !== before)
+        return { yes: false, seen: 'its server still has the new one', again: true };
+      const now = await fetchServedCertificates(place, context.runtime.ports.net);
       const worse = names.filter((name, at) => {
         const one = now.find((other) => other.name === name);
         const fingerprint = one !== undefined && 'certificate' in one ? one.certificate.fingerprint : '';
@@ -75,42 +78,45 @@ export const back = onCertificate(
   },
 );
 
-export const tidy = onCertificate(
-  { mayTake: ['maintenance'], awaited: 'keys that are not in use to be gone', usuallyS: 1, putsRight: true },
+export const deleteUnusedKeysHandler = defineCertificateStep(
+  { deadlineKeys: ['maintenance'], awaited: 'keys that are not in use to be gone', usuallyS: 1, restoresNode: true },
   'has left a key behind',
   {
-    run: ({ place: { on, files } }) => dropOthers(on, files),
-    satisfied: async ({ place: { on, files } }) => {
-      const left = await ask(on, othersLeftQuery(files));
+    run: ({ target: { on, files } }) => deleteUnusedKeyFiles(on, files),
+    satisfied: async ({ target: { on, files } }) => {
+      const left = await runQuery(on, unusedKeyFilesQuery(files));
       return left.length === 0 ? { yes: true } : { yes: false, seen: `${left.join(', ')} still there`, again: true };
     },
   },
 );
 
 /** When each server was last reloaded, by the id of its step. */
-const toldMs = inThisProcess(() => new Map<string, number>());
+const lastReloadMs = createPerRunState(() => new Map<string, number>());
 /** After a reload, old processes of a server may answer for some seconds. */
 const handoverMs = 15_000;
 
 /** Checks which certificate clients get under each name, and reloads the server again if it is the old one. */
-export type Proven = { readonly fingerprint: string; readonly first: boolean };
+export type CertificateToVerify = { readonly fingerprint: string; readonly first: boolean };
 
-export const prove = onCertificate<Proven>(
-  { mayTake: ['maintenance'], awaited: 'every name to show it', usuallyS: 5, putsRight: true },
+export const verifyCertificateHandler = defineCertificateStep<CertificateToVerify>(
+  { deadlineKeys: ['maintenance'], awaited: 'every name to show it', usuallyS: 5, restoresNode: true },
   'is not shown to clients',
   {
-    remember: ({ context, place, step }) =>
-      Promise.resolve({ fingerprint: ownOf(place)?.fingerprint ?? '', first: deployedBefore(step, context)?.before === '' }),
-    run: async ({ context, place, step }, { fingerprint }) => {
-      const { net, clock } = context.site.ports;
-      if (wronglyShown(await shownAt(place, net), fingerprint).length > 0) await place.reload();
-      toldMs(context).set(step.id, clock.elapsed());
+    remember: ({ context, target: place, step }) =>
+      Promise.resolve({
+        fingerprint: getInstalledCertificate(place)?.fingerprint ?? '',
+        first: getCertificateDeployment(step, context)?.before === '',
+      }),
+    run: async ({ context, target: place, step }, { fingerprint }) => {
+      const { net, clock } = context.runtime.ports;
+      if (listServedCertificateMismatches(await fetchServedCertificates(place, net), fingerprint).length > 0) await place.reload();
+      lastReloadMs(context).set(step.id, clock.elapsed());
     },
-    satisfied: async ({ context, place, step }, { fingerprint, first }) => {
-      const { net, clock } = context.site.ports;
-      const wrong = wronglyShown(await shownAt(place, net), fingerprint);
+    satisfied: async ({ context, target: place, step }, { fingerprint, first }) => {
+      const { net, clock } = context.runtime.ports;
+      const wrong = listServedCertificateMismatches(await fetchServedCertificates(place, net), fingerprint);
       if (place.names.length > 0 && wrong.length === 0) return { yes: true, detail: place.names.join(', ') };
-      const waitedMs = clock.elapsed() - (toldMs(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
+      const waitedMs = clock.elapsed() - (lastReloadMs(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
       if (waitedMs < handoverMs && place.names.length > 0) return { yes: false, seen: wrong.join('; ') };
       // A first certificate may not be configured in the server yet.
       if (place.names.length > 0 && !(first && wrong.length === place.names.length))
@@ -120,7 +126,9 @@ export const prove = onCertificate<Proven>(
         subject: step.node,
         what: 'it is there, and no server shows it yet',
         next:
-          place.wantsRoot === true ? 'choose it for its hosts in Nginx Proxy Manager' : `have your server use ${place.files.certificate}`,
+          place.needsCaCertificate === true
+            ? 'choose it for its hosts in Nginx Proxy Manager'
+            : `have your server use ${place.files.certificate}`,
       });
       return { yes: true, detail: 'not in use yet' };
     },

@@ -1,84 +1,103 @@
 /** Installs the package of an exporter without recommended packages, as a unit that runs on without us. */
-import { installArgv, updateArgv } from '../../../clients/apt.ts';
-import { auditedMeanwhile, auditInWords, auditQuery, repairCommands, packagesHalfDone, packagesInMess } from '../../../clients/dpkg.ts';
-import { packageQuery } from '../tools/exporters.ts';
-import { holdQuery } from '../../../clients/host.ts';
-import { ask, askNamed } from '../../../clients/query.ts';
-import { exporterUnit, refreshUnit } from '../../../clients/unit-names.ts';
-import { exporterPackage } from '../../../model/exporter.ts';
-import { Pause } from '../../../model/pause.ts';
-import { kindsOfStep } from '../../../model/step-kinds.ts';
-import type { StageStep } from '../../../model/step.ts';
-import { tooLate, type Context, type StageHandler } from '../../../run/context.ts';
-import { demandNotHeld } from '../../debian/held.ts';
-import { refreshThen } from '../../debian/lists-and-downloads.ts';
-import { forgetRepair, repairOf, startRepair } from '../../debian/repair.ts';
-import { dropJob, jobState, lockedMeanwhile, lockedOut, startJob, stillAtWork } from '../../debian/unit-job.ts';
-import { takenBy } from '../look.ts';
-import { lookedAt, thereNow, type There } from './there.ts';
+import { aptInstallArgv, aptUpdateArgv } from '../../../clients/apt/apt-get.ts';
+import {
+  wasDpkgBusyDuringAudit,
+  formatDpkgAudit,
+  dpkgAuditQuery,
+  formatDpkgRepairCommands,
+  listHalfInstalledPackages,
+  listPackagesNeedingReinstall,
+} from '../../../clients/apt/dpkg.ts';
+import { exporterPackageQuery } from '../clients/exporter-service.ts';
+import { holdFilesQuery } from '../../../clients/linux/host.ts';
+import { runQuery, runQueries } from '../../../clients/core/query.ts';
+import { exporterUnitName, refreshUnitName } from '../../../clients/linux/unit-names.ts';
+import { getExporterPackageName } from '../../../model/packages/exporter.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { pauseOnTimeout, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
+import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
+import { removeDpkgRepairUnit, checkDpkgRepair, startDpkgRepair } from '../../debian/dpkg-repair.ts';
+import {
+  removeSystemdJob,
+  readSystemdJobState,
+  waitingForPackageLock,
+  retryAfterPackageLock,
+  startSystemdJob,
+  jobStillRunningResult,
+} from '../../debian/systemd-job.ts';
+import { findExporterPortConflict } from '../exporter-state.ts';
+import { observeExporter, locateExporter, type LocatedExporter } from './locate.ts';
 
-const refreshMachine = refreshThen();
+const refreshListsHandler = createAptRefreshHandler();
 
-export const refresh: StageHandler = {
-  about: kindsOfStep.refresh,
-  run: async (step, _remembered, context) => startJob((await thereNow(step, context)).on, refreshUnit(context.state().run), updateArgv()),
-  satisfied: async (step, remembered, context) => {
-    const { id } = await thereNow(step, context);
-    return refreshMachine.satisfied({ node: id.on }, remembered, context);
+export const refreshExporterListsHandler: MachineStepHandler = {
+  traits: traitsByStepKind.refresh,
+  run: async (step, _remembered, context) =>
+    startSystemdJob((await locateExporter(step, context)).on, refreshUnitName(context.state().run), aptUpdateArgv()),
+  probe: async (step, remembered, context) => {
+    const { id } = await locateExporter(step, context);
+    return refreshListsHandler.probe({ node: id.on }, remembered, context);
   },
-  late: (step, seen, next) => refreshMachine.late({ node: step.exporter?.on ?? step.node }, seen, next),
+  onTimeout: (step, seen, next) => refreshListsHandler.onTimeout({ node: step.exporter?.on ?? step.node }, seen, next),
 };
 
-export const install: StageHandler = {
-  about: { ...kindsOfStep.upgrade, awaited: 'apt-get install to end', usuallyS: 20 },
+export const installExporterHandler: MachineStepHandler = {
+  traits: { ...traitsByStepKind.upgrade, awaited: 'apt-get install to end', usuallyS: 20 },
   remember: async (step, context) => {
-    const { on, id } = await demandFree(step, context);
-    const { audit, hold } = await askNamed(on, { audit: auditQuery, hold: holdQuery(context.site.config.hold_paths) });
-    demandNotHeld(id.on, hold, context);
+    const { on, id } = await assertExporterPortFree(step, context);
+    const { audit, hold } = await runQueries(on, { audit: dpkgAuditQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) });
+    assertMachineNotOnHold(id.on, hold, context);
     return { whole: audit.known && audit.value === '' };
   },
   run: async (step, { whole }, context) => {
-    const { on, id } = await thereNow(step, context);
-    const unit = exporterUnit(id.kind, context.state().run);
-    if ((await jobState(on, unit)).kind === 'working') return;
-    const repair = await repairOf(id.on, context);
+    const { on, id } = await locateExporter(step, context);
+    const unit = exporterUnitName(id.kind, context.state().run);
+    if ((await readSystemdJobState(on, unit)).kind === 'working') return;
+    const repair = await checkDpkgRepair(id.on, context);
     if (typeof repair === 'object') return;
-    const audit = await ask(on, auditQuery);
-    if (auditedMeanwhile(audit)) return;
+    const audit = await runQuery(on, dpkgAuditQuery);
+    if (wasDpkgBusyDuringAudit(audit)) return;
     if (audit !== '' && repair === 'none') {
-      if (!mayRepair(audit, id, whole === true, context)) throw notWhole(id, audit);
-      return startRepair(id.on, context);
+      if (!mayRepair(audit, id, whole === true, context)) throw createUnfinishedPackagesPause(id, audit);
+      return startDpkgRepair(id.on, context);
     }
-    await startJob(on, unit, installArgv(exporterPackage(id.kind), packagesInMess(audit).includes(exporterPackage(id.kind))));
-    if (repair === 'over') await forgetRepair(id.on, context);
+    await startSystemdJob(
+      on,
+      unit,
+      aptInstallArgv(getExporterPackageName(id.kind), listPackagesNeedingReinstall(audit).includes(getExporterPackageName(id.kind))),
+    );
+    if (repair === 'over') await removeDpkgRepairUnit(id.on, context);
   },
-  satisfied: async (step, _remembered, context) => {
-    const { on, id } = await thereNow(step, context);
-    const unit = exporterUnit(id.kind, context.state().run);
-    const state = await jobState(on, unit);
-    if (state.kind === 'working') return stillAtWork(unit, id.on);
+  probe: async (step, _remembered, context) => {
+    const { on, id } = await locateExporter(step, context);
+    const unit = exporterUnitName(id.kind, context.state().run);
+    const state = await readSystemdJobState(on, unit);
+    if (state.kind === 'working') return jobStillRunningResult(unit, id.on);
     if (state.kind === 'absent') {
-      const repair = await repairOf(id.on, context);
+      const repair = await checkDpkgRepair(id.on, context);
       if (typeof repair === 'object') return repair;
     }
-    const found = await ask(on, packageQuery(id.kind));
-    if (state.kind === 'succeeded' || state.kind === 'failed') await dropJob(on, unit, state.kind);
+    const found = await runQuery(on, exporterPackageQuery(id.kind));
+    if (state.kind === 'succeeded' || state.kind === 'failed') await removeSystemdJob(on, unit, state.kind);
     if (found.is === 'whole') return { yes: true, ...(found.version === undefined ? {} : { detail: found.version }) };
     if (state.kind !== 'failed') {
-      const audit = await ask(on, auditQuery);
-      if (auditedMeanwhile(audit)) return lockedMeanwhile('dpkg', id.on, 'somebody else');
+      const audit = await runQuery(on, dpkgAuditQuery);
+      if (wasDpkgBusyDuringAudit(audit)) return waitingForPackageLock('dpkg', id.on, 'somebody else');
       return { yes: false, seen: found.is === 'half' ? 'its package is half installed' : 'its package is not installed', again: true };
     }
-    if (state.failure.kind === 'locked') return lockedOut('dpkg', id.on, state.failure.by);
+    if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', id.on, state.failure.by);
     if (state.killed || state.failure.kind === 'interrupted')
       return { yes: false, seen: `apt-get was cut short: ${state.cause}`, again: true };
-    throw new Pause('upgrade.failed', {
-      what: `${exporterPackage(id.kind)} could not be installed on ${id.on}`,
+    throw new PauseError('upgrade.failed', {
+      what: `${getExporterPackageName(id.kind)} could not be installed on ${id.on}`,
       seen: state.cause,
-      next: `on ${id.on}: ${repairCommands('')}; then: proxroll run --stage exporters`,
+      next: `on ${id.on}: ${formatDpkgRepairCommands('')}; then: proxroll run --stage exporters`,
     });
   },
-  late: tooLate(
+  onTimeout: pauseOnTimeout(
     'upgrade.deadline',
     (node) => `${node} was not installed in time`,
     'see what apt does there, then: proxroll run --stage exporters',
@@ -86,33 +105,37 @@ export const install: StageHandler = {
 };
 
 /** Packages that this step has left unfinished, or all if the configuration says always. */
-function mayRepair(audit: string, { kind }: There['id'], wasWhole: boolean, { site }: Context): boolean {
+function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasWhole: boolean, { runtime: site }: RunContext): boolean {
   const { repair_dpkg: policy } = site.config;
   if (policy === 'always') return true;
   // The names of its dependencies are not known here.
-  return policy === 'own' && wasWhole && packagesHalfDone(audit).every((name) => name === exporterPackage(kind) || name.startsWith('lib'));
+  return (
+    policy === 'own' &&
+    wasWhole &&
+    listHalfInstalledPackages(audit).every((name) => name === getExporterPackageName(kind) || name.startsWith('lib'))
+  );
 }
 
-function notWhole({ on }: There['id'], audit: string): Pause {
-  return new Pause('upgrade.failed', {
+function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: string): PauseError {
+  return new PauseError('upgrade.failed', {
     what: `dpkg on ${on} has unfinished packages, so nothing more is installed there`,
-    seen: auditInWords(audit),
-    next: `on ${on}: ${repairCommands(audit)}; then: proxroll run --stage exporters`,
+    seen: formatDpkgAudit(audit),
+    next: `on ${on}: ${formatDpkgRepairCommands(audit)}; then: proxroll run --stage exporters`,
   });
 }
 
-/** @throws Pause if another program uses its port */
-export async function demandFree(step: StageStep, context: Context): ReturnType<typeof lookedAt> {
-  const looked = await lookedAt(step, context);
-  const other = takenBy(looked.id, looked.now);
+/** @throws PauseError if another program uses its port */
+export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof observeExporter> {
+  const looked = await observeExporter(step, context);
+  const other = findExporterPortConflict(looked.id, looked.now);
   if (other === undefined) return looked;
-  throw new Pause('check.blocked', {
+  throw new PauseError('check.blocked', {
     what: `${step.node} would get no port`,
     seen: `${other} has it`,
-    next: takenLift(looked.id.kind),
+    next: formatPortConflictFix(looked.id.kind),
   });
 }
 
-export function takenLift(kind: There['id']['kind']): string {
+export function formatPortConflictFix(kind: LocatedExporter['id']['kind']): string {
   return `end that program, or choose another port with exporters.${kind}.listen, such as 192.0.2.0/24:9200`;
 }

@@ -1,118 +1,126 @@
 /** A server is offline for others while it is patched. That is a temporary change: it is undone whatever becomes of the turn. */
-import { mustRun } from '../../../clients/at.ts';
-import type { Loan } from '../../../model/loan.ts';
-import { Pause } from '../../../model/pause.ts';
-import { stageOfStep, type StageStep } from '../../../model/step.ts';
-import { at, besideStep, stageStep, tooLate, type Context, type StageHandler } from '../../../run/context.ts';
-import { StopAsked } from '../../../run/control.ts';
-import { beforeOrders } from '../../../run/errors-that-pass.ts';
-import { onMachine } from '../../inside/steps/on-machine.ts';
-import { serverOf } from '../usage.ts';
-import { inUseAllTheTime, useText, usersOf } from './idle.ts';
+import { runOrThrow } from '../../../clients/core/command.ts';
+import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
+import {
+  getHostShell,
+  getSiblingStepId,
+  createMachineStep,
+  pauseOnTimeout,
+  type RunContext,
+  type MachineStepHandler,
+} from '../../../engine/run-context.ts';
+import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
+import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
+import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { getServerDriver } from '../server-drivers.ts';
+import { pauseOnBusyServer, formatServerActivities, listServerActivities } from './wait-until-idle.ts';
 
-type OfflineLoan = Extract<Loan, { kind: 'closed' }>;
+type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
-function loanOf({ node }: StageStep, context: Context): OfflineLoan | undefined {
-  return context.state().loans.find((loan): loan is OfflineLoan => loan.kind === 'closed' && loan.node === node);
+function findOfflineChange({ node }: MachineStep, context: RunContext): OfflineChange | undefined {
+  return context.state().loans.find((loan): loan is OfflineChange => loan.kind === 'closed' && loan.node === node);
 }
 
-async function partsOf(step: StageStep, context: Context) {
-  return serverOf(step, context).parts(at(context, step.node), loanOf(step, context)?.doors ?? []);
+async function readServices(step: MachineStep, context: RunContext) {
+  return getServerDriver(step, context).readServices(getHostShell(context, step.node), findOfflineChange(step, context)?.doors ?? []);
 }
 
-const kind = { attempts: 'other', usuallyS: 5, work: 'settings of the cluster' } as const;
+const stepTraits = { attempts: 'other', usuallyS: 5, work: 'settings of the cluster' } as const;
 
-export const bringOnline = onMachine(
-  { ...kind, mayTake: ['maintenance'], awaited: 'it to be online again', putsRight: true },
+export const bringServerOnlineHandler = defineMachineStep(
+  { ...stepTraits, deadlineKeys: ['maintenance'], awaited: 'it to be online again', restoresNode: true },
   {
     run: async (step, _remembered, context) => {
-      const server = serverOf(step, context);
-      for (const part of (await partsOf(step, context)).offline) await mustRun(at(context, step.node), server.bringOnline(part));
+      const server = getServerDriver(step, context);
+      for (const part of (await readServices(step, context)).offline)
+        await runOrThrow(getHostShell(context, step.node), server.bringOnline(part));
     },
-    satisfied: async (step, _remembered, context) => {
-      const { offline } = await partsOf(step, context);
+    probe: async (step, _remembered, context) => {
+      const { offline } = await readServices(step, context);
       if (offline.length > 0) return { yes: false, seen: `${offline.join(', ')} is still offline`, again: true };
-      const loan = loanOf(step, context);
+      const loan = findOfflineChange(step, context);
       if (loan !== undefined) await context.record({ type: 'loan.returned', loan });
       return { yes: true };
     },
-    late: tooLate('rejoin.deadline', (node) => `${node} is still offline`, 'bring it online by hand; proxroll loans says how'),
+    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} is still offline`, 'bring it online by hand; proxroll loans says how'),
   },
 );
 
 /** The pause between two looks at who uses the server. */
 const pollMs = 5000;
 
-export const takeOffline = onMachine(
-  { ...kind, mayTake: ['drain'], awaited: 'the last clients to finish' },
+export const takeServerOfflineHandler = defineMachineStep(
+  { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the last clients to finish' },
   {
     run: async (step, _remembered, context) => {
-      const server = serverOf(step, context);
-      const { online } = await partsOf(step, context);
+      const server = getServerDriver(step, context);
+      const { online } = await readServices(step, context);
       if (online.length === 0) return;
       // The run may have been paused since the server was idle.
-      await until(step, context, () => inUse(step, context));
-      const doors = [...new Set([...(loanOf(step, context)?.doors ?? []), ...online])];
-      const back = stageStep(stageOfStep(step), step.node, 'open', bringOnline, 'undoing a temporary change');
+      await waitUntilClear(step, context, () => describeActivity(step, context));
+      const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
+      const back = createMachineStep(getStepStageName(step), step.node, 'open', bringServerOnlineHandler, 'undoing a temporary change');
       await context.record({
         type: 'loan.taken',
         loan: {
           kind: 'closed',
           node: step.node,
           doors,
-          text: server.offlineText(doors, step.node),
+          text: server.describeOffline(doors, step.node),
           byHand: doors.map((part) => server.bringOnline(part).argv.join(' ')).join('; '),
           back: { ...back, id: `put-back/${step.node}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
         },
       });
-      for (const part of online) await mustRun(at(context, step.node), server.takeOffline(part, context.state().run));
+      for (const part of online) await runOrThrow(getHostShell(context, step.node), server.takeOffline(part, context.state().run));
     },
-    satisfied: async (step, _remembered, context) => {
-      const { online } = await partsOf(step, context);
+    probe: async (step, _remembered, context) => {
+      const { online } = await readServices(step, context);
       if (online.length > 0) return { yes: false, seen: `${online.join(', ')} is still online`, again: true };
-      const seen = await inUse(step, context);
+      const seen = await describeActivity(step, context);
       return seen === undefined ? { yes: true } : { yes: false, seen };
     },
     pollMs,
-    late: inUseAllTheTime,
+    onTimeout: pauseOnBusyServer,
   },
 );
 
-async function inUse(step: StageStep, context: Context): Promise<string | undefined> {
-  const users = await usersOf(step, context);
-  return users.length === 0 ? undefined : useText(users);
+async function describeActivity(step: MachineStep, context: RunContext): Promise<string | undefined> {
+  const users = await listServerActivities(step, context);
+  return users.length === 0 ? undefined : formatServerActivities(users);
 }
 
 /** A pause brings the server online: before the step continues, new clients are waited for, and it is taken offline again. */
-export function whileOffline(inner: StageHandler): StageHandler {
+export function withServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {
     ...inner,
     run: async (step, remembered, context) => {
-      const wasOffline = context.state().steps.get(besideStep(step, 'close'))?.status === 'done';
-      if (wasOffline) await beforeOrders(offlineAgain(step, context));
+      const wasOffline = context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
+      if (wasOffline) await queryBeforeChanges(takeOfflineAgain(step, context));
       await inner.run(step, remembered, context);
     },
   };
 }
 
-async function offlineAgain(step: StageStep, context: Context): Promise<void> {
-  await takeOffline.run(step, {}, context);
-  await until(step, context, async () => {
-    const found = await takeOffline.satisfied(step, {}, context);
+async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
+  await takeServerOfflineHandler.run(step, {}, context);
+  await waitUntilClear(step, context, async () => {
+    const found = await takeServerOfflineHandler.probe(step, {}, context);
     return found.yes ? undefined : found.seen;
   });
 }
 
-/** @param missing what is still in the way @throws Pause when that takes too long, StopAsked */
-async function until(step: StageStep, context: Context, missing: () => Promise<string | undefined>): Promise<void> {
-  const { clock } = context.site.ports;
-  const untilMs = clock.elapsed() + context.site.config.deadlines.drain * 60_000;
+/** @param missing what is still in the way @throws PauseError when that takes too long, ProcessStoppedError */
+async function waitUntilClear(step: MachineStep, context: RunContext, missing: () => Promise<string | undefined>): Promise<void> {
+  const { clock } = context.runtime.ports;
+  const untilMs = clock.elapsed() + context.runtime.config.deadlines.drain * 60_000;
   for (;;) {
     const seen = await missing();
     if (seen === undefined) return;
-    if (context.stop.aborted) throw new StopAsked(step);
-    const { code, reason } = takeOffline.late(step, seen);
-    if (clock.elapsed() > untilMs) throw new Pause(code, reason);
+    if (context.stop.aborted) throw new ProcessStoppedError(step);
+    const { code, reason } = takeServerOfflineHandler.onTimeout(step, seen);
+    if (clock.elapsed() > untilMs) throw new PauseError(code, reason);
     await clock.sleep(pollMs, context.stop);
   }
 }

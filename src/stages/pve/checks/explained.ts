@@ -1,9 +1,9 @@
 /** What each check means and how to fix what it finds. */
-import type { Explained } from '../../../model/finding.ts';
-import type { CheckWord } from './preflight.ts';
+import type { Explanation } from '../../../model/run/finding.ts';
+import type { CheckName } from './preflight.ts';
 
 /** `approval` is asked for before the others, and by the timer only. */
-export const explainedChecks: Readonly<Record<CheckWord | 'approval', Explained>> = {
+export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Explanation>> = {
   approval: {
     means:
       'The timer carries out approved plans only (`timer: approved-plans`), and nobody has approved this one, or the cluster has changed since.',

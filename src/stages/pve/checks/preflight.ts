@@ -3,53 +3,53 @@
  * answers for `proxroll check`, for the start of a run and for each node's turn. All findings are gathered, none hides another.
  */
 import type { Config } from '../../../config/schema.ts';
-import type { Finding } from '../../../model/finding.ts';
-import type { Snapshot } from '../../../model/snapshot.ts';
-import { checkBackups } from './backups.ts';
-import { checkRebootDue, checkBootLoader, checkBootFacts, checkNextBoot, checkNewKernel } from './booting.ts';
-import { checkCeph } from './ceph.ts';
-import { checkConfigNames } from './config-names.ts';
-import { checkArchiveSpace, checkBootSpace, checkRootSpace } from './disk-space.ts';
-import { checkAptHolds, checkDpkg, checkUnattended } from './dpkg.ts';
-import { checkGuestMoves } from './guest-moves.ts';
-import { checkGuestPolicy } from './guest-policy.ts';
-import { checkGuestLocks, checkGuestState } from './guests.ts';
-import { checkHa } from './ha.ts';
-import { checkMemory } from './memory.ts';
-import { checkPackages } from './packages.ts';
-import { checkProxlb } from './proxlb.ts';
-import { checkQuorum } from './quorum.ts';
-import { checkOnline, checkReach } from './reach.ts';
-import { checkRepositories, checkSubscription } from './repositories.ts';
-import { contextFor, type Check, type CheckScope } from './scope.ts';
-import { checkStorageServers, warnAboutConsumers } from './storage-servers.ts';
-import { checkStorages, checkZfs } from './storages.ts';
-import { checkBackupServer, checkTasks } from './tasks.ts';
-import { checkReplacedPrograms, checkFailedUnits, checkServices } from './units.ts';
-import { checkCorosyncConfig, checkClocks, checkVersions } from './agreement.ts';
-import { checkHolds, checkLeftovers, checkLock, checkWindow } from './may-begin.ts';
+import type { Finding } from '../../../model/run/finding.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { checkBackups } from './guests/backups.ts';
+import { checkRebootDue, checkBootLoader, checkBootFacts, checkNextBoot, checkNewKernel } from './nodes/boot.ts';
+import { checkCeph } from './cluster/ceph.ts';
+import { checkConfigNames } from './cluster/config-names.ts';
+import { checkAptCacheSpace, checkBootSpace, checkRootSpace } from './nodes/disk-space.ts';
+import { checkAptHolds, checkDpkg, checkUnattendedUpgrades } from './nodes/dpkg.ts';
+import { checkGuestMoves } from './guests/migration.ts';
+import { checkGuestPolicy } from './guests/policy.ts';
+import { checkGuestLocks, checkGuestState } from './guests/state.ts';
+import { checkHa } from './cluster/ha.ts';
+import { checkMemoryCapacity } from './guests/memory.ts';
+import { checkPendingPackages } from './nodes/packages.ts';
+import { checkLoadBalancers } from './cluster/load-balancers.ts';
+import { checkQuorum } from './cluster/quorum.ts';
+import { checkNodesOnline, checkSshAccess } from './cluster/reachability.ts';
+import { checkRepositories, checkSubscription } from './nodes/repositories.ts';
+import { createCheckContext, type PreflightCheck, type CheckScope } from './check-context.ts';
+import { checkStorageServers, addStorageConsumerWarnings } from './cluster/storage-servers.ts';
+import { checkStorages, checkZfs } from './nodes/storages.ts';
+import { checkBackupServer, checkRunningTasks } from './nodes/tasks.ts';
+import { checkReplacedPrograms, checkFailedUnits, checkServices } from './nodes/services.ts';
+import { checkCorosyncConfig, checkClocks, checkPveVersions } from './cluster/consistency.ts';
+import { checkHolds, checkLeftoverUnits, checkClusterLock, checkMaintenanceWindow } from './cluster/start-conditions.ts';
 
-export type { CheckScope } from './scope.ts';
+export type { CheckScope } from './check-context.ts';
 
 /** The word of each check, in the order in which people read them: the cluster first, then nodes, then guests. */
-export const checks = [
+export const preflightChecks = [
   ['config-names', checkConfigNames],
-  ['lock', checkLock],
-  ['window', checkWindow],
+  ['lock', checkClusterLock],
+  ['window', checkMaintenanceWindow],
   ['quorum', checkQuorum],
-  ['online', checkOnline],
+  ['online', checkNodesOnline],
   ['corosync-config', checkCorosyncConfig],
-  ['ssh', checkReach],
+  ['ssh', checkSshAccess],
   ['hold', checkHolds],
-  ['versions', checkVersions],
+  ['versions', checkPveVersions],
   ['clocks', checkClocks],
   ['ha', checkHa],
   ['ceph', checkCeph],
   ['storages', checkStorages],
   ['storage-servers', checkStorageServers],
-  ['tasks', checkTasks],
-  ['proxlb', checkProxlb],
-  ['leftovers', checkLeftovers],
+  ['tasks', checkRunningTasks],
+  ['proxlb', checkLoadBalancers],
+  ['leftovers', checkLeftoverUnits],
   ['services', checkServices],
   ['failed-units', checkFailedUnits],
   ['backup-server', checkBackupServer],
@@ -61,30 +61,30 @@ export const checks = [
   ['replaced-programs', checkReplacedPrograms],
   ['root-space', checkRootSpace],
   ['boot-space', checkBootSpace],
-  ['archive-space', checkArchiveSpace],
+  ['archive-space', checkAptCacheSpace],
   ['zfs', checkZfs],
   ['dpkg', checkDpkg],
   ['repositories', checkRepositories],
   ['subscription', checkSubscription],
-  ['packages', checkPackages],
+  ['packages', checkPendingPackages],
   ['apt-holds', checkAptHolds],
-  ['unattended-upgrades', checkUnattended],
+  ['unattended-upgrades', checkUnattendedUpgrades],
   ['backups', checkBackups],
   ['guest-state', checkGuestState],
   ['guest-locks', checkGuestLocks],
   ['guest-policy', checkGuestPolicy],
   ['guest-moves', checkGuestMoves],
-  ['memory', checkMemory],
-] as const satisfies readonly (readonly [word: string, check: Check])[];
+  ['memory', checkMemoryCapacity],
+] as const satisfies readonly (readonly [word: string, check: PreflightCheck])[];
 
-export type CheckWord = (typeof checks)[number][0];
+export type CheckName = (typeof preflightChecks)[number][0];
 
 /**
  * @param scope what is about to happen: nothing is held against the run that the run itself borrowed
  * @returns all findings in the order of the checks; empty when all is well
  */
-export function check(snapshot: Snapshot, config: Config, scope: CheckScope): readonly Finding[] {
-  const context = contextFor(snapshot, config, scope);
-  const findings = checks.flatMap(([word, look]) => [look(context)].flat().map((said) => ({ check: word, ...said })));
-  return warnAboutConsumers(findings, snapshot);
+export function runPreflightChecks(snapshot: ClusterState, config: Config, scope: CheckScope): readonly Finding[] {
+  const context = createCheckContext(snapshot, config, scope);
+  const findings = preflightChecks.flatMap(([word, look]) => [look(context)].flat().map((said) => ({ check: word, ...said })));
+  return addStorageConsumerWarnings(findings, snapshot);
 }

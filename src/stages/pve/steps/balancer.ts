@@ -1,26 +1,28 @@
 /** Balancers that would move guests at the same time: ProxLB's service on a node, and a setting of the HA manager. */
-import { setCrs, rebalances, withoutRebalance } from '../tools/crs.ts';
-import { clusterConfigQuery } from '../../../clients/cluster-config.ts';
-import { proxlbQuery, startProxlb, stopProxlb } from '../tools/proxlb.ts';
-import { ask } from '../../../clients/query.ts';
-import { loanReturnText, type Loan } from '../../../model/loan.ts';
-import type { BalancerOffStep, BalancerOnStep } from '../../../model/step.ts';
-import { at, atOwn, type Context, type Handler } from '../../../run/context.ts';
+import { setHaSchedulerOptions, isHaRebalanceEnabled, withHaRebalanceDisabled } from '../clients/ha-scheduler.ts';
+import { clusterConfigQuery } from '../../../clients/proxmox/cluster/cluster-config.ts';
+import { isProxlbActiveQuery, startProxlb, stopProxlb } from '../clients/proxlb.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
+import type { BalancerOffStep, BalancerOnStep } from '../../../model/plan/step.ts';
+import { getHostShell, getLocalShell, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
 
-export const balancerOff: Handler<BalancerOffStep> = {
+export const balancerOffHandler: StepHandler<BalancerOffStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return stopRebalancing(node, context);
     await context.record({ type: 'loan.taken', loan: { kind: 'proxlb', node } });
-    await stopProxlb(at(context, node));
+    await stopProxlb(getHostShell(context, node));
   },
-  satisfied: async ({ node, balancer }, _remembered, context) => {
+  probe: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') {
-      const crs = await crsNow(context);
-      return rebalances(crs) ? { yes: false, seen: `crs is still ${crs ?? ''}` } : { yes: true };
+      const crs = await readCrsSetting(context);
+      return isHaRebalanceEnabled(crs) ? { yes: false, seen: `crs is still ${crs ?? ''}` } : { yes: true };
     }
-    return (await ask(at(context, node), proxlbQuery)) ? { yes: false, seen: `ProxLB still runs on ${node}` } : { yes: true };
+    return (await runQuery(getHostShell(context, node), isProxlbActiveQuery))
+      ? { yes: false, seen: `ProxLB still runs on ${node}` }
+      : { yes: true };
   },
-  late: ({ node, balancer }, seen) => ({
+  onTimeout: ({ node, balancer }, seen) => ({
     code: 'balancer.failed',
     reason:
       balancer === 'ha-manager'
@@ -33,20 +35,21 @@ export const balancerOff: Handler<BalancerOffStep> = {
   }),
 };
 
-export const balancerOn: Handler<BalancerOnStep> = {
+export const balancerOnHandler: StepHandler<BalancerOnStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
-    if (balancer !== 'ha-manager') return startProxlb(at(context, node));
-    const loan = rebalanceLoan(context);
+    if (balancer !== 'ha-manager') return startProxlb(getHostShell(context, node));
+    const loan = findRebalanceChange(context);
     // What somebody else has set meanwhile stays.
-    if (loan !== undefined && (await crsNow(context)) === loan.during) await setCrs(atOwn(context), loan.crs);
+    if (loan !== undefined && (await readCrsSetting(context)) === loan.during)
+      await setHaSchedulerOptions(getLocalShell(context), loan.crs);
   },
-  satisfied: async ({ node, balancer }, _remembered, context) => {
-    if (balancer === 'ha-manager') return rebalancesAgain(context);
-    if (!(await ask(at(context, node), proxlbQuery))) return { yes: false, seen: `ProxLB does not run on ${node}` };
+  probe: async ({ node, balancer }, _remembered, context) => {
+    if (balancer === 'ha-manager') return verifyRebalancingRestored(context);
+    if (!(await runQuery(getHostShell(context, node), isProxlbActiveQuery))) return { yes: false, seen: `ProxLB does not run on ${node}` };
     await context.record({ type: 'loan.returned', loan: { kind: 'proxlb', node } });
     return { yes: true };
   },
-  late: ({ node, balancer }, seen) => ({
+  onTimeout: ({ node, balancer }, seen) => ({
     code: 'balancer.failed',
     reason:
       balancer === 'ha-manager'
@@ -64,30 +67,37 @@ export const balancerOn: Handler<BalancerOnStep> = {
 };
 
 /** The old setting is journaled before it is changed, so that a new process can put it back. */
-async function stopRebalancing(node: string, context: Context): Promise<void> {
-  const crs = await crsNow(context);
-  if (crs === undefined || !rebalances(crs)) return;
-  const loan = { kind: 'rebalance', node, crs, during: withoutRebalance(crs) } as const;
+async function stopRebalancing(node: string, context: RunContext): Promise<void> {
+  const crs = await readCrsSetting(context);
+  if (crs === undefined || !isHaRebalanceEnabled(crs)) return;
+  const loan = { kind: 'rebalance', node, crs, during: withHaRebalanceDisabled(crs) } as const;
   await context.record({ type: 'loan.taken', loan });
-  await setCrs(atOwn(context), loan.during);
+  await setHaSchedulerOptions(getLocalShell(context), loan.during);
 }
 
-async function rebalancesAgain(context: Context): Promise<{ readonly yes: true } | { readonly yes: false; readonly seen: string }> {
-  const loan = rebalanceLoan(context);
+async function verifyRebalancingRestored(
+  context: RunContext,
+): Promise<{ readonly yes: true } | { readonly yes: false; readonly seen: string }> {
+  const loan = findRebalanceChange(context);
   if (loan === undefined) return { yes: true };
-  const crs = await crsNow(context);
+  const crs = await readCrsSetting(context);
   if (crs === loan.during) return { yes: false, seen: `crs is still ${crs}` };
   const changed = crs === loan.crs ? undefined : `somebody has changed crs to ${crs ?? 'nothing'} meanwhile, and it stays so`;
   if (changed !== undefined)
-    await context.record({ type: 'warned', subject: 'cluster', what: changed, next: `as it was before the run: ${loanReturnText(loan)}` });
+    await context.record({
+      type: 'warned',
+      subject: 'cluster',
+      what: changed,
+      next: `as it was before the run: ${formatRevertCommand(loan)}`,
+    });
   await context.record({ type: 'loan.returned', loan, ...(changed === undefined ? {} : { detail: changed }) });
   return { yes: true };
 }
 
-function rebalanceLoan(context: Context): Extract<Loan, { kind: 'rebalance' }> | undefined {
+function findRebalanceChange(context: RunContext): Extract<TemporaryChange, { kind: 'rebalance' }> | undefined {
   return context.state().loans.find((loan) => loan.kind === 'rebalance');
 }
 
-async function crsNow(context: Context): Promise<string | undefined> {
-  return (await ask(atOwn(context), clusterConfigQuery)).crs;
+async function readCrsSetting(context: RunContext): Promise<string | undefined> {
+  return (await runQuery(getLocalShell(context), clusterConfigQuery)).crs;
 }

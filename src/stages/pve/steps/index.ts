@@ -1,47 +1,47 @@
-import { bootIdOf } from '../../../model/snapshot.ts';
-import type { Step } from '../../../model/step.ts';
-import type { Context, NodeHandlers } from '../../../run/context.ts';
-import { fetchThen, refreshThen } from '../../debian/lists-and-downloads.ts';
-import { balancerOff, balancerOn } from './balancer.ts';
-import { cleanUpOn } from '../../debian/clean-up.ts';
-import { drain, stopGuests } from './drain.ts';
-import { guardOff, guardOn } from './guard.ts';
-import { keepKernel, tryKernel } from './kernel-trial.ts';
-import { maintenanceOff, maintenanceOn } from './maintenance.ts';
-import { protect, protectOff } from './protect.ts';
-import { reboot } from './reboot.ts';
-import { rejoin } from './rejoin.ts';
-import { returnGuests } from './return.ts';
-import { upgradeAfter } from '../../debian/upgrade.ts';
+import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
+import type { Step } from '../../../model/plan/step.ts';
+import type { RunContext, NodeStepHandlers } from '../../../engine/run-context.ts';
+import { createPackageDownloadHandler, createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
+import { balancerOffHandler, balancerOnHandler } from './balancer.ts';
+import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
+import { drainHandler, stopGuestsHandler } from './drain.ts';
+import { rebootGuardOffHandler, rebootGuardOnHandler } from './reboot-guard.ts';
+import { keepKernelHandler, tryKernelHandler } from './kernel-trial.ts';
+import { haMaintenanceOffHandler, haMaintenanceOnHandler } from './ha-maintenance.ts';
+import { setCephNooutHandler, unsetCephNooutHandler } from './ceph-noout.ts';
+import { rebootHandler } from './reboot.ts';
+import { rejoinHandler } from './rejoin.ts';
+import { returnGuestsHandler } from './return-guests.ts';
+import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
 
-export const pveHandlers: NodeHandlers = {
-  refresh: refreshThen(lookAfterLast),
-  fetch: fetchThen(lookAfterLast),
-  'balancer-off': balancerOff,
-  'balancer-on': balancerOn,
-  'maintenance-on': maintenanceOn,
-  'maintenance-off': maintenanceOff,
-  drain,
-  'stop-guests': stopGuests,
-  protect,
-  'protect-off': protectOff,
-  'guard-on': guardOn,
-  'guard-off': guardOff,
+export const pveStepHandlers: NodeStepHandlers = {
+  refresh: createAptRefreshHandler(prefetchStateAfterLastJob),
+  fetch: createPackageDownloadHandler(prefetchStateAfterLastJob),
+  'balancer-off': balancerOffHandler,
+  'balancer-on': balancerOnHandler,
+  'maintenance-on': haMaintenanceOnHandler,
+  'maintenance-off': haMaintenanceOffHandler,
+  drain: drainHandler,
+  'stop-guests': stopGuestsHandler,
+  protect: setCephNooutHandler,
+  'protect-off': unsetCephNooutHandler,
+  'guard-on': rebootGuardOnHandler,
+  'guard-off': rebootGuardOffHandler,
   // If the node has booted since the look after which it was emptied, it is looked at again.
-  upgrade: upgradeAfter(
-    (node, context) => Promise.resolve(bootIdOf(context.seen(), node)),
-    (context) => context.lookAhead(),
+  upgrade: createAptUpgradeHandler(
+    (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
+    (context) => context.prefetchClusterState(),
   ),
-  'clean-up': cleanUpOn('node', ({ what }) => what),
-  'try-kernel': tryKernel,
-  reboot,
-  rejoin,
-  'keep-kernel': keepKernel,
-  return: returnGuests,
+  'clean-up': createPackageCleanUpHandler('node', ({ what }) => what),
+  'try-kernel': tryKernelHandler,
+  reboot: rebootHandler,
+  rejoin: rejoinHandler,
+  'keep-kernel': keepKernelHandler,
+  return: returnGuestsHandler,
 };
 
 /** The look at everything after a wave begins as soon as its last job is done. */
-function lookAfterLast({ id, kind }: Step, context: Context): void {
+function prefetchStateAfterLastJob({ id, kind }: Step, context: RunContext): void {
   if ([...context.state().steps.values()].every(({ step, status }) => step.kind !== kind || step.id === id || status === 'done'))
-    context.lookAhead();
+    context.prefetchClusterState();
 }

@@ -2,33 +2,33 @@
  * A new kernel boots once, with the running one as the default, and becomes the default when its node is back to normal. A node that is switched
  * off and on in between boots the old kernel.
  */
-import { bootIdQuery } from '../../../clients/host.ts';
-import { kernelPinsQuery, runningKernelQuery, type KernelPins } from '../../../clients/kernel.ts';
-import { endPin, forgetOnce, isSet, setTrial } from '../tools/kernel-trial.ts';
-import { ask, askNamed } from '../../../clients/query.ts';
-import type { KernelTrial } from '../../../model/node.ts';
-import { loanReturnText, type Loan } from '../../../model/loan.ts';
-import { Pause } from '../../../model/pause.ts';
-import { stepId, type KeepKernelStep, type TryKernelStep } from '../../../model/step.ts';
-import { at, tooLate, type Context, type Handler } from '../../../run/context.ts';
-import { Unseen } from '../../../run/errors-that-pass.ts';
+import { bootIdQuery } from '../../../clients/linux/host.ts';
+import { kernelPinsQuery, runningKernelQuery, type KernelPins } from '../../../clients/linux/kernel.ts';
+import { unpinKernel, clearOneShotBootEntry, isKernelTrialArmed, armKernelTrial } from '../clients/boot/kernel-trial.ts';
+import { runQuery, runQueries } from '../../../clients/core/query.ts';
+import type { KernelTrial } from '../../../model/cluster/node.ts';
+import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { buildNodeStepId, type KeepKernelStep, type TryKernelStep } from '../../../model/plan/step.ts';
+import { getHostShell, pauseOnTimeout, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 
-type TrialLoan = Extract<Loan, { kind: 'kernel-trial' }>;
+type KernelTrialChange = Extract<TemporaryChange, { kind: 'kernel-trial' }>;
 
-export const tryKernel: Handler<TryKernelStep, { bootId: string }> = {
-  remember: async ({ node }, context) => ({ bootId: await ask(at(context, node), bootIdQuery) }),
+export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = {
+  remember: async ({ node }, context) => ({ bootId: await runQuery(getHostShell(context, node), bootIdQuery) }),
   run: async ({ node, trial }, { bootId }, context) => {
-    if (isWanted(context)) await beginTrial(node, trial, bootId, context);
-    else await giveUpTrial(node, context);
+    if (isTrialEnabled(context)) await beginTrial(node, trial, bootId, context);
+    else await endTrial(node, context);
   },
-  satisfied: async ({ node, trial }, _remembered, context) => {
-    const loan = trialOn(node, context);
-    if (!isWanted(context) && loan === undefined) return { yes: true, detail: 'new_kernel: boot' };
-    if (isWanted(context) && (await isReady(node, trial, context)))
+  probe: async ({ node, trial }, _remembered, context) => {
+    const loan = findKernelTrial(node, context);
+    if (!isTrialEnabled(context) && loan === undefined) return { yes: true, detail: 'new_kernel: boot' };
+    if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
       return { yes: true, detail: `${trial.kernel} once, then ${trial.before}` };
     return { yes: false, seen: `the boot loader of ${node} does not have kernel ${trial.kernel} for one boot`, again: true };
   },
-  late: ({ node, trial }, seen) => ({
+  onTimeout: ({ node, trial }, seen) => ({
     code: 'trial.failed',
     reason: {
       what: `the boot loader of ${node} cannot be told to try kernel ${trial.kernel} once`,
@@ -38,103 +38,107 @@ export const tryKernel: Handler<TryKernelStep, { bootId: string }> = {
   }),
 };
 
-export const keepKernel: Handler<KeepKernelStep> = {
+export const keepKernelHandler: StepHandler<KeepKernelStep> = {
   run: async ({ node }, _remembered, context) => {
-    const loan = trialOn(node, context);
+    const loan = findKernelTrial(node, context);
     if (loan === undefined) return;
-    const { bootId, running } = await askNamed(at(context, node), { bootId: bootIdQuery, running: runningKernelQuery });
-    if (!bootId.known) throw new Unseen(bootId.why);
-    if (!running.known) throw new Unseen(running.why);
-    const hasPassed = running.value === loan.kernel && context.state().steps.get(stepId(node, 'rejoin'))?.status === 'done';
-    if (bootId.value !== loan.bootId && !hasPassed) throw unproven(loan, running.value);
-    await giveUpTrial(node, context);
+    const { bootId, running } = await runQueries(getHostShell(context, node), { bootId: bootIdQuery, running: runningKernelQuery });
+    if (!bootId.known) throw new UnreadableStateError(bootId.why);
+    if (!running.known) throw new UnreadableStateError(running.why);
+    const hasPassed = running.value === loan.kernel && context.state().steps.get(buildNodeStepId(node, 'rejoin'))?.status === 'done';
+    if (bootId.value !== loan.bootId && !hasPassed) throw buildUnverifiedKernelPause(loan, running.value);
+    await endTrial(node, context);
   },
-  satisfied: ({ node }, _remembered, context) => {
-    const loan = trialOn(node, context);
+  probe: ({ node }, _remembered, context) => {
+    const loan = findKernelTrial(node, context);
     if (loan === undefined) return Promise.resolve({ yes: true });
     return Promise.resolve({ yes: false, seen: `${loan.before} is still the default of ${node}`, again: true });
   },
-  late: tooLate(
+  onTimeout: pauseOnTimeout(
     'trial.failed',
     (node) => `the new kernel could not be made the default of ${node}`,
     (node) => `on ${node}: proxmox-boot-tool kernel unpin; proxmox-boot-tool refresh; then: proxroll resume`,
   ),
 };
 
-/** A power cut uses up what was set for one boot. @throws Pause, what asking the node throws */
-export async function renewTrial(node: string, trial: KernelTrial, bootId: string, context: Context): Promise<void> {
-  if (isWanted(context) && !(await isReady(node, trial, context))) await beginTrial(node, trial, bootId, context);
+/** A power cut uses up what was set for one boot. @throws PauseError, what asking the node throws */
+export async function renewKernelTrial(node: string, trial: KernelTrial, bootId: string, context: RunContext): Promise<void> {
+  if (isTrialEnabled(context) && !(await isTrialArmed(node, trial, context))) await beginTrial(node, trial, bootId, context);
 }
 
 /** The pause for a node that was to try a kernel and came up with the old one. */
-export function cameBack(node: string, running: string, { kernel }: KernelTrial): Pause {
-  return new Pause('reboot.old-kernel', {
+export function buildOldKernelPause(node: string, running: string, { kernel }: KernelTrial): PauseError {
+  return new PauseError('reboot.old-kernel', {
     what: `${node} came back on the kernel before`,
     seen: `kernel ${kernel} was set for one boot, and it runs ${running}, which stays its default: ${kernel} has not come up, or the power was cut since`,
-    next: findOutText(node, kernel, running),
+    next: formatFailedBootAdvice(node, kernel, running),
   });
 }
 
-function isWanted(context: Context): boolean {
-  return context.site.config.new_kernel !== 'boot';
+function isTrialEnabled(context: RunContext): boolean {
+  return context.runtime.config.new_kernel !== 'boot';
 }
 
-export function trialOn(node: string, context: Context): TrialLoan | undefined {
-  return context.state().loans.find((loan): loan is TrialLoan => loan.kind === 'kernel-trial' && loan.node === node);
+export function findKernelTrial(node: string, context: RunContext): KernelTrialChange | undefined {
+  return context.state().loans.find((loan): loan is KernelTrialChange => loan.kind === 'kernel-trial' && loan.node === node);
 }
 
-async function isReady(node: string, trial: KernelTrial, context: Context): Promise<boolean> {
-  const on = at(context, node);
-  return trialOn(node, context) !== undefined && isOurs(await ask(on, kernelPinsQuery), trial) && (await isSet(on, trial));
+async function isTrialArmed(node: string, trial: KernelTrial, context: RunContext): Promise<boolean> {
+  const on = getHostShell(context, node);
+  return (
+    findKernelTrial(node, context) !== undefined &&
+    isTrialPin(await runQuery(on, kernelPinsQuery), trial) &&
+    (await isKernelTrialArmed(on, trial))
+  );
 }
 
-async function beginTrial(node: string, trial: KernelTrial, bootId: string, context: Context): Promise<void> {
-  const on = at(context, node);
-  if (trialOn(node, context) === undefined) {
-    const { pinned, pinnedForNextBoot } = await ask(on, kernelPinsQuery);
+async function beginTrial(node: string, trial: KernelTrial, bootId: string, context: RunContext): Promise<void> {
+  const on = getHostShell(context, node);
+  if (findKernelTrial(node, context) === undefined) {
+    const { pinned, pinnedForNextBoot } = await runQuery(on, kernelPinsQuery);
     if (pinned !== undefined || pinnedForNextBoot !== undefined)
-      throw new Pause('trial.failed', {
+      throw new PauseError('trial.failed', {
         what: `somebody has pinned a kernel on ${node} meanwhile, so ${trial.kernel} cannot be tried once`,
         seen: `${pinnedForNextBoot ?? pinned ?? ''} is pinned`,
         next: `on ${node}: proxmox-boot-tool kernel unpin, or set new_kernel: boot; then: proxroll resume`,
       });
     await context.record({ type: 'loan.taken', loan: { kind: 'kernel-trial', node, bootId, ...trial } });
   }
-  await setTrial(on, trial);
+  await armKernelTrial(on, trial);
 }
 
 /** Makes the newest kernel the default again, unless somebody else has pinned one meanwhile. */
-async function giveUpTrial(node: string, context: Context): Promise<void> {
-  const loan = trialOn(node, context);
+async function endTrial(node: string, context: RunContext): Promise<void> {
+  const loan = findKernelTrial(node, context);
   if (loan === undefined) return;
-  const on = at(context, node);
-  await forgetOnce(on, loan.by);
-  const pins = await ask(on, kernelPinsQuery);
+  const on = getHostShell(context, node);
+  await clearOneShotBootEntry(on, loan.by);
+  const pins = await runQuery(on, kernelPinsQuery);
   const { pinned, pinnedForNextBoot } = pins;
-  if (isOurs(pins, loan) || (pinned === undefined && pinnedForNextBoot === undefined)) await endPin(on, loan.by);
+  if (isTrialPin(pins, loan) || (pinned === undefined && pinnedForNextBoot === undefined)) await unpinKernel(on, loan.by);
   else
     await context.record({
       type: 'warned',
       subject: node,
       what: `${node} does not boot its newest kernel: ${pinnedForNextBoot ?? pinned ?? ''} was pinned by somebody else meanwhile, and stays so`,
-      next: loanReturnText(loan),
+      next: formatRevertCommand(loan),
     });
   await context.record({ type: 'loan.returned', loan });
 }
 
-function isOurs({ pinned, pinnedForNextBoot }: KernelPins, { before }: KernelTrial): boolean {
+function isTrialPin({ pinned, pinnedForNextBoot }: KernelPins, { before }: KernelTrial): boolean {
   return pinned === before && pinnedForNextBoot === undefined;
 }
 
-function unproven(loan: TrialLoan, running: string): Pause {
+function buildUnverifiedKernelPause(loan: KernelTrialChange, running: string): PauseError {
   const { node, kernel, before } = loan;
   const [seen, next] =
     running === kernel
-      ? [`${kernel} runs, but the node has not passed its gates`, `when ${kernel} is to be the default: ${loanReturnText(loan)}`]
-      : [`it runs ${running}: ${kernel} has not come up, or the power was cut since`, findOutText(node, kernel, running)];
-  return new Pause('reboot.old-kernel', { what: `${before} stays the default of ${node}`, seen, next });
+      ? [`${kernel} runs, but the node has not passed its gates`, `when ${kernel} is to be the default: ${formatRevertCommand(loan)}`]
+      : [`it runs ${running}: ${kernel} has not come up, or the power was cut since`, formatFailedBootAdvice(node, kernel, running)];
+  return new PauseError('reboot.old-kernel', { what: `${before} stays the default of ${node}`, seen, next });
 }
 
-function findOutText(node: string, kernel: string, running: string): string {
+function formatFailedBootAdvice(node: string, kernel: string, running: string): string {
   return `find out why (its console; journalctl -b -1 on ${node}); proxroll cancel leaves ${running} as the default; or boot ${kernel} from its menu, then: proxroll resume`;
 }

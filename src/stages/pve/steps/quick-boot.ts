@@ -1,27 +1,42 @@
 /** A quick boot, from loading the next kernel to what the node has earned by it. */
-import { CommandFailed, mustRun, Unparsable, type At } from '../../../clients/at.ts';
-import { bootIdQuery } from '../../../clients/host.ts';
-import { ask } from '../../../clients/query.ts';
-import { outsideSandbox } from '../../../clients/sandbox.ts';
-import { stepId, type RebootStep } from '../../../model/step.ts';
-import type { Snapshot } from '../../../model/snapshot.ts';
-import type { Command } from '../../../ports/shell.ts';
-import { at, type Context } from '../../../run/context.ts';
-import { answered, wantedRestart } from '../look/node-now.ts';
-import { earnQuickBoots, noteQuickBoot, quickBootsOf, quickBootsPath } from '../look/quick-boots.ts';
-import { forgetOnce } from '../tools/kernel-trial.ts';
-import { commandLineFor, isLoadedQuery, loadCommand, panicDelayQuery, unloadCommand, wasQuickQuery } from '../tools/quick-boot.ts';
+import { CommandFailedError, runOrThrow, UnparsableOutputError, type HostShell } from '../../../clients/core/command.ts';
+import { bootIdQuery } from '../../../clients/linux/host.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { wrapToRunOutsideSandbox } from '../../../clients/linux/sandbox.ts';
+import { buildNodeStepId, type RebootStep } from '../../../model/plan/step.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import type { ShellCommand } from '../../../ports/shell.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { getHostFacts, getConfiguredRebootMethod } from '../discovery/node-selectors.ts';
+import { allowQuickBoots, recordQuickBootAttempt, readQuickBootHistory, getQuickBootHistoryPath } from '../discovery/quick-boot-history.ts';
+import { clearOneShotBootEntry } from '../clients/boot/kernel-trial.ts';
+import {
+  readKernelCommandLine,
+  isKexecLoadedQuery,
+  buildKexecLoadCommand,
+  panicDelayQuery,
+  kexecUnloadCommand,
+  wasBootedByKexecQuery,
+} from '../clients/boot/kexec.ts';
 
-/** @returns false when the node must boot normally, which is told @throws ShellFailure */
-export async function loadNext({ node, trial }: RebootStep, snapshot: Snapshot, bootId: string, context: Context): Promise<boolean> {
-  const { kernel } = answered(snapshot, node);
+/** @returns false when the node must boot normally, which is told @throws ShellError */
+export async function loadKexecKernel(
+  { node, trial }: RebootStep,
+  snapshot: ClusterState,
+  bootId: string,
+  context: RunContext,
+): Promise<boolean> {
+  const { kernel } = getHostFacts(snapshot, node);
   if (!kernel.known) return false;
-  const on = at(context, node);
+  const on = getHostShell(context, node);
   const next = trial?.kernel ?? kernel.value.expected;
   try {
-    await runKexec(on, loadCommand(next, await commandLineFor(on, next, kernel.value.loader), await ask(on, panicDelayQuery)));
+    await runKexec(
+      on,
+      buildKexecLoadCommand(next, await readKernelCommandLine(on, next, kernel.value.loader), await runQuery(on, panicDelayQuery)),
+    );
   } catch (error) {
-    if (!(error instanceof CommandFailed || error instanceof Unparsable)) throw error;
+    if (!(error instanceof CommandFailedError || error instanceof UnparsableOutputError)) throw error;
     await context.record({
       type: 'warned',
       subject: node,
@@ -30,48 +45,53 @@ export async function loadNext({ node, trial }: RebootStep, snapshot: Snapshot, 
     });
     return false;
   }
-  if (!(await noteQuickBoot(context.site.ports.store, node, bootId))) return false;
+  if (!(await recordQuickBootAttempt(context.runtime.ports.store, node, bootId))) return false;
   // The loader was told to take the new kernel once, and would do so after a power cut.
-  if (trial !== undefined) await forgetOnce(on, trial.by);
+  if (trial !== undefined) await clearOneShotBootEntry(on, trial.by);
   return true;
 }
 
 /**
  * For a quick boot that is not carried out, before or instead of a normal one: a loaded kernel would be started all the same, and what was noted
- * would count as a quick boot that has failed. @throws CommandFailed, Unparsable, ShellFailure
+ * would count as a quick boot that has failed. @throws CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function callOff(node: string, context: Context): Promise<void> {
-  const on = at(context, node);
-  const { store } = context.site.ports;
-  if ((await quickBootsOf(store, node, await ask(on, bootIdQuery))) === 'earned') await earnQuickBoots(store, node);
-  if (await ask(on, isLoadedQuery)) await runKexec(on, unloadCommand);
+export async function unloadKexecKernel(node: string, context: RunContext): Promise<void> {
+  const on = getHostShell(context, node);
+  const { store } = context.runtime.ports;
+  if ((await readQuickBootHistory(store, node, await runQuery(on, bootIdQuery))) === 'earned') await allowQuickBoots(store, node);
+  if (await runQuery(on, isKexecLoadedQuery)) await runKexec(on, kexecUnloadCommand);
 }
 
 /** On the node that runs proxroll, the sandbox of the service forbids the system calls of kexec. */
-async function runKexec(on: At, command: Command): Promise<void> {
-  await mustRun(on, { ...command, argv: outsideSandbox(command.argv, command.deadlineMs / 1000) });
+async function runKexec(on: HostShell, command: ShellCommand): Promise<void> {
+  await runOrThrow(on, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
 }
 
 /** When a node is healthy after its reboot it has earned quick boots, unless that should have been one and was not. */
-export async function settleQuickBoots(node: string, context: Context): Promise<void> {
-  const wanted = wantedRestart(node, context.site.config);
-  const reboot = context.state().steps.get(stepId(node, 'reboot'));
+export async function updateQuickBootEligibility(node: string, context: RunContext): Promise<void> {
+  const wanted = getConfiguredRebootMethod(node, context.runtime.config);
+  const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
   if ((wanted !== 'auto' && wanted !== 'quick') || reboot?.status !== 'done' || reboot.step.kind !== 'reboot' || reboot.step.by === 'soft')
     return;
-  const { store } = context.site.ports;
-  const on = at(context, node);
-  const before = await quickBootsOf(store, node, await ask(on, bootIdQuery));
-  if (before === 'not yet') await earnQuickBoots(store, node);
+  const { store } = context.runtime.ports;
+  const on = getHostShell(context, node);
+  const before = await readQuickBootHistory(store, node, await runQuery(on, bootIdQuery));
+  if (before === 'not yet') await allowQuickBoots(store, node);
   if (before !== 'lost' || reboot.step.by !== 'quick') return;
-  if (await ask(on, wasQuickQuery)) return earnQuickBoots(store, node);
+  if (await runQuery(on, wasBootedByKexecQuery)) return allowQuickBoots(store, node);
   const what = `${node} was not healthy after its quick boot, and boots normally from now on`;
   if (context.state().warnings.some((warning) => warning.what === what)) return;
-  await context.record({ type: 'warned', subject: node, what, next: `to try again: rm /var/lib/proxroll/${quickBootsPath(node)}` });
+  await context.record({
+    type: 'warned',
+    subject: node,
+    what,
+    next: `to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(node)}`,
+  });
 }
 
 /** What to do when something is missing after a quick boot: it has reset no hardware. */
-export function wayOutOfQuickBoot(node: string, { state }: Context): string | undefined {
-  const reboot = state().steps.get(stepId(node, 'reboot'));
+export function findQuickBootRecoveryAdvice(node: string, { state }: RunContext): string | undefined {
+  const reboot = state().steps.get(buildNodeStepId(node, 'reboot'));
   if (reboot?.step.kind !== 'reboot' || reboot.step.by !== 'quick') return undefined;
   return `a quick boot resets no hardware: if some of ${node} is missing, switch it off and on; else fix what was seen; then: proxroll resume`;
 }

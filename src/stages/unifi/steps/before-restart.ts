@@ -1,29 +1,29 @@
 /** What comes before the restart of a device: a backup of its controller's settings, and an idle network. */
 import { assessDisruption, type Dependency } from '../../../gates/disruption.ts';
-import { defined } from '../../../model/defined.ts';
-import { known, type Reading } from '../../../model/reading.ts';
-import type { StageStep } from '../../../model/step.ts';
-import { tooLate, type Context, type StageHandler } from '../../../run/context.ts';
-import { toDisruptionPause } from '../../../run/disruption-gate.ts';
-import { Unseen } from '../../../run/errors-that-pass.ts';
-import { siteNow } from '../../pve/look/site-now.ts';
-import { darkWithout } from '../dark.ts';
-import { networkNow, type Network } from '../network.ts';
-import { controllerOf, orPause } from './on-device.ts';
-import { lastBackupMs, makeBackup } from '../tools/unifi-site.ts';
-import { inThisProcess } from '../../../run/this-process.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { knownValue, type QueryResult } from '../../../model/query-result.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { pauseOnTimeout, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import { createDisruptionPause } from '../../../engine/safety/disruption-gate.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { refreshClusterState } from '../../pve/discovery/refresh.ts';
+import { assessDeviceOutage } from '../outage-impact.ts';
+import { readNetworkTopology, type NetworkTopology } from '../topology.ts';
+import { getDeviceController, pauseIfControllerRefuses } from './device-access.ts';
+import { fetchLastControllerBackupMs, createControllerBackup } from '../clients/site-api.ts';
+import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /** The clocks of devices may differ. */
-const unsureS = 30;
+const clockSkewS = 30;
 
 /** Waits until no device is being changed, and checks that nothing important depends on the device. */
-export const calm: StageHandler = {
-  about: { mayTake: ['rejoin'], attempts: 'other', awaited: 'the network to be idle', usuallyS: 5, work: 'settings of the cluster' },
+export const waitForIdleNetworkHandler: MachineStepHandler = {
+  traits: { deadlineKeys: ['rejoin'], attempts: 'other', awaited: 'the network to be idle', usuallyS: 5, work: 'settings of the cluster' },
   pollMs: 10_000,
   run: () => Promise.resolve(),
-  satisfied: async (step, _remembered, context) => {
-    const { id } = controllerOf(step, context);
-    const { devices } = await demandHarmless(step, context);
+  probe: async (step, _remembered, context) => {
+    const { id } = getDeviceController(step, context);
+    const { devices } = await assertDeviceRestartSafe(step, context);
     const device = devices.find(({ mac }) => mac === id.mac);
     if (device === undefined) return { yes: false, seen: 'its controller does not know it' };
     for (const { name, condition } of [device, ...devices])
@@ -31,55 +31,59 @@ export const calm: StageHandler = {
     if (id.isAway === true) return { yes: true };
     if (device.condition.is !== 'up') return { yes: false, seen: device.condition.what };
     const newestS = Math.max(...devices.map(({ seenAtS = 0 }) => seenAtS));
-    const isFresh = newestS - (device.seenAtS ?? 0) <= 2 * device.everyS + unsureS;
+    const isFresh = newestS - (device.seenAtS ?? 0) <= 2 * device.everyS + clockSkewS;
     return isFresh ? { yes: true } : { yes: false, seen: 'nothing has been heard of it lately' };
   },
-  late: tooLate('reboot.unsafe', (node) => `${node} was left as it is`, 'see what its controller says, then: proxroll run --stage unifi'),
+  onTimeout: pauseOnTimeout(
+    'reboot.unsafe',
+    (node) => `${node} was left as it is`,
+    'see what its controller says, then: proxroll run --stage unifi',
+  ),
 };
 
 /**
  * Reads the network, and what would be cut off while the device restarts.
  *
- * @throws Pause, Unseen, ServiceFailed
+ * @throws PauseError, UnreadableStateError, WebServiceError
  */
 export async function readNetworkDependency(
-  step: StageStep,
-  context: Context,
-): Promise<{ network: Network; dependency: Reading<Dependency> }> {
-  const { controller, id } = controllerOf(step, context);
-  const { snapshot } = await siteNow(context);
-  const network = await orPause(step, networkNow(controller, snapshot, context.site));
-  const { against, mayPass } = darkWithout(id.mac, network, snapshot);
+  step: MachineStep,
+  context: RunContext,
+): Promise<{ network: NetworkTopology; dependency: QueryResult<Dependency> }> {
+  const { controller, id } = getDeviceController(step, context);
+  const { snapshot } = await refreshClusterState(context);
+  const network = await pauseIfControllerRefuses(step, readNetworkTopology(controller, snapshot, context.runtime));
+  const { blocker: against, isTransient: mayPass } = assessDeviceOutage(id.mac, network, snapshot);
   const outage = against && { why: against.why, fix: against.lift ?? 'restart it by hand', transient: mayPass === true };
-  return { network, dependency: known({ kind: 'network', ...defined({ outage }) }) };
+  return { network, dependency: knownValue({ kind: 'network', ...omitUndefined({ outage }) }) };
 }
 
 /**
  * Asks the disruption gate outside of the restart's own attempts.
  *
- * @throws Pause if something important depends on the device; Unseen, ServiceFailed
+ * @throws PauseError if something important depends on the device; UnreadableStateError, WebServiceError
  */
-export async function demandHarmless(step: StageStep, context: Context): Promise<Network> {
+export async function assertDeviceRestartSafe(step: MachineStep, context: RunContext): Promise<NetworkTopology> {
   const { network, dependency } = await readNetworkDependency(step, context);
   const verdict = assessDisruption([dependency]);
   if (verdict.kind === 'proceed') return network;
-  throw verdict.kind === 'wait' ? new Unseen(verdict.why) : toDisruptionPause(step, verdict);
+  throw verdict.kind === 'wait' ? new UnreadableStateError(verdict.why) : createDisruptionPause(step, verdict);
 }
 
-const youngMs = 24 * 3_600_000;
+const maxBackupAgeMs = 24 * 3_600_000;
 
 /** Steps whose backup was made by this process; another process makes it again. */
-const madeIn = inThisProcess(() => new Set<string>());
+const stepsWithBackup = createPerRunState(() => new Set<string>());
 
-async function hasYoung(step: StageStep, context: Context): Promise<boolean> {
-  const lastMs = await orPause(step, lastBackupMs(controllerOf(step, context).controller));
-  return lastMs !== undefined && context.site.ports.clock.now() - lastMs <= youngMs;
+async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<boolean> {
+  const lastMs = await pauseIfControllerRefuses(step, fetchLastControllerBackupMs(getDeviceController(step, context).controller));
+  return lastMs !== undefined && context.runtime.ports.clock.now() - lastMs <= maxBackupAgeMs;
 }
 
 /** Makes a backup of the controller's settings before a firmware changes or the controller restarts, unless one of the last day exists. */
-export const backup: StageHandler = {
-  about: {
-    mayTake: ['maintenance'],
+export const backUpControllerHandler: MachineStepHandler = {
+  traits: {
+    deadlineKeys: ['maintenance'],
     attempts: 'other',
     awaited: 'a backup of its controller',
     usuallyS: 10,
@@ -87,15 +91,15 @@ export const backup: StageHandler = {
   },
   pollMs: 5000,
   run: async (step, _remembered, context) => {
-    if (await hasYoung(step, context)) return;
-    await orPause(step, makeBackup(controllerOf(step, context).controller));
-    madeIn(context).add(step.id);
+    if (await hasRecentBackup(step, context)) return;
+    await pauseIfControllerRefuses(step, createControllerBackup(getDeviceController(step, context).controller));
+    stepsWithBackup(context).add(step.id);
   },
-  satisfied: async (step, _remembered, context) =>
-    madeIn(context).has(step.id) || (await hasYoung(step, context))
+  probe: async (step, _remembered, context) =>
+    stepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
       : { yes: false, seen: 'its newest backup is older than a day', again: true },
-  late: ({ node, device }, seen) => ({
+  onTimeout: ({ node, device }, seen) => ({
     code: 'reboot.refused',
     reason: {
       what: `${node} was left as it is`,

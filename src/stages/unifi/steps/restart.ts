@@ -1,33 +1,33 @@
 /** Restarts a device, or installs its firmware. The controller accepts every order; only the start time that the device reports is a proof. */
-import { deviceHost, startOf, withLogin, restartDevice } from '../over-ssh.ts';
-import { orderFirmware, orderRestart } from '../tools/unifi-site.ts';
-import { ServiceFailed } from '../../../clients/web-service.ts';
-import { below, isSameVersion, type NetworkDevice } from '../../../model/network-device.ts';
-import { Pause } from '../../../model/pause.ts';
-import { unknown } from '../../../model/reading.ts';
-import type { StageStep } from '../../../model/step.ts';
+import { getDeviceSshHost, readDeviceBootTimeS, formatManualRestartFix, restartDeviceOverSsh } from '../device-ssh.ts';
+import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
+import { WebServiceError } from '../../../clients/core/web-service.ts';
+import { listDownstreamDevices, isSameFirmwareVersion, type NetworkDevice } from '../../../model/network/network-device.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { unknownValue } from '../../../model/query-result.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
 import type { Host } from '../../../ports/shell.ts';
-import { StopAsked } from '../../../run/control.ts';
-import { tooLate, type Context, type StageHandler } from '../../../run/context.ts';
-import { isPassing, Unseen } from '../../../run/errors-that-pass.ts';
-import { limitsOf } from '../../../run/step-limits.ts';
-import { demandHarmless, readNetworkDependency } from './before-restart.ts';
-import { deviceNow, orLater, orPause } from './on-device.ts';
-import { inThisProcess } from '../../../run/this-process.ts';
+import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
+import { pauseOnTimeout, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { getStepLimits } from '../../../engine/steps/step-limits.ts';
+import { assertDeviceRestartSafe, readNetworkDependency } from './before-restart.ts';
+import { observeDevice, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
+import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /** A device that still reports its old start after this time has ignored the order. By the controller's clock. */
-const quietS = { restart: 180, firmware: 900 } as const;
+const ignoredAfterS = { restart: 180, firmware: 900 } as const;
 /** For some devices the start is computed from their uptime, to a few seconds. */
-const unsureS = 30;
+const bootTimeToleranceS = 30;
 const pollMs = 10_000;
 
-interface Before {
+interface StateBeforeRestart {
   readonly startedAtS: number;
   /** MACs of devices behind it that were up. */
   readonly below: readonly string[];
 }
 
-interface Orders {
+interface SentCommands {
   /** Steps that this process has begun: an earlier process cannot have sent their order. */
   readonly begun: Set<string>;
   /** When the device last reported before the accepted order. */
@@ -36,11 +36,11 @@ interface Orders {
   readonly overSsh: Set<string>;
 }
 
-const ordersIn = inThisProcess((): Orders => ({ begun: new Set(), accepted: new Map(), overSsh: new Set() }));
+const getSentCommands = createPerRunState((): SentCommands => ({ begun: new Set(), accepted: new Map(), overSsh: new Set() }));
 
-export const restart: StageHandler = {
-  about: {
-    mayTake: ['reboot'],
+export const restartDeviceHandler: MachineStepHandler = {
+  traits: {
+    deadlineKeys: ['reboot'],
     attempts: 'other',
     silent: true,
     awaited: 'the device to report its restart',
@@ -49,132 +49,135 @@ export const restart: StageHandler = {
   },
   pollMs,
   remember: async (step, context) => {
-    const { device, devices } = await orPause(step, deviceNow(step, context));
+    const { device, devices } = await pauseIfControllerRefuses(step, observeDevice(step, context));
     const said = device.condition.is === 'up' ? device.startedAtS : undefined;
-    const startedAtS = step.device?.isAway === true ? (await enter(step, device, context)).startedAtS : said;
-    if (startedAtS === undefined) throw new Unseen('it does not say since when it runs');
+    const startedAtS = step.device?.isAway === true ? (await connectOverSsh(step, device, context)).startedAtS : said;
+    if (startedAtS === undefined) throw new UnreadableStateError('it does not say since when it runs');
     const up = new Set(devices.filter(({ condition }) => condition.is === 'up').map(({ mac }) => mac));
-    ordersIn(context).begun.add(step.id);
-    return { startedAtS, below: below(device.mac, devices).filter((mac) => up.has(mac)) };
+    getSentCommands(context).begun.add(step.id);
+    return { startedAtS, below: listDownstreamDevices(device.mac, devices).filter((mac) => up.has(mac)) };
   },
   dependencies: async (step, _remembered, context) => {
-    // An earlier process may have sent the order already. `hasFollowed` finds that out, and asks the gate before another one is sent.
-    const mayBeRestarting = step.device?.isAway !== true && !ordersIn(context).begun.has(step.id);
+    // An earlier process may have sent the order already. `waitForCommandOutcome` finds that out, and asks the gate before another one is sent.
+    const mayBeRestarting = step.device?.isAway !== true && !getSentCommands(context).begun.has(step.id);
     return mayBeRestarting ? [] : [(await readNetworkDependency(step, context)).dependency];
   },
   run: async (step, remembered, context) => {
-    const before = remembered as unknown as Before;
-    const { begun, accepted } = ordersIn(context);
+    const before = remembered as unknown as StateBeforeRestart;
+    const { begun, accepted } = getSentCommands(context);
     // Its controller cannot reach it, or was not heeded.
-    if (step.device?.isAway === true || accepted.has(step.id)) return overSsh(step, before, context);
+    if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
     if (!begun.has(step.id)) {
       // An earlier process may have sent the order just before it ended.
-      const { device } = await orPause(step, deviceNow(step, context));
-      if (await hasFollowed(step, before, device.seenAtS ?? 0, context)) return;
+      const { device } = await pauseIfControllerRefuses(step, observeDevice(step, context));
+      if (await waitForCommandOutcome(step, before, device.seenAtS ?? 0, context)) return;
       begun.add(step.id);
     }
-    const { controller, device, id } = await orPause(step, deviceNow(step, context));
-    if (isAnew(device, before)) return;
-    if (id.version !== undefined && !isSameVersion(device.newer ?? '', id.version))
-      throw new Pause('plan.moved', {
+    const { controller, device, id } = await pauseIfControllerRefuses(step, observeDevice(step, context));
+    if (hasRestarted(device, before)) return;
+    if (id.version !== undefined && !isSameFirmwareVersion(device.newer ?? '', id.version))
+      throw new PauseError('plan.moved', {
         what: `${step.node} would get another firmware than planned`,
         seen: `${device.newer ?? 'none'} instead of ${id.version}`,
         next: 'proxroll run, which makes a new plan',
       });
     // Sends all notifications first, because the network will be down.
-    if (id.isWayOut === true) await context.site.told?.();
+    if (id.isWayOut === true) await context.runtime.flushNotifications?.();
     const { seenAtS = 0 } = device;
     try {
-      await orPause(step, id.version === undefined ? orderRestart(controller, device) : orderFirmware(controller, device));
+      await pauseIfControllerRefuses(
+        step,
+        id.version === undefined ? requestDeviceRestart(controller, device) : requestFirmwareUpgrade(controller, device),
+      );
     } catch (error) {
-      if (!(error instanceof ServiceFailed) || error.kind !== 'lost') throw error;
-      if (await hasFollowed(step, before, seenAtS, context)) return;
-      throw new Unseen(`the order was lost (${error.message})`);
+      if (!(error instanceof WebServiceError) || error.kind !== 'lost') throw error;
+      if (await waitForCommandOutcome(step, before, seenAtS, context)) return;
+      throw new UnreadableStateError(`the order was lost (${error.message})`);
     }
     accepted.set(step.id, seenAtS);
   },
-  satisfied: async (step, remembered, context) => {
-    const before = remembered as unknown as Before;
-    const first = await orLater(deviceNow(step, context));
+  probe: async (step, remembered, context) => {
+    const before = remembered as unknown as StateBeforeRestart;
+    const first = await retryLaterOnControllerError(observeDevice(step, context));
     const { device, id } = first;
-    if (!isAnew(device, before)) {
-      const { accepted, overSsh: tried } = ordersIn(context);
+    if (!hasRestarted(device, before)) {
+      const { accepted, overSsh: tried } = getSentCommands(context);
       const orderedS = accepted.get(step.id);
-      if (orderedS !== undefined && hasIgnored(device, orderedS, id.version)) {
-        const isOpen = deviceHost(id.controller, device, context.site) !== undefined;
+      if (orderedS !== undefined && hasIgnoredCommand(device, orderedS, id.version)) {
+        const isOpen = getDeviceSshHost(id.controller, device, context.runtime) !== undefined;
         // A device that writes its firmware must not be interrupted.
         if (isOpen && id.version === undefined && !tried.has(step.id))
           return { yes: false, seen: `${id.controller} accepted the order, and it was not followed; now over ssh`, again: true };
-        throw new Pause('reboot.refused', {
+        throw new PauseError('reboot.refused', {
           what: `${step.node} was told to ${id.version === undefined ? 'restart' : `install ${id.version}`} and did not`,
           seen: `${id.controller} accepted it, and the device still runs from before`,
-          next: isOpen || id.version !== undefined ? 'switch it off and on' : withLogin(id.controller),
+          next: isOpen || id.version !== undefined ? 'switch it off and on' : formatManualRestartFix(id.controller),
         });
       }
       return { yes: false, seen: device.condition.is === 'up' ? 'it still runs from before' : device.condition.what };
     }
-    const missing = notYet(first, before);
+    const missing = findRecoveryProblem(first, before);
     if (missing !== undefined) return { yes: false, seen: missing };
     // It has to report twice, because it may connect only for a moment.
-    await context.site.ports.clock.sleep(device.everyS * 1000, context.stop);
-    const again = await orLater(deviceNow(step, context));
-    const still = notYet(again, before);
+    await context.runtime.ports.clock.sleep(device.everyS * 1000, context.stop);
+    const again = await retryLaterOnControllerError(observeDevice(step, context));
+    const still = findRecoveryProblem(again, before);
     if (still !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
       return { yes: false, seen: still ?? 'it was heard of once' };
-    if (id.version !== undefined && !isSameVersion(again.device.version ?? '', id.version))
-      throw new Pause('upgrade.incomplete', {
+    if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
+      throw new PauseError('upgrade.incomplete', {
         what: `${step.node} has restarted without its new firmware`,
         seen: `it runs ${again.device.version ?? 'an unknown version'} instead of ${id.version}`,
         next: `see what ${id.controller} says about it`,
       });
     return { yes: true, ...(id.version === undefined ? {} : { detail: `with ${id.version}` }) };
   },
-  late: tooLate('reboot.deadline', (node) => `${node} is not back from its restart`, 'check its lights and its cable'),
+  onTimeout: pauseOnTimeout('reboot.deadline', (node) => `${node} is not back from its restart`, 'check its lights and its cable'),
 };
 
 /** Looks first: it may have restarted since. */
-async function overSsh(step: StageStep, before: Before, context: Context): Promise<void> {
-  const { begun, accepted, overSsh: tried } = ordersIn(context);
-  const { device, id } = await orPause(step, deviceNow(step, context));
+async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, context: RunContext): Promise<void> {
+  const { begun, accepted, overSsh: tried } = getSentCommands(context);
+  const { device, id } = await pauseIfControllerRefuses(step, observeDevice(step, context));
   try {
-    const { host, startedAtS } = await enter(step, device, context);
-    if (tried.has(step.id) || startedAtS > before.startedAtS + unsureS) return;
-    if (id.isWayOut === true) await context.site.told?.();
+    const { host, startedAtS } = await connectOverSsh(step, device, context);
+    if (tried.has(step.id) || startedAtS > before.startedAtS + bootTimeToleranceS) return;
+    if (id.isWayOut === true) await context.runtime.flushNotifications?.();
     tried.add(step.id);
     accepted.set(step.id, device.seenAtS ?? 0);
-    await restartDevice({ shell: context.site.ports.shell, host });
+    await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host });
   } catch (error) {
     // An earlier process may have told it to restart, and it is down now.
-    if (!(error instanceof Pause) || begun.has(step.id)) throw error;
+    if (!(error instanceof PauseError) || begun.has(step.id)) throw error;
     tried.add(step.id);
   }
 }
 
-/** @throws Pause if ssh does not get in */
-async function enter(
-  step: StageStep,
+/** @throws PauseError if ssh does not get in */
+async function connectOverSsh(
+  step: MachineStep,
   device: NetworkDevice,
-  { site }: Context,
+  { runtime: site }: RunContext,
 ): Promise<{ readonly host: Host; readonly startedAtS: number }> {
-  const host = deviceHost(step.device?.controller ?? '', device, site);
-  const started = host === undefined ? unknown('its login cannot be read') : await startOf(host, site);
+  const host = getDeviceSshHost(step.device?.controller ?? '', device, site);
+  const started = host === undefined ? unknownValue('its login cannot be read') : await readDeviceBootTimeS(host, site);
   if (host !== undefined && started.known) return { host, startedAtS: started.value };
   const seen = `it does not listen to ${step.device?.controller ?? 'its controller'}, and ssh does not get in: ${started.known ? '' : started.why}`;
-  throw new Pause('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'switch it off and on' });
+  throw new PauseError('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'switch it off and on' });
 }
 
-function isAnew({ startedAtS }: NetworkDevice, before: Before): boolean {
-  return startedAtS !== undefined && startedAtS > before.startedAtS + unsureS;
+function hasRestarted({ startedAtS }: NetworkDevice, before: StateBeforeRestart): boolean {
+  return startedAtS !== undefined && startedAtS > before.startedAtS + bootTimeToleranceS;
 }
 
-function hasIgnored({ condition, seenAtS = 0 }: NetworkDevice, orderedS: number, version: string | undefined): boolean {
-  return condition.is === 'up' && seenAtS >= orderedS + (version === undefined ? quietS.restart : quietS.firmware);
+function hasIgnoredCommand({ condition, seenAtS = 0 }: NetworkDevice, orderedS: number, version: string | undefined): boolean {
+  return condition.is === 'up' && seenAtS >= orderedS + (version === undefined ? ignoredAfterS.restart : ignoredAfterS.firmware);
 }
 
 /** Also waits for the devices behind it. */
-function notYet(
-  { device, devices }: Pick<Awaited<ReturnType<typeof deviceNow>>, 'device' | 'devices'>,
-  before: Before,
+function findRecoveryProblem(
+  { device, devices }: Pick<Awaited<ReturnType<typeof observeDevice>>, 'device' | 'devices'>,
+  before: StateBeforeRestart,
 ): string | undefined {
   if (device.condition.is !== 'up') return device.condition.what;
   if ((device.seenAtS ?? 0) < (device.startedAtS ?? 0)) return 'nothing was heard of it since';
@@ -182,24 +185,29 @@ function notYet(
   return lost === undefined || lost.condition.is === 'up' ? undefined : `${lost.name}, which is connected to it: ${lost.condition.what}`;
 }
 
-/** Waits until it is clear whether an order that may have been received is carried out. @throws StopAsked; Pause if another order would do harm */
-async function hasFollowed(step: StageStep, before: Before, orderedS: number, context: Context): Promise<boolean> {
-  const { clock } = context.site.ports;
-  const untilMs = clock.elapsed() + limitsOf(restart.about, context.site.config).deadlineMs;
+/** Waits until it is clear whether an order that may have been received is carried out. @throws ProcessStoppedError; PauseError if another order would do harm */
+async function waitForCommandOutcome(
+  step: MachineStep,
+  before: StateBeforeRestart,
+  orderedS: number,
+  context: RunContext,
+): Promise<boolean> {
+  const { clock } = context.runtime.ports;
+  const untilMs = clock.elapsed() + getStepLimits(restartDeviceHandler.traits, context.runtime.config).deadlineMs;
   for (;;) {
     try {
-      const { device, id } = await orLater(deviceNow(step, context));
-      if (isAnew(device, before) || device.condition.is !== 'up') return true;
-      if (hasIgnored(device, orderedS, id.version)) {
+      const { device, id } = await retryLaterOnControllerError(observeDevice(step, context));
+      if (hasRestarted(device, before) || device.condition.is !== 'up') return true;
+      if (hasIgnoredCommand(device, orderedS, id.version)) {
         // Time has passed since the last check.
-        await demandHarmless(step, context);
+        await assertDeviceRestartSafe(step, context);
         return false;
       }
     } catch (error) {
       // The controller itself may be restarting.
-      if (!isPassing(error)) throw error;
+      if (!isTransientError(error)) throw error;
     }
-    if (context.stop.aborted) throw new StopAsked(step);
+    if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (clock.elapsed() > untilMs) return true;
     await clock.sleep(pollMs, context.stop);
   }

@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { known } from '../../../../src/model/reading.ts';
-import { planText } from '../../../../src/report/plan.ts';
-import { makePlan } from '../../../../src/stages/pve/plan/plan.ts';
+import { knownValue } from '../../../../src/model/query-result.ts';
+import { formatPlan } from '../../../../src/report/plan/plan.ts';
+import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, guest, ha, service, snapshot } from '../../../builders.ts';
-import { three } from '../checks/findings.ts';
+import { buildThreeNodes } from '../checks/check-table.ts';
 
 test('a container that is restarted to move it must be named, also where the HA manager moves it', () => {
   const managed = { requested: 'started', crmState: 'started' } as const;
   const seen = snapshot({
-    nodes: three(),
-    ha: known(ha([service('vm:101', 'pve1'), service('ct:105', 'pve1')])),
+    nodes: buildThreeNodes(),
+    ha: knownValue(ha([service('vm:101', 'pve1'), service('ct:105', 'pve1')])),
     guests: [guest(101, { ha: managed }), guest(105, { kind: 'lxc', ha: managed }), guest(106, { kind: 'lxc' })],
   });
-  assert.match(planText(makePlan(seen, config(), []), { width: 110, colour: false }), /moved with a short restart: ct 105, ct 106(;|$)/m);
+  assert.match(
+    formatPlan(buildClusterPlan(seen, config(), []), { width: 110, colour: false }),
+    /moved with a short restart: ct 105, ct 106(;|$)/m,
+  );
 });

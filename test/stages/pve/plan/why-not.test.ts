@@ -1,22 +1,26 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { gib } from '../../../../src/model/amounts.ts';
-import { known } from '../../../../src/model/reading.ts';
-import type { Snapshot } from '../../../../src/model/snapshot.ts';
-import { check } from '../../../../src/stages/pve/checks/preflight.ts';
-import { whyNot, type WhyNot } from '../../../../src/stages/pve/plan/why-not.ts';
-import { makePlan } from '../../../../src/stages/pve/plan/plan.ts';
+import { gib } from '../../../../src/model/text/format.ts';
+import { knownValue } from '../../../../src/model/query-result.ts';
+import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
+import { runPreflightChecks } from '../../../../src/stages/pve/checks/preflight.ts';
+import { explainWhyNot, type WhyNotReason } from '../../../../src/stages/pve/plan/why-not.ts';
+import { buildClusterPlan } from '../../../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, snapshot } from '../../../builders.ts';
-import { three } from '../checks/findings.ts';
+import { buildThreeNodes } from '../checks/check-table.ts';
 
-function asked(on: string | undefined, seen: Snapshot, keys: unknown = {}): readonly WhyNot[] | undefined {
+function asked(on: string | undefined, seen: ClusterState, keys: unknown = {}): readonly WhyNotReason[] | undefined {
   const policy = config(keys);
-  return whyNot(on, { snapshot: seen, findings: check(seen, policy, { when: 'start' }), plan: makePlan(seen, policy, []) }, policy);
+  return explainWhyNot(
+    on,
+    { snapshot: seen, findings: runPreflightChecks(seen, policy, { when: 'start' }), plan: buildClusterPlan(seen, policy, []) },
+    policy,
+  );
 }
 
 const crowded = snapshot({
-  nodes: three(),
-  guests: [guest(101, { memoryBytes: known(48 * gib) }), guest(102, { node: 'pve2', memoryBytes: known(4 * gib) })],
+  nodes: buildThreeNodes(),
+  guests: [guest(101, { memoryBytes: knownValue(48 * gib) }), guest(102, { node: 'pve2', memoryBytes: knownValue(4 * gib) })],
 });
 
 test('where memory is missing, the smallest change that helps must be named: how much on which node, or which guest', () => {
@@ -29,23 +33,23 @@ test('where memory is missing, the smallest change that helps must be named: how
 });
 
 test('what is named must indeed be enough', () => {
-  assert.equal(makePlan(crowded, config({ guests: { by_vmid: { 101: 'shutdown' } } }), []).moves?.kind, 'planned');
+  assert.equal(buildClusterPlan(crowded, config({ guests: { by_vmid: { 101: 'shutdown' } } }), []).moves?.kind, 'planned');
 });
 
 test('a guest that is tied to its node must be told why, and what would free it', () => {
-  const tied = snapshot({ nodes: three(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
+  const tied = snapshot({ nodes: buildThreeNodes(), guests: [guest(101, { configFacts: { pinnedBy: ['hostpci0'] } })] });
   const [reason] = asked('101', tied) ?? [];
   assert.match(reason?.why ?? '', /vm 101 cannot be migrated off pve1 \(.*hostpci0/);
   assert.match(reason?.lift ?? '', /guests\.by_vmid\.101: shutdown/);
 });
 
 test('a guest whose policy keeps it must be told so', () => {
-  const [reason] = asked('101', snapshot({ nodes: three() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
+  const [reason] = asked('101', snapshot({ nodes: buildThreeNodes() }), { guests: { by_vmid: { 101: 'shutdown' } } }) ?? [];
   assert.deepEqual(reason, { subject: 'vm 101', why: 'its policy is shutdown', lift: 'guests.by_vmid.101: migrate' });
 });
 
 test('a node that is left out must be told why, and a node with nothing to do needs no lift', () => {
-  const some = snapshot({ nodes: [node('pve1', { facts: { pending: known(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
+  const some = snapshot({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
   assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
     { subject: 'pve1', why: 'excluded by excluded_nodes', lift: 'take pve1 out of excluded_nodes' },
   ]);

@@ -2,28 +2,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../../src/config/schema.ts';
-import { startOrResume } from '../../../../src/run/start.ts';
-import { stages } from '../../../../src/stages/index.ts';
-import { Agent } from '../../../../sim/agent.ts';
-import type { SimDisk } from '../../../../sim/store.ts';
-import type { World } from '../../../../sim/world.ts';
-import { threeNodes } from '../../../../sim/worlds.ts';
-import { aWorld } from '../../../sim/a-world.ts';
+import { startOrResumeRun } from '../../../../src/engine/lifecycle/start-or-resume.ts';
+import { allStages } from '../../../../src/stages/index.ts';
+import { SimAgent } from '../../../../sim/runtime/agent.ts';
+import type { SimDisk } from '../../../../sim/runtime/store.ts';
+import type { World } from '../../../../sim/world/world.ts';
+import { threeNodeWorld } from '../../../../sim/world/presets.ts';
+import { createTestWorld } from '../../../sim/test-world.ts';
 
 test('a node comes back normally in its first run, quickly in the next, and normally again once a quick boot has failed', async () => {
   const nodes = Object.fromEntries(['pve1', 'pve2', 'pve3'].map((name) => [name, { installed: { 'kexec-tools': '1:2.0.29' } }]));
-  const { world, clock } = aWorld({ ...threeNodes, nodes });
+  const { world, clock } = createTestWorld({ ...threeNodeWorld, nodes });
   let disk: SimDisk | undefined;
   const reboots = async (): Promise<readonly boolean[]> => {
-    const agent: Agent<unknown> = new Agent({
+    const agent: SimAgent<unknown> = new SimAgent({
       world,
       clock,
       ownNode: 'pve1',
       ...(disk === undefined ? {} : { disk }),
       isOver: (outcome) => (outcome as { readonly kind: string }).kind !== 'leaving',
       main: (ports) =>
-        startOrResume(
-          { ports, config: configSchema.parse({ upgrade: 'none', reboot_by: 'quick' }), version: '0.1.0', stages },
+        startOrResumeRun(
+          { ports, config: configSchema.parse({ upgrade: 'none', reboot_by: 'quick' }), version: '0.1.0', stages: allStages },
           {
             only: [],
             trigger: { kind: 'operator' },

@@ -1,0 +1,36 @@
+/** The whole cluster, as programs on its hosts find it. `world.ts` makes it. */
+import type { Argv } from '../../src/ports/shell.ts';
+import type { BootSimulator } from '../hosts/boot.ts';
+import type { SimCeph } from './ceph.ts';
+import type { SimUnifiController } from '../services/unifi-controller.ts';
+import type { SimCorosync } from './corosync.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import type { SimHaManager } from './ha/manager.ts';
+import type { SimMachines } from '../hosts/machines.ts';
+import type { MigrationWorld } from '../guests/migration.ts';
+import type { SimNode } from '../hosts/node.ts';
+import type { SimPmxcfs } from './pmxcfs.ts';
+import type { SimCommandResult, RunningProcess } from '../hosts/process-types.ts';
+
+export interface SimCluster extends MigrationWorld {
+  readonly name: string;
+  readonly clustered: boolean;
+  readonly crs: string | undefined;
+  readonly corosync: SimCorosync;
+  readonly pmxcfs: SimPmxcfs;
+  readonly ceph: SimCeph;
+  readonly ha: SimHaManager;
+  readonly boot: BootSimulator;
+  readonly machines: SimMachines;
+  readonly controllers: readonly SimUnifiController[];
+  /** The systems inside of guests, and machines outside of the cluster. */
+  readonly allMachines: readonly SimNode[];
+  /** @throws when there is no such guest */
+  guest(vmid: number): SimGuest;
+  setCrs(crs: string): void;
+  /** corosync restarts with its package: the node is away for a moment. */
+  restartCorosync(node: SimNode): void;
+  longTime(ms: number): string;
+  /** @returns never, when the host is or goes dark first */
+  execute(node: SimNode, argv: Argv, stdin?: string, started?: (program: RunningProcess) => void): Promise<SimCommandResult>;
+}

@@ -1,0 +1,122 @@
+/** The files below `/etc/pve` that say where guests may go: HA rules and groups, resource mappings, replication jobs, SDN, datacenter.cfg. */
+import type { SimGuests } from '../guests/lifecycle.ts';
+import { formatLrmStatusFile, formatHaManagerStatusFile, type HaStatusWorld } from './ha/status.ts';
+import type { HaRuleSpec } from '../world/spec.ts';
+
+export interface ConfigFileWorld extends HaStatusWorld {
+  readonly guests: SimGuests;
+  readonly crs: string | undefined;
+}
+
+/** @param path below `/etc/pve` @returns nothing for a file that this cluster does not have */
+export function renderClusterFile(world: ConfigFileWorld, path: string): string | undefined {
+  const lrm = /^nodes\/([^/]+)\/lrm_status$/.exec(path)?.[1];
+  if (lrm !== undefined) return formatLrmStatusFile(world, lrm);
+  const text = fileRenderers[path]?.(world);
+  return text === undefined || text === '' ? undefined : text;
+}
+
+export const listClusterFiles = (world: ConfigFileWorld): readonly string[] => [
+  ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg', 'ha/manager_status'],
+  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg'],
+  ...world.nodes.map(({ name }) => `nodes/${name}/lrm_status`),
+];
+
+const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string) | undefined>> = {
+  'datacenter.cfg': (world) =>
+    [
+      'keyboard: en-us',
+      ...(world.crs === undefined ? [] : [`crs: ${world.crs}`]),
+      ...(world.spec.migrationNetwork === undefined ? [] : [`migration: type=secure,network=${world.spec.migrationNetwork}`]),
+      ...(world.spec.maxWorkers === undefined ? [] : [`max_workers: ${world.spec.maxWorkers}`]),
+      '',
+    ].join('\n'),
+  'replication.cfg': (world) =>
+    world.guests.all
+      .flatMap((guest) =>
+        [...guest.replicas].map(
+          ([target, { disabled }], at) =>
+            `local: ${guest.vmid}-${at}\n\tschedule */15\n\tsource ${guest.node}\n\ttarget ${target}\n${disabled === true ? '\tdisable 1\n' : ''}\n`,
+        ),
+      )
+      .join(''),
+  // Rules are of Proxmox VE 9; groups become rules once all nodes run it.
+  'ha/rules.cfg': (world) => (isPve8(world) ? '' : formatHaRules(world)),
+  'ha/groups.cfg': (world) => (isPve8(world) ? formatHaGroups(world) : ''),
+  'ha/resources.cfg': (world) =>
+    world.ha.services.all
+      .map(({ sid, guest, requested, failback }) => {
+        const group = isPve8(world)
+          ? (world.spec.ha?.rules ?? []).findIndex(({ services, nodes }) => nodes !== undefined && services.includes(sid))
+          : -1;
+        const named = group >= 0 ? `group-${group + 1}` : isPve8(world) && !failback ? noFailbackGroup : undefined;
+        const lines = [
+          `state ${requested}`,
+          ...(named === undefined ? [] : [`group ${named}`]),
+          ...(failback || isPve8(world) ? [] : ['failback 0']),
+        ];
+        return `${guest.kind === 'qemu' ? 'vm' : 'ct'}: ${guest.vmid}\n${lines.map((line) => `\t${line}\n`).join('')}\n`;
+      })
+      .join(''),
+  'ha/manager_status': (world) => formatHaManagerStatusFile(world) ?? '',
+  'mapping/pci.cfg': (world) => formatResourceMapping(world, 'pci'),
+  'mapping/usb.cfg': (world) => formatResourceMapping(world, 'usb'),
+  'mapping/directory.cfg': (world) => formatResourceMapping(world, 'dir'),
+  'sdn/zones.cfg': (world) =>
+    Object.entries(world.spec.networks ?? {})
+      .map(([name, nodes]) => `vlan: z${name}\n\tbridge vmbr0\n\tnodes ${nodes.join(',')}\n\n`)
+      .join(''),
+  'sdn/vnets.cfg': (world) =>
+    Object.keys(world.spec.networks ?? {})
+      .map((name) => `vnet: ${name}\n\tzone z${name}\n\ttag 100\n\n`)
+      .join(''),
+};
+
+function isPve8(world: ConfigFileWorld): boolean {
+  return world.nodes.some(({ pve }) => pve === 8);
+}
+
+function formatHaRules(world: ConfigFileWorld): string {
+  return (world.spec.ha?.rules ?? [])
+    .map((rule, at) => {
+      const { services, strict, affinity } = rule;
+      const id = `rule-${at + 1}`;
+      if (affinity !== undefined) return `resource-affinity: ${id}\n\taffinity ${affinity}\n\tresources ${services.join(',')}\n\n`;
+      return `node-affinity: ${id}\n\tnodes ${formatRuleNodes(rule)}\n\tresources ${services.join(',')}\n${strict === true ? '\tstrict 1\n' : ''}\n`;
+    })
+    .join('');
+}
+
+/** `pve1:2,pve2`: the number is the priority. */
+function formatRuleNodes({ nodes = [], priorities = {} }: Pick<HaRuleSpec, 'nodes' | 'priorities'>): string {
+  return nodes.map((name) => (priorities[name] === undefined ? name : `${name}:${priorities[name]}`)).join(',');
+}
+
+/** On Proxmox VE 8 only a group can say that its services are not to fail back; this one has every node. */
+const noFailbackGroup = 'group-staying';
+
+function formatHaGroups(world: ConfigFileWorld): string {
+  const services = world.ha.services.all;
+  const text = (name: string, nodes: string, stays: boolean, strict: boolean) =>
+    `group: ${name}\n\tnodes ${nodes}\n\tnofailback ${stays ? 1 : 0}\n\trestricted ${strict ? 1 : 0}\n\n`;
+  const ruled = new Set((world.spec.ha?.rules ?? []).flatMap((rule) => (rule.nodes === undefined ? [] : rule.services)));
+  const named = (world.spec.ha?.rules ?? []).map((rule, at) => {
+    const stays = services.some(({ sid, failback }) => !failback && rule.services.includes(sid));
+    return rule.nodes === undefined ? '' : text(`group-${at + 1}`, formatRuleNodes(rule), stays, rule.strict === true);
+  });
+  const alone = services.some(({ sid, failback }) => !failback && !ruled.has(sid));
+  const all = world.nodes.map(({ name }) => name).join(',');
+  return [...named, ...(alone ? [text(noFailbackGroup, all, true, false)] : [])].join('');
+}
+
+function formatResourceMapping(world: ConfigFileWorld, kind: 'pci' | 'usb' | 'dir'): string {
+  return Object.entries(world.spec.mappings ?? {})
+    .filter(([, one]) => one.kind === kind)
+    .map(([id, { nodes, live }]) => {
+      const maps = nodes.map(
+        (node) => `\tmap ${kind === 'dir' ? '' : 'id=10de:1eb8,'}node=${node},path=${kind === 'dir' ? '/srv/share' : '0000:01:00.0'}\n`,
+      );
+      return `${id}\n${maps.join('')}${live === true ? '\tlive-migration-capable 1\n' : ''}\n`;
+    })
+    .join('');
+}

@@ -1,0 +1,93 @@
+/** Where the HA manager may run a service, and which of those nodes it takes: rules, priorities and load. */
+import { isBasicHaScheduler, isDynamicHaScheduler } from '../../../src/stages/pve/clients/ha-scheduler.ts';
+import type { SimHaNode, SimHaService } from './state.ts';
+import { getArcSizeBytes, getUsedMemoryBytes } from '../../hosts/memory.ts';
+import type { SimGuests } from '../../guests/lifecycle.ts';
+import type { SimHosts } from '../../world/environment.ts';
+
+interface PlacementWorld extends SimHosts {
+  readonly guests: SimGuests;
+  /** `crs` of datacenter.cfg. */
+  readonly crs: string | undefined;
+}
+
+/** What the manager goes by. */
+export interface HaPlacementView {
+  readonly world: PlacementWorld;
+  readonly nodes: ReadonlyMap<string, SimHaNode>;
+  readonly services: readonly SimHaService[];
+}
+
+/**
+ * Of the allowed online nodes with the highest priority the one with the fewest services, by name among equals; where `crs` says so, the
+ * one with the least memory in use.
+ */
+export function chooseHaNode(service: SimHaService, view: HaPlacementView): string | undefined {
+  const { world, nodes, services } = view;
+  const open = listAllowedHaNodes(service, view).filter(
+    (name) => name !== service.node && nodes.get(name)?.status === 'online' && world.findNode(name)?.joined === true,
+  );
+  const highest = Math.max(...open.map((name) => getNodePriority(service, name, world)));
+  const preferred = open.filter((name) => getNodePriority(service, name, world) === highest);
+  const byMemory = !isBasicHaScheduler(world.crs);
+  const candidates = preferred.map((name) => ({
+    name,
+    memory: byMemory ? getMemoryShare(name, view) : 0,
+    count: services.filter((other) => (other.target ?? other.node) === name && other.requested !== 'ignored' && countsAsLoad(other)).length,
+  }));
+  return candidates.sort((a, b) => a.memory - b.memory || a.count - b.count || (a.name < b.name ? -1 : 1))[0]?.name;
+}
+
+/** Nodes that the strict rules leave it, whatever state those are in. */
+export function listAllowedHaNodes(service: SimHaService, view: HaPlacementView): readonly string[] {
+  const { world } = view;
+  const rule = listServiceRules(service, world).find(({ strict }) => strict === true);
+  const nodes = rule?.nodes ?? world.nodes.map(({ name }) => name);
+  return nodes.filter((name) => satisfiesNegativeAffinity(service, name, view) && satisfiesPositiveAffinity(service, name, view));
+}
+
+/** Services that a rule keeps together with it (`positive`) or apart from it, as far as they should run. */
+export function listAffinityPartners(
+  service: SimHaService,
+  affinity: 'positive' | 'negative',
+  { world, services }: HaPlacementView,
+): readonly SimHaService[] {
+  const sids = new Set(listServiceRules(service, world).flatMap((rule) => (rule.affinity === affinity ? rule.services : [])));
+  return services.filter((other) => other !== service && sids.has(other.sid) && other.requested === 'started');
+}
+
+/** With what is on its way there. Where it goes by load it believes what nodes broadcast (`get_dynamic_node_stats` in PVE::HA::Env::PVE2), and there ZFS's cache is in use. */
+function getMemoryShare(name: string, { world, services }: HaPlacementView): number {
+  const node = world.node(name);
+  const coming = services.filter(({ target, guest }) => target === name && guest.node !== name);
+  const used = getUsedMemoryBytes(world, node) + (isDynamicHaScheduler(world.crs) ? getArcSizeBytes(world, node) : 0);
+  return (used + coming.reduce((sum, { guest }) => sum + guest.memoryBytes, 0)) / node.memoryBytes;
+}
+
+function listServiceRules(service: SimHaService, world: PlacementWorld) {
+  return (world.spec.ha?.rules ?? []).filter(({ services }) => services.includes(service.sid));
+}
+
+/** Nodes that a rule leaves out come after all that it names: there only when none of those can. */
+function getNodePriority(service: SimHaService, node: string, world: PlacementWorld): number {
+  const rule = listServiceRules(service, world).find(({ affinity }) => affinity === undefined);
+  if (rule === undefined) return 0;
+  return rule.nodes?.includes(node) === true ? (rule.priorities?.[node] ?? 0) : -1;
+}
+
+function satisfiesNegativeAffinity(service: SimHaService, node: string, view: HaPlacementView): boolean {
+  return listAffinityPartners(service, 'negative', view).every((other) => (other.target ?? other.node) !== node);
+}
+
+/** The first to leave chooses for all; whoever is on another node already has chosen. */
+function satisfiesPositiveAffinity(service: SimHaService, node: string, view: HaPlacementView): boolean {
+  return listAffinityPartners(service, 'positive', view).every((other) => {
+    const at = other.target ?? other.node;
+    return at === service.node || at === node;
+  });
+}
+
+/** What does not run is no load (recompute_online_node_usage in PVE::HA::Manager). */
+function countsAsLoad({ state }: SimHaService): boolean {
+  return state !== 'stopped' && state !== 'request_start';
+}

@@ -1,0 +1,213 @@
+/** What the HA manager says of itself, in the forms of its status commands (recorded: `ha-`, `fence-`). */
+import type { SimHaNode, SimHaService } from './state.ts';
+import type { SimNode } from '../../hosts/node.ts';
+import type { SimCorosync } from '../corosync.ts';
+import type { SimHaManager } from './manager.ts';
+import type { SimHosts } from '../../world/environment.ts';
+
+export interface HaStatusWorld extends SimHosts {
+  readonly corosync: SimCorosync;
+  readonly ha: SimHaManager;
+  /** How status commands print a time. */
+  longTime(ms: number): string;
+}
+
+/** A status older than that is taken for dead. */
+const staleAfterS = 30;
+
+/** `GET /cluster/ha/status/manager_status`, keys in PVE's order: sorted. */
+export function buildHaManagerStatus(world: HaStatusWorld, from: SimNode): Record<string, unknown> {
+  const quorum = { node: from.name, quorate: world.corosync.quorate(from) ? '1' : '' };
+  if (!world.ha.used) return { manager_status: { node_status: {} }, quorum };
+  return {
+    lrm_status: Object.fromEntries(listKnownNodes(world).map((node) => [node.name, buildLrmStatus(world, node)])),
+    manager_status: buildManagerSection(world),
+    quorum,
+  };
+}
+
+function buildManagerSection(world: HaStatusWorld): Record<string, unknown> {
+  const nodes = listKnownNodes(world);
+  return {
+    ...(world.ha.master === undefined ? {} : { master_node: world.ha.master }),
+    node_request: Object.fromEntries(
+      nodes.filter(({ requestedAtMs }) => requestedAtMs > 0).map((node) => [node.name, node.requested ? { maintenance: 1 } : {}]),
+    ),
+    node_status: Object.fromEntries(nodes.map(({ name, status }) => [name, status])),
+    service_status: Object.fromEntries(listManagedServices(world).map((service) => [service.sid, buildServiceStatus(world, service)])),
+    timestamp: getLastStatusTimeS(world, world.ha.master ?? ''),
+  };
+}
+
+function listKnownNodes(world: HaStatusWorld): readonly SimHaNode[] {
+  return [...world.ha.nodes.values()].filter(({ known }) => known);
+}
+
+/** `/etc/pve/ha/manager_status`: one line without an end; not there before HA is used (recorded: `pmxcfs-ha-manager-status`). */
+export function formatHaManagerStatusFile(world: HaStatusWorld): string | undefined {
+  return world.ha.used ? JSON.stringify(buildManagerSection(world)) : undefined;
+}
+
+/** `/etc/pve/nodes/NODE/lrm_status`, which every LRM writes, used or not. */
+export function formatLrmStatusFile(world: HaStatusWorld, name: string): string | undefined {
+  const node = world.ha.nodes.get(name);
+  return node?.known === true ? JSON.stringify(buildLrmStatus(world, node)) : undefined;
+}
+
+/** `GET /cluster/ha/resources`. */
+export function listHaResourceRows(world: HaStatusWorld): Record<string, unknown>[] {
+  return world.ha.services.all.map(({ sid, guest, comment, failback, requested }) => ({
+    ...(comment === undefined ? {} : { comment }),
+    digest: '5d3e28e0cd73cf08bb219641421052fe8c5189ff',
+    ...(failback ? {} : { failback: 0 }),
+    max_relocate: 1,
+    max_restart: 1,
+    sid,
+    state: requested,
+    type: guest.kind === 'qemu' ? 'vm' : 'ct',
+  }));
+}
+
+/** `GET /cluster/ha/status/current`. */
+export function listHaStatusRows(world: HaStatusWorld, from: SimNode): Record<string, unknown>[] {
+  const quorate = world.corosync.quorate(from);
+  const rows: Record<string, unknown>[] = [
+    {
+      id: 'quorum',
+      node: from.name,
+      quorate: quorate ? 1 : 0,
+      status: quorate ? 'OK' : `No quorum on node '${from.name}'!`,
+      type: 'quorum',
+    },
+  ];
+  const { master } = world.ha;
+  const used = world.ha.used && master !== undefined;
+  if (used)
+    rows.push({
+      id: 'master',
+      node: master,
+      status: formatMasterStatus(world, master),
+      timestamp: getLastStatusTimeS(world, master),
+      type: 'master',
+    });
+  if (from.pve === 9) {
+    const state = used ? 'armed' : 'standby';
+    rows.push({ 'armed-state': state, id: 'fencing', node: used ? master : from.name, status: formatFencingStatus(used), type: 'fencing' });
+  }
+  if (!used) return rows;
+  for (const node of [...world.ha.nodes.values()].filter(({ known }) => known))
+    rows.push({
+      id: `lrm:${node.name}`,
+      node: node.name,
+      status: formatLrmStatus(world, node),
+      timestamp: getLastStatusTimeS(world, node.name),
+      type: 'lrm',
+    });
+  for (const service of listManagedServices(world)) {
+    const { sid, state, node, comment, failback, requested } = service;
+    rows.push({
+      ...(comment === undefined ? {} : { comment }),
+      crm_state: state,
+      ...(from.pve === 9 ? { failback: failback ? 1 : 0 } : {}),
+      id: `service:${sid}`,
+      max_relocate: 1,
+      max_restart: 1,
+      node,
+      request_state: requested,
+      sid,
+      state: getDisplayedState(service),
+      status: `${sid} (${node}, ${getDisplayedState(service)})`,
+      type: 'service',
+    });
+  }
+  return rows;
+}
+
+/** The lines of `ha-manager status`. */
+export function formatHaStatusLines(world: HaStatusWorld, from: SimNode): string[] {
+  return listHaStatusRows(world, from).map((row) => `${String(row['type'])} ${String(row['status'])}`);
+}
+
+/** What the HA manager says of a guest in `/cluster/resources`; undefined when it has nothing to do with it. */
+export function getGuestHaState(world: HaStatusWorld, sid: string): string | undefined {
+  const service = world.ha.services.find(sid);
+  if (service === undefined) return undefined;
+  return service.requested === 'ignored' ? 'ignored' : service.state;
+}
+
+/** When the node last wrote its status, in seconds: it does so every few seconds while it is alive and quorate. */
+function getLastStatusTimeS(world: HaStatusWorld, name: string): number {
+  const node = world.findNode(name);
+  const heardMs = Math.min(world.timers.now(), node?.lostAtMs ?? Number.POSITIVE_INFINITY, node?.lrmSilentAtMs ?? Number.POSITIVE_INFINITY);
+  const everyMs = world.latencies.haTickMs;
+  return Math.floor((Math.floor(heardMs / everyMs) * everyMs) / 1000);
+}
+
+function listManagedServices(world: HaStatusWorld): SimHaService[] {
+  return world.ha.services.all.filter(({ requested }) => requested !== 'ignored');
+}
+
+function buildLrmStatus(world: HaStatusWorld, node: SimHaNode): Record<string, unknown> {
+  const results: Record<string, { exit_code: number; sid: string; state: string }> = Object.fromEntries(
+    listManagedServices(world)
+      .filter((service) => service.node === node.name)
+      .map(({ uid, sid, state }) => [uid, { exit_code: 0, sid, state }]),
+  );
+  const { lastResult: last } = node;
+  if (last !== undefined && Object.keys(results).length === 0) results[last.uid] = { exit_code: 0, sid: last.sid, state: last.state };
+  return { mode: node.lrmMode, results, state: getLrmState(world, node), timestamp: getLastStatusTimeS(world, node.name) };
+}
+
+function getLrmState(world: HaStatusWorld, node: SimHaNode): string {
+  const busy = listManagedServices(world).some(
+    (service) => (service.node === node.name || service.maintenanceNode === node.name) && service.state !== 'stopped',
+  );
+  if (node.lrmMode === 'active' && world.ha.armed(node.name)) return 'active';
+  if (node.lrmMode === 'maintenance') return busy ? 'maintenance' : 'wait_for_agent_lock';
+  return busy ? 'active' : 'wait_for_agent_lock';
+}
+
+function buildServiceStatus(
+  world: HaStatusWorld,
+  { guest, maintenanceNode, node, state, target, uid }: SimHaService,
+): Record<string, unknown> {
+  // A node that is gone did not say that its guests are.
+  const running = guest.up || world.findNode(node)?.lostAtMs !== undefined;
+  return {
+    ...(maintenanceNode === undefined ? {} : { maintenance_node: maintenanceNode }),
+    node,
+    ...(state === 'started' && running ? { running: 1 } : {}),
+    state,
+    ...(target === undefined ? {} : { target }),
+    uid,
+  };
+}
+
+function getDisplayedState({ state, guest }: SimHaService): string {
+  return state === 'started' && !guest.up ? 'starting' : state;
+}
+
+function formatMasterStatus(world: HaStatusWorld, master: string): string {
+  return `${master} (${isStatusStale(world, master) ? 'old timestamp - dead?' : 'active'}, ${world.longTime(getLastStatusTimeS(world, master) * 1000)})`;
+}
+
+function formatFencingStatus(armed: boolean): string {
+  return armed ? 'armed (CRM watchdog active)' : 'standby (CRM watchdog standby)';
+}
+
+function formatLrmStatus(world: HaStatusWorld, node: SimHaNode): string {
+  const active = getLrmState(world, node) !== 'wait_for_agent_lock' && !isStatusStale(world, node.name);
+  const mode = isStatusStale(world, node.name)
+    ? 'old timestamp - dead?'
+    : node.lrmMode === 'maintenance'
+      ? 'maintenance mode'
+      : active
+        ? 'active'
+        : 'idle';
+  const watchdog = world.findNode(node.name)?.pve === 9 ? `, watchdog ${active ? 'active' : 'standby'}` : '';
+  return `${node.name} (${mode}${watchdog}, ${world.longTime(getLastStatusTimeS(world, node.name) * 1000)})`;
+}
+
+function isStatusStale(world: HaStatusWorld, name: string): boolean {
+  return world.timers.now() / 1000 - getLastStatusTimeS(world, name) > staleAfterS;
+}

@@ -1,0 +1,71 @@
+/** `proxmox-boot-tool kernel list`, `kernel pin`, `kernel unpin`, `status` and `refresh`. */
+import { compareKernelsNaturally } from '../../hosts/node.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateProxmoxBootTool(process: SimProcess): number {
+  const { argv, node } = process;
+  const managed = node.spec.esps !== undefined;
+  switch (argv[1]) {
+    case 'kernel':
+      return runKernelSubcommand(process, managed);
+    case 'refresh':
+      // Without a terminal nobody is asked; without EFI partitions its hooks have nothing to do.
+      if (managed) node.defaultKernel = node.pinnedKernel ?? (node.loader === 'grub' ? node.spec.grubDefault : undefined);
+      process.out("Running hook script 'proxmox-auto-removal'..", "Running hook script 'zz-proxmox-boot'..");
+      return 0;
+    case 'status':
+      return managed ? printStatus(process) : process.fail(2, 'E: /etc/kernel/proxmox-boot-uuids does not exist.');
+    default:
+      return process.fail(1, 'E: unknown command');
+  }
+}
+
+function runKernelSubcommand(process: SimProcess, managed: boolean): number {
+  const { argv, node } = process;
+  if (argv[2] === 'list') {
+    const manual = node.files.get('/etc/kernel/proxmox-boot-manual-kernels')?.trim() ?? 'None.';
+    process.out(
+      'Manually selected kernels:',
+      manual,
+      '',
+      'Automatically selected kernels:',
+      ...[...node.kernels].sort(compareKernelsNaturally),
+    );
+    if (node.pinnedKernel !== undefined) process.out('', 'Pinned kernel:', node.pinnedKernel);
+    return 0;
+  }
+  if (argv[2] === 'pin') {
+    const version = argv[3] ?? '';
+    if (!node.kernels.includes(version)) return process.fail(1, `E: no kernel image found in /boot for '${version}', not setting default.`);
+    node.pinnedKernel = version;
+    if (managed) process.out(`Set kernel '${version}' in /etc/kernel/proxmox-boot-pin. Use the 'refresh' command to update the ESPs.`);
+    else {
+      node.defaultKernel = version;
+      process.out(`Setting '${version}' as grub default entry and running update-grub.`);
+    }
+    return 0;
+  }
+  if (argv[2] !== 'unpin') return process.fail(1, 'E: unknown command');
+  node.pinnedKernel = undefined;
+  process.out('Removed /etc/kernel/next-boot-pin.', 'Removed /etc/kernel/proxmox-boot-pin.');
+  if (!managed) {
+    node.defaultKernel = node.spec.grubDefault;
+    process.out('Reset default grub entry and running update-grub.');
+  }
+  return 0;
+}
+
+function printStatus(process: SimProcess): number {
+  const { node } = process;
+  process.out(
+    "Re-executing '/usr/sbin/proxmox-boot-tool' in new private mount namespace..",
+    `System currently booted with ${node.loader === 'grub' ? 'legacy bios' : 'uefi'}`,
+  );
+  const versions = [...node.kernels].sort(compareKernelsNaturally);
+  for (const [at, uuid] of (node.spec.esps ?? []).entries()) {
+    const stale = node.spec.staleEsp === true && at > 0;
+    const there = stale ? versions.filter((version) => version === node.runningKernel) : versions;
+    process.out(`${uuid} is configured with: ${node.loader === 'grub' ? 'grub' : 'uefi'} (versions: ${there.join(', ')})`);
+  }
+  return 0;
+}

@@ -1,0 +1,104 @@
+/** `mkdir`, `rmdir`, `touch`, `rm`, `tee` below `/etc/pve`, where the cluster's lock and its holder are written. */
+import type { SimProcess } from '../../hosts/process.ts';
+import { getNodeClockSeconds, type ErrnoMessage } from '../../cluster/pmxcfs.ts';
+
+export function simulateMkdir(process: SimProcess): number {
+  return forEachPath(process, (path) => {
+    const errno = isInPmxcfs(path) ? process.world.pmxcfs.mkdir(process.node, toPmxcfsPath(path)) : 'ok';
+    const parents = process.argv.includes('-p') && errno === 'File exists';
+    return errno === 'ok' || parents ? undefined : `mkdir: cannot create directory '${path}': ${errno}`;
+  });
+}
+
+export function simulateRmdir(process: SimProcess): number {
+  return forEachPath(process, (path) =>
+    formatErrno('rmdir: failed to remove', path, process.world.pmxcfs.rmdir(process.node, toPmxcfsPath(path))),
+  );
+}
+
+/** `touch PATH`; with `-r FILE` it takes that file's time, with `-d @SECONDS` that one; `-c` makes nothing new. */
+export function simulateTouch(process: SimProcess): number {
+  const { argv, world, node } = process;
+  const { pmxcfs, timers } = world;
+  const given = /^@(\d+)$/.exec(getOptionValue(argv, '-d') ?? '')?.[1];
+  const like = getOptionValue(argv, '-r');
+  const reference = like === undefined ? undefined : pmxcfs.made.get(toPmxcfsPath(like));
+  if (like !== undefined && reference === undefined)
+    return process.fail(1, `touch: failed to get attributes of '${like}': No such file or directory`);
+  const mtimeS = given === undefined ? (reference?.mtimeS ?? getNodeClockSeconds(node, timers.now())) : Number(given);
+  return forEachPath(process, (path) => {
+    const exists = pmxcfs.made.has(toPmxcfsPath(path));
+    if (argv.includes('-c') && !exists) return undefined;
+    const errno = pmxcfs.touch(node, toPmxcfsPath(path), mtimeS);
+    if (errno === 'ok') return undefined;
+    return exists ? `touch: setting times of '${path}': ${errno}` : `touch: cannot touch '${path}': ${errno}`;
+  });
+}
+
+function getOptionValue(argv: readonly string[], option: string): string | undefined {
+  const at = argv.indexOf(option);
+  return at === -1 ? undefined : argv[at + 1];
+}
+
+export function simulateRm(process: SimProcess): number {
+  const force = process.argv.some((word) => /^-r?f$/.test(word));
+  for (const path of process.argv.slice(1)) process.node.jobs.delete(path);
+  return forEachPath(process, (path) => {
+    if (!isInPmxcfs(path)) {
+      const there = process.node.files.delete(path);
+      return there || force ? undefined : formatErrno('rm: cannot remove', path, 'No such file or directory');
+    }
+    if (!force && !process.world.pmxcfs.made.has(toPmxcfsPath(path)))
+      return formatErrno('rm: cannot remove', path, 'No such file or directory');
+    return formatErrno('rm: cannot remove', path, process.world.pmxcfs.remove(process.node, toPmxcfsPath(path)));
+  });
+}
+
+/** `install -m MODE /dev/null PATH`: an empty file. */
+export function simulateInstallCommand(process: SimProcess): number {
+  process.node.files.set(process.argv.at(-1) ?? '', '');
+  return 0;
+}
+
+/** `mv -f FROM TO` */
+export function simulateMv(process: SimProcess): number {
+  const [from = '', to = ''] = process.argv.slice(-2);
+  const text = process.node.files.get(from);
+  if (text === undefined) return process.fail(1, `mv: cannot stat '${from}': No such file or directory`);
+  process.node.files.delete(from);
+  process.node.files.set(to, text);
+  return 0;
+}
+
+/** Writes its input to the files and prints it. */
+export function simulateTee(process: SimProcess): number {
+  process.write(process.stdin);
+  return forEachPath(process, (path) => {
+    if (!isInPmxcfs(path)) process.node.files.set(path, process.stdin);
+    const errno = isInPmxcfs(path) ? process.world.pmxcfs.write(process.node, toPmxcfsPath(path), process.stdin) : 'ok';
+    return errno === 'ok' ? undefined : `tee: ${path}: ${errno}`;
+  });
+}
+
+function forEachPath(process: SimProcess, act: (path: string) => string | undefined): number {
+  let exitCode = 0;
+  const words = process.argv.slice(1);
+  for (const [at, path] of words.entries()) {
+    if (path.startsWith('-') || /^-[dr]$/.test(words[at - 1] ?? '')) continue;
+    const error = act(path);
+    if (error !== undefined) exitCode = process.fail(1, error);
+  }
+  return exitCode;
+}
+
+function formatErrno(start: string, path: string, errno: ErrnoMessage): string | undefined {
+  return errno === 'ok' ? undefined : `${start} '${path}': ${errno}`;
+}
+
+function isInPmxcfs(path: string): boolean {
+  return path.startsWith('/etc/pve/');
+}
+
+function toPmxcfsPath(path: string): string {
+  return path.slice('/etc/pve/'.length);
+}

@@ -1,0 +1,79 @@
+/**
+ * `find /boot -maxdepth 1 ( -name vmlinuz-* -o -name initrd.img-* ) -printf %f\n`: the installed kernels; `find /etc ... -printf '%p %C@\n'`: new
+ * versions of conffiles beside the administrator's own; `find /etc/apt /var/lib/apt ... -printf '%i %C@\n'`: what apt reads; `find /var/cache/apt/archives ... -printf %f\t%T@\n`: what apt has downloaded.
+ */
+import { createHash } from 'node:crypto';
+import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
+import { listDkmsModuleFiles } from '../../packages/dkms.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+
+const dayMs = 86_400_000;
+
+export function simulateFind(process: SimProcess): number {
+  const folder = process.argv[1] ?? '';
+  if (process.argv[1] === '/proc' && process.argv.includes('/*')) {
+    for (const service of process.node.services) process.out(`/usr/bin/${service.replace(/\.service$/, '')}`);
+    return 0;
+  }
+  if (process.argv[1] === '/proc') {
+    for (const guest of process.world.guests.upOn(process.node.name))
+      if (guest.kind === 'qemu' && guest.startedAtMs < process.node.qemuSinceMs)
+        process.out(`/proc/${guest.pid} /usr/bin/qemu-system-x86_64 (deleted)`);
+    return 0;
+  }
+  if (process.argv[1] === '/var/lib/dpkg/info') {
+    const asked = process.argv.flatMap((word, at) => (process.argv[at - 1] === '-name' ? [globToRegExp(word)] : []));
+    for (const [name, atMs] of process.node.apt.installedAtMs)
+      if (asked.some((pattern) => pattern.test(`${name}.list`))) process.out(`${name}.list ${(atMs / 1000).toFixed(10)}`);
+    return 0;
+  }
+  if (folder === vzdumpLogFolder) {
+    process.out(...[...buildVzdumpLogs(process.node, process.world)].map(([name, { atMs }]) => `${name} ${(atMs / 1000).toFixed(10)}`));
+    return 0;
+  }
+  if (folder === '/etc') {
+    process.out(...[...process.node.apt.keptConffiles].map(([path, atMs]) => `${path} ${(atMs / 1000).toFixed(10)}`));
+    return 0;
+  }
+  if (folder === '/var/lib/dkms') {
+    process.out(...listDkmsModuleFiles(process.node));
+    return 0;
+  }
+  if (folder === '/etc/apt') return printAptFiles(process);
+  if (folder === '/var/cache/apt/archives') return printArchives(process);
+  if (folder !== '/boot') return process.fail(1, `find: '${folder}': No such file or directory`);
+  for (const kernel of process.node.kernels) process.out(`vmlinuz-${kernel}`, `initrd.img-${kernel}`);
+  return 0;
+}
+
+/** What dpkg knows, and what the lists offer: each file was changed at another moment whenever its content is another one. */
+function printAptFiles(process: SimProcess): number {
+  const { pending, removals, held, installed, states } = process.node.apt;
+  for (const [inode, content] of [[installed, states, held].map((all) => [...all]), [pending, removals]].entries()) {
+    const changed = createHash('sha256').update(JSON.stringify(content)).digest();
+    process.out(`${131_072 + inode} ${changed.readUInt32BE()}.${`${changed.readUInt32BE(4)}`.padStart(10, '0')}`);
+  }
+  return 0;
+}
+
+/** Always the same few are asked for. */
+const globCache = new Map<string, RegExp>();
+
+/** A glob with `*` and sets such as `[0-9]`. */
+function globToRegExp(glob: string): RegExp {
+  const known = globCache.get(glob);
+  if (known !== undefined) return known;
+  const pattern = new RegExp(`^${glob.replaceAll(/[.+]/g, '\\$&').replaceAll('*', '.*')}$`);
+  globCache.set(glob, pattern);
+  return pattern;
+}
+
+/** With the time of their publication: six in the evening, two days before. */
+function printArchives(process: SimProcess): number {
+  const publishedS = (Math.floor(process.world.timers.now() / dayMs) * dayMs - 30 * 3_600_000) / 1000;
+  for (const archive of process.node.apt.fetched) {
+    const [name = '', version = ''] = archive.split('=');
+    process.out(`${name}_${version.replaceAll(':', '%3a')}_amd64.deb\t${publishedS}.0000000000`);
+  }
+  return 0;
+}

@@ -1,0 +1,104 @@
+/** `grep -sH '' PATH...`, `grep -H . PATH...` for all lines that hold anything, and `grep -rsH '' /etc/pve/nodes --include=*.conf`: whole files with their names before every line. */
+import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
+import type { SimGuest } from '../../guests/guest.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { readSimHostFile } from './host-files.ts';
+
+export function simulateGrep(process: SimProcess): number {
+  const operands: string[] = [];
+  const flags = new Set<string>();
+  const included: string[] = [];
+  for (const word of process.argv.slice(1)) {
+    if (word.startsWith('--include=')) included.push(word.slice('--include='.length));
+    if (word.startsWith('--')) continue;
+    if (word.startsWith('-') && word.length > 1) for (const letter of word.slice(1)) flags.add(letter);
+    else operands.push(word);
+  }
+  const [pattern = '', ...paths] = operands;
+  let matched = false;
+  let failed = false;
+  for (const path of paths) {
+    const files = flags.has('r') ? readFolder(process, path, included) : readOneFile(process, path);
+    if (files === undefined) {
+      failed = true;
+      if (!flags.has('s')) process.err(`grep: ${path}: ${explainMissingFile(process, path)}`);
+      continue;
+    }
+    for (const [name, text] of files) {
+      const found = searchCached(name, text, pattern, flags.has('H') || (flags.has('r') && !flags.has('h')));
+      if (found === '') continue;
+      matched = true;
+      process.write(found);
+    }
+  }
+  // Without -q an unreadable file outweighs a match (grep's own rule).
+  return failed ? 2 : matched ? 0 : 1;
+}
+
+function readOneFile(process: SimProcess, path: string): ReadonlyMap<string, string> | undefined {
+  const file = readSimHostFile(process, path);
+  return file.found ? new Map([[path, file.text]]) : undefined;
+}
+
+function explainMissingFile(process: SimProcess, path: string): string {
+  const file = readSimHostFile(process, path);
+  return file.found ? 'No such file or directory' : file.why;
+}
+
+function readFolder(process: SimProcess, path: string, included: readonly string[]): ReadonlyMap<string, string> | undefined {
+  const { world, node } = process;
+  if (path === vzdumpLogFolder) return new Map([...buildVzdumpLogs(node, world)].map(([name, { text }]) => [`${path}/${name}`, text]));
+  if (path === '/run/qemu-server') return listPidFiles(path, world.guests.upOn(node.name));
+  if (path === '/etc/network/interfaces') return readOneFile(process, path);
+  if (path === '/etc/network/interfaces.d') return readOneFile(process, `${path}/sdn`) ?? new Map();
+  if (path === '/etc/pve/.members') return readOneFile(process, path);
+  if (!world.pmxcfs.mounted(node)) return undefined;
+  const named = (folder: string) =>
+    included.filter((name) => !name.startsWith('*')).flatMap((name) => [...(readOneFile(process, `${folder}/${name}`) ?? [])]);
+  if (path === '/etc/pve/ha') return new Map(named(path));
+  if (path !== '/etc/pve/nodes') return undefined;
+  const configs = included.includes('*.conf') ? [...world.pmxcfs.configs()].map(([name, text]) => [`/etc/pve/${name}`, text] as const) : [];
+  return new Map([...configs, ...world.nodes.flatMap(({ name }) => named(`${path}/${name}`))]);
+}
+
+/** A VM with a TPM has two more processes: the one that emulates it, and the storage daemon where its state is a qcow2 image. */
+function listPidFiles(folder: string, up: readonly SimGuest[]): ReadonlyMap<string, string> {
+  return new Map(
+    up
+      .filter(({ kind }) => kind === 'qemu')
+      .flatMap((guest) => {
+        const { vmid, pid } = guest;
+        const tpm = guest.given('tpmstate0');
+        return [
+          [`${folder}/${vmid}.pid`, `${pid}\n`] as const,
+          ...(tpm === undefined ? [] : [[`${folder}/${vmid}.swtpm.pid`, `${pid + 100_000}\n`] as const]),
+          ...(tpm?.includes('.qcow2') === true ? [[`${folder}/qsd-${vmid}.pid`, `${pid + 200_000}\n`] as const] : []),
+        ];
+      }),
+  );
+}
+
+/** What was found last in a file of that name: configs are read again and again, and seldom change. */
+const matchCache = new Map<string, { readonly text: string; readonly found: string }>();
+
+function searchCached(name: string, text: string, pattern: string, withName: boolean): string {
+  if (pattern !== '' || !withName) return searchText(name, text, pattern, withName);
+  const last = matchCache.get(name);
+  if (last?.text === text) return last.found;
+  const found = searchText(name, text, pattern, withName);
+  matchCache.set(name, { text, found });
+  return found;
+}
+
+/** POSIX's word for a blank, which JavaScript does not know. */
+const posixSpaceClass = '[[:space:]]';
+
+function searchText(name: string, text: string, pattern: string, withName: boolean): string {
+  const start = withName ? `${name}:` : '';
+  const lines = text.endsWith('\n') ? text.slice(0, -1).split('\n') : text === '' ? [] : text.split('\n');
+  const expression =
+    pattern.includes(posixSpaceClass) || pattern.startsWith('^UPID:') ? new RegExp(pattern.replaceAll(posixSpaceClass, '\\s')) : undefined;
+  const isWanted = (line: string): boolean => expression?.test(line) ?? (pattern === '.' ? line !== '' : line.includes(pattern));
+  const wanted = pattern === '' ? lines : lines.filter((line) => isWanted(line));
+  return wanted.map((line) => `${start}${line}\n`).join('');
+}

@@ -1,0 +1,47 @@
+/** `stat -c FORMAT PATH...` for the formats that clients ask for: size and name, or mode and name. */
+import type { SimProcess } from '../../hosts/process.ts';
+import { getFileMode } from '../../hosts/paths.ts';
+import { readSimHostFile } from './host-files.ts';
+
+export function simulateStat(process: SimProcess): number {
+  if (process.argv[1] === '-L') return printFileModes(process);
+  const [, option, format, ...paths] = process.argv;
+  if (option !== '-c' || format === undefined) return process.fail(1, `stat: unrecognized option '${option ?? ''}'`);
+  if (format === '%A' && paths[0] === '/etc/pve/local') return printLocalLinkMode(process);
+  let exitCode = 0;
+  for (const path of paths) {
+    const made = path.startsWith('/etc/pve/') ? process.world.pmxcfs.made.get(path.slice('/etc/pve/'.length)) : undefined;
+    const file = readSimHostFile(process, path);
+    if (!file.found && made === undefined) {
+      exitCode = process.fail(1, `stat: cannot statx '${path}': ${file.why}`);
+      continue;
+    }
+    const values: Readonly<Record<string, string>> = {
+      s: `${file.found ? file.text.length : 0}`,
+      n: path,
+      F: made?.kind === 'dir' ? 'directory' : 'regular file',
+      Y: `${made?.mtimeS ?? 0}`,
+    };
+    process.out(format.replace(/%([snFY])/g, (whole, letter: string) => values[letter] ?? whole));
+  }
+  return exitCode;
+}
+
+/** `stat -L -c '%f %n' -- PATH...`: the mode in hexadecimal, links followed. */
+function printFileModes(process: SimProcess): number {
+  let exitCode = 0;
+  for (const path of process.argv.slice(5)) {
+    const mode = getFileMode(process.node, path);
+    if (mode === undefined) exitCode = process.fail(1, `stat: cannot statx '${path}': No such file or directory`);
+    else process.out(`${mode.toString(16)} ${path}`);
+  }
+  return exitCode;
+}
+
+/** The link that tells by its write bit whether the cluster file system can be written to. */
+function printLocalLinkMode(process: SimProcess): number {
+  const { world, node } = process;
+  if (!world.pmxcfs.mounted(node)) return process.fail(1, "stat: cannot statx '/etc/pve/local': No such file or directory");
+  process.out(world.corosync.quorate(node) ? 'lrwxr-xr-x' : 'lr-xr-xr-x');
+  return 0;
+}

@@ -1,0 +1,138 @@
+/** The parts of `qm migrate`, `pct migrate`, `start` and `shutdown` that are twins; what they print follows the recordings. */
+import type { SimGuest } from '../../guests/guest.ts';
+import { SimMigration } from '../../guests/migration.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { runAsGuestTask, delegateToHaManager, findLocalGuestOrFail, failIfGuestActionRefused } from './guest-command.ts';
+import type { GuestCommandArgs } from './guest-command.ts';
+
+export async function simulateGuestMigrate(
+  process: SimProcess,
+  kind: SimGuest['kind'],
+  { operands: [vmid, target = ''], options }: GuestCommandArgs,
+): Promise<number> {
+  const { world, node } = process;
+  const program = kind === 'qemu' ? 'qm' : 'pct';
+  if (target === node.name)
+    return process.fail(
+      2,
+      '400 Parameter verification failed.',
+      'target: target is local node.',
+      `${program} migrate <vmid> <target> [OPTIONS]`,
+    );
+  const to = world.findNode(target);
+  if (to === undefined) return process.fail(2, `no such cluster node '${target}'`);
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const handed = delegateToHaManager(process, guest, 'migration', target);
+  if (handed !== undefined) return handed;
+  const no = failIfGuestActionRefused(process, guest, 2) ?? failWithoutRunningOption(process, guest, options);
+  if (no !== undefined) return no;
+  const missing = guest.disks.find(({ storage }) => !world.storages.availableOn(storage, to));
+  if (missing !== undefined) return process.fail(255, `storage '${missing.storage}' is not available on node '${target}'`);
+  return runAsGuestTask(process, undefined, async () => {
+    const migration = new SimMigration(world, {
+      guest,
+      from: node,
+      to,
+      withLocalDisks: options['with-local-disks'] === '1',
+      ...(options['restart'] === '1' ? { restart: { timeoutMs: Number(options['timeout'] ?? '180') * 1000 } } : {}),
+      out: (line) => process.out(line),
+    });
+    process.onKill = (by) => migration.kill(by);
+    const ending = await migration.done;
+    return ending.ok ? 'OK' : ending.error;
+  });
+}
+
+/** Moving a running guest takes the option that says how. */
+function failWithoutRunningOption(process: SimProcess, guest: SimGuest, options: GuestCommandArgs['options']): number | undefined {
+  if (guest.kind === 'lxc')
+    return guest.up && options['restart'] !== '1'
+      ? process.fail(255, "can't migrate running container without --online or --restart")
+      : undefined;
+  if (guest.up && options['online'] !== '1') return process.fail(25, "can't migrate running VM without --online");
+  if (!guest.up && options['online'] === '1') process.err("VM isn't running. Doing offline migration instead.");
+  return undefined;
+}
+
+export async function simulateGuestStart(
+  process: SimProcess,
+  kind: SimGuest['kind'],
+  { operands: [vmid] }: GuestCommandArgs,
+): Promise<number> {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 255;
+  const handed = delegateToHaManager(process, guest, 'start');
+  if (handed !== undefined) return handed;
+  const no = failIfGuestActionRefused(process, guest, 2);
+  if (no !== undefined) return no;
+  if (guest.template) return process.fail(255, "you can't start a vm if it's a template");
+  if (guest.up) return process.fail(255, `${kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid} already running`);
+  return runAsGuestTask(process, kind === 'qemu' ? `start VM ${guest.vmid}` : `starting CT ${guest.vmid}`, () =>
+    process.world.guests.start(guest, process.node),
+  );
+}
+
+export async function simulateGuestShutdown(
+  process: SimProcess,
+  kind: SimGuest['kind'],
+  { operands: [vmid], options }: GuestCommandArgs,
+): Promise<number> {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 255;
+  const handed = delegateToHaManager(process, guest, 'stop');
+  if (handed !== undefined) return handed;
+  if (guest.lock !== undefined) return process.fail(255, `${kind === 'qemu' ? 'VM' : 'CT'} is locked (${guest.lock})`);
+  if (!guest.up)
+    return kind === 'qemu' ? process.fail(0, `VM ${guest.vmid} not running\n`) : process.fail(255, `CT ${guest.vmid} not running`);
+  const timeoutMs = Number(options['timeout'] ?? '60') * 1000;
+  return runAsGuestTask(process, `shutdown ${kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`, async () => {
+    const ending = await process.world.guests.shutdown(
+      guest,
+      process.node,
+      timeoutMs,
+      'it was asked to shut down',
+      options['forceStop'] === '1',
+    );
+    return ending === 'OK' || kind === 'qemu' ? ending : 'command failed: received interrupt';
+  });
+}
+
+/** A shutdown, and a start once it is down. The HA manager does not take it over. */
+export async function simulateGuestReboot(process: SimProcess, { operands: [vmid], options }: GuestCommandArgs): Promise<number> {
+  const guest = findLocalGuestOrFail(process, 'qemu', vmid);
+  if (guest === undefined) return 2;
+  if (!guest.up) return process.fail(255, `VM ${guest.vmid} not running`);
+  if (guest.lock !== undefined) return process.fail(255, `VM is locked (${guest.lock})`);
+  const { guests } = process.world;
+  return runAsGuestTask(process, `reboot VM ${guest.vmid}`, async () => {
+    const ending = await guests.shutdown(guest, process.node, Number(options['timeout'] ?? '60') * 1000, 'it was asked to restart');
+    return ending === 'OK' ? guests.start(guest, process.node) : ending;
+  });
+}
+
+export function simulateGuestStop(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 255;
+  const handed = delegateToHaManager(process, guest, 'stop');
+  if (handed !== undefined) return handed;
+  process.world.guests.halt(guest, 'it was stopped');
+  return 0;
+}
+
+/** Only a container's tool minds that there is no lock. */
+export function simulateGuestUnlock(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  if (process.world.corosync.view(process.node)?.quorate === false) return process.fail(13, 'cluster not ready - no quorum?');
+  if (guest.lock === undefined && kind === 'lxc') return process.fail(255, `CT ${guest.vmid} has no lock`);
+  guest.lock = undefined;
+  return 0;
+}
+
+export function printGuestConfig(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  process.write(guest.configToCome);
+  return 0;
+}

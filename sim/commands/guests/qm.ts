@@ -1,0 +1,141 @@
+/** `qm`: the VMs of this node (recorded: `qm-`, `midmig-`, `killmig-`). */
+import type { SimGuest } from '../../guests/guest.ts';
+import { MiB } from '../../world/spec.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { findLocalGuestOrFail, parseGuestCommandArgs } from './guest-command.ts';
+import type { GuestCommandArgs } from './guest-command.ts';
+import {
+  printGuestConfig,
+  simulateGuestMigrate,
+  simulateGuestReboot,
+  simulateGuestShutdown,
+  simulateGuestStart,
+  simulateGuestStop,
+  simulateGuestUnlock,
+} from './lifecycle.ts';
+import { simulateSnapshotDelete, simulateSnapshotList, simulateSnapshotRollback, simulateSnapshotCreate } from './snapshots.ts';
+import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
+
+export function simulateQm(process: SimProcess): number | Promise<number> {
+  const down = failIfPmxcfsDown(process);
+  if (down !== undefined) return down;
+  const words = parseGuestCommandArgs(process.argv);
+  switch (words.verb) {
+    case 'agent':
+      return pingAgent(process, words);
+    case 'set':
+      return setVmOptions(process, words);
+    case 'status':
+      return printStatus(process, words);
+    case 'list':
+      return printList(process);
+    case 'config':
+      return printGuestConfig(process, 'qemu', words);
+    case 'migrate':
+      return simulateGuestMigrate(process, 'qemu', words);
+    case 'start':
+      return simulateGuestStart(process, 'qemu', words);
+    case 'shutdown':
+      return simulateGuestShutdown(process, 'qemu', words);
+    case 'reboot':
+      return simulateGuestReboot(process, words);
+    case 'stop':
+      return simulateGuestStop(process, 'qemu', words);
+    case 'snapshot':
+      return simulateSnapshotCreate(process, 'qemu', words);
+    case 'delsnapshot':
+      return simulateSnapshotDelete(process, 'qemu', words);
+    case 'rollback':
+      return simulateSnapshotRollback(process, 'qemu', words);
+    case 'listsnapshot':
+      return simulateSnapshotList(process, 'qemu', words);
+    case 'unlock':
+      return simulateGuestUnlock(process, 'qemu', words);
+    case '':
+      return process.fail(255, 'ERROR: no command specified', 'USAGE: qm <COMMAND> [ARGS] [OPTIONS]');
+    default:
+      return process.fail(255, `ERROR: unknown command 'qm ${words.verb}'`);
+  }
+}
+
+/** `qm agent VMID ping` (recorded as `qm-agent-ping-`). */
+function pingAgent(process: SimProcess, { operands: [vmid] }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, 'qemu', vmid);
+  if (guest === undefined) return 2;
+  if (!/(^|,|=)1/.test(guest.configLines['agent'] ?? '')) return process.fail(255, 'No QEMU guest agent configured');
+  if (!guest.up) return process.fail(2, `VM ${guest.vmid} is not running`);
+  const isBooting = process.world.timers.now() - guest.startedAtMs < (guest.spec.inside?.answersAfterMs ?? 0);
+  const answers = guest.inside !== undefined && guest.inside.power !== 'stopping' && !guest.hangs && !isBooting;
+  return answers ? 0 : process.fail(255, 'QEMU guest agent is not running');
+}
+
+/** Takes settings, and tells them (recorded as `qm-set-agent-running`). */
+function setVmOptions(process: SimProcess, { operands: [vmid], options }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, 'qemu', vmid);
+  if (guest === undefined) return 2;
+  if (guest.lock !== undefined) return process.fail(255, `VM is locked (${guest.lock})`);
+  for (const [key, value] of Object.entries(options)) guest.set(key, value);
+  process.out(
+    `update VM ${guest.vmid}: ${Object.entries(options)
+      .map(([key, value]) => `-${key} ${value}`)
+      .join(' ')}`,
+  );
+  process.world.pmxcfs.touchGuests();
+  return 0;
+}
+
+function printStatus(process: SimProcess, words: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, 'qemu', words.operands[0]);
+  if (guest === undefined) return 2;
+  if (words.options['verbose'] === undefined) process.out(`status: ${guest.status}`);
+  else process.write(formatVerboseStatus(process, guest));
+  return 0;
+}
+
+/** A paused VM is `running` here, with the truth in `qmpstatus` (measured). */
+function formatVerboseStatus(process: SimProcess, guest: SimGuest): string {
+  const { up } = guest;
+  const memory = up ? Math.round(guest.memoryBytes * 0.8) : 0;
+  const lines: [string, string | number | undefined][] = [
+    ['balloon', up ? guest.memoryBytes : undefined],
+    ['cpus', guest.cores],
+    ['disk', 0],
+    ['diskread', up ? 0 : undefined],
+    ['diskwrite', up ? 0 : undefined],
+    ['lock', guest.lock],
+    ['maxdisk', guest.disks[0]?.bytes ?? 0],
+    ['maxmem', guest.memoryBytes],
+    ['mem', memory],
+    ['memhost', process.node.pve === 9 ? memory : undefined],
+    ['name', guest.name],
+    ['netin', 0],
+    ['netout', 0],
+    ['pid', up ? guest.pid : undefined],
+    ['qmpstatus', guest.status],
+    ['running-machine', up ? 'pc-i440fx-10.2+pve0' : undefined],
+    ['running-qemu', up ? '10.2.2' : undefined],
+    ['status', up ? 'running' : 'stopped'],
+    ['tags', guest.tags.length > 0 ? guest.tags.join(';') : undefined],
+    ['uptime', up ? Math.floor((process.world.timers.now() - guest.startedAtMs) / 1000) : 0],
+    ['vmid', guest.vmid],
+  ];
+  return lines.map(([key, value]) => (value === undefined ? '' : `${key}: ${value}\n`)).join('');
+}
+
+function printList(process: SimProcess): number {
+  const guests = process.world.guests.on(process.node.name).filter(({ kind }) => kind === 'qemu');
+  if (guests.length === 0) return 0;
+  process.out('      VMID NAME                 STATUS     MEM(MB)    BOOTDISK(GB) PID       ');
+  for (const guest of guests) {
+    const disk = ((guest.disks[0]?.bytes ?? 0) / 1024 / MiB).toFixed(2);
+    const cells = [
+      `${guest.vmid}`.padStart(10),
+      guest.name.padEnd(20),
+      (guest.up ? 'running' : 'stopped').padEnd(10),
+      `${guest.memoryBytes / MiB}`.padEnd(10),
+      disk.padStart(12),
+    ];
+    process.out(`${cells.join(' ')} ${`${guest.pid}`.padEnd(10)}`);
+  }
+  return 0;
+}

@@ -1,0 +1,126 @@
+/** `snapshot`, `delsnapshot`, `rollback` and `listsnapshot` of `qm` and `pct` (recordings `qm-snapshot`, `qm-delsnapshot`, `qm-rollback-not-last`, `qm-listsnapshot`). */
+import type { SimGuest } from '../../guests/guest.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { captureSystemState } from '../../hosts/system-state.ts';
+import { runAsGuestTask, findLocalGuestOrFail, failIfGuestActionRefused, type GuestCommandArgs } from './guest-command.ts';
+
+type Kind = SimGuest['kind'];
+
+export async function simulateSnapshotCreate(
+  process: SimProcess,
+  kind: Kind,
+  { operands: [vmid, name = ''] }: GuestCommandArgs,
+): Promise<number> {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const no = failIfGuestActionRefused(process, guest, 2);
+  if (no !== undefined) return no;
+  if (guest.snapshots.includes(name)) return process.fail(255, `snapshot name '${name}' already used`);
+  if (guest.withoutSnapshots) return process.fail(255, 'snapshot feature is not available');
+  const [disk] = guest.disks;
+  if (kind === 'qemu' && disk !== undefined)
+    process.out(`snapshotting 'drive-${disk.key}' (${disk.storage}:${guest.vmid}/vm-${guest.vmid}-disk-0.qcow2)`);
+  guest.snapshots = [...guest.snapshots, name];
+  guest.incomplete.add(name);
+  return runWithGuestLock(process, guest, 'snapshot', () => {
+    guest.incomplete.delete(name);
+    guest.snapshotTakenAtMs.set(name, process.world.timers.now());
+    const back = guest.keepSystem?.() ?? (guest.inside === undefined ? undefined : captureSystemState(guest.inside));
+    if (back !== undefined) guest.saved.set(name, back);
+  });
+}
+
+/** An incomplete one goes by force only: part of what is to be removed is not there. */
+export async function simulateSnapshotDelete(
+  process: SimProcess,
+  kind: Kind,
+  { operands: [vmid, name = ''], options }: GuestCommandArgs,
+): Promise<number> {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const no = failIfGuestActionRefused(process, guest, 2);
+  if (no !== undefined) return no;
+  if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
+  if (guest.incomplete.has(name) && options['force'] === undefined) {
+    guest.lock = 'snapshot-delete';
+    return process.fail(255, `no snapshot ${name} on its disks`);
+  }
+  guest.incomplete.add(name);
+  return runWithGuestLock(process, guest, 'snapshot-delete', () => {
+    guest.incomplete.delete(name);
+    guest.snapshots = guest.snapshots.filter((other) => other !== name);
+  });
+}
+
+/** A guest that runs is stopped, and stays so. */
+export async function simulateSnapshotRollback(
+  process: SimProcess,
+  kind: Kind,
+  { operands: [vmid, name = ''] }: GuestCommandArgs,
+): Promise<number> {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const no = failIfGuestActionRefused(process, guest, 2);
+  if (no !== undefined) return no;
+  if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
+  if (guest.incomplete.has(name)) return process.fail(255, 'unable to rollback to incomplete snapshot (snapstate = prepare)');
+  const { title } = guest;
+  const lastRanMs = guest.up ? process.world.timers.now() : guest.changedAtMs;
+  const lostMs = lastRanMs - (guest.snapshotTakenAtMs.get(name) ?? 0);
+  // Nothing has been written since it lies there.
+  process.world.log.record({
+    type: 'guest.went-back',
+    vmid: guest.vmid,
+    title,
+    wasWell: guest.liesAt !== name && isGuestHealthy(guest),
+    lostMs,
+  });
+  process.world.guests.halt(guest, 'it went back to a snapshot');
+  return runWithGuestLock(process, guest, 'rollback', () => {
+    guest.saved.get(name)?.();
+    guest.liesAt = name;
+  });
+}
+
+/** As it ran last: its services, its containers, its packages. */
+function isGuestHealthy({ inside, hangs, spec, failsToStart }: SimGuest): boolean {
+  if (inside === undefined || hangs || failsToStart) return false;
+  const { services, enabledServices, startedByHand, containers = [], apt } = inside;
+  const restarted = (spec.inside?.containers ?? []).filter((name) => !startedByHand.includes(name));
+  const isWhole = apt.states.size === 0 && !apt.interrupted;
+  return isWhole && enabledServices.every((name) => services.includes(name)) && containers.length >= restarted.length;
+}
+
+/** The guest is locked meanwhile. What is cut off by the power of its node is half done, and leaves the lock behind. */
+function runWithGuestLock(process: SimProcess, guest: SimGuest, lock: string, change: () => void): Promise<number> {
+  const { timers, latencies } = process.world;
+  const { node } = process;
+  const { bootId } = node;
+  guest.lock = lock;
+  return runAsGuestTask(
+    process,
+    undefined,
+    () =>
+      new Promise((resolve) => {
+        timers.after(process.world.around('guests', latencies.snapshotMs), () => {
+          if (node.bootId !== bootId || node.power === 'off') return resolve('unexpected status');
+          change();
+          guest.lock = undefined;
+          resolve('OK');
+        });
+      }),
+  );
+}
+
+const snapshotTimestamp = '2026-01-01 00:00:00';
+
+export function simulateSnapshotList(process: SimProcess, kind: Kind, { operands: [vmid] }: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, kind, vmid);
+  if (guest === undefined) return 2;
+  const rows = [
+    ...guest.snapshots.map((name) => [name, snapshotTimestamp, 'no-description'] as const),
+    ['current', '', 'You are here!'] as const,
+  ];
+  process.out(...rows.map(([name, time, about], depth) => `${`${' '.repeat(depth)}\`-> ${name}`.padEnd(31)} ${time.padEnd(24)}${about}`));
+  return 0;
+}

@@ -1,8 +1,0 @@
-/** `lsblk --raw --noheadings --output NAME,TYPE,MOUNTPOINTS`: the installer's LVM layout, and the host's further devices. */
-import type { Process } from '../process.ts';
-
-export function lsblk(process: Process): number {
-  process.out('sda disk ', 'sda3 part ', 'pve-swap lvm [SWAP]', 'pve-root lvm /', 'pve-data_tdata lvm ', 'pve-data lvm ');
-  process.out(...Object.entries(process.node.spec.blockDevices ?? {}).map(([name, type]) => `${name} ${type} `));
-  return 0;
-}

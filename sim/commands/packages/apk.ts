@@ -1,0 +1,35 @@
+/** `apk` of an Alpine Linux inside a guest (recordings `apk3-*`). */
+import { applyPackageInstall } from '../../packages/apt.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateApk(process: SimProcess): number | Promise<number> {
+  const { argv, node, world } = process;
+  const ended = (): number => {
+    const errors = [...node.apt.failing].filter((name) => node.apt.installedAtMs.has(name)).length;
+    process.out(`${errors === 0 ? 'OK: ' : `${errors} error; `}20 MiB in ${node.apt.installed.size} packages`);
+    return errors === 0 ? 0 : 1;
+  };
+  if (argv.includes('update')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? ended() : 143));
+  if (!argv.includes('upgrade')) return process.fail(1, `ERROR: '${argv.at(-1) ?? ''}' is not an apk command. See 'apk --help'.`);
+  const all = node.apt.upgradable.map((pending, at, { length }) => {
+    const { name, from, to } = pending;
+    return {
+      pending,
+      line: `(${at + 1}/${length}) ${from === undefined ? `Installing ${name} (${to})` : `Upgrading ${name} (${from} -> ${to})`}`,
+    };
+  });
+  if (argv.includes('-s')) {
+    for (const { line } of all) process.out(line);
+    return ended();
+  }
+  return (async () => {
+    for (const { pending, line } of all) {
+      process.out(line);
+      if (!(await process.wait(world.latencies.packageMs))) return 143;
+      applyPackageInstall(world, node, pending);
+      if (node.apt.failing.has(pending.name))
+        process.err(`ERROR: lib/apk/exec/${pending.name}-${pending.to}.post-upgrade: exited with error 3`);
+    }
+    return ended();
+  })();
+}

@@ -1,0 +1,359 @@
+/** `apt-get`: `update`, `-s dist-upgrade`, `dist-upgrade`, `--download-only dist-upgrade`, `--print-uris dist-upgrade`, `indextargets`, `autoclean`, `autoremove`, `remove`. */
+import {
+  getArchiveFileName,
+  downloadArchives,
+  installPackages,
+  refreshPackageLists,
+  removePackage,
+  acquireDpkgLock,
+} from '../../packages/apt.ts';
+import { toSimPendingPackage, type SimPendingPackage } from '../../packages/apt-state.ts';
+import { findExporterPackage } from '../../services/exporters.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateAptGet(process: SimProcess): number | Promise<number> {
+  const { argv } = process;
+  if (argv.includes('update')) return runUpdate(process);
+  if (argv.includes('changelog')) return runChangelog(process);
+  if (argv.includes('autoclean')) return runAutoclean(process);
+  if (argv.includes('autoremove') || argv.includes('remove')) return runRemove(process);
+  if (argv.includes('indextargets')) return printIndexTargets(process);
+  if (!argv.includes('dist-upgrade') && !argv.includes('full-upgrade') && !argv.includes('install'))
+    return process.fail(100, `E: Invalid operation ${argv.at(-1) ?? ''}`);
+  if (argv.includes('--print-uris')) return printUris(process);
+  if (argv.includes('-s') || argv.includes('--simulate')) return runSimulation(process);
+  return runDistUpgrade(process);
+}
+
+async function runUpdate(process: SimProcess): Promise<number> {
+  const { world, node } = process;
+  world.log.record({ type: 'apt.started', node: node.name, what: 'update', guests: [] });
+  const alive = await process.wait(world.around('apt', world.latencies.aptUpdateMs));
+  const exitCode = alive ? finishUpdate(process) : 143;
+  world.log.record({ type: 'apt.ended', node: node.name, what: 'update', exitCode });
+  return exitCode;
+}
+
+function finishUpdate(process: SimProcess): number {
+  const { node } = process;
+  const { apt } = node;
+  if (apt.listsLockedBy !== undefined) return failWithHeldLock(process, '/var/lib/apt/lists/', apt.listsLockedBy);
+  for (const [at, { uri, suite }] of node.repositories.entries()) {
+    const broken = apt.brokenRepositories.get(uri);
+    if (broken === undefined || releaseChangedPattern.test(broken)) process.out(`Hit:${at + 1} ${uri} ${suite} InRelease`);
+    else process.out(`Err:${at + 1} ${uri} ${suite} InRelease`, `  ${broken}`);
+  }
+  refreshPackageLists(apt);
+  process.out('Reading package lists...');
+  if (apt.brokenRepositories.size === 0) return 0;
+  const strict = process.argv.includes('--error-on=any');
+  for (const { uri, suite } of node.repositories) {
+    const told = apt.brokenRepositories.get(uri) ?? '';
+    // As apt 2.6 and 3.0 say it (acquire-item.cc); the lists stay as they were.
+    if (releaseChangedPattern.test(told))
+      return process.fail(
+        100,
+        `E: Repository '${uri} ${suite} InRelease' ${told}`,
+        'N: This must be accepted explicitly before updates for this repository can be applied. See apt-secure(8) manpage for details.',
+      );
+  }
+  for (const { uri, suite } of node.repositories) {
+    const broken = apt.brokenRepositories.get(uri);
+    if (broken !== undefined) process.err(`${strict ? 'E' : 'W'}: Failed to fetch ${uri}dists/${suite}/InRelease  ${broken}`);
+  }
+  process.err(`${strict ? 'E' : 'W'}: Some index files failed to download. They have been ignored, or old ones used instead.`);
+  return strict ? 100 : 0;
+}
+
+const releaseChangedPattern = /^changed its '/;
+
+/** Of these two locks apt says at once that somebody else has them, whatever `DPkg::Lock::Timeout` is (samples). */
+function failWithHeldLock(
+  process: SimProcess,
+  folder: string,
+  { pid, program }: { readonly pid: number; readonly program: string },
+): number {
+  return process.fail(
+    100,
+    `E: Could not get lock ${folder}lock. It is held by process ${pid} (${program})`,
+    `E: Unable to lock directory ${folder}`,
+  );
+}
+
+/** Only of one that takes the lock: a simulation does not, and goes through (seen with apt 2.6). */
+const dpkgInterruptedMessage = "E: dpkg was interrupted, you must manually run 'dpkg --configure -a' to correct the problem. ";
+
+/** What this call is about: everything that would be upgraded, or the packages that it names, with the new ones that they bring. */
+function listRequestedPackages({ node, argv }: SimProcess): readonly SimPendingPackage[] {
+  const { apt } = node;
+  const all = apt.upgradable;
+  // Packages that are named behind dist-upgrade come with all the others; a first version that was being unpacked only so.
+  const again = argv.includes('--reinstall')
+    ? apt.pending.filter((one) => !all.includes(one) && argv.includes(getArchiveFileName(one)))
+    : [];
+  const at = argv.indexOf('install');
+  if (at === -1) return [...again, ...all];
+  const words = argv.slice(at + 1);
+  // A package that was being unpacked for the first time counts as installed.
+  const wanted = words
+    .flatMap((word) => findExporterPackage(word, node) ?? [])
+    .filter(({ name }) => !apt.installed.has(name) || argv.includes('--reinstall'));
+  if (wanted.length > 0) return wanted.map((one) => toSimPendingPackage(one, new Map()));
+  return [...again, ...all].filter(
+    ({ name, to, from }) =>
+      words.includes(`${name}=${to}`) || (from === undefined && words.some((word) => word.startsWith('proxmox-default-kernel='))),
+  );
+}
+
+function runSimulation(process: SimProcess): number {
+  const { apt } = process.node;
+  const set = listRequestedPackages(process);
+  printSummary(process);
+  for (const name of apt.removals) process.out(`Remv ${name} [${apt.installed.get(name) ?? '0'}]`);
+  for (const pending of set)
+    process.out(`Inst ${pending.name} ${pending.from === undefined ? '' : `[${pending.from}] `}(${formatCandidate(pending)})`);
+  for (const pending of set) process.out(`Conf ${pending.name} (${formatCandidate(pending)})`);
+  return 0;
+}
+
+/** As where none is to be had (seen with apt 2.6). */
+function runChangelog(process: SimProcess): number {
+  const wanted = process.argv.at(-1) ?? '';
+  return process.fail(100, `E: Failed to fetch changelog:/${wanted}  Changelog unavailable for ${wanted}`);
+}
+
+/** Archives of what is not offered any more go; what is pending stays. */
+function runAutoclean(process: SimProcess): number {
+  const { apt } = process.node;
+  const holder = apt.archivesLockedBy ?? apt.lockedBy;
+  if (holder !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', holder);
+  const offered = new Set(apt.pending.map(getArchiveFileName));
+  for (const archive of [...apt.fetched].filter((one) => !offered.has(one))) {
+    apt.fetched.delete(archive);
+    process.out(`Del ${archive.replace('=', ' ')} [1,500 kB]`);
+  }
+  return 0;
+}
+
+/** `-s autoremove`, `-s remove NAME …` and `remove NAME …`. */
+function runRemove(process: SimProcess): number | Promise<number> {
+  const { node, argv } = process;
+  const { apt } = node;
+  const at = argv.indexOf('remove');
+  const kept = argv.flatMap((word) => /^APT::NeverAutoRemove::=(.*)$/.exec(word)?.[1] ?? []).map((pattern) => new RegExp(pattern));
+  const names =
+    at === -1
+      ? apt.unused.filter((name) => !kept.some((pattern) => pattern.test(name)))
+      : argv.slice(at + 1).filter((name) => apt.installed.has(name));
+  process.out('Reading package lists...', 'Building dependency tree...', 'Reading state information...');
+  printPackageList(process, 'The following packages will be REMOVED:', names);
+  process.out(`0 upgraded, 0 newly installed, ${names.length} to remove and ${apt.pending.length} not upgraded.`);
+  if (!argv.includes('-s')) return removePackages(process, names);
+  for (const name of names) process.out(`Remv ${name} [${apt.installed.get(name) ?? '0'}]`);
+  return 0;
+}
+
+async function removePackages(process: SimProcess, names: readonly string[]): Promise<number> {
+  const { world, node } = process;
+  const timeoutS = Number(/DPkg::Lock::Timeout=(\d+)/.exec(process.argv.join(' '))?.[1] ?? '0');
+  if (!(await acquireDpkgLock(process, timeoutS * 1000))) return 100;
+  try {
+    for (const name of names) {
+      if (!(await process.wait(world.around('apt', world.latencies.packageMs)))) return 143;
+      process.out(`Removing ${name} (${node.apt.installed.get(name) ?? '0'}) ...`);
+      removePackage(world, node, name);
+    }
+    return runPostInvokeHook(process);
+  } finally {
+    node.apt.unlock();
+  }
+}
+
+/** Needs no lock, so it says what it says while somebody else is at work or dpkg was interrupted. */
+function printUris(process: SimProcess): number {
+  const { apt } = process.node;
+  const missing = listRequestedPackages(process).filter((pending) => !apt.fetched.has(getArchiveFileName(pending)));
+  printSummary(process);
+  const sum = missing.reduce((all, { bytes }) => all + bytes, 0);
+  if (listRequestedPackages(process).length > 0) process.out(`Need to get ${formatAptSize(sum)}B of archives.`);
+  for (const { name, to, bytes } of missing) {
+    const file = `${name}_${to.replaceAll(':', '%3a')}_amd64.deb`;
+    process.out(`'http://download.proxmox.com/debian/pve/pool/${file}' ${file} ${bytes} SHA256:${'0'.repeat(64)}`);
+  }
+  return 0;
+}
+
+/** As apt writes sizes: three digits at most, and a unit. */
+function formatAptSize(bytes: number): string {
+  const unit = bytes < 1000 ? 0 : bytes < 1e6 ? 1 : bytes < 1e9 ? 2 : 3;
+  const number = bytes / 1000 ** unit;
+  return `${unit === 0 || number >= 100 ? Math.round(number) : number.toFixed(1)} ${['', 'k', 'M', 'G'][unit] ?? ''}`;
+}
+
+function formatCandidate({ to, origin }: SimPendingPackage): string {
+  return `${to} ${origin} [amd64]`;
+}
+
+function printSummary(process: SimProcess): void {
+  const { apt } = process.node;
+  const set = listRequestedPackages(process);
+  const fresh = set.filter(({ from }) => from === undefined);
+  const kept = apt.pending.filter((pending) => !set.includes(pending));
+  // What stays behind is listed only of an upgrade of everything; of packages that are named it is only counted.
+  const everything = /^(dist-upgrade|full-upgrade|upgrade)$/.test(
+    process.argv.find((word) => !word.startsWith('-') && word !== 'apt-get' && !word.includes('=')) ?? '',
+  );
+  process.out('Reading package lists...', 'Building dependency tree...', 'Reading state information...');
+  if (everything) process.out('Calculating upgrade...');
+  printPackageList(process, 'The following packages will be REMOVED:', apt.removals);
+  printPackageList(
+    process,
+    'The following NEW packages will be installed:',
+    fresh.map(({ name }) => name),
+  );
+  printPackageList(process, 'The following packages have been kept back:', everything ? kept.map(({ name }) => name) : []);
+  printPackageList(
+    process,
+    'The following packages will be upgraded:',
+    set.filter(({ from }) => from !== undefined).map(({ name }) => name),
+  );
+  process.out(
+    `${set.length - fresh.length} upgraded, ${fresh.length} newly installed, ${apt.removals.length} to remove and ${kept.length} not upgraded.`,
+  );
+}
+
+function printPackageList(process: SimProcess, title: string, names: readonly string[]): void {
+  if (names.length === 0) return;
+  process.out(title);
+  let line = ' ';
+  for (const name of names) {
+    if (line.length + 1 + name.length > 79) {
+      process.out(line);
+      line = ' ';
+    }
+    line += ` ${name}`;
+  }
+  process.out(line);
+}
+
+async function runDistUpgrade(process: SimProcess): Promise<number> {
+  const { world, node, argv } = process;
+  const fetchOnly = argv.includes('--download-only') || argv.includes('-d');
+  const one = argv.at(-1) === 'qemu-guest-agent' ? 'agent' : 'install';
+  const what = fetchOnly ? 'fetch' : argv.includes('--no-install-recommends') ? one : 'upgrade';
+  world.log.record({ type: 'apt.started', node: node.name, what, guests: world.guests.upOn(node.name).map(({ vmid }) => vmid) });
+  const exitCode = process.killed ? 143 : await upgradeUnderLock(process, fetchOnly);
+  world.log.record({ type: 'apt.ended', node: node.name, what, exitCode });
+  return exitCode;
+}
+
+async function upgradeUnderLock(process: SimProcess, fetchOnly: boolean): Promise<number> {
+  const { apt } = process.node;
+  const timeoutS = Number(/DPkg::Lock::Timeout=(\d+)/.exec(process.argv.join(' '))?.[1] ?? '0');
+  if (!(await acquireDpkgLock(process, timeoutS * 1000))) return 100;
+  try {
+    if (apt.interrupted) return process.fail(100, dpkgInterruptedMessage);
+    if (process.node.fileSystems['/']?.freeBytes === 0)
+      return process.fail(
+        100,
+        'E: Write error - write (28: No space left on device)',
+        'E: IO Error saving source cache',
+        'E: The package lists or status file could not be parsed or opened.',
+      );
+    printSummary(process);
+    const set = listRequestedPackages(process);
+    if (apt.archivesLockedBy !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', apt.archivesLockedBy);
+    if (apt.removals.includes('proxmox-ve') && !fetchOnly) return failInPveAptHook(process);
+    for (const one of set.filter((pending) => !apt.fetched.has(getArchiveFileName(pending)))) {
+      const says = findMirrorError(process, one);
+      if (says !== undefined) return failDownload(process, one, says);
+    }
+    if (!(await downloadArchives(process, set))) return 143;
+    if (fetchOnly) {
+      process.out('Download complete and in download only mode');
+      return 0;
+    }
+    const asking = set.find(({ name }) => apt.askingConffile.has(name));
+    if (asking !== undefined && !process.argv.join(' ').includes('--force-conf')) return failAtConffilePrompt(process, asking);
+    const exitCode = await installPackages(process, set);
+    return exitCode === 0 ? runPostInvokeHook(process) : exitCode;
+  } finally {
+    apt.unlock();
+  }
+}
+
+/** @returns what apt says of its repository, where that cannot be fetched */
+function findMirrorError({ node }: SimProcess, { origin }: SimPendingPackage): string | undefined {
+  const ofDebian = /^Debian-Security/.test(origin) ? /debian-security/ : /debian\.org\/debian\b(?!-)/;
+  const address = node.isPlain || origin.startsWith('Debian') ? ofDebian : /proxmox/;
+  return [...node.apt.brokenRepositories].find(([uri, says]) => address.test(uri) && !releaseChangedPattern.test(says))?.[1];
+}
+
+/** As apt 2.6 and 3.0 say it; nothing is installed then. */
+function failDownload(process: SimProcess, { name, to }: SimPendingPackage, says: string): number {
+  const uri = `http://deb.debian.org/debian/pool/main/${name.slice(0, 1)}/${name}/${name}_${to.replaceAll(':', '%3a')}_amd64.deb`;
+  process.out(`Err:1 http://deb.debian.org/debian trixie/main amd64 ${name} amd64 ${to}`, `  ${says}`);
+  return process.fail(
+    100,
+    `E: Failed to fetch ${uri}  ${says}`,
+    'E: Unable to fetch some archives, maybe run apt-get update or try with --fix-missing?',
+  );
+}
+
+/** A `DPkg::Post-Invoke` hook that runs `false` makes apt fail after dpkg has done all its work (seen with apt 2.6 and 3.0). */
+function runPostInvokeHook(process: SimProcess): number {
+  const fails = [...process.node.files].some(([path, text]) => path.startsWith('/etc/apt/apt.conf.d/') && /Post-Invoke\W+false/.test(text));
+  if (!fails) return 0;
+  return process.fail(100, "E: Problem executing scripts DPkg::Post-Invoke 'false'", 'E: Sub-process returned an error code');
+}
+
+/** The hook that comes with proxmox-ve refuses before dpkg has touched anything. */
+function failInPveAptHook(process: SimProcess): number {
+  process.err('W: (pve-apt-hook) !! WARNING !!', "W: (pve-apt-hook) You are attempting to remove the meta-package 'proxmox-ve'!");
+  return process.fail(100, 'E: Sub-process /usr/share/proxmox-ve/pve-apt-hook returned an error code (1)');
+}
+
+/** A question about a conffile meets the end of stdin. */
+function failAtConffilePrompt(process: SimProcess, { name }: SimPendingPackage): number {
+  process.node.apt.states.set(name, 'iU ');
+  process.err(
+    `dpkg: error processing package ${name} (--configure):`,
+    ' end of file on stdin at conffile prompt',
+    'E: Sub-process /usr/bin/dpkg returned an error code (1)',
+  );
+  return 100;
+}
+
+/**
+ * One line for each list of packages, in the format asked for. A repository that never let the node in is only told without what its
+ * release says, and then of none more than its configuration (seen with apt 2.6).
+ */
+function printIndexTargets(process: SimProcess): number {
+  const { node, argv } = process;
+  const format = argv[argv.indexOf('--format') + 1] ?? '$(REPO_URI)';
+  const bare = argv.includes('--no-release-info');
+  for (const { uri, suite, component, trusted, origin = findOfficialOrigin(uri) } of node.repositories) {
+    if (!bare && !node.subscribed && /\/\/enterprise\.proxmox\.com\//.test(uri)) continue;
+    const values: Readonly<Record<string, string>> = {
+      REPO_URI: uri,
+      SITE: uri,
+      RELEASE: suite,
+      COMPONENT: component,
+      ...(bare
+        ? {}
+        : {
+            CODENAME: suite.replace(/^stable/, node.codename),
+            SUITE: suite.replace(node.codename, node.pve === 8 ? 'oldstable' : 'stable'),
+            TRUSTED: trusted === false ? 'no' : 'yes',
+            ...(origin === undefined ? {} : { ORIGIN: origin }),
+          }),
+    };
+    process.out(format.replace(/\$\((\w+)\)/g, (whole, key: string) => values[key] ?? whole));
+  }
+  return 0;
+}
+
+function findOfficialOrigin(uri: string): string | undefined {
+  if (/\bdebian\.org\b/.test(uri)) return 'Debian';
+  return /\bproxmox\.com\b/.test(uri) ? 'Proxmox' : undefined;
+}

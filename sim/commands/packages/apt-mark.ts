@@ -1,0 +1,8 @@
+/** `apt-mark showhold`: packages apt is told to keep back. */
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateAptMark(process: SimProcess): number {
+  if (process.argv[1] !== 'showhold') return process.fail(100, `E: Invalid operation ${process.argv[1] ?? ''}`);
+  process.out(...[...process.node.apt.held].sort());
+  return 0;
+}

@@ -1,0 +1,44 @@
+/** `dnf` and `rpm` of a Fedora inside a guest (recordings `dnf5-*`, `rpm-dnf5`). */
+import { applyPackageInstall } from '../../packages/apt.ts';
+import type { SimPendingPackage } from '../../packages/apt-state.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateDnf(process: SimProcess): number | Promise<number> {
+  const { argv, node, world } = process;
+  if (argv.includes('makecache')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? 0 : 143));
+  const { upgradable } = node.apt;
+  if (argv.includes('repoquery')) {
+    for (const { name, to, origin } of upgradable)
+      if (!argv.includes('--security') || /security/i.test(origin)) process.out(`${name} ${withEpoch(to)} updates`);
+    return 0;
+  }
+  if (!argv.includes('upgrade')) return process.fail(2, `Unknown argument "${argv.at(-1) ?? ''}" for command "dnf5".`);
+  const wanted = upgradable.filter(({ name, to }) => argv.includes(`${name}-${withEpoch(to)}`));
+  if (wanted.length > 0) return runUpgrade(process, wanted);
+  process.out('Nothing to do.');
+  return 0;
+}
+
+/** The package is installed, whatever its script says. */
+async function runUpgrade(process: SimProcess, wanted: readonly SimPendingPackage[]): Promise<number> {
+  const { node, world } = process;
+  for (const pending of wanted) {
+    if (!(await process.wait(world.latencies.packageMs))) return 143;
+    applyPackageInstall(world, node, pending);
+    if (node.apt.failing.has(pending.name)) process.err(`>>> [RPM] %post(${pending.name}) scriptlet failed, exit status 3`);
+  }
+  return wanted.some(({ name }) => node.apt.failing.has(name)) ? process.fail(1, 'Transaction failed: Rpm transaction failed.') : 0;
+}
+
+export function simulateRpm(process: SimProcess): number {
+  const { apt, bootedAtMs } = process.node;
+  for (const [name, version] of apt.installed)
+    process.out(`${name} ${withEpoch(version)} ${Math.floor((apt.installedAtMs.get(name) ?? bootedAtMs - 86_400_000) / 1000)}`);
+  return 0;
+}
+
+/** With an epoch and a release, which Debian's versions may lack. */
+function withEpoch(version: string): string {
+  const whole = version.includes('-') ? version : `${version}-1`;
+  return /^\d+:/.test(whole) ? whole : `0:${whole}`;
+}

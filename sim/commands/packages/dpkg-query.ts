@@ -1,0 +1,64 @@
+/** `dpkg-query -W -f=${db:Status-Abbrev}\t${Package}\t${Version}\n [PACKAGE...]`. */
+import type { SimProcess } from '../../hosts/process.ts';
+
+export function simulateDpkgQuery(process: SimProcess): number {
+  const { apt } = process.node;
+  if (process.argv[1] === '--search') return runSearch(process);
+  const parts = parseFormat(process.argv.find((word) => word.startsWith('-f='))?.slice(3) ?? '${Package}\\t${Version}\\n');
+  const names = process.argv.slice(1).filter((word) => !word.startsWith('-'));
+  let exitCode = 0;
+  let text = '';
+  for (const name of names.length > 0 ? names : [...apt.installed.keys()].sort()) {
+    const version = apt.installed.get(name);
+    if (version === undefined) {
+      exitCode = process.fail(1, `dpkg-query: no packages found matching ${name}`);
+      continue;
+    }
+    const values = [apt.held.includes(name) ? 'hi ' : (apt.states.get(name) ?? 'ii '), name, version];
+    for (const part of parts) text += typeof part === 'number' ? values[part] : part;
+  }
+  process.write(text);
+  return exitCode;
+}
+
+/** Packages that only depend on a kernel, such as `linux-image-amd64`, have no file in /boot. */
+const kernelPackagePattern = /^(linux-image-(?!(amd64|arm64|generic|virtual|cloud|rpi)\b)|(proxmox|pve)-kernel-\d)/;
+
+/**
+ * `--search PATTERN…`: the kernels in /boot, the units of services and the programs that packages are called after. Each pattern without a file is
+ * told, and makes it end with 1 (seen with dpkg 1.21).
+ */
+function runSearch(process: SimProcess): number {
+  const { installed } = process.node.apt;
+  const kernels = [...installed.keys()].filter((name) => kernelPackagePattern.test(name));
+  const missing = process.argv.slice(2).filter((pattern) => {
+    const [, file = ''] = /^(?:\*\/systemd\/system|\/usr\/bin)\/(.+)$/.exec(pattern) ?? [];
+    const owner = file.replace(/\.service$/, '').replace(/^unattended-upgrade$/, '$&s');
+    const found = pattern.startsWith('/boot/vmlinu')
+      ? kernels.map((name) => `${name}: /boot/vmlinuz-${name.replace(/^(linux-image|(proxmox|pve)-kernel)-/, '')}`)
+      : installed.has(owner)
+        ? [`${owner}: ${pattern.replace('*', '/usr/lib')}`]
+        : [];
+    process.out(...found);
+    return found.length === 0;
+  });
+  return process.fail(missing.length === 0 ? 0 : 1, ...missing.map((pattern) => `dpkg-query: no path found matching pattern ${pattern}`));
+}
+
+/** Texts, and for each field its place among status, name and version. */
+type FormatPart = string | 0 | 1 | 2;
+
+const fields: Readonly<Record<string, FormatPart | undefined>> = {
+  '${db:Status-Abbrev}': 0,
+  '${Package}': 1,
+  '${binary:Package}': 1,
+  '${Version}': 2,
+};
+
+function parseFormat(format: string): readonly FormatPart[] {
+  return format
+    .replace(/\\t/g, '\t')
+    .replace(/\\n/g, '\n')
+    .split(/(\$\{[^}]*\})/)
+    .map((part) => fields[part] ?? part);
+}

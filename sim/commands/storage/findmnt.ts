@@ -1,0 +1,18 @@
+/** `findmnt --json --output FSTYPE,SOURCE,OPTIONS --target /boot/grub`: what GRUB's files lie on. `findmnt --fstab --noheadings --raw --output SOURCE,TARGET,OPTIONS`: what is mounted at boot. */
+import { parseSimFstab } from '../../hosts/boot-blockers.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { readSimHostFile } from '../files/host-files.ts';
+
+export function simulateFindmnt(process: SimProcess): number {
+  const { grubOn } = process.node;
+  if (process.argv[1] === '--fstab') {
+    const file = readSimHostFile(process, '/etc/fstab');
+    const rows = file.found ? parseSimFstab(file.text) : [];
+    process.out(...rows.map(({ source, target, options }) => `${source} ${target} ${options}`));
+    return rows.length === 0 ? 1 : 0;
+  }
+  if (process.argv.at(-1) !== '/boot/grub') return 1;
+  const row = { fstype: 'ext4', source: grubOn, options: 'rw,relatime,errors=remount-ro' };
+  process.write(`${JSON.stringify({ filesystems: [row] }, undefined, 3)}\n`);
+  return 0;
+}

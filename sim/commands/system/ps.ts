@@ -1,0 +1,50 @@
+/** `ps -e -w -w -o pid=,ppid=,cgroup=`: whose each process is; `ps -e -w -w -o etimes=,args=`: how long each program has run, in seconds, and its command line (seen with procps 4.0). */
+import { exporterNames } from '../../../src/model/packages/exporter.ts';
+import { getSimExporterState, getExporterPid, getExporterUnitName } from '../../services/exporters.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { listExporterCommandLines } from '../services/exporters.ts';
+
+export function simulatePs(process: SimProcess): number {
+  const { world, node } = process;
+  if (process.argv.includes('-p')) {
+    const lines = listExporterCommandLines(process);
+    process.out(...lines);
+    return lines.length === 0 ? 1 : 0;
+  }
+  if (process.argv.includes('pid=,ppid=,cgroup=')) return printProcessOwners(process);
+  if (process.argv.includes('pid=,ppid=,etimes=,comm=')) return printPrograms(process);
+  const row = (sinceMs: number, args: string): string => `${Math.floor((world.timers.now() - sinceMs) / 1000)}`.padStart(7) + ` ${args}`;
+  const units = [...node.units.values()].filter((unit) => unit.process !== undefined);
+  process.out(
+    row(node.bootedAtMs, '/sbin/init'),
+    ...units.map(({ argv }) => row(world.timers.now(), `/usr/bin/${argv.join(' ')}`)),
+    ...[...node.apt.scripts].map(([name, sinceMs]) => row(sinceMs, `/bin/sh /var/lib/dpkg/info/${name} configure`)),
+  );
+  return 0;
+}
+
+/** The first process goes on with a new program, so it is as old as the kernel. */
+function printPrograms(process: SimProcess): number {
+  const { world, node } = process;
+  const kernelMs = node.kernelAtMs ?? node.bootedAtMs;
+  const row = (pid: number, parent: number, sinceMs: number, name: string): string =>
+    `${`${pid}`.padStart(7)} ${`${parent}`.padStart(7)} ${`${Math.floor((world.timers.now() - sinceMs) / 1000)}`.padStart(7)} ${name}`;
+  process.out(
+    row(1, 0, kernelMs, 'systemd'),
+    row(2, 0, kernelMs, 'kthreadd'),
+    row(3, 2, kernelMs, 'kworker/0:0'),
+    ...node.services.map((name, at) => row(300 + at, 1, node.bootedAtMs, name.replace(/\.service$/, ''))),
+    ...[...node.survivors].map((path, at) => row(900 + at, 1, kernelMs, path.replace(/^.*\//, ''))),
+  );
+  return 0;
+}
+
+/** The numbers are those that `ss` tells. */
+function printProcessOwners(process: SimProcess): number {
+  process.out('      1       0 0::/init.scope');
+  for (const [at, name] of process.node.services.entries()) process.out(`${300 + at}`.padStart(7) + `       1 0::/system.slice/${name}`);
+  for (const kind of exporterNames)
+    if (getSimExporterState(process.node, kind) === 'running')
+      process.out(`${getExporterPid(kind)}`.padStart(7) + `       1 0::/system.slice/${getExporterUnitName(kind)}`);
+  return 0;
+}

@@ -1,0 +1,124 @@
+/** `sh -c`, for the scripts that proxroll gives to others: the guard on a peer (`clients/guard.ts`), the restart of a container (`clients/guest-tool.ts`), files of keys (`openssl.ts`), the wait for a unit and the end of its log (`clients/systemd.ts`), apt that tells what it does (`stages/debian/tools/apt-status.ts`), and long work without systemd (`clients/plain-job.ts`). */
+import { aptStatusWrapperScript } from '../../../src/stages/debian/clients/apt-status.ts';
+import { cephBaseArgv } from '../../../src/clients/proxmox/ceph.ts';
+import { rebootGuardScript } from '../../../src/stages/pve/clients/reboot-guard.ts';
+import { startDetachedJobScript, detachedJobStateScript } from '../../../src/stages/os-patching/clients/detached-job.ts';
+import { bootIdScript, uptimeScript } from '../../../src/clients/linux/host.ts';
+import { waitForUnitScript, newUnitLogLinesScript, unitLogScript } from '../../../src/clients/linux/systemd.ts';
+import { guardUnitName } from '../../../src/clients/linux/unit-names.ts';
+import { containerRestartScript } from '../../../src/clients/proxmox/guests/qm-pct.ts';
+import { snapshotRepairScripts } from '../../../src/stages/os-patching/clients/guest-snapshots.ts';
+import type { SimProcess } from '../../hosts/process.ts';
+import { simulateAptGet } from '../packages/apt-get.ts';
+import { simulateCat } from '../files/cat.ts';
+import { simulateCephCommand } from '../storage/ceph.ts';
+import { simulateHaManagerCommand } from '../cluster/ha-manager.ts';
+import { simulateJournalctl } from './journalctl.ts';
+import { simulatedKeyScripts } from '../services/openssl.ts';
+import { simulatePct } from '../guests/pct.ts';
+import { simulateQm } from '../guests/qm.ts';
+import { simulateSystemctl } from './systemctl.ts';
+
+export async function simulateShellScript(process: SimProcess): Promise<number> {
+  const [, flag, script, , awaited = '', run = '', ha, noout] = process.argv;
+  const ofKeys = simulatedKeyScripts.get(script ?? '');
+  if (flag === '-c' && ofKeys !== undefined) return ofKeys(process);
+  if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
+  if (flag === '-c' && script === snapshotRepairScripts['remove-and-start'])
+    return unlockGuestAndRun(process, (tool, vmid, name) => [
+      [tool, 'delsnapshot', vmid, name, '--force'],
+      [tool, 'start', vmid],
+    ]);
+  if (flag === '-c' && script === snapshotRepairScripts['roll-back'])
+    return unlockGuestAndRun(process, (tool, vmid, name) => [[tool, 'rollback', vmid, name]]);
+  if (flag === '-c' && script === waitForUnitScript) return waitForUnit(process);
+  // It finds its options among the words of the script, and prints less than `tail` lets through.
+  if (flag === '-c' && script === unitLogScript) return simulateJournalctl(process);
+  if (flag === '-c' && script === newUnitLogLinesScript) return printLogPart(process);
+  if (flag === '-c' && script === aptStatusWrapperScript) return runAptWithStatusFile(process);
+  if (flag === '-c' && script === bootIdScript) return printUnitStart(process, '/proc/sys/kernel/random/boot_id', 'SoftRebootsCount');
+  if (flag === '-c' && script === uptimeScript)
+    return printUnitStart(process, '/proc/uptime', 'SoftRebootsCount,UserspaceTimestampMonotonic');
+  if (flag === '-c' && script === startDetachedJobScript) return startJob(process);
+  if (flag === '-c' && script === detachedJobStateScript) return printJobStatus(process);
+  if (flag !== '-c' || script !== rebootGuardScript) return process.fail(2, 'sh: 0: this world knows other scripts only');
+  const { world, node } = process;
+  // What curl is given has an address for each whom it tells.
+  const messages = `/run/${guardUnitName(run)}`;
+  const told = node.files.get(messages)?.match(/^url = /gm)?.length ?? 0;
+  node.files.delete(messages);
+  world.log.record({ type: 'guard.spoke', node: node.name, awaited, run, told });
+  const inside = (...argv: readonly [string, ...string[]]): SimProcess => Object.assign(Object.create(process) as SimProcess, { argv });
+  if (ha === 'ha') await simulateHaManagerCommand(inside('ha-manager', 'crm-command', 'node-maintenance', 'disable', awaited));
+  if (noout === 'noout') simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', awaited));
+  return 0;
+}
+
+function printLogPart(process: SimProcess): number {
+  const [, , , , unit = '', from = '1'] = process.argv;
+  process.out(...(process.node.unitJournals.get(`${unit.slice('--unit='.length)}.service`) ?? []).slice(Number(from) - 1));
+  return 0;
+}
+
+function printUnitStart(process: SimProcess, file: string, properties: string): number {
+  const exitCode = simulateCat(Object.assign(process, { argv: ['cat', file] as const }));
+  if (exitCode !== 0 || process.node.system === 'alpine') return exitCode;
+  return simulateSystemctl(Object.assign(process, { argv: ['systemctl', 'show', `--property=${properties}`] as const }));
+}
+
+/** `exec`: apt takes the place of the shell. */
+function runAptWithStatusFile(process: SimProcess): number | Promise<number> {
+  const [, , , , statusFile = '', ...argv] = process.argv;
+  process.node.files.set(statusFile, '\n');
+  return simulateAptGet(Object.assign(process, { argv, statusFile }));
+}
+
+async function restartContainer(process: SimProcess): Promise<number> {
+  const [, , , , vmid = '', timeout = ''] = process.argv;
+  const inside = (...argv: readonly [string, ...string[]]): SimProcess => Object.assign(Object.create(process) as SimProcess, { argv });
+  const exitCode = await simulatePct(inside('pct', 'shutdown', vmid, '--timeout', timeout));
+  return exitCode === 0 ? simulatePct(inside('pct', 'start', vmid)) : exitCode;
+}
+
+type CommandWords = readonly [string, ...string[]];
+
+async function unlockGuestAndRun(
+  process: SimProcess,
+  then: (tool: string, vmid: string, name: string) => readonly CommandWords[],
+): Promise<number> {
+  const [, , , , tool = '', vmid = '', name = ''] = process.argv;
+  for (const argv of [[tool, 'unlock', vmid] as const, ...then(tool, vmid, name)]) {
+    const exitCode = await (tool === 'qm' ? simulateQm : simulatePct)(Object.assign(Object.create(process) as SimProcess, { argv }));
+    if (exitCode !== 0) return exitCode;
+  }
+  return 0;
+}
+
+/** The minute of `timeout`; `tail` looks ten times a second, counted from its start. */
+async function waitForUnit(process: SimProcess): Promise<number> {
+  const { node, argv, world } = process;
+  const beganMs = world.timers.now();
+  const unit = node.units.get(`${argv[4] ?? ''}.service`);
+  if (unit?.process === undefined || unit.ended === undefined) return 1;
+  const waited = await Promise.race([unit.ended.then(() => 'ended' as const), process.wait(60_000)]);
+  if (waited !== 'ended') return waited ? 124 : 143;
+  process.onKill?.('signal');
+  await process.wait(100 - ((world.timers.now() - beganMs) % 100));
+  return 0;
+}
+
+function startJob({ world, node, argv }: SimProcess): number {
+  const [, , , , folder = '', program = 'true', ...rest] = argv;
+  if (node.jobs.has(folder)) return 1;
+  const job: { log: string; exitCode?: number } = { log: '' };
+  node.jobs.set(folder, job);
+  const work = world.execute(node, [program, ...rest], '', (process) => (process.onOutput = (text) => (job.log += text)));
+  void work.then(({ exitCode }) => (job.exitCode = exitCode));
+  return 0;
+}
+
+function printJobStatus(process: SimProcess): number {
+  const job = process.node.jobs.get(process.argv[4] ?? '');
+  process.out(job === undefined ? 'absent' : job.exitCode === undefined ? 'working' : `ended ${job.exitCode}`);
+  return 0;
+}

@@ -1,0 +1,153 @@
+/** What a person does while proxroll works: to the cluster, and to proxroll itself. */
+import { z } from 'zod';
+import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
+import type { Fault, OperatorAction } from './fault.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import type { World } from '../world/world.ts';
+import { aptFaults } from './apt.ts';
+import { faultVmidSchema, defineFaultSyntax } from './syntax.ts';
+
+export const operatorFaults = {
+  startsBackup: (vmid: number, takesMs: number): Fault => ({
+    title: `a backup of guest ${vmid} starts`,
+    inject: ({ world }) => {
+      const guest = world.guest(vmid);
+      const task = world.tasks.start(world.node(guest.node), 'vzdump', `${vmid}`);
+      guest.lock = 'backup';
+      world.timers.after(takesMs, () => {
+        world.tasks.end(task, 'OK');
+        if (guest.lock === 'backup') guest.lock = undefined;
+        // The HA manager may have waited for that.
+        world.ha.kick();
+      });
+    },
+  }),
+  startsServerTask: (name: string, type: string, takesMs: number): Fault => ({
+    title: `the backup server on ${name} begins a ${type}`,
+    inject: ({ world }) => {
+      const node = world.node(name);
+      const id = type === 'backup' ? 'tank:vm/105' : 'tank';
+      const task = { pid: node.nextPid(), startedAtS: Math.floor(world.timers.now() / 1000), type, id };
+      node.backupTasks = [...node.backupTasks, task];
+      world.timers.after(takesMs, () => {
+        node.backupTasks = node.backupTasks.filter((one) => one !== task);
+      });
+    },
+  }),
+  stopsNode: (node: string): Fault => ({
+    title: `${node} is shut down by hand`,
+    effect: { kind: 'shuts-down', node },
+    inject: ({ world }) => world.boot.reboot(world.node(node), 'poweroff'),
+  }),
+  stopsGuest: (vmid: number): Fault => ({
+    title: `guest ${vmid} is shut down by hand`,
+    inject: ({ world }) => {
+      const guest = world.guest(vmid);
+      requestHaStop(guest, world);
+      void world.guests.shutdown(guest, world.node(guest.node), 180_000, 'it was stopped by hand');
+    },
+  }),
+  killsGuest: (vmid: number): Fault => ({
+    title: `guest ${vmid} is stopped hard by hand`,
+    inject: ({ world }) => {
+      const guest = world.guest(vmid);
+      requestHaStop(guest, world);
+      world.guests.halt(guest, 'it was stopped by hand');
+    },
+  }),
+  startsGuest: (vmid: number): Fault => ({
+    title: `guest ${vmid} is started by hand`,
+    inject: ({ world }) => {
+      const guest = world.guest(vmid);
+      // On a node that is off nobody can.
+      if (!world.node(guest.node).alive) return;
+      guest.meantToRun = true;
+      void world.guests.start(guest, world.node(guest.node));
+    },
+  }),
+  holdsNode: (node: string, why: string): Fault => ({
+    title: `a person holds ${node}: ${why}`,
+    effect: { kind: 'holds', node },
+    inject: ({ world }) => void world.node(node).files.set('/etc/proxroll/hold', `${why}\n`),
+  }),
+  releasesNode: (node: string): Fault => ({
+    title: `a person lets ${node} go`,
+    effect: { kind: 'lets-go', node },
+    inject: ({ world }) => void world.node(node).files.delete('/etc/proxroll/hold'),
+  }),
+  putsIntoMaintenance: (node: string): Fault => ({
+    title: `a person puts ${node} into HA maintenance`,
+    effect: { kind: 'puts-into-maintenance', node },
+    inject: ({ world }) => world.ha.ask({ kind: 'maintenance', node, on: true, atMs: world.timers.now() }),
+  }),
+  setsCrs: (crs: string): Fault => ({
+    title: `a person sets crs to ${crs}`,
+    effect: { kind: 'sets-crs', crs },
+    inject: ({ world }) => world.setCrs(crs),
+  }),
+  acts: (act: OperatorAction): Fault => ({ title: describeOperatorAction(act), inject: ({ person }) => person(act) }),
+} as const;
+
+/** `qm stop` and `qm shutdown` tell the HA manager to leave the guest down. */
+function requestHaStop(guest: SimGuest, { ha }: World): void {
+  const service = ha.manages(guest) ? ha.services.find(guest.sid) : undefined;
+  if (service !== undefined) ha.services.request(service, 'stopped');
+}
+
+const nodeNameSchema = z.string();
+const defineNodeAction = (person: string, fault: (node: string) => Fault) =>
+  defineFaultSyntax({ person: z.literal(person), node: nodeNameSchema }, (said) => fault(said.node));
+
+export const operatorFaultSyntax = [
+  defineFaultSyntax({ person: z.literal('starts-backup'), guest: faultVmidSchema, takes: timeSpanSchema }, (said) =>
+    operatorFaults.startsBackup(said.guest, said.takes),
+  ),
+  defineFaultSyntax({ person: z.literal('starts-server-task'), node: nodeNameSchema, task: z.string(), takes: timeSpanSchema }, (said) =>
+    operatorFaults.startsServerTask(said.node, said.task, said.takes),
+  ),
+  defineFaultSyntax({ person: z.literal('stops-guest'), guest: faultVmidSchema }, ({ guest }) => operatorFaults.stopsGuest(guest)),
+  defineFaultSyntax({ person: z.literal('kills-guest'), guest: faultVmidSchema }, ({ guest }) => operatorFaults.killsGuest(guest)),
+  defineFaultSyntax({ person: z.literal('starts-guest'), guest: faultVmidSchema }, ({ guest }) => operatorFaults.startsGuest(guest)),
+  defineFaultSyntax({ person: z.literal('sets-crs'), to: z.string() }, ({ to }) => operatorFaults.setsCrs(to)),
+  defineFaultSyntax({ person: z.literal('holds'), node: nodeNameSchema, because: z.string() }, (said) =>
+    operatorFaults.holdsNode(said.node, said.because),
+  ),
+  defineNodeAction('stops-node', operatorFaults.stopsNode),
+  defineNodeAction('lets-go', operatorFaults.releasesNode),
+  defineNodeAction('mends-dpkg', aptFaults.mended),
+  defineNodeAction('upgrades', aptFaults.upgraded),
+  defineNodeAction('refreshes-lists', aptFaults.refreshed),
+  defineNodeAction('puts-into-maintenance', operatorFaults.putsIntoMaintenance),
+  defineNodeAction('starts-another', (name) => operatorFaults.acts({ kind: 'starts-another', node: name })),
+  defineFaultSyntax({ person: z.literal('edits-config'), config: z.record(z.string(), z.unknown()) }, ({ config }) =>
+    operatorFaults.acts({ kind: 'edits-config', config }),
+  ),
+  defineFaultSyntax({ person: z.enum(['pauses', 'pauses-after-node', 'stops', 'resumes', 'abandons', 'terminates']) }, ({ person }) =>
+    operatorFaults.acts({ kind: person }),
+  ),
+];
+
+function describeOperatorAction(act: OperatorAction): string {
+  switch (act.kind) {
+    case 'pauses':
+      return 'a person: proxroll pause';
+    case 'pauses-after-node':
+      return 'a person: proxroll pause --after-node';
+    case 'stops':
+      return 'a person: proxroll stop';
+    case 'resumes':
+      return 'a person: proxroll resume';
+    case 'abandons':
+      return 'a person: proxroll cancel';
+    case 'terminates':
+      return 'a person: systemctl stop proxroll';
+    case 'edits-config':
+      return 'a person edits the config';
+    case 'starts-another':
+      return `a person on ${act.node}: systemctl start proxroll`;
+    default: {
+      const other: never = act;
+      return other;
+    }
+  }
+}

@@ -1,0 +1,189 @@
+/** Starting and stopping guests on their nodes. Each call is one of PVE's tasks and takes the time that takes. */
+import type { SimGuest } from './guest.ts';
+import type { SimNode } from '../hosts/node.ts';
+import { bootPlainHost } from '../hosts/machines.ts';
+import { interruptClientWork } from '../services/client-work.ts';
+import { findGuestStartError } from './start-errors.ts';
+import type { SimStorages } from '../cluster/storages.ts';
+import type { SimHosts } from '../world/environment.ts';
+import type { SimTasks } from '../cluster/tasks.ts';
+
+interface GuestWorld extends SimHosts {
+  readonly storages: SimStorages;
+  readonly tasks: SimTasks;
+  readonly pmxcfs: { touchGuests(): void };
+}
+
+/** How a task ended: `OK` or its error. */
+export type TaskExitStatus = string;
+
+export class SimGuests {
+  readonly #byId: ReadonlyMap<number, SimGuest>;
+  readonly #world: GuestWorld;
+  #all: SimGuest[];
+
+  constructor(world: GuestWorld, guests: readonly SimGuest[]) {
+    this.#world = world;
+    this.#all = [...guests].sort((a, b) => a.vmid - b.vmid);
+    this.#byId = new Map(this.#all.map((guest) => [guest.vmid, guest]));
+  }
+
+  /** All there are, by vmid. */
+  get all(): readonly SimGuest[] {
+    return this.#all;
+  }
+
+  find(vmid: number): SimGuest | undefined {
+    const guest = this.#byId.get(vmid);
+    return guest?.exists === true ? guest : undefined;
+  }
+
+  on(node: string): SimGuest[] {
+    return this.#all.filter((guest) => guest.node === node);
+  }
+
+  /** Those that have a process on the node. */
+  upOn(node: string): SimGuest[] {
+    return this.#all.filter((guest) => guest.node === node && guest.up);
+  }
+
+  add(guest: SimGuest): void {
+    (this.#byId as Map<number, SimGuest>).set(guest.vmid, guest);
+    this.#all = [...this.#all, guest].sort((a, b) => a.vmid - b.vmid);
+    this.#world.pmxcfs.touchGuests();
+  }
+
+  delete(guest: SimGuest): void {
+    guest.exists = false;
+    guest.status = 'stopped';
+    this.#all = this.#all.filter((other) => other !== guest);
+    this.#world.pmxcfs.touchGuests();
+  }
+
+  start(guest: SimGuest, node: SimNode): Promise<TaskExitStatus> {
+    const { world, task } = this.#task(node, guest, guest.kind === 'qemu' ? 'qmstart' : 'vzstart');
+    return new Promise((resolve) => {
+      world.timers.after(world.around('guests', guest.startMs ?? world.latencies.guestStartMs), () => {
+        if (task.status !== undefined) return resolve(task.status);
+        // A guest whose disk is not there does not start, and nobody tries again (that pve-guests does not is an inference).
+        const lacksDisk = guest.disks.some(({ key, storage }) => !key.startsWith('unused') && !world.storages.availableOn(storage, node));
+        // Once a node has its order to go down, systemd refuses the scope of a VM and the service of a container.
+        const refused =
+          !node.alive ||
+          node.power === 'stopping' ||
+          !guest.exists ||
+          guest.node !== node.name ||
+          lacksDisk ||
+          guest.failsToStart ||
+          guest.failsToStartOn === node.name;
+        const lack = refused ? 'start failed' : findGuestStartError(world, guest, node);
+        if (lack === undefined && !guest.up) this.run(guest, 'started');
+        world.tasks.end(task, lack ?? 'OK');
+        resolve(task.status ?? 'OK');
+      });
+    });
+  }
+
+  /**
+   * Asks it to shut down and waits for it.
+   * @param why what the guest's interruption is told as
+   * @param force stops it hard when the time is up
+   */
+  shutdown(guest: SimGuest, node: SimNode, timeoutMs: number, why: string, force = false): Promise<TaskExitStatus> {
+    const { world, task } = this.#task(node, guest, guest.kind === 'qemu' ? 'qmshutdown' : 'vzshutdown');
+    const takesMs = guest.hangs ? 'never' : (guest.shutdownMs ?? world.latencies.guestShutdownMs);
+    const intimeMs = takesMs === 'never' ? Number.POSITIVE_INFINITY : world.around('guests', takesMs);
+    if (guest.inside !== undefined && takesMs !== 'never') guest.inside.power = 'stopping';
+    guest.heldUntilMs = world.timers.now() + Math.min(intimeMs, timeoutMs);
+    return new Promise((resolve) => {
+      world.timers.after(Math.min(intimeMs, timeoutMs), () => {
+        if (task.status !== undefined) return resolve(task.status);
+        const late = intimeMs > timeoutMs;
+        if (guest.node === node.name && (!late || force)) this.halt(guest, why);
+        // The tool has given up; the guest goes on shutting down, also where it was moved meanwhile.
+        const { starts } = guest;
+        if (late && !force && Number.isFinite(intimeMs))
+          world.timers.after(intimeMs - timeoutMs, () => {
+            if (guest.exists && guest.starts === starts) this.halt(guest, why);
+          });
+        world.tasks.end(task, late && !force ? 'VM quit/powerdown failed - got timeout' : 'OK');
+        resolve(task.status ?? 'OK');
+      });
+    });
+  }
+
+  /** It runs from this moment. */
+  run(guest: SimGuest, how: 'started' | 'moved'): void {
+    this.#change(guest, 'running');
+    guest.startedAtMs = this.#world.timers.now();
+    guest.pid = this.#world.node(guest.node).nextPid();
+    guest.liesAt = undefined;
+    if (how === 'started') {
+      guest.applyNext();
+      guest.starts++;
+      this.#bootInside(guest);
+    }
+    this.#world.log.record({ type: 'guest.runs', vmid: guest.vmid, title: guest.title, node: guest.node, how });
+  }
+
+  /** The system in it starts anew, with what was installed meanwhile. */
+  #bootInside(guest: SimGuest): void {
+    const { inside, kind, node, losesServices } = guest;
+    if (inside === undefined) return;
+    // A container runs on the kernel of its node.
+    const bootId = kind === 'lxc' ? this.#world.node(node).bootId : this.#world.random.stream('guests-inside').uuid();
+    bootPlainHost(this.#world, inside, bootId, losesServices);
+    guest.hangs = inside.apt.installedAtMs.size > 0 && kind === 'qemu' && guest.hangsOnceUpgraded;
+  }
+
+  /** It stops in this moment. */
+  halt(guest: SimGuest, why: string): void {
+    if (!guest.up) return;
+    guest.heldUntilMs = 0;
+    this.#change(guest, 'stopped');
+    guest.pid = 0;
+    for (const process of guest.inside?.processes ?? []) process.end('power');
+    if (guest.inside !== undefined) interruptClientWork(this.#world, guest.inside, 'all', why);
+    guest.interruptions.push({ atMs: this.#world.timers.now(), why });
+    this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, why });
+  }
+
+  /** A storage that it uses there is full: QEMU holds a VM at the write that fails, and a container goes on without its data. */
+  lackSpace(guest: SimGuest, storage: string): void {
+    if (!guest.up || guest.status === 'io-error') return;
+    if (guest.kind === 'qemu') this.#change(guest, 'io-error');
+    const why = `I/O errors, because ${storage} is full`;
+    guest.interruptions.push({ atMs: this.#world.timers.now(), why });
+    this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, why });
+  }
+
+  /** Its config moves to another node, with its process when it has one. */
+  place(guest: SimGuest, node: string): void {
+    const from = guest.node;
+    guest.node = node;
+    this.#world.pmxcfs.touchGuests();
+    const { vmid, title } = guest;
+    if (guest.up) {
+      // The process on the target is a new one, of the QEMU that is installed there.
+      guest.startedAtMs = this.#world.timers.now();
+      guest.pid = this.#world.node(node).nextPid();
+      this.#world.log.record({ type: 'guest.runs', vmid, title, node, how: 'moved' });
+    } else this.#world.log.record({ type: 'guest.moved', vmid, title, node, from });
+  }
+
+  /** All that ran there is gone with the node's power. */
+  nodeDown(node: string, why: string): void {
+    for (const guest of this.on(node)) this.halt(guest, why);
+  }
+
+  #change(guest: SimGuest, status: SimGuest['status']): void {
+    guest.statusBefore = guest.status;
+    guest.status = status;
+    guest.changedAtMs = this.#world.timers.now();
+  }
+
+  #task(node: SimNode, guest: SimGuest, type: string) {
+    const world = this.#world;
+    return { world, task: world.tasks.start(node, type, `${guest.vmid}`) };
+  }
+}

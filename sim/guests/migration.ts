@@ -1,0 +1,325 @@
+/**
+ * Moving a guest, as `qm migrate` and `pct migrate` do it (recorded: `midmig-`, `killmig-`, `targetdies`). It goes on in
+ * the world whoever asked for it; what ends it early is a signal to its program, or the power of one of the two nodes.
+ */
+import { MigrationDiskCopy } from './disk-copy.ts';
+import type { SimGuest } from './guest.ts';
+import { findMigrationRefusal, findLocalDiskRefusal } from './migration-refusals.ts';
+import type { SimNode } from '../hosts/node.ts';
+import type { MigrationRequest } from './migration-request.ts';
+import type { KillCause } from '../hosts/process-types.ts';
+import { saveReplicationTimes } from '../cluster/replication.ts';
+import { findGuestStartError } from './start-errors.ts';
+import type { SimStorages } from '../cluster/storages.ts';
+import type { SimHosts } from '../world/environment.ts';
+import type { SimTask, SimTasks } from '../cluster/tasks.ts';
+import type { SimGuests } from './lifecycle.ts';
+import { MiB } from '../world/spec.ts';
+
+export interface MigrationWorld extends SimHosts {
+  readonly guests: SimGuests;
+  readonly storages: SimStorages;
+  readonly tasks: SimTasks;
+  /** Those that are under way. */
+  readonly migrations: Set<SimMigration>;
+  /** Whether a program on `from` can open an ssh connection to `to`. */
+  reaches(from: SimNode, to: SimNode): boolean;
+  /** How task logs are stamped. */
+  dateTime(ms: number): string;
+}
+
+export type MigrationResult = { readonly ok: true } | { readonly ok: false; readonly error: string };
+
+const lockWaitMs = 10_000;
+
+export class SimMigration {
+  readonly done: Promise<MigrationResult>;
+  readonly task: SimTask;
+  readonly #world: MigrationWorld;
+  readonly #move: MigrationRequest;
+  readonly #startedMs: number;
+  readonly #copy: MigrationDiskCopy;
+  /** A container that was shut down for it: on an error it is started again where it was. */
+  #shutDown = false;
+  #settle: (ending: MigrationResult) => void = () => undefined;
+  #cancel: () => void = () => undefined;
+  /** What comes next; done again from its beginning when a cut link is mended. */
+  #next: { readonly ms: number; readonly then: () => void } | undefined;
+  #ended = false;
+  /** The target's power went while memory was on its way: nothing more happens until it is back. */
+  #hanging = false;
+  /** All memory is there, and only the source still cleans up: the config has moved with its lock, and the VM runs on the target. */
+  #cleansUp = false;
+
+  constructor(world: MigrationWorld, move: MigrationRequest) {
+    this.#world = world;
+    this.#move = move;
+    this.#startedMs = world.timers.now();
+    this.#copy = new MigrationDiskCopy(world, move);
+    this.task = world.tasks.start(move.from, move.guest.kind === 'qemu' ? 'qmigrate' : 'vzmigrate', `${move.guest.vmid}`);
+    this.done = new Promise((resolve) => (this.#settle = resolve));
+    world.migrations.add(this);
+    this.#waitForOthers();
+  }
+
+  get guest(): SimGuest {
+    return this.#move.guest;
+  }
+
+  get to(): string {
+    return this.#move.to.name;
+  }
+
+  /** The program that drives it was told to end, or died: the guest runs on where it was. */
+  kill(by: KillCause): void {
+    if (this.#ended) return;
+    if (by === 'signal') this.#fail('migration problems', 'ERROR: migration finished with problems', true);
+    else {
+      if (this.#cleansUp) this.#leftLocked();
+      this.#end({ ok: false, error: 'unexpected status' }, false);
+    }
+  }
+
+  nodeDown(node: string): void {
+    if (this.#ended) return;
+    if (node === this.#move.to.name) {
+      this.#cancel();
+      this.#hanging = true;
+    } else if (node === this.#move.from.name) this.kill('power');
+  }
+
+  /** The connection to a target that came back breaks, and only then does the source notice. */
+  nodeUp(node: string): void {
+    if (!this.#ended && this.#hanging && node === this.#move.to.name) {
+      this.#log('migration status error: failed - Unable to write to socket: Broken pipe');
+      this.#log('ERROR: online migrate failure - aborting');
+      this.#log('aborting phase 2 - cleanup resources');
+      this.#fail('migration problems', 'ERROR: migration finished with problems', true);
+    }
+  }
+
+  /** Memory stands still while either end is cut off; the connection itself outlives that (measured "Migration"). */
+  linkChanged(node: string): void {
+    const { from, to } = this.#move;
+    if (this.#ended || this.#hanging || (node !== from.name && node !== to.name)) return;
+    this.#cancel();
+    if (!from.cut && !to.cut && this.#next !== undefined) this.#after(this.#next.ms, this.#next.then);
+  }
+
+  /** Replication, shutdown and migration share locks of the guest, for which each waits a moment. */
+  #waitForOthers(): void {
+    const { vmid, kind, replicatesUntilMs, heldUntilMs } = this.#move.guest;
+    const busyMs = Math.max(replicatesUntilMs, heldUntilMs) - this.#world.timers.now();
+    if (busyMs <= 0) return this.#begin();
+    if (busyMs <= lockWaitMs) return this.#after(busyMs, () => this.#begin());
+    const config = kind === 'qemu' ? `qemu-server/lock-${vmid}.conf` : `lxc/pve-config-${vmid}.lock`;
+    const error = `can't lock file '/var/lock/${heldUntilMs > replicatesUntilMs ? config : `pve-manager/pve-migrate-${vmid}`}' - got timeout`;
+    this.#after(lockWaitMs, () => this.#end({ ok: false, error }, false));
+  }
+
+  #begin(): void {
+    const { guest, to } = this.#move;
+    const refused = findMigrationRefusal(this.#world, this.#move);
+    if (refused !== undefined) {
+      for (const line of refused.lines) this.#log(line);
+      this.#fail('migration aborted', `ERROR: migration aborted (duration 00:00:00): ${refused.why}`, false);
+      return;
+    }
+    // A container is locked when it has stopped (phase 1 of its migration).
+    if (guest.kind === 'qemu') guest.lock = 'migrate';
+    guest.movingTo = to.name;
+    const { vmid, title } = guest;
+    this.#world.log.record({ type: 'migration.started', vmid, title, from: guest.node, to: to.name });
+    if (guest.kind === 'lxc') this.#beginContainer();
+    else this.#beginVm();
+  }
+
+  #beginVm(): void {
+    const { guest, to } = this.#move;
+    const { latencies } = this.#world;
+    if (guest.up) this.#log('conntrack state migration not supported or disabled, active connections might get dropped');
+    this.#log(`starting migration of VM ${guest.vmid} to node '${to.name}' (${to.address})`);
+    const stays = findLocalDiskRefusal(this.#world, this.#move);
+    if (stays !== undefined) {
+      for (const line of stays.lines) this.#log(line);
+      this.#fail('migration aborted', `ERROR: migration aborted (duration 00:00:00): ${stays.why}`, true);
+      return;
+    }
+    if (!guest.up) {
+      this.#after(latencies.guestStartMs + this.#copyMs(), () => {
+        if (this.#wrote(1)) this.#arrive();
+      });
+      return;
+    }
+    this.#log(`starting VM ${guest.vmid} on remote node '${to.name}'`);
+    this.#after(latencies.migrationStartMs, () => {
+      const lack = findGuestStartError(this.#world, guest, to);
+      if (lack !== undefined) {
+        this.#log(`[${to.name}] ${lack}`);
+        this.#log('ERROR: online migrate failure - remote command failed with exit code 255');
+        this.#log('aborting phase 2 - cleanup resources');
+        this.#fail('migration problems', 'ERROR: migration finished with problems', true);
+        return;
+      }
+      this.#log(`start migrate command to unix:/run/qemu-server/${guest.vmid}.migrate`);
+      const bytesMs = (guest.memoryBytes / latencies.migrationBytesPerS) * 1000 + this.#copyMs();
+      this.#after(bytesMs / 2, () => {
+        if (!this.#wrote(0.5)) return;
+        this.#half();
+        this.#after(bytesMs / 2, () => {
+          if (!this.#wrote(1)) return;
+          this.#log(`migration completed, transferred ${(guest.memoryBytes / MiB).toFixed(1)} MiB VM-state`);
+          this.#log('migration status: completed');
+          this.#cleansUp = true;
+          this.#after(latencies.migrationEndMs, () => this.#arrive());
+        });
+      });
+    });
+  }
+
+  #beginContainer(): void {
+    const { guest, to, restart, from } = this.#move;
+    const wasUp = guest.up;
+    const move = (): void => {
+      guest.lock = 'migrate';
+      this.#log(`starting migration of CT ${guest.vmid} to node '${to.name}' (${to.address})`);
+      for (const { storage, volume } of guest.disks)
+        if (this.#world.storages.isShared(storage)) this.#log(`volume '${storage}:${volume}' is on shared storage '${storage}'`);
+      this.#after(this.#world.latencies.guestStartMs + this.#copyMs(), () => {
+        if (!this.#wrote(1)) return;
+        this.#half();
+        this.#log('start final cleanup');
+        this.#arrive(wasUp);
+      });
+    };
+    if (!wasUp || restart === undefined) {
+      move();
+      return;
+    }
+    this.#log(`shutdown CT ${guest.vmid}`);
+    void this.#world.guests.shutdown(guest, from, restart.timeoutMs, 'restart migration').then((ending) => {
+      if (this.#ended) return;
+      if (ending === 'OK') {
+        this.#shutDown = true;
+        move();
+      } else this.#fail('migration aborted', 'ERROR: migration aborted: container did not stop', true);
+    });
+  }
+
+  #arrive(restart = false): void {
+    const { guest, to } = this.#move;
+    guest.lock = undefined;
+    guest.movingTo = undefined;
+    this.#swapReplica();
+    this.#copy.arrived();
+    this.#world.guests.place(guest, to.name);
+    if (restart) {
+      this.#log('start container on target node');
+      if (guest.standsStill) this.#standStill('ERROR: starting the container on the target node failed');
+      else void this.#world.guests.start(guest, to).then(() => this.#finish());
+    } else if (guest.standsStill && guest.up) {
+      guest.status = 'paused';
+      this.#standStill('ERROR: resuming the VM on the target node failed');
+    } else this.#finish();
+  }
+
+  /** Who would have unlocked it is gone (phase 3 of qemu-server's migration). */
+  #leftLocked(): void {
+    const { guest, to } = this.#move;
+    if (guest.standsStill || !guest.up) return;
+    this.#swapReplica();
+    this.#copy.arrived();
+    this.#world.guests.place(guest, to.name);
+  }
+
+  #standStill(why: string): void {
+    this.#move.guest.standsStill = false;
+    this.#log(why);
+    this.#fail('migration problems', 'ERROR: migration finished with problems', true);
+  }
+
+  /** A replica takes the guest's place, and the guest's volumes become the replica. */
+  #swapReplica(): void {
+    const { guest, from, to } = this.#move;
+    if (!guest.replicas.has(to.name)) return;
+    saveReplicationTimes(this.#world);
+    const others = [...guest.replicas].filter(([node]) => node !== to.name);
+    guest.replicas = new Map([...others, [from.name, { syncedAtMs: this.#world.timers.now() }]]);
+  }
+
+  #finish(): void {
+    this.#log(`migration finished successfully (duration ${formatClockTime(this.#world.timers.now() - this.#startedMs)})`);
+    this.#end({ ok: true }, true);
+  }
+
+  #fail(error: string, line: string, unlock: boolean): void {
+    this.#log(line);
+    const { guest, from } = this.#move;
+    if (!this.#shutDown || guest.node !== from.name) {
+      this.#end({ ok: false, error }, unlock);
+      return;
+    }
+    this.#shutDown = false;
+    this.#cancel();
+    this.#next = undefined;
+    this.#hanging = false;
+    this.#log('start final cleanup');
+    guest.lock = undefined;
+    this.#log('start container on source node');
+    void this.#world.guests.start(guest, from).then(() => this.#end({ ok: false, error }, unlock));
+  }
+
+  #end(ending: MigrationResult, unlock: boolean): void {
+    if (this.#ended) return;
+    this.#ended = true;
+    this.#cancel();
+    this.#copy.dropped();
+    const { guest } = this.#move;
+    this.#world.migrations.delete(this);
+    if (unlock && guest.lock === 'migrate') guest.lock = undefined;
+    guest.movingTo = undefined;
+    this.#world.tasks.end(this.task, ending.ok ? 'OK' : ending.error);
+    if (!ending.ok) this.#world.log.record({ type: 'migration.failed', vmid: guest.vmid, title: guest.title, why: ending.error });
+    this.#settle(ending);
+  }
+
+  #half(): void {
+    const { guest, to } = this.#move;
+    this.#world.log.record({ type: 'migration.half', vmid: guest.vmid, title: guest.title, from: guest.node, to: to.name });
+  }
+
+  /** Local disks are copied, shared ones are not; of a replica only what has changed. */
+  #copyMs(): number {
+    const changedMs = this.#move.guest.replicas.has(this.#move.to.name) ? 1000 : 0;
+    return changedMs + (this.#copy.bytes / this.#world.latencies.diskCopyBytesPerS) * 1000;
+  }
+
+  /** @returns false when that was too much for a storage of the target, and the migration is over */
+  #wrote(share: number): boolean {
+    const full = this.#copy.reach(share);
+    if (full === undefined) return true;
+    this.#log(`ERROR: storage migration for '${full}' failed - No space left on device`);
+    this.#fail('migration aborted', `ERROR: migration aborted: No space left on device`, true);
+    return false;
+  }
+
+  #after(ms: number, then: () => void): void {
+    this.#next = { ms, then };
+    this.#cancel = this.#world.timers.after(this.#world.around('migrations', ms), () => {
+      this.#next = undefined;
+      if (!this.#ended && !this.#hanging) then();
+    });
+    if (this.#move.from.cut || this.#move.to.cut) this.#cancel();
+  }
+
+  #log(line: string): void {
+    const told = `${this.#world.dateTime(this.#world.timers.now())} ${line}`;
+    this.task.log.push(told);
+    this.#move.out(told);
+  }
+}
+
+function formatClockTime(ms: number): string {
+  const seconds = Math.round(ms / 1000);
+  return [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60].map((part) => `${part}`.padStart(2, '0')).join(':');
+}

@@ -1,0 +1,47 @@
+/** What a guest needs of the node that starts it besides its disks, and what the task says when it is not there. */
+import type { SimGuest } from './guest.ts';
+import type { SimNode } from '../hosts/node.ts';
+import { getFileMode, getSnippetPath } from '../hosts/paths.ts';
+import type { SimStorages } from '../cluster/storages.ts';
+
+interface StorageWorld {
+  readonly storages: SimStorages;
+}
+
+/** @returns the error of a start there; nothing when it starts */
+export function findGuestStartError(world: StorageWorld, guest: SimGuest, node: SimNode): string | undefined {
+  const lines = guest.configLines;
+  return (
+    checkHookScript(world, guest, node, lines['hookscript']) ??
+    (guest.kind === 'qemu' ? checkCpuCount(node, lines) : checkHostPaths(node, lines))
+  );
+}
+
+/** Those on shared storages are wherever these are. (PVE::GuestHelpers) */
+function checkHookScript(world: StorageWorld, { vmid }: SimGuest, node: SimNode, volume: string | undefined): string | undefined {
+  const path = getSnippetPath(volume ?? '');
+  if (path === undefined || world.storages.isShared(volume?.split(':')[0] ?? '')) return undefined;
+  const mode = getFileMode(node, path);
+  const wrong = mode === undefined ? 'does not exist' : (mode & 0o111) === 0 ? 'is not executable' : undefined;
+  return wrong === undefined ? undefined : `hookscript error for ${vmid} on pre-start: script '${volume ?? ''}' ${wrong}`;
+}
+
+/** config_to_command in PVE::QemuServer. */
+function checkCpuCount(node: SimNode, lines: Readonly<Record<string, string>>): string | undefined {
+  const wanted = Number(lines['sockets'] ?? 1) * Number(lines['cores'] ?? 1);
+  return wanted > node.cpus ? `MAX ${node.cpus} vcpus allowed per VM on this node` : undefined;
+}
+
+/** PVE::LXC::Tools for what is passed; lxc itself for what is mounted, of which nobody hears more than that the start failed. */
+function checkHostPaths(node: SimNode, lines: Readonly<Record<string, string>>): string | undefined {
+  for (const [key, value] of Object.entries(lines)) {
+    const device = /^dev\d+$/.test(key) ? /^(?:path=)?([^,]+)/.exec(value)?.[1] : undefined;
+    if (device !== undefined && getFileMode(node, device) === undefined) return `Device ${device} does not exist`;
+    for (const line of key === 'lxc.mount.entry' ? value.split('\n') : []) {
+      const [source = '', , , options = ''] = line.replace(/^lxc\.mount\.entry: /, '').split(/\s+/);
+      if (source.startsWith('/') && !/\boptional\b/.test(options) && getFileMode(node, source) === undefined)
+        return 'startup for container failed';
+    }
+  }
+  return undefined;
+}

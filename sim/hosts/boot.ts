@@ -1,0 +1,216 @@
+/** Power: asking a node to reboot, pulling its plug, and what happens until it is back. */
+import { interruptDpkg } from '../packages/apt-state.ts';
+import { selectBootKernel } from './boot-loader.ts';
+import type { SimGuest } from '../guests/guest.ts';
+import { findBootBlocker, isHostnameUnresolvable, findMountWithoutDisk, applyPendingNetworkConfig } from './boot-blockers.ts';
+import type { SimNode } from './node.ts';
+import { saveReplicationTimes } from '../cluster/replication.ts';
+import type { SimCorosync } from '../cluster/corosync.ts';
+import type { SimHaManager } from '../cluster/ha/manager.ts';
+import type { MigrationWorld } from '../guests/migration.ts';
+
+interface BootWorld extends MigrationWorld {
+  readonly clustered: boolean;
+  readonly corosync: SimCorosync;
+  readonly ha: SimHaManager;
+  readonly onNodeDown: ReadonlySet<(node: string) => void>;
+  readonly onNodeUp: ReadonlySet<(node: string) => void>;
+}
+
+/** As `systemctl` calls them. */
+type RebootVerb = 'reboot' | 'soft-reboot' | 'kexec';
+
+export class BootSimulator {
+  readonly #world: BootWorld;
+
+  constructor(world: BootWorld) {
+    this.#world = world;
+  }
+
+  /** `systemctl reboot`: the node goes on answering while its guests shut down. */
+  reboot(node: SimNode, how: RebootVerb | 'poweroff' = 'reboot'): void {
+    if (node.power !== 'up') return;
+    node.power = 'stopping';
+    const { total, needed } = this.#world.corosync.partition;
+    const votesLeft = total - (node.joined ? node.votes : 0);
+    const hinderedBy = findBootBlocker(node, how === 'soft-reboot');
+    this.#world.log.record({
+      type: 'node.asked-to-reboot',
+      node: node.name,
+      fallback: node.nextKernel,
+      votesLeft,
+      needed,
+      guests: this.#world.guests.upOn(node.name).map(({ vmid }) => vmid),
+      ...(how === 'soft-reboot' ? { soft: true } : {}),
+      ...(hinderedBy === undefined ? {} : { hinderedBy }),
+    });
+    void this.#shutDown(node, how);
+  }
+
+  /** The plug is pulled, or the watchdog bites. `returns` boots it again. */
+  cutPower(node: SimNode, how: 'power' | 'fenced', returns: boolean): void {
+    if (node.power === 'off') return;
+    this.wentDown(node, how);
+    if (returns) this.#bootLater(node);
+  }
+
+  /** It is dark from this moment: everything on it ends without a word. */
+  wentDown(node: SimNode, how: 'reboot' | 'shutdown' | 'power' | 'fenced'): void {
+    if (node.power === 'off') return;
+    const world = this.#world;
+    saveReplicationTimes(world);
+    node.power = 'off';
+    node.metAll = false;
+    world.log.record({ type: 'node.down', node: node.name, how });
+    for (const process of node.processes) process.end('power');
+    node.processes.clear();
+    node.units.clear();
+    for (const { type } of node.backupTasks)
+      world.log.record({ type: 'fault', text: `the ${type} of the backup server on ${node.name} is cut off` });
+    node.backupTasks = [];
+    for (const migration of [...world.migrations]) migration.nodeDown(node.name);
+    world.tasks.nodeDown(node.name);
+    world.guests.nodeDown(node.name, how === 'reboot' || how === 'shutdown' ? 'its node went down' : 'its node lost power');
+    interruptDpkg(node.apt);
+    node.hung = false;
+    node.rebootBlocked = false;
+    node.sickUnits.clear();
+    world.corosync.leave(node, how === 'reboot' || how === 'shutdown' ? world.latencies.leaveMs : world.latencies.silentMs);
+    world.ha.nodeDown(node);
+    world.corosync.changed();
+    for (const gone of [...world.onNodeDown]) gone(node.name);
+  }
+
+  /** It answers again, with a new boot id, unless its kernel hangs or a disk is missing. */
+  cameUp(node: SimNode, bootId = this.#world.random.stream('boot-ids').uuid(), how: RebootVerb = 'reboot'): void {
+    const world = this.#world;
+    const { nextBoot } = node;
+    const soft = how === 'soft-reboot';
+    const loaded = how === 'kexec' ? node.loadedKernel : undefined;
+    const kernel = soft || nextBoot.oldKernel === true ? node.runningKernel : (loaded ?? nextBoot.fromMenu ?? selectBootKernel(node));
+    const gone = findMountWithoutDisk(node);
+    if (node.badKernels.has(kernel) || gone !== undefined) {
+      const why = node.badKernels.has(kernel)
+        ? `hangs as kernel ${kernel} boots`
+        : `stops in emergency mode: the disk of ${gone ?? ''} is gone`;
+      world.log.record({ type: 'node.hung', node: node.name, why });
+      return;
+    }
+    node.nextBoot = {};
+    node.power = 'up';
+    node.bootId = bootId;
+    node.boots++;
+    node.kernelAtMs = soft ? (node.kernelAtMs ?? node.bootedAtMs) : undefined;
+    node.bootedAtMs = world.timers.now();
+    node.metricsFromMs = Number.POSITIVE_INFINITY;
+    node.runningKernel = kernel;
+    if (!soft) {
+      node.loadedKernel = undefined;
+      node.cameByKexec = loaded !== undefined;
+    }
+    // `/run` outlives a soft reboot, and so does what the kernel has logged.
+    if (!soft) node.rebootRequired = [];
+    node.guestsIssuedAtMs = Number.POSITIVE_INFINITY;
+    node.startsGuests = nextBoot.withoutGuests !== true;
+    node.kernelErrors = [
+      ...(soft ? node.kernelErrors : (node.spec.kernelErrors ?? [])),
+      ...(nextBoot.kernelError === undefined ? [] : [nextBoot.kernelError]),
+    ];
+    node.osdsDown = nextBoot.withoutOsds === true;
+    node.lrmSilentAtMs = nextBoot.silentLrm === true ? (node.lostAtMs ?? world.timers.now()) : undefined;
+    if (nextBoot.degradedPool === true) node.zfs = 'degraded';
+    if (nextBoot.unsynchronisedClock === true) {
+      // Boards whose battery is empty begin anywhere in the past.
+      node.clockSynchronised = false;
+      node.clockOffsetMs -= 86_400_000;
+    }
+    applyPendingNetworkConfig(node);
+    node.downLinks.clear();
+    for (const link of nextBoot.withoutLinks ?? []) node.downLinks.add(link);
+    node.deadCorosyncLinks.clear();
+    if (nextBoot.withoutCorosyncLink !== undefined) node.deadCorosyncLinks.add(nextBoot.withoutCorosyncLink);
+    node.missingStorages.clear();
+    for (const storage of nextBoot.withoutStorages ?? []) node.missingStorages.add(storage);
+    for (const unit of nextBoot.failedUnits ?? []) node.sickUnits.set(unit, 'failed');
+    if (nextBoot.withoutCluster === true) node.sickUnits.set('corosync', 'failed');
+    if (isHostnameUnresolvable(node)) node.sickUnits.set('pve-cluster', 'failed');
+    world.corosync.stay(node);
+    node.joined = !world.clustered;
+    node.heardOfCluster = nextBoot.withoutCluster !== true;
+    world.corosync.changed();
+    world.log.record({
+      type: 'node.up',
+      node: node.name,
+      bootId,
+      kernel: node.runningKernel,
+      fallback: node.nextKernel,
+      ...(soft ? { soft } : {}),
+      ...(loaded === undefined ? {} : { quick: true }),
+    });
+    for (const migration of [...world.migrations]) migration.nodeUp(node.name);
+    if (!world.clustered) this.#standsAlone(node);
+    else if (nextBoot.withoutCluster !== true) world.corosync.join(node, world.around('boots', world.latencies.rejoinMs));
+    for (const up of [...world.onNodeUp]) up(node.name);
+  }
+
+  /** pve-guests starts what is marked to start, once there is quorum; called again when that comes later. */
+  afterRejoin(node: SimNode): void {
+    const world = this.#world;
+    const { bootId } = node;
+    world.ha.nodeBack(node);
+    // Once a boot: a node that was only cut off has nothing to start.
+    if (node.onBootDoneFor === bootId || !world.corosync.quorate(node)) return;
+    node.onBootDoneFor = bootId;
+    const all = world.guests.on(node.name).filter((guest) => guest.onBoot && !guest.up && !guest.template && !world.ha.manages(guest));
+    const due = node.startsGuests ? all : [];
+    let waitMs = 3_000;
+    for (const guest of due) {
+      world.timers.after(waitMs, () => {
+        if (node.bootId !== bootId || node.power !== 'up' || guest.node !== node.name || !world.corosync.quorate(node)) return;
+        if (guest.lock === 'backup') guest.lock = undefined;
+        if (guest.lock === undefined) void world.guests.start(guest, node);
+      });
+      // `startup: up=` of its config is waited for before the next one.
+      const up = /(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1];
+      waitMs += up === undefined ? 3_000 : Number(up) * 1000;
+    }
+    node.guestsIssuedAtMs = world.timers.now() + (due.length === 0 ? 0 : waitMs);
+  }
+
+  async #shutDown(node: SimNode, how: RebootVerb | 'poweroff'): Promise<void> {
+    const world = this.#world;
+    const { bootId } = node;
+    const stopAll = (guests: readonly SimGuest[]) =>
+      Promise.all(guests.map((guest) => world.guests.shutdown(guest, node, 180_000, 'its node was rebooted', true)));
+    // pve-guests stops what HA does not manage; only then does the LRM see to its own, without limit.
+    await stopAll(world.guests.upOn(node.name).filter((guest) => !world.ha.manages(guest)));
+    await world.ha.beforeShutdown(node);
+    await stopAll(world.guests.upOn(node.name));
+    world.timers.after(world.around('boots', node.shutdownMs), () => {
+      if (node.power !== 'stopping' || node.bootId !== bootId) return;
+      this.wentDown(node, how === 'poweroff' ? 'shutdown' : 'reboot');
+      if (how !== 'poweroff') this.#bootLater(node, node.nextBoot.normally === true ? 'reboot' : how);
+    });
+  }
+
+  #bootLater(node: SimNode, how: RebootVerb = 'reboot'): void {
+    const { programsMs, kexecMs } = this.#world.latencies;
+    const usuallyMs = { reboot: node.bootMs, 'soft-reboot': programsMs, kexec: Math.min(kexecMs, node.bootMs) }[how];
+    const afterMs = node.nextBoot.afterMs ?? this.#world.around('boots', usuallyMs);
+    if (afterMs === Number.POSITIVE_INFINITY) return;
+    const { boots } = node;
+    this.#world.timers.after(afterMs, () => {
+      if (node.power !== 'off' || node.boots !== boots) return;
+      this.cameUp(node, how === 'soft-reboot' ? `${node.bootId.split('+')[0] ?? ''}+${node.softReboots + 1}` : undefined, how);
+    });
+  }
+
+  #standsAlone(node: SimNode): void {
+    this.#world.timers.after(this.#world.latencies.rejoinMs, () => {
+      if (node.power === 'off') return;
+      node.lostAtMs = undefined;
+      node.metricsFromMs = this.#world.timers.now() + this.#world.latencies.firstMetricsMs;
+      this.afterRejoin(node);
+    });
+  }
+}

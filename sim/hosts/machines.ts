@@ -1,0 +1,81 @@
+/** Machines outside of the cluster, which are reached over the network and restart by themselves; and how the system of any plain machine starts anew. */
+import { isSwarmTask, getContainerServiceName } from '../../src/stages/os-patching/clients/autostart.ts';
+import { createPlainHost, type SimNode } from './node.ts';
+import { startClientWork, interruptClientWork } from '../services/client-work.ts';
+import type { MachineSpec } from '../world/spec.ts';
+import { setUpTlsOnHost } from '../services/tls/web-server.ts';
+import type { SimEnvironment } from '../world/environment.ts';
+
+export class SimMachines {
+  readonly #byAddress: ReadonlyMap<string, SimNode>;
+
+  constructor(
+    private readonly world: SimEnvironment,
+    private readonly specs: Readonly<Record<string, MachineSpec>>,
+  ) {
+    this.#byAddress = new Map(
+      Object.entries(specs).map(([address, { name = address, ...spec }]) => {
+        const machine = createPlainHost(name, { ...spec, address }, world.latencies);
+        machine.bootId = world.random.stream('machines').uuid();
+        machine.bootedAtMs = world.timers.now() - 86_400_000;
+        if (spec.off === true) machine.power = 'off';
+        startClientWork(world, machine, spec.work ?? []);
+        setUpTlsOnHost(world, machine, spec);
+        return [address, machine];
+      }),
+    );
+  }
+
+  get all(): readonly SimNode[] {
+    return [...this.#byAddress.values()];
+  }
+
+  at(address: string): SimNode | undefined {
+    return this.#byAddress.get(address);
+  }
+
+  /** `systemctl reboot` on it. */
+  restart(machine: SimNode): void {
+    if (machine.power !== 'up') return;
+    const { world } = this;
+    machine.power = 'stopping';
+    world.timers.after(world.around('machines', machine.shutdownMs), () => {
+      machine.power = 'off';
+      for (const process of machine.processes) process.end('power');
+      machine.processes.clear();
+      interruptClientWork(world, machine, 'all', 'it was asked to restart');
+      world.log.record({ type: 'machine', machine: machine.name, up: false });
+      const spec = this.specs[machine.address];
+      if (spec?.hangsOnceUpgraded === true && machine.apt.installedAtMs.size > 0) return;
+      world.timers.after(world.around('machines', machine.bootMs), () => {
+        machine.boots++;
+        bootPlainHost(world, machine, world.random.stream('machines').uuid(), spec?.losesServices ?? []);
+        world.log.record({ type: 'machine', machine: machine.name, up: true });
+      });
+    });
+  }
+}
+
+/** Its system starts with what was installed meanwhile. @param lost services that do not come up with a start once something was installed */
+export function bootPlainHost(world: SimEnvironment, machine: SimNode, bootId: string, lost: readonly string[]): void {
+  machine.power = 'up';
+  machine.units.clear();
+  machine.jobs.clear();
+  machine.rebootRequired = [];
+  machine.bootedAtMs = world.timers.now();
+  machine.bootId = bootId;
+  machine.serving.daemon = undefined;
+  machine.runningKernel = machine.nextKernel;
+  machine.containers = machine.containers
+    ?.filter((name) => !machine.startedByHand.includes(name))
+    .map((name) => (isSwarmTask(name) ? `${getContainerServiceName(name)}.1.${generateSwarmTaskId(world)}` : name));
+  machine.services = machine.enabledServices.filter((name) => !machine.failedUnits.includes(name));
+  if (machine.apt.installedAtMs.size === 0) return;
+  machine.services = machine.services.filter((name) => !lost.includes(name));
+  machine.failedUnits = [...new Set([...machine.failedUnits, ...lost])];
+}
+
+/** A Swarm calls what it starts by a name that was never there. */
+function generateSwarmTaskId(world: SimEnvironment): string {
+  return world.random.stream('swarm-tasks').uuid().replaceAll('-', '').slice(0, 25);
+}

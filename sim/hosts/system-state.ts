@@ -1,0 +1,22 @@
+/** The system inside a guest as a snapshot of its disks keeps it. */
+import type { SimNode } from './node.ts';
+
+/** @returns what puts it back */
+export function captureSystemState(inside: SimNode): () => void {
+  const { apt } = inside;
+  const { services, containers, runningKernel } = inside;
+  const lists = { failedUnits: [...inside.failedUnits], rebootRequired: [...inside.rebootRequired], kernels: [...inside.kernels] };
+  const { pending, unseen, interrupted, copiedAudit } = apt;
+  const maps = [apt.installed, apt.states, apt.installedAtMs, apt.keptConffiles, inside.files].map((map: Map<string, unknown>) => ({
+    map,
+    entries: [...map],
+  }));
+  return () => {
+    Object.assign(inside, { services, containers, runningKernel, ...lists });
+    Object.assign(apt, { pending, unseen, interrupted, copiedAudit });
+    for (const { map, entries } of maps) {
+      map.clear();
+      for (const [key, value] of entries) map.set(key, value);
+    }
+  };
+}

@@ -1,0 +1,31 @@
+/** A run that ends as a success has left everything answering that it restarted. */
+import type { RunHistory } from './history.ts';
+
+/** What happens in the last moment cannot be known. */
+const detectionDelayMs = 60_000;
+
+export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistory): string | undefined {
+  const end = journal.find(({ event }) => event.type === 'run.finished');
+  const hasFailure = journal.some(({ event }) => event.type === 'node.done' && event.failed === true);
+  if (end?.event.type !== 'run.finished' || hasFailure || end.event.unhealthy !== undefined) return undefined;
+  /** By title: since when a restarted machine has been down, or when a restarted guest last started. */
+  const downSinceMs = new Map<string, number>();
+  const startedAtMs = new Map<number, number>();
+  const restarted = new Set<string>();
+  for (const { event, atMs } of facts.slice(0, end.at)) {
+    if (event.type === 'node.asked-to-reboot') restarted.add(event.node);
+    if (event.type === 'node.down') downSinceMs.set(event.node, atMs);
+    if (event.type === 'node.up') downSinceMs.delete(event.node);
+    if (event.type === 'guest.stopped' && /asked to|restart migration/.test(event.why)) restarted.add(event.title);
+    if (event.type === 'guest.stopped' && world.guests.find(event.vmid) !== undefined) downSinceMs.set(event.title, atMs);
+    if (event.type === 'guest.runs') downSinceMs.delete(event.title);
+    if (event.type === 'guest.runs' && event.how === 'started') startedAtMs.set(event.vmid, atMs);
+  }
+  const down = [...restarted].find((title) => end.atMs - (downSinceMs.get(title) ?? end.atMs) > detectionDelayMs);
+  if (down !== undefined) return `${down} is down, and the run ends as a success`;
+  const booting = world.guests.all.find(({ vmid, title, spec }) => {
+    const sinceMs = end.atMs - (startedAtMs.get(vmid) ?? -Infinity);
+    return restarted.has(title) && spec.config?.['agent'] !== undefined && sinceMs < (spec.inside?.answersAfterMs ?? 0);
+  });
+  return booting === undefined ? undefined : `${booting.title} does not answer yet, and the run ends as a success`;
+}

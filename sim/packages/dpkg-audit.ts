@@ -1,0 +1,28 @@
+/** What `dpkg --audit` says of packages that are not whole, below the same headings and in the same order. Source: dpkg 1.21 */
+
+/** dpkg's three letters (`man dpkg-query`): being unpacked, unpacked, being configured, waiting for its triggers. */
+export type BrokenPackageState = 'iHR' | 'iU ' | 'iF ' | 'it ';
+
+const auditHeadings: Readonly<Record<BrokenPackageState, string>> = {
+  iHR: `The following packages are in a mess due to serious problems during
+installation.  They must be reinstalled for them (and any packages
+that depend on them) to function properly:`,
+  'iU ': `The following packages have been unpacked but not yet configured.
+They must be configured using dpkg --configure or the configure
+menu option in dselect for them to work:`,
+  'iF ': `The following packages are only half configured, probably due to problems
+configuring them the first time.  The configuration should be retried using
+dpkg --configure <package> or the configure menu option in dselect:`,
+  'it ': `The following packages have been triggered, but the trigger processing
+has not yet been done.  Trigger processing can be requested using
+dselect or dpkg --configure --pending (or dpkg --triggers-only):`,
+};
+
+export function formatDpkgAudit(states: ReadonlyMap<string, BrokenPackageState>): string {
+  return Object.entries(auditHeadings)
+    .map(([state, heading]) => {
+      const names = [...states].flatMap(([name, its]) => (its === state ? [` ${name.padEnd(20)} simulated package\n`] : []));
+      return names.length === 0 ? '' : `${heading}\n${names.join('')}\n`;
+    })
+    .join('');
+}

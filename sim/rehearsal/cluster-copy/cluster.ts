@@ -1,0 +1,250 @@
+/**
+ * The twin of a real cluster: a world made from a snapshot, in which everything that decides is as it was seen. What a
+ * snapshot does not tell, or the simulator cannot show, is named and never guessed silently.
+ */
+import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
+import type { NodeFacts } from '../../../src/model/cluster/node.ts';
+import { valueOrDefault } from '../../../src/model/query-result.ts';
+import type { CephFacts, HaFacts, QuorumFacts, ClusterState, StorageFacts, HaRule } from '../../../src/model/cluster/cluster-state.ts';
+import type { CephSpec, HaRuleSpec, HaSpec, QuorumSpec, StorageSpec, WorldSpec } from '../../world/spec.ts';
+import { createBackupSpecLookup } from './backups.ts';
+import { buildGuestSpec } from './guest.ts';
+import { estimateMemoryUse, buildNodeSpec, type CopyGapReporter } from './node.ts';
+
+export interface ClusterCopy {
+  readonly world: WorldSpec;
+  readonly ownNode: string;
+  /** The moment of the snapshot, at which the twin's time begins. */
+  readonly startMs: number;
+  /** What is not in the twin, one sentence each, without repetitions. */
+  readonly missing: readonly string[];
+}
+
+export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
+  const said = new Set<string>();
+  const missing: CopyGapReporter = (text) => void said.add(text);
+  const guests = listPlacedGuests(snapshot, missing);
+  const storages = valueOrDefault(snapshot.storages, []);
+  if (!snapshot.storages.known) missing(`the storages (${snapshot.storages.why})`);
+  const ceph = getPresentCeph(snapshot, missing);
+  const services = snapshot.ha.known && snapshot.ha.value.kind === 'used' ? snapshot.ha.value.services : [];
+  const stays = new Set(services.flatMap(({ sid, failback }) => (failback === false ? [sid] : [])));
+  const guestBytes = new Map(
+    snapshot.nodes.map(({ name }) => [name, sum(guests.filter((guest) => guest.node === name && isUp(guest)).map(getGuestMemoryBytes))]),
+  );
+  const memoryShares = new Map(snapshot.nodes.map((node) => [node.name, getGuestMemoryShare(node, guestBytes.get(node.name) ?? 0)]));
+  const backupOf = createBackupSpecLookup(snapshot);
+  const world: WorldSpec = {
+    ...(snapshot.membership.kind === 'cluster' ? { name: snapshot.membership.name } : {}),
+    clustered: snapshot.membership.kind === 'cluster',
+    nodes: Object.fromEntries(
+      snapshot.nodes.map((node) => [
+        node.name,
+        buildNodeSpec(
+          node,
+          {
+            guestBytes: guestBytes.get(node.name) ?? 0,
+            storages: storages.filter((row) => row.node === node.name),
+            osds: ceph?.osdsByHost[node.name] ?? [],
+          },
+          missing,
+        ),
+      ]),
+    ),
+    guests: Object.fromEntries(
+      guests.map((guest) => [
+        guest.vmid,
+        {
+          ...backupOf(guest),
+          ...buildGuestSpec(
+            guest,
+            {
+              isLocal: (storage) => isLocal(storage, guest.node, storages),
+              failback: !stays.has(getHaServiceId(guest)),
+              takenAtMs: snapshot.takenAtMs,
+              memoryShare: memoryShares.get(guest.node) ?? 1,
+            },
+            missing,
+          ),
+        },
+      ]),
+    ),
+    storages: buildStorageSpecs(snapshot, storages),
+    ...(snapshot.mappings?.known === true && snapshot.mappings.value.length > 0
+      ? { mappings: Object.fromEntries(snapshot.mappings.value.map(({ id, kind, nodes, live }) => [id, { kind, nodes, live }])) }
+      : {}),
+    ...(snapshot.networkNodes === undefined ? {} : { networks: snapshot.networkNodes }),
+    ...(snapshot.crs === undefined ? {} : { crs: snapshot.crs }),
+    ...(snapshot.migrationNetwork === undefined ? {} : { migrationNetwork: snapshot.migrationNetwork }),
+    ...(snapshot.maxWorkers === undefined ? {} : { maxWorkers: snapshot.maxWorkers }),
+    ...buildQuorumSpec(snapshot, missing),
+    ...buildHaSpec(snapshot, missing),
+    ...(ceph === undefined ? {} : { ceph: buildCephSpec(ceph, snapshot, missing) }),
+  };
+  reportGeneralGaps(snapshot, guests, storages, missing);
+  return { world, ownNode: snapshot.ownNode, startMs: snapshot.takenAtMs, missing: [...said] };
+}
+
+/** What no snapshot tells, whatever the cluster. */
+function reportGeneralGaps(
+  snapshot: ClusterState,
+  guests: readonly GuestFacts[],
+  storages: readonly StorageFacts[],
+  missing: CopyGapReporter,
+): void {
+  const tasks = valueOrDefault(snapshot.tasks, []);
+  if (tasks.length > 0) missing(`tasks that run now (${[...new Set(tasks.map((task) => `${task.type} on ${task.node}`))].join(', ')})`);
+  const copied = guests.some(
+    (guest) =>
+      guest.config.known &&
+      guest.config.value.volumes.some(({ storage }) => storage !== undefined && isLocal(storage, guest.node, storages)),
+  );
+  missing(
+    `sizes of packages${copied ? ' and of local disks' : ''}, speeds of networks and disks, and how long nodes boot and guests shut down: usual times are taken`,
+  );
+  missing('how much of its memory each guest really takes: what is in use on a node is shared out among its guests');
+}
+
+/** Guests on nodes that the cluster knows. */
+function listPlacedGuests(snapshot: ClusterState, missing: CopyGapReporter): readonly GuestFacts[] {
+  if (!snapshot.guests.known) {
+    missing(`all guests (${snapshot.guests.why})`);
+    return [];
+  }
+  const names = new Set(snapshot.nodes.map((node) => node.name));
+  return snapshot.guests.value.filter((guest) => {
+    if (!names.has(guest.node)) missing(`guest ${guest.vmid}, which lies on ${guest.node}, a node the cluster does not have`);
+    return names.has(guest.node);
+  });
+}
+
+function isUp(guest: GuestFacts): boolean {
+  return guest.status.known && needsEvacuation(guest);
+}
+
+function getGuestMemoryShare({ host }: NodeFacts, guestBytes: number): number {
+  return host.answered && host.facts.memory.known ? estimateMemoryUse(host.facts.memory.value, guestBytes).guestShare : 1;
+}
+
+/** As the simulator takes it for a guest of which nobody knows. */
+function getGuestMemoryBytes(guest: GuestFacts): number {
+  return valueOrDefault(getRequiredMemoryBytes(guest), 2 * 1024 ** 3);
+}
+
+function isLocal(storage: string, node: string, rows: readonly StorageFacts[]): boolean {
+  return rows.find((row) => row.storage === storage && row.node === node)?.shared !== true;
+}
+
+/** The two that every simulated world has are there only where the cluster has them. */
+function buildStorageSpecs(snapshot: ClusterState, rows: readonly StorageFacts[]): Readonly<Record<string, StorageSpec>> {
+  const specs: Record<string, StorageSpec> = { local: { nodes: [] }, shared: { nodes: [] } };
+  for (const storage of [...new Set(rows.map((row) => row.storage))].sort()) {
+    const own = rows.filter((row) => row.storage === storage);
+    const [first] = own;
+    if (first === undefined) continue;
+    const nodes = own.map((row) => row.node).sort();
+    specs[storage] = {
+      type: first.plugin,
+      shared: first.shared,
+      content: first.content.join(','),
+      ...getStorageServer(storage, snapshot),
+      ...(nodes.length === snapshot.nodes.length ? {} : { nodes }),
+    };
+  }
+  return specs;
+}
+
+/** Flags that change nothing the simulator does not show by other means. */
+const supportedQuorumFlags = ['Quorate', '2Node', 'WaitForAll', 'Qdevice'];
+
+function buildQuorumSpec({ membership, nodes }: ClusterState, missing: CopyGapReporter): { readonly quorum?: QuorumSpec } {
+  if (membership.kind === 'lone') return {};
+  if (!membership.quorum.known) {
+    missing(`the votes (${membership.quorum.why}); each node has its own, and there is no quorum device`);
+    return {};
+  }
+  const quorum = membership.quorum.value;
+  const ownVotes = sum(nodes.map((node) => node.votes));
+  const twoNode = quorum.flags.includes('2Node');
+  const odd = quorum.flags.filter((flag) => !supportedQuorumFlags.includes(flag));
+  if (odd.length > 0) missing(`flags of corosync: ${odd.join(', ')}`);
+  const device =
+    quorum.qdevice.kind === 'configured' ? { votes: getQdeviceVotes(quorum, ownVotes), connected: quorum.qdevice.trusted } : undefined;
+  const needed = twoNode ? 1 : Math.floor((ownVotes + (device?.votes ?? 0)) / 2) + 1;
+  if (needed !== quorum.threshold)
+    missing(`${quorum.threshold} votes are needed now; in the twin it is ${needed}, as the nodes' votes say`);
+  return { quorum: { ...(twoNode ? { twoNode } : {}), ...(device === undefined ? {} : { qdevice: device }) } };
+}
+
+/** A quorum device that cannot be relied on may cast none at the moment; then what is expected tells how many it would. */
+function getQdeviceVotes({ qdevice, expectedVotes }: QuorumFacts, ownVotes: number): number {
+  return Math.max(qdevice.kind === 'configured' ? qdevice.votes : 0, expectedVotes - ownVotes);
+}
+
+function buildHaSpec({ ha, nodes }: ClusterState, missing: CopyGapReporter): { readonly ha?: HaSpec } {
+  if (!ha.known) missing(`the state of the HA manager (${ha.why})`);
+  const used = valueOrDefault<HaFacts, HaFacts>(ha, { kind: 'unused' });
+  if (used.kind === 'unused') return {};
+  if (used.rules?.known !== true) missing('HA rules and groups: in the twin every HA guest may run everywhere');
+  const rules = used.rules?.known === true ? used.rules.value.map(buildHaRuleSpec) : [];
+  for (const [name, node] of Object.entries(used.nodes)) if (node.maintenanceRequested) missing(`${name} is in HA maintenance`);
+  for (const service of used.services)
+    if (service.maintenanceNode !== undefined) missing(`${service.sid} is away from ${service.maintenanceNode} because of HA maintenance`);
+  const master = nodes.some((node) => node.name === used.master) ? used.master : undefined;
+  if (master === undefined && rules.length === 0) return {};
+  return { ha: { ...(master === undefined ? {} : { master }), ...(rules.length === 0 ? {} : { rules }) } };
+}
+
+function buildHaRuleSpec(rule: HaRule): HaRuleSpec {
+  if (rule.kind === 'resource-affinity') return { services: rule.services, affinity: rule.affinity };
+  const { services, nodes, priorities, strict } = rule;
+  return { services, nodes, ...(priorities === undefined ? {} : { priorities }), ...(strict ? { strict } : {}) };
+}
+
+type PresentCeph = CephFacts & { readonly kind: 'present' };
+
+function getPresentCeph({ ceph }: ClusterState, missing: CopyGapReporter): PresentCeph | undefined {
+  if (ceph.known) return ceph.value.kind === 'present' ? ceph.value : undefined;
+  missing(`Ceph (${ceph.why})`);
+  return undefined;
+}
+
+function buildCephSpec(ceph: PresentCeph, { nodes }: ClusterState, missing: CopyGapReporter): CephSpec {
+  missing('pools and failure domains of Ceph: in the twin one host may be away, and no second');
+  const foreign = Object.entries(ceph.osdsByHost).filter(([host, osds]) => osds.length > 0 && !nodes.some((node) => node.name === host));
+  if (foreign.length > 0) missing(`Ceph hosts that are no nodes of this cluster: ${foreign.map(([host]) => host).join(', ')}`);
+  if (ceph.osdsUp < ceph.osds) missing(`${ceph.osds - ceph.osdsUp} OSDs that are down`);
+  if (ceph.unsettledPgs > 0) missing(`${ceph.unsettledPgs} placement groups that are not active+clean`);
+  // An older release saved which codes are raised, and not which of them are errors.
+  const errors = ceph.errors ?? (ceph.health === 'HEALTH_ERR' ? ceph.checks : []);
+  // Flags raise these codes by themselves, in the simulator too.
+  const { nooutHosts, flags = [] } = ceph;
+  const codes = ceph.checks.filter(
+    (code) => !(code === 'OSD_FLAGS' && nooutHosts.length > 0) && !(code === 'OSDMAP_FLAGS' && flags.length > 0),
+  );
+  const here = (names: readonly string[]) => names.filter((name) => nodes.some((node) => node.name === name));
+  const { monitors, managers } = ceph;
+  return {
+    checks: Object.fromEntries(codes.map((code) => [code, { severity: errors.includes(code) ? 'HEALTH_ERR' : 'HEALTH_WARN' }])),
+    nooutHosts,
+    ...(flags.length === 0 ? {} : { flags }),
+    ...(monitors === undefined || here(monitors.inQuorum).length === 0 ? {} : { monitors: here(monitors.inQuorum) }),
+    ...(managers === undefined || here([managers.active]).length === 0 ? {} : { managers: here([managers.active, ...managers.standbys]) }),
+  };
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, one) => total + one, 0);
+}
+
+/** A server that was located is named by its address, because the simulated nodes resolve no other names. */
+function getStorageServer(
+  storage: string,
+  { storageServers = {}, serverLocations = [], nodes }: ClusterState,
+): Pick<StorageSpec, 'server' | 'servedBy'> {
+  const server = storageServers[storage];
+  if (server === undefined) return {};
+  const { node, vmid, addresses = [] } = serverLocations.find((location) => location.server === server) ?? {};
+  if (vmid !== undefined) return { server: addresses[0] ?? server, servedBy: vmid };
+  return { server: nodes.find(({ name }) => name === node)?.address ?? server };
+}

@@ -1,0 +1,160 @@
+/** One guest of a real cluster as the spec of its twin, with the part of its config that decides where it can go. */
+import {
+  formatGuestTitle,
+  getRequiredMemoryBytes,
+  type GuestConfig,
+  type GuestFacts,
+  type GuestVolume,
+} from '../../../src/model/guests/guest.ts';
+import { valueOrDefault } from '../../../src/model/query-result.ts';
+import type { GuestSpec, HaResourceSpec } from '../../world/spec.ts';
+import type { CopyGapReporter } from './node.ts';
+
+/** No snapshot tells how large a disk is; copying one of this size takes minutes, as it does on real hosts. */
+const localDiskGib = 32;
+
+/** What of the cluster belongs to this guest. */
+export interface GuestCopyContext {
+  /** Whether a storage lies on the guest's node alone. */
+  readonly isLocal: (storage: string) => boolean;
+  /** Whether the HA manager takes it back to its node by itself. */
+  readonly failback: boolean;
+  readonly takenAtMs: number;
+  /** The part of its memory that it takes. */
+  readonly memoryShare: number;
+}
+
+export function buildGuestSpec(guest: GuestFacts, around: GuestCopyContext, missing: CopyGapReporter): GuestSpec {
+  const { isLocal, takenAtMs, memoryShare } = around;
+  const replicas = buildReplicaSpecs(guest, takenAtMs);
+  const title = formatGuestTitle(guest);
+  const takesBytes = Math.round(valueOrDefault(getRequiredMemoryBytes(guest), 0) * memoryShare);
+  // What it works on is told with the other tasks that the twin does not have.
+  const servesBackups = guest.serverTasks?.known === true;
+  const ha = guest.ha === undefined ? undefined : buildHaResourceSpec(title, guest.ha, around.failback, missing);
+  if (!guest.memoryBytes.known && guest.status.known) missing(`${title}: its memory (${guest.memoryBytes.why}); 2 GiB are taken`);
+  if (!guest.config.known) missing(`${title}: its config (${guest.config.why}); a disk on shared storage is taken`);
+  return {
+    kind: guest.kind,
+    name: guest.name,
+    on: guest.node,
+    status: toSpecStatus(guest, title, missing),
+    onBoot: guest.config.known && guest.config.value.onBoot,
+    ...(guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {}),
+    ...(takesBytes < valueOrDefault(guest.memoryBytes, 0) ? { takesBytes } : {}),
+    ...(guest.template ? { template: true } : {}),
+    ...(guest.tags.length === 0 ? {} : { tags: guest.tags }),
+    ...(guest.lock === undefined ? {} : { lock: guest.lock }),
+    ...(ha === undefined ? {} : { ha }),
+    ...(replicas === undefined ? {} : { replicas }),
+    ...(guest.config.known && guest.config.value.snapshots !== undefined ? { snapshots: guest.config.value.snapshots } : {}),
+    ...(servesBackups ? { inside: { product: 'pbs', pending: [] } } : {}),
+    ...(guest.config.known
+      ? { diskBytes: 0, config: { ...buildConfigLines(guest, guest.config.value, isLocal), ...(servesBackups ? { agent: '1' } : {}) } }
+      : {}),
+  };
+}
+
+function buildReplicaSpecs({ replicas }: GuestFacts, takenAtMs: number): GuestSpec['replicas'] {
+  if (replicas === undefined || !replicas.known || replicas.value.length === 0) return undefined;
+  return Object.fromEntries(
+    replicas.value.map(({ target, lastSyncS, switchedOff }) => [
+      target,
+      {
+        ...(lastSyncS.known && lastSyncS.value > 0 ? { ageMs: Math.max(0, takenAtMs - lastSyncS.value * 1000) } : {}),
+        ...(switchedOff === undefined ? {} : { disabled: switchedOff }),
+      },
+    ]),
+  );
+}
+
+function toSpecStatus({ status, node }: GuestFacts, title: string, missing: CopyGapReporter): NonNullable<GuestSpec['status']> {
+  if (!status.known) {
+    missing(`${title}: whether it runs on ${node} (${status.why}); in the twin it does not`);
+    return 'stopped';
+  }
+  if (status.value.kind !== 'odd') return status.value.kind;
+  missing(`${title}: its state ${status.value.word}; in the twin it is paused`);
+  return 'paused';
+}
+
+function buildHaResourceSpec(
+  title: string,
+  { requested, comment }: NonNullable<GuestFacts['ha']>,
+  failback: boolean,
+  missing: CopyGapReporter,
+): HaResourceSpec {
+  const state = (['started', 'stopped', 'disabled'] as const).find((word) => word === requested);
+  if (state === undefined) missing(`${title}: its HA state ${requested}; in the twin it is started`);
+  return { state: state ?? 'started', ...(failback ? {} : { failback }), ...(comment === undefined ? {} : { comment }) };
+}
+
+function buildConfigLines(guest: GuestFacts, config: GuestConfig, isLocal: (storage: string) => boolean): Readonly<Record<string, string>> {
+  const { kind } = guest;
+  const net = (bridge: string): string => (kind === 'qemu' ? `virtio,bridge=${bridge}` : `name=eth0,bridge=${bridge},type=veth`);
+  return {
+    ...(kind === 'qemu' ? { cpu: config.cpuType } : {}),
+    ...Object.fromEntries(config.bridges.map((bridge, index) => [`net${index}`, net(bridge)])),
+    ...Object.fromEntries(config.volumes.map((volume) => [volume.key, formatVolume(volume, isLocal)])),
+    ...Object.fromEntries(config.pinnedBy.map((key) => [key, formatDevice(key)])),
+    ...Object.fromEntries(
+      (config.mapped ?? []).map(({ key, kind: sort, mapping }) => [key, sort === 'dir' ? mapping : `mapping=${mapping}`]),
+    ),
+    ...buildStartupLine(config),
+    ...(config.machine === undefined ? {} : { machine: config.machine }),
+    ...(config.vncClipboard === true ? { vga: 'std,clipboard=vnc' } : {}),
+    ...(config.processors === undefined ? {} : { cores: `${config.processors}` }),
+    ...(config.boundFrom === undefined ? {} : { affinity: `${config.boundFrom}` }),
+    ...buildRequirementLines(config),
+  };
+}
+
+/** Volumes and passed cards have lines of their own. Several lines of one key stand in the config as they do on the node. */
+function buildRequirementLines({ needs = [] }: GuestConfig): Readonly<Record<string, string>> {
+  const lines: Record<string, string> = {};
+  for (const { key, path, kind, optional } of needs) {
+    if (kind === 'declared' || /^hostpci/.test(key)) continue;
+    const value =
+      key === 'lxc.mount.entry'
+        ? `${path.replaceAll(' ', '\\040')} ${path.slice(1).replaceAll(' ', '\\040')} none bind${optional === true ? ',optional' : ''}`
+        : key === 'args'
+          ? `-object x,file=${path}`
+          : key === 'cicustom'
+            ? `user=${path}`
+            : path;
+    const before = lines[key];
+    lines[key] = before === undefined ? value : key === 'args' ? `${before} ${value}` : `${before}\n${key}: ${value}`;
+  }
+  return lines;
+}
+
+/** Its node waits so long after it before it starts the next one, and is not whole before all are started. */
+function buildStartupLine({ startOrder, startDelayS, shutdownS }: GuestConfig): Readonly<Record<string, string>> {
+  const words = Object.entries({ order: startOrder, up: startDelayS, down: shutdownS });
+  const parts = words.flatMap(([word, value]) => (value === undefined ? [] : [`${word}=${value}`]));
+  return parts.length === 0 ? {} : { startup: parts.join(',') };
+}
+
+function formatVolume(
+  { key, storage, volume, use, declaredShared, bytes, replicated }: GuestVolume,
+  isLocal: (storage: string) => boolean,
+): string {
+  const copied = use === 'disk' && storage !== undefined && isLocal(storage);
+  return [
+    volume,
+    ...(use === 'iso' || use === 'cloud-init' ? ['media=cdrom'] : []),
+    ...(/^(mp\d+)$/.test(key) ? [`mp=/mnt/${key}`] : []),
+    ...(declaredShared ? ['shared=1'] : []),
+    ...(replicated === false ? ['replicate=0'] : []),
+    ...(copied ? [`size=${bytes === undefined ? localDiskGib : Math.ceil(bytes / 1024 ** 3)}G`] : []),
+  ].join(',');
+}
+
+/** Some device of that sort: which one it is decides nothing. */
+function formatDevice(key: string): string {
+  if (key.startsWith('hostpci')) return '0000:01:00.0';
+  if (key.startsWith('usb')) return 'host=0000:0001';
+  if (key.startsWith('virtiofs')) return 'folder';
+  if (key === 'ivshmem') return 'size=32';
+  return /^(amd-sev|intel-tdx)$/.test(key) ? 'type=std' : `/dev/${key}`;
+}

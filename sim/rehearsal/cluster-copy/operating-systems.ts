@@ -1,0 +1,52 @@
+/** The systems inside of guests and other machines, as far as the plan of a real cluster knows them: what it would install, and whether a restart is due. */
+import {
+  isGuestConfiguredForPatching,
+  findMachineConfigByVmid,
+  listConfiguredMachines,
+  type MachineConfig,
+} from '../../../src/config/machine-settings.ts';
+import type { Config } from '../../../src/config/schema.ts';
+import { isUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
+import { getShortStepKind } from '../../../src/model/plan/step.ts';
+import type { GuestSpec, OsSpec, MachineSpec, WorldSpec } from '../../world/spec.ts';
+
+/** Machines that would not be patched have none: nobody gets in, as in the real cluster. */
+export function addOperatingSystemsToWorld(
+  world: WorldSpec,
+  { machines = [], left }: Plan,
+  config: Pick<Config, 'guests' | 'machines'>,
+): WorldSpec {
+  const isLeftAsItIs = (title: string): boolean => left.some(({ subject, why }) => isUpToDate(why) && subject === title);
+  const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
+    const [vmid, name] = [Number(id), spec.name ?? ''];
+    if (!isGuestConfiguredForPatching(config, { vmid, name, tags: spec.tags ?? [] })) return [id, spec];
+    const track = machines.find(({ steps }) => steps.some(({ guest }) => guest?.vmid === vmid));
+    if (track === undefined && !isLeftAsItIs(`${spec.kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`)) return [id, spec];
+    const inside = buildOsSpec(track, findMachineConfigByVmid(config, vmid)?.[1].kind);
+    return [id, { ...spec, inside, config: { ...spec.config, ...(spec.kind === 'lxc' ? {} : { agent: '1' }) } }];
+  });
+  const others = listConfiguredMachines(config).flatMap(([name, { host, kind }]): readonly (readonly [string, MachineSpec])[] => {
+    const track = machines.find(({ node }) => node === name);
+    return host === undefined || (track === undefined && !isLeftAsItIs(name)) ? [] : [[host, { name, ...buildOsSpec(track, kind) }]];
+  });
+  return { ...world, guests: Object.fromEntries(guests), ...(others.length === 0 ? {} : { machines: Object.fromEntries(others) }) };
+}
+
+/** @param track missing where nothing is to be done */
+function buildOsSpec(track: MachinePlan | undefined, kind: MachineConfig['kind'] = 'linux'): OsSpec {
+  const words = track?.steps.map((step) => getShortStepKind(step.kind)) ?? [];
+  const isApt = words.every((word) => !/^(dnf|apk)-/.test(word));
+  const servesFiles = kind !== 'pbs' && words.includes('close');
+  return {
+    ...(kind === 'linux' ? {} : { product: kind }),
+    ...(kind === 'pbs' ? { stores: { store: '' }, services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'] } : {}),
+    ...(servesFiles ? { services: ['smbd.service'] } : {}),
+    pending: (track?.set?.changes ?? []).map(({ name, from, to, origin }) => ({
+      name,
+      ...(from === undefined ? {} : { from }),
+      to,
+      origin,
+    })),
+    ...(isApt && words.includes('restart') ? { rebootRequired: ['base-files'] } : {}),
+  };
+}

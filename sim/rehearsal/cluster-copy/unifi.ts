@@ -1,0 +1,45 @@
+/** Networks as far as the plan of a real cluster knows them: the devices that would have a turn, and what they would get. */
+import { listUnifiControllers } from '../../../src/config/machine-settings.ts';
+import type { Config } from '../../../src/config/schema.ts';
+import { isUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
+import { getShortStepKind } from '../../../src/model/plan/step.ts';
+import type { UnifiControllerSpec, UnifiDeviceSpec, WorldSpec } from '../../world/spec.ts';
+
+export function addUnifiNetworksToWorld(world: WorldSpec, { machines = [] }: Plan, config: Pick<Config, 'machines'>): WorldSpec {
+  const controllers = listUnifiControllers(config).map(([, { host, site, devices }]): readonly [string, UnifiControllerSpec] => {
+    const specs = Object.entries(devices).map(([mac, name]) => [
+      mac,
+      buildDeviceSpec(
+        name,
+        machines.find(({ node }) => node === name),
+      ),
+    ]);
+    return [host, { site, devices: Object.fromEntries(specs) as UnifiControllerSpec['devices'] }];
+  });
+  return controllers.length === 0 ? world : { ...world, controllers: Object.fromEntries(controllers) };
+}
+
+/** @param track missing where nothing is to be done */
+function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDeviceSpec {
+  const { version, isWayOut, model } = track?.steps[0]?.device ?? {};
+  const isConsole = version === undefined && track?.steps.some(({ kind }) => getShortStepKind(kind) === 'backup') === true;
+  return {
+    name,
+    type: isConsole ? 'udm' : isWayOut === true ? 'ugw' : 'uap',
+    version: '0.1',
+    ...(model === undefined ? {} : { model }),
+    ...(version === undefined ? {} : { newer: version }),
+  };
+}
+
+/** Without devices that are left alone: why they are, only the real network tells. */
+export function omitSkippedDevices(config: Config, { machines = [], left }: Plan): Config {
+  const stays = (name: string): boolean =>
+    machines.some(({ node }) => node === name) || left.some(({ subject, why }) => subject === name && isUpToDate(why));
+  const kept = Object.entries(config.machines).flatMap(([name, machine]): readonly (readonly [string, Config['machines'][string]])[] => {
+    if (machine.kind !== 'unifi') return [[name, machine]];
+    const devices = Object.fromEntries(Object.entries(machine.devices).filter(([, called]) => stays(called)));
+    return Object.keys(devices).length === 0 ? [] : [[name, { ...machine, devices }]];
+  });
+  return { ...config, machines: Object.fromEntries(kept) };
+}

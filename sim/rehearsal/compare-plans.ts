@@ -1,0 +1,71 @@
+/** Looking at a twin as proxroll looks at the real cluster, to tell whether the two lead to the same decisions. */
+import type { Config } from '../../src/config/schema.ts';
+import type { Finding } from '../../src/model/run/finding.ts';
+import { getFastRebootMethod } from '../../src/model/plan/step.ts';
+import type { Plan } from '../../src/model/plan/plan.ts';
+import type { ClusterState } from '../../src/model/cluster/cluster-state.ts';
+import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
+import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
+import { buildFullPlan } from '../../src/engine/lifecycle/run-stages.ts';
+import { allStages } from '../../src/stages/index.ts';
+import { buildSimulatedLogins } from '../services/unifi-controller.ts';
+import { SimHttp } from '../runtime/http.ts';
+import { createSimHttpRouter, createSimNet } from '../runtime/net.ts';
+import { SeededRandom } from '../runtime/random.ts';
+import { createSimShell } from '../runtime/shell.ts';
+import type { WorldSpec } from '../world/spec.ts';
+import { createSimStateFolder } from '../runtime/agent.ts';
+import { VirtualClock } from '../runtime/virtual-clock.ts';
+import { World } from '../world/world.ts';
+
+export interface DiscoveryWithPlan {
+  readonly snapshot: ClusterState;
+  readonly findings: readonly Finding[];
+  readonly plan: Plan;
+}
+
+/** What `proxroll plan` would say there. @param startMs when the world begins, in milliseconds since the epoch */
+export async function planSimulatedCluster(
+  { world: spec, ownNode, startMs }: { readonly world: WorldSpec; readonly ownNode: string; readonly startMs?: number },
+  config: Config,
+): Promise<DiscoveryWithPlan> {
+  const clock = new VirtualClock(startMs === undefined ? {} : { startMs });
+  const random = new SeededRandom(0);
+  const world = new World(spec, clock, random);
+  const ports = {
+    shell: createSimShell(world, { ownNode }),
+    http: new SimHttp(clock, {}, createSimHttpRouter(world, ownNode)),
+    net: createSimNet(world),
+    clock,
+    random,
+    store: createSimStateFolder(world, clock).open(),
+  };
+  const snapshot = await clock.drive(discoverCluster({ ports, config }));
+  const plan = await clock.drive(
+    buildFullPlan({ ports, config, logins: buildSimulatedLogins(config), version: '', stages: allStages }, snapshot, []),
+  );
+  return { snapshot, findings: runPreflightChecks(snapshot, config, { when: 'start' }), plan };
+}
+
+/** @returns in what the twin leads to other decisions than the real cluster, one sentence each */
+export function listCopyDifferences(real: DiscoveryWithPlan, twin: DiscoveryWithPlan): readonly string[] {
+  const words = ({ subject, what }: Finding): string => `${subject}: ${what}`;
+  const counting = (look: DiscoveryWithPlan): readonly string[] =>
+    look.findings.filter((finding) => finding.severity !== 'info').map(words);
+  const [seen, shown] = [counting(real), counting(twin)];
+  return [
+    ...seen.filter((text) => !shown.includes(text)),
+    ...shown.filter((text) => !seen.includes(text)).map((text) => `only in the twin and not real: ${text}`),
+    ...listPlanDifferences(real.plan, twin.plan),
+  ];
+}
+
+function listPlanDifferences(real: Plan, twin: Plan): readonly string[] {
+  const order = (plan: Plan): string => plan.tracks.map((track) => track.node).join(', ') || 'no node';
+  if (order(real) !== order(twin)) return [`the order of the plan: ${order(real)}; in the twin ${order(twin)}`];
+  return real.tracks.flatMap((track, index) => {
+    const steps = (plan: Plan): string =>
+      (plan.tracks[index]?.steps ?? []).map((step) => [step.kind, getFastRebootMethod(step) ?? []].flat().join(' ')).join(', ');
+    return steps(real) === steps(twin) ? [] : [`the steps of ${track.node}: ${steps(real)}; in the twin ${steps(twin)}`];
+  });
+}

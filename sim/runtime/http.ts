@@ -1,0 +1,68 @@
+/** The net as the simulated node sees it: a few services by their address, and what can go wrong on the way to them. */
+import { HttpRequestError, getUrlOrigin } from '../../src/ports/http.ts';
+import type { Http, HttpResponse, HttpErrorKind, HttpRequest } from '../../src/ports/http.ts';
+import type { SimTimers } from './timers.ts';
+
+/** What answers at one scheme, host and port. @returns its answer at this moment */
+export type SimHttpService = (request: HttpRequest, nowMs: number) => HttpResponse;
+
+/** Instead of the usual course, for one request. `no-answer` comes when the request's deadline has passed. */
+export type HttpFault = { readonly fails: HttpErrorKind } | { readonly answers: HttpResponse };
+
+export class SimHttp implements Http {
+  /** Everything that was sent, in its order, heard or not. */
+  readonly sent: { readonly atMs: number; readonly request: HttpRequest }[] = [];
+  readonly #timers: SimTimers;
+  readonly #services: ReadonlyMap<string, SimHttpService>;
+  readonly #faults = new Map<string, HttpFault[]>();
+
+  /** @param services by origin: `https://discord.com` */
+  constructor(
+    timers: SimTimers,
+    services: Readonly<Record<string, SimHttpService>> = {},
+    /** Answers what none of them does. */
+    private readonly others: (request: HttpRequest) => HttpResponse | HttpFault | undefined = () => undefined,
+  ) {
+    this.#timers = timers;
+    this.#services = new Map(Object.entries(services));
+  }
+
+  /** What the next requests to an origin meet, one fault a request. */
+  fault(origin: string, ...faults: readonly HttpFault[]): void {
+    this.#faults.set(origin, [...(this.#faults.get(origin) ?? []), ...faults]);
+  }
+
+  send(request: HttpRequest): Promise<HttpResponse> {
+    this.sent.push({ atMs: this.#timers.now(), request });
+    const origin = getUrlOrigin(request.url);
+    const fault = this.#faults.get(origin)?.shift();
+    const service = this.#services.get(origin);
+    if (fault !== undefined && 'fails' in fault) return this.#fail(request, fault.fails);
+    const other = service === undefined ? this.others(request) : undefined;
+    if (other !== undefined && 'fails' in other) return this.#fail(request, other.fails);
+    if (other !== undefined) return this.#after(responseTimeMs, () => fault?.answers ?? ('answers' in other ? other.answers : other));
+    if (service === undefined) return this.#fail(request, 'unreachable');
+    return this.#after(responseTimeMs, () => fault?.answers ?? service(request, this.#timers.now()));
+  }
+
+  #fail(request: HttpRequest, kind: HttpErrorKind): Promise<never> {
+    const afterMs = kind === 'no-answer' ? request.deadlineMs : responseTimeMs;
+    return this.#after(afterMs, () => {
+      throw new HttpRequestError(kind, getUrlOrigin(request.url), failureTexts[kind]);
+    });
+  }
+
+  #after<T>(ms: number, act: () => T): Promise<T> {
+    return new Promise<void>((resolve) => void this.#timers.after(ms, resolve)).then(act);
+  }
+}
+
+/** A request over the internet and back. */
+const responseTimeMs = 150;
+
+const failureTexts: Readonly<Record<HttpErrorKind, string>> = {
+  unreachable: 'connect ECONNREFUSED, ECONNREFUSED',
+  certificate: 'self-signed certificate, DEPTH_ZERO_SELF_SIGNED_CERT',
+  'no-answer': 'no answer in time',
+  'dry-run': 'not sent, because this is a dry run',
+};

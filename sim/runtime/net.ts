@@ -1,0 +1,74 @@
+/** Servers of the simulated network, as the agent's node reaches them: systems inside guests by their services, and name servers of others. */
+import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
+import { NetworkProbeError, type NetworkProbe, type ServerAddress } from '../../src/ports/net.ts';
+import type { HttpFault } from './http.ts';
+import type { SimNode } from '../hosts/node.ts';
+import { SimProxyManager } from '../services/proxy-manager.ts';
+import { handlePrometheusRequest } from '../services/prometheus.ts';
+import { listServicePorts } from '../services/service-ports.ts';
+import type { SimCluster } from '../cluster/cluster.ts';
+
+/** The router of the place, which knows names too. */
+export const routerAddress = '10.99.0.1';
+
+const roundTripMs = 5;
+
+export function createSimNet(world: SimCluster): NetworkProbe {
+  const after = <T>(ms: number, act: () => T): Promise<T> => new Promise<void>((resolve) => void world.timers.after(ms, resolve)).then(act);
+  const reached = async (server: ServerAddress, deadlineMs: number): Promise<void> => {
+    const { host, port } = server;
+    if (host === routerAddress) return after(roundTripMs, () => undefined);
+    const machine = findMachineByAddress(world, host);
+    if (machine === undefined)
+      return after(deadlineMs, () => throwConnectionError(server, `no answer within ${Math.round(deadlineMs / 1000)} s`));
+    return after(roundTripMs, () =>
+      listServicePorts(machine).includes(port) ? undefined : throwConnectionError(server, `connect ECONNREFUSED ${host}:${port}`),
+    );
+  };
+  return {
+    connect: reached,
+    lookUp: async ({ server }, deadlineMs) => {
+      await reached(server, deadlineMs);
+      return { code: 'NOERROR', records: 1 };
+    },
+    fetchCertificateChain: async (name, server, deadlineMs) => {
+      const machine =
+        findMachineByAddress(world, server.host) ??
+        world.machines.at(server.host) ??
+        world.nodes.find(({ address }) => address === server.host);
+      if (machine?.alive !== true)
+        return after(deadlineMs, () => throwConnectionError(server, `no answer within ${Math.round(deadlineMs / 1000)} s`));
+      return after(
+        roundTripMs,
+        () => machine.tls?.shows(name, server.port) ?? throwConnectionError(server, `connect ECONNREFUSED ${server.host}:${server.port}`),
+      );
+    },
+  };
+}
+
+/** Pages of services inside of guests, and controllers of networks, as a program on that node finds them. */
+export function createSimHttpRouter(world: SimCluster, ownNode: string): (request: HttpRequest) => HttpResponse | HttpFault | undefined {
+  return (request) => {
+    const { hostname, port } = new URL(request.url);
+    const controller = world.controllers.find(({ host }) => host === hostname);
+    if (controller !== undefined) return controller.reaches(world.node(ownNode)) ? controller.answer(request) : undefined;
+    const prometheus = handlePrometheusRequest(request, world);
+    if (prometheus !== undefined) return prometheus;
+    const machine = findMachineByAddress(world, hostname) ?? world.machines.at(hostname);
+    if (machine?.tls instanceof SimProxyManager && port === '81') return machine.tls.answer(request);
+    return machine !== undefined && listServicePorts(machine).includes(Number(port || '80'))
+      ? { status: 200, headers: {}, body: 'ok\n' }
+      : undefined;
+  };
+}
+
+/** A guest that is still booting answers on no port. */
+function findMachineByAddress(world: SimCluster, address: string): SimNode | undefined {
+  const guest = world.guests.all.find(({ inside, up, hangs }) => up && !hangs && inside?.address === address);
+  const isBooting = guest !== undefined && world.timers.now() - guest.startedAtMs < (guest.spec.inside?.answersAfterMs ?? 0);
+  return isBooting ? undefined : guest?.inside;
+}
+
+function throwConnectionError({ host, port }: ServerAddress, why: string): never {
+  throw new NetworkProbeError(`${host} port ${port}: ${why}`);
+}

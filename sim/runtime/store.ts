@@ -1,0 +1,145 @@
+/**
+ * The state folder in memory. The disk outlives the process that writes to it: killing the process tears the write in
+ * flight and lets go of its locks, and whoever starts next finds what a power cut would have left.
+ */
+import { DiskFullError } from '../../src/ports/store.ts';
+import type { StateStore, StoreLock } from '../../src/ports/store.ts';
+import type { SimTimers } from './timers.ts';
+
+export class SimDisk {
+  readonly files = new Map<string, string>();
+  /** What may still be written, in characters. Set it to 0 for a full disk. */
+  freeBytes = Number.POSITIVE_INFINITY;
+  /** Writes and removals that were asked for, over all processes. */
+  writes = 0;
+  /** Told the count of a write before it is made, so that a fault can strike there. */
+  onWrite: ((count: number) => void) | undefined;
+  readonly #locks = new Map<string, SimStore>();
+
+  constructor(
+    readonly timers: SimTimers,
+    /** How long one fsync takes. */
+    readonly syncMs = 5,
+  ) {}
+
+  /** The disk as one process sees it, until that process is killed. */
+  open(): SimStore {
+    return new SimStore(this, this.#locks);
+  }
+}
+
+/** Of a file on ext4, in bytes, without what the real store adds while it replaces a file. */
+const maxFileNameBytes = 255 - '..1234567.tmp'.length;
+
+interface DiskWrite {
+  readonly path: string;
+  readonly text: string;
+  readonly append: boolean;
+}
+
+export class SimStore implements StateStore {
+  readonly #disk: SimDisk;
+  readonly #locks: Map<string, SimStore>;
+  readonly #inFlight = new Set<DiskWrite>();
+  #dead = false;
+
+  constructor(disk: SimDisk, locks: Map<string, SimStore>) {
+    this.#disk = disk;
+    this.#locks = locks;
+  }
+
+  append(path: string, text: string): Promise<void> {
+    return this.#write({ path, text, append: true });
+  }
+
+  write(path: string, text: string, passing?: 'passing'): Promise<void> {
+    if (passing !== undefined) return this.#alive(() => this.#put({ path, text, append: false }));
+    return this.#write({ path, text, append: false });
+  }
+
+  read(path: string): Promise<string | undefined> {
+    return this.#alive(() => this.#disk.files.get(path));
+  }
+
+  readPart(path: string, part: 'beginning' | 'end', bytes: number): Promise<string | undefined> {
+    return this.#alive(() => {
+      const text = this.#disk.files.get(path);
+      return part === 'end' ? text?.slice(-bytes) : text?.slice(0, bytes);
+    });
+  }
+
+  list(path: string): Promise<readonly string[]> {
+    return this.#alive(() => {
+      const start = path === '' || path === '.' ? '' : `${path}/`;
+      const names = new Set<string>();
+      for (const file of this.#disk.files.keys()) if (file.startsWith(start)) names.add(file.slice(start.length).split('/')[0] ?? '');
+      return [...names].sort();
+    });
+  }
+
+  remove(path: string): Promise<void> {
+    this.#count();
+    return this.#alive(() => {
+      for (const file of this.#disk.files.keys()) if (file === path || file.startsWith(`${path}/`)) this.#disk.files.delete(file);
+    });
+  }
+
+  lock(name: string): Promise<StoreLock | 'busy'> {
+    return this.#alive(() => {
+      if (this.#locks.has(name)) return 'busy';
+      this.#locks.set(name, this);
+      const release = (): Promise<void> =>
+        this.#alive(() => {
+          if (this.#locks.get(name) === this) this.#locks.delete(name);
+        });
+      return { release };
+    });
+  }
+
+  /** The process is gone: what it was writing is torn, what it waits for never comes, its locks are free. */
+  kill(): void {
+    if (this.#dead) return;
+    this.#dead = true;
+    for (const write of this.#inFlight) if (write.append) this.#put({ ...write, text: write.text.slice(0, write.text.length >> 1) });
+    for (const [name, holder] of this.#locks) if (holder === this) this.#locks.delete(name);
+  }
+
+  #write(write: DiskWrite): Promise<void> {
+    this.#count();
+    if (this.#dead) return hangForever();
+    if (write.path.split('/').some((name) => Buffer.byteLength(name) > maxFileNameBytes))
+      return Promise.reject(Object.assign(new Error(`ENAMETOOLONG: name too long, open '${write.path}'`), { code: 'ENAMETOOLONG' }));
+    if (write.text.length > this.#disk.freeBytes) return Promise.reject(new DiskFullError(`no space left for ${write.path}`));
+    this.#inFlight.add(write);
+    return new Promise((resolve) => {
+      this.#disk.timers.after(this.#disk.syncMs, () => {
+        if (this.#dead) return;
+        this.#inFlight.delete(write);
+        this.#put(write);
+        resolve();
+      });
+    });
+  }
+
+  /** A fault may kill the process here. */
+  #count(): void {
+    if (this.#dead) return;
+    this.#disk.writes++;
+    this.#disk.onWrite?.(this.#disk.writes);
+  }
+
+  #put({ path, text, append }: DiskWrite): void {
+    const { files } = this.#disk;
+    files.set(path, append ? (files.get(path) ?? '') + text : text);
+    this.#disk.freeBytes -= text.length;
+  }
+
+  #alive<T>(act: () => T): Promise<T> {
+    return this.#dead ? hangForever() : Promise.resolve(act());
+  }
+}
+
+/** What a dead process gets: nothing, not even an error. */
+export function hangForever<T>(): Promise<T> {
+  return new Promise<T>(() => undefined);
+}

@@ -1,0 +1,129 @@
+/** When a fault strikes: tied to something that happens in the world or in the run, never to a guess about when. */
+import { traitsByStepKind } from '../../src/model/plan/step-traits.ts';
+import type { WorldEvent } from '../world/events.ts';
+
+/** `afterMs` after the moment that `matches` names; of the start when it names none. */
+export interface ActionTrigger {
+  readonly text: string;
+  readonly afterMs: number;
+  /** Whom the words speak of; a world without them never comes to that moment. */
+  readonly nodes: readonly string[];
+  readonly guests: readonly string[];
+  readonly of:
+    | { readonly kind: 'start' }
+    | { readonly kind: 'fact'; readonly matches: (event: WorldEvent) => boolean }
+    | { readonly kind: 'run'; readonly says: string };
+}
+
+/** The groups `node`, `peer` and `guest` of a pattern are names that the world must have. */
+type PhraseParser = readonly [example: string, pattern: RegExp, read: (...parts: string[]) => (event: WorldEvent) => boolean];
+
+const matchNodeEvent = (type: WorldEvent['type']) => (node: string) => (event: WorldEvent) =>
+  event.type === type && 'node' in event && event.node === node;
+const matchGuestEvent = (type: WorldEvent['type']) => (vmid: string) => (event: WorldEvent) =>
+  event.type === type && 'vmid' in event && event.vmid === Number(vmid);
+
+/** Every phrase about the world, with an example for the message that lists them. */
+const phrases: readonly PhraseParser[] = [
+  ['pve2 is asked to reboot', /^(?<node>\S+) is asked to reboot$/, matchNodeEvent('node.asked-to-reboot')],
+  ['pve2 goes down', /^(?<node>\S+) goes down$/, matchNodeEvent('node.down')],
+  ['pve2 comes up', /^(?<node>\S+) comes up$/, matchNodeEvent('node.up')],
+  ['pve2 hangs as it boots', /^(?<node>\S+) hangs as it boots$/, matchNodeEvent('node.hung')],
+  ['pve2 leaves', /^(?<node>\S+) leaves$/, matchNodeEvent('node.left')],
+  ['pve2 rejoins', /^(?<node>\S+) rejoins$/, matchNodeEvent('node.rejoined')],
+  ['quorum is lost', /^quorum is (lost|back)$/, (which) => (event) => event.type === 'quorum' && event.quorate === (which === 'back')],
+  [
+    'pve2 is in maintenance',
+    /^(?<node>\S+) is in maintenance$/,
+    (node) => (event) => event.type === 'ha.maintenance' && event.node === node && event.on,
+  ],
+  [
+    'pve2 is out of maintenance',
+    /^(?<node>\S+) is out of maintenance$/,
+    (node) => (event) => event.type === 'ha.maintenance' && event.node === node && !event.on,
+  ],
+  ['guest 101 starts moving', /^guest (?<guest>\d+) starts moving$/, matchGuestEvent('migration.started')],
+  ['guest 101 half migrated', /^guest (?<guest>\d+) half migrated$/, matchGuestEvent('migration.half')],
+  [
+    'guest 101 is moved',
+    /^guest (?<guest>\d+) is moved$/,
+    (vmid) => (event) =>
+      (event.type === 'guest.runs' || event.type === 'guest.moved') &&
+      event.vmid === Number(vmid) &&
+      !('how' in event && event.how === 'started'),
+  ],
+  ['guest 101 was not moved', /^guest (?<guest>\d+) was not moved$/, matchGuestEvent('migration.failed')],
+  ['guest 101 stops', /^guest (?<guest>\d+) stops$/, matchGuestEvent('guest.stopped')],
+  [
+    'guest 101 starts',
+    /^guest (?<guest>\d+) starts$/,
+    (vmid) => (event) => event.type === 'guest.runs' && event.vmid === Number(vmid) && event.how === 'started',
+  ],
+  [
+    'apt upgrade begins on pve2',
+    /^apt (update|fetch|upgrade) begins on (?<node>\S+)$/,
+    (what, node) => (event) => event.type === 'apt.started' && event.what === what && event.node === node,
+  ],
+  [
+    'apt upgrade ends on pve2',
+    /^apt (update|fetch|upgrade) ends on (?<node>\S+)$/,
+    (what, node) => (event) => event.type === 'apt.ended' && event.what === what && event.node === node,
+  ],
+  [
+    'package libc6 changes on pve2',
+    /^package (\S+) changes on (?<node>\S+)$/,
+    (name, node) => (event) => event.type === 'package.changed' && event.name === name && event.node === node,
+  ],
+  [
+    'pve2 says that pve1 is not back',
+    /^(?<node>\S+) says that (?<peer>\S+) is not back$/,
+    (node, of) => (event) => event.type === 'guard.spoke' && event.node === node && event.awaited === of,
+  ],
+  ['crs becomes ha=static', /^crs becomes (\S+)$/, (crs) => (event) => event.type === 'crs' && event.crs === crs],
+  [
+    'noout is set on pve2',
+    /^noout is set on (?<node>\S+)$/,
+    (host) => (event) => event.type === 'ceph.noout' && event.host === host && event.on,
+  ],
+];
+
+/** Steps of all nodes together belong to `cluster`. */
+const nodeStepPattern = new RegExp(
+  `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(traitsByStepKind).join('|')}) (?:started|retried|done)$`,
+);
+/** Of a machine that is no node; its name may have a blank in it. */
+const machineStepPattern = /^(?:guests|machines|unifi|certificates|exporters)\/[^/]+\/[a-z-]+ (?:started|retried|done)$/;
+const runEventPattern = /^run (began|paused|resumed|finished|abandoned)$/;
+
+/** All that `when` may say, for whoever said something else. */
+export function formatTriggerExamples(): string {
+  const examples = [
+    'start',
+    ...phrases.map(([example]) => example),
+    'run paused',
+    'pve/pve2/drain started',
+    'machines/nas/close done',
+    '+10m after run paused',
+  ];
+  return `${examples.map((example) => `'${example}'`).join(', ')}; the steps are ${Object.keys(traitsByStepKind).join(', ')}`;
+}
+
+/** @returns undefined for a phrase that means nothing */
+export function parseActionTrigger(text: string): ActionTrigger | undefined {
+  const delayed = /^\+(\d+)(ms|s|m|h)(?: after (.+))?$/.exec(text);
+  const afterMs = delayed === null ? 0 : Number(delayed[1]) * ({ ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[delayed[2] ?? 's'] ?? 1000);
+  const phrase = delayed === null ? text : (delayed[3] ?? 'start');
+  if (phrase === 'start') return { text, afterMs, ...extractNames(undefined), of: { kind: 'start' } };
+  const ofRun = nodeStepPattern.exec(phrase) ?? machineStepPattern.exec(phrase) ?? runEventPattern.exec(phrase);
+  if (ofRun !== null) return { text, afterMs, ...extractNames(ofRun.groups), of: { kind: 'run', says: phrase } };
+  for (const [, pattern, read] of phrases) {
+    const match = pattern.exec(phrase);
+    if (match !== null) return { text, afterMs, ...extractNames(match.groups), of: { kind: 'fact', matches: read(...match.slice(1)) } };
+  }
+  return undefined;
+}
+
+function extractNames(groups: Readonly<Record<string, string | undefined>> | undefined): Pick<ActionTrigger, 'nodes' | 'guests'> {
+  const { node, peer, guest } = groups ?? {};
+  return { nodes: [node, peer].flatMap((name) => name ?? []), guests: guest === undefined ? [] : [guest] };
+}

@@ -1,0 +1,403 @@
+/** A world as people write it down: YAML with units, in the words of the operator. Turned into the plain data of `spec.ts`. */
+import { z } from 'zod';
+import { parseYamlWithLines, byteSizeSchema, timeSpanSchema } from './parse-yaml.ts';
+import { osNames, type WorldSpec } from '../../world/spec.ts';
+import { packageSets } from '../../world/presets.ts';
+
+const packagesSchema = z.union([
+  z.enum(Object.keys(packageSets) as [string, ...string[]]).transform((name) => packageSets[name] ?? []),
+  z.array(
+    z.strictObject({
+      name: z.string(),
+      from: z.string().optional(),
+      to: z.string(),
+      origin: z.string().optional(),
+      bytes: byteSizeSchema.optional(),
+    }),
+  ),
+]);
+
+const authoritySchema = z
+  .strictObject({
+    user: z.string().optional(),
+    certificate: z.string().optional(),
+    key: z.string().optional(),
+    step: z.boolean().optional(),
+    'drops-names': z.boolean().optional(),
+    'adds-names': z.array(z.string()).optional(),
+    left: timeSpanSchema.optional(),
+    'is-new': z.boolean().optional(),
+  })
+  .transform(toSpecFields);
+const tlsSchema = z
+  .strictObject({
+    certificate: z.string(),
+    key: z.string(),
+    names: z.array(z.string()).optional(),
+    left: timeSpanSchema.optional(),
+    'ignores-reloads': z.int().optional(),
+    'requests-also': z.array(z.string()).optional(),
+  })
+  .transform(toSpecFields);
+
+const nodeSchema = z.strictObject({
+  authority: authoritySchema.optional(),
+  tls: tlsSchema.optional(),
+  address: z.string().optional(),
+  addresses: z.array(z.string()).optional(),
+  'second-address': z.string().optional(),
+  votes: z.number().int().min(0).optional(),
+  pve: z.union([z.literal(8), z.literal(9)]).optional(),
+  memory: byteSizeSchema.optional(),
+  'other-memory': byteSizeSchema.optional(),
+  arc: byteSizeSchema.optional(),
+  cpus: z.number().int().min(1).optional(),
+  'cpu-model': z.string().optional(),
+  pending: packagesSchema.optional(),
+  'new-kernel': z.string().optional(),
+  kernel: z.string().optional(),
+  kernels: z.array(z.string()).optional(),
+  'pinned-kernel': z.string().optional(),
+  'grub-default': z.string().optional(),
+  'block-devices': z.record(z.string(), z.string()).optional(),
+  esps: z.array(z.string()).optional(),
+  'stale-esp': z.boolean().optional(),
+  loader: z.enum(['systemd-boot', 'grub']).optional(),
+  'read-only-firmware': z.boolean().optional(),
+  'grub-on': z.string().startsWith('/dev/').optional(),
+  held: z.array(z.string()).optional(),
+  removals: z.array(z.string()).optional(),
+  unused: z.array(z.string()).optional(),
+  installed: z.record(z.string(), z.string()).optional(),
+  repositories: z
+    .array(
+      z.strictObject({
+        uri: z.string(),
+        suite: z.string(),
+        component: z.string(),
+        trusted: z.boolean().optional(),
+        origin: z.string().optional(),
+      }),
+    )
+    .optional(),
+  subscribed: z.boolean().optional(),
+  'dpkg-audit': z.string().optional(),
+  'file-systems': z.record(z.string(), z.strictObject({ total: byteSizeSchema, free: byteSizeSchema }).transform(toSpecFields)).optional(),
+  zfs: z.enum(['absent', 'healthy', 'degraded']).optional(),
+  osds: z.array(z.number().int().min(0)).optional(),
+  'failed-units': z.array(z.string()).optional(),
+  links: z.array(z.string()).optional(),
+  'corosync-links': z.number().int().min(1).optional(),
+  'kernel-errors': z.array(z.string()).optional(),
+  'sick-units': z.record(z.string(), z.string()).optional(),
+  'missing-storages': z.array(z.string()).optional(),
+  'storage-room': z.record(z.string(), z.strictObject({ total: byteSizeSchema, free: byteSizeSchema }).transform(toSpecFields)).optional(),
+  'reboot-required': z.array(z.string()).optional(),
+  'installed-after-boot': z.array(z.string()).optional(),
+  'quick-boots': z.enum(['earned', 'lost']).optional(),
+  'backup-job-failed': timeSpanSchema.optional(),
+  hold: z.string().optional(),
+  files: z.record(z.string(), z.string()).optional(),
+  proxlb: z.boolean().optional(),
+  clock: z.strictObject({ synchronised: z.boolean().optional(), 'offset-ms': z.number().optional() }).transform(toSpecFields).optional(),
+  login: z.enum(['works', 'host-key', 'refused']).optional(),
+  off: z.boolean().optional(),
+  'boot-time': timeSpanSchema.optional(),
+  'shutdown-time': timeSpanSchema.optional(),
+});
+
+const workSchema = z.strictObject({
+  task: z.string().optional(),
+  writer: z.string().optional(),
+  of: z.string(),
+  after: timeSpanSchema.optional(),
+  for: timeSpanSchema,
+});
+const osSchema = nodeSchema
+  .pick({
+    pending: true,
+    held: true,
+    installed: true,
+    unused: true,
+    kernel: true,
+    kernels: true,
+    'failed-units': true,
+    'file-systems': true,
+    files: true,
+    'reboot-required': true,
+  })
+  .extend({
+    system: z.enum(osNames).optional(),
+    services: z.array(z.string()).optional(),
+    containers: z.array(z.string()).optional(),
+    'started-by-hand': z.array(z.string()).optional(),
+    failing: z.array(z.string()).optional(),
+    hanging: z.array(z.string()).optional(),
+    'loses-services': z.array(z.string()).optional(),
+    'hangs-once-upgraded': z.boolean().optional(),
+    'answers-after': timeSpanSchema.optional(),
+    product: z.enum(['pbs', 'omv']).optional(),
+    stores: z.record(z.string(), z.string()).optional(),
+    work: z.array(workSchema.transform(toSpecFields)).optional(),
+    settings: z.array(z.string()).optional(),
+    'changes-settings': z.array(z.string()).optional(),
+    'renames-links': z.boolean().optional(),
+    'also-at': z.array(z.string()).optional(),
+    'old-samba': z.boolean().optional(),
+    authority: authoritySchema.optional(),
+    tls: tlsSchema.optional(),
+    manager: z
+      .strictObject({
+        certificates: z
+          .record(
+            z.string(),
+            z
+              .strictObject({
+                names: z.array(z.string()).optional(),
+                left: timeSpanSchema.optional(),
+                provider: z.string().optional(),
+                'replaced-left': timeSpanSchema.optional(),
+              })
+              .transform(toSpecFields),
+          )
+          .optional(),
+        hosts: z.record(z.string(), z.string()).optional(),
+        'dead-hosts': z.record(z.string(), z.string()).optional(),
+        streams: z.record(z.string(), z.string()).optional(),
+        offline: z.array(z.string()).optional(),
+        version: z.string().optional(),
+        'sites-port': z.int().optional(),
+        'sees-own': z.boolean().optional(),
+        'ignores-reloads': z.int().optional(),
+        'second-factor': z.boolean().optional(),
+        'read-only': z.boolean().optional(),
+      })
+      .transform(toSpecFields)
+      .optional(),
+  });
+const machineSchema = osSchema.extend({
+  name: z.string().optional(),
+  ...nodeSchema.pick({ 'boot-time': true, 'shutdown-time': true, login: true, off: true }).shape,
+});
+
+const guestSchema = z.strictObject({
+  inside: osSchema.transform(toSpecFields).optional(),
+  kind: z.enum(['qemu', 'lxc']).optional(),
+  name: z.string().optional(),
+  on: z.string().optional(),
+  memory: byteSizeSchema.optional(),
+  takes: byteSizeSchema.optional(),
+  cores: z.number().int().min(1).optional(),
+  status: z.enum(['running', 'stopped', 'paused']).optional(),
+  template: z.boolean().optional(),
+  tags: z.array(z.string()).optional(),
+  lock: z.string().optional(),
+  'on-boot': z.boolean().optional(),
+  storage: z.string().optional(),
+  disk: byteSizeSchema.optional(),
+  config: z.record(z.string(), z.string()).optional(),
+  ha: z
+    .strictObject({
+      state: z.enum(['started', 'stopped', 'ignored', 'disabled']).optional(),
+      failback: z.boolean().optional(),
+      comment: z.string().optional(),
+    })
+    .optional(),
+  'shutdown-time': z.union([z.literal('never'), timeSpanSchema]).optional(),
+  'start-time': timeSpanSchema.optional(),
+  'up-for': timeSpanSchema.optional(),
+  backup: z
+    .union([
+      z.literal('none'),
+      z
+        .strictObject({
+          age: timeSpanSchema.optional(),
+          failed: z.boolean().optional(),
+          storage: z.string().optional(),
+          deleted: z.boolean().optional(),
+          'of-destroyed': z.enum(['qemu', 'lxc']).optional(),
+        })
+        .transform(toSpecFields),
+    ])
+    .optional(),
+  replicas: z
+    .record(
+      z.string(),
+      z
+        .strictObject({ age: timeSpanSchema.optional(), error: z.string().optional(), disabled: z.boolean().optional() })
+        .transform(toSpecFields),
+    )
+    .optional(),
+  snapshots: z.array(z.string()).optional(),
+  'without-snapshots': z.boolean().optional(),
+  unavailable: z.record(z.string(), z.array(z.string())).optional(),
+  damaged: z.boolean().optional(),
+});
+
+const storageSchema = z.strictObject({
+  type: z.string().optional(),
+  shared: z.boolean().optional(),
+  content: z.string().optional(),
+  nodes: z.array(z.string()).optional(),
+  total: byteSizeSchema.optional(),
+  used: byteSizeSchema.optional(),
+  'served-by': z.number().int().optional(),
+  server: z.string().optional(),
+});
+
+const macSchema = z.string().regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/, 'must be a hardware address');
+const deviceSchema = z.strictObject({
+  type: z.enum(['udm', 'ugw', 'usw', 'uap']),
+  name: z.string().optional(),
+  model: z.string().optional(),
+  uplink: macSchema.optional(),
+  mesh: z.boolean().optional(),
+  version: z.string().optional(),
+  newer: z.string().optional(),
+  state: z.number().int().optional(),
+  'boot-time': timeSpanSchema.optional(),
+  'never-returns': z.boolean().optional(),
+  'is-deaf': z.boolean().optional(),
+  'without-ssh': z.boolean().optional(),
+  'ignores-orders': z.number().int().optional(),
+  'loses-orders': z.number().int().optional(),
+  'loses-answers': z.number().int().optional(),
+});
+const controllerSchema = z.strictObject({
+  devices: z.record(macSchema, deviceSchema.transform(toSpecFields)),
+  cables: z.record(z.string(), z.array(z.union([macSchema, z.literal('-')]))).optional(),
+  'listed-links': z.number().int().min(0).optional(),
+  site: z.string().optional(),
+  'backup-age': timeSpanSchema.optional(),
+  'reports-every': timeSpanSchema.optional(),
+  'download-time': timeSpanSchema.optional(),
+  'read-only': z.boolean().optional(),
+  classic: z.boolean().optional(),
+  'second-factor': z.boolean().optional(),
+});
+
+/** The parts of a world that a scenario may say anew. */
+export const worldSchemaShape = {
+  name: z.string().optional(),
+  clustered: z.boolean().optional(),
+  nodes: z
+    .record(z.string().regex(/^[a-z\d]([a-z\d-]*[a-z\d])?$/i, 'must be a name that a node can have'), nodeSchema.transform(toSpecFields))
+    .optional(),
+  guests: z.record(z.string().regex(/^[1-9]\d{2,8}$/, 'must be a vmid'), guestSchema.transform(toSpecFields)).optional(),
+  storages: z.record(z.string(), storageSchema.transform(toSpecFields)).optional(),
+  machines: z.record(z.string(), machineSchema.transform(toSpecFields)).optional(),
+  controllers: z.record(z.string(), controllerSchema.transform(toSpecFields)).optional(),
+  prometheus: z
+    .strictObject({ at: z.string(), targets: z.array(z.string()), every: timeSpanSchema.optional() })
+    .transform(toSpecFields)
+    .optional(),
+  mappings: z
+    .record(z.string(), z.strictObject({ kind: z.enum(['pci', 'usb', 'dir']), nodes: z.array(z.string()), live: z.boolean().optional() }))
+    .optional(),
+  networks: z.record(z.string(), z.array(z.string())).optional(),
+  crs: z.string().optional(),
+  'backup-jobs': z.array(z.strictObject({ storage: z.string(), after: timeSpanSchema }).transform(toSpecFields)).optional(),
+  'migration-network': z.string().optional(),
+  'max-workers': z.number().int().min(1).max(64).optional(),
+  quorum: z
+    .strictObject({
+      'two-node': z.boolean().optional(),
+      qdevice: z
+        .strictObject({ votes: z.number().int().min(0).optional(), connected: z.boolean().optional(), on: z.number().int().optional() })
+        .optional(),
+    })
+    .transform(toSpecFields)
+    .optional(),
+  ha: z
+    .strictObject({
+      master: z.string().optional(),
+      rules: z
+        .array(
+          z.strictObject({
+            services: z.array(z.string()),
+            nodes: z.array(z.string()).optional(),
+            priorities: z.record(z.string(), z.number().int().min(0)).optional(),
+            strict: z.boolean().optional(),
+            affinity: z.enum(['positive', 'negative']).optional(),
+          }),
+        )
+        .optional(),
+    })
+    .optional(),
+  ceph: z
+    .strictObject({
+      checks: z.record(z.string(), z.strictObject({ severity: z.string().optional(), message: z.string().optional() })).optional(),
+      'noout-hosts': z.array(z.string()).optional(),
+      flags: z.array(z.string()).optional(),
+      'spare-hosts': z.number().int().min(0).optional(),
+      'healing-time': timeSpanSchema.optional(),
+      monitors: z.array(z.string()).optional(),
+      managers: z.array(z.string()).optional(),
+    })
+    .transform(toSpecFields)
+    .optional(),
+} as const;
+
+const worldOverridesSchema = z.strictObject(worldSchemaShape);
+export type WorldOverrides = z.infer<typeof worldOverridesSchema>;
+
+/** @throws ScenarioFileError naming file, line and word */
+export function parseWorldFile(text: string, file: string): WorldSpec {
+  return applyWorldOverrides({ nodes: {} }, parseYamlWithLines(text, file, worldOverridesSchema).said);
+}
+
+/** A settled world with differences: what the difference says of a node or a guest replaces that and leaves the rest. */
+export function applyWorldOverrides(base: WorldSpec, diff: WorldOverrides): WorldSpec {
+  const merged: Record<string, unknown> = { ...base };
+  for (const [key, value] of Object.entries(diff)) {
+    if (value === undefined) continue;
+    const part = key.replace(/-(\w)/g, (_whole, letter: string) => letter.toUpperCase());
+    merged[part] =
+      key === 'nodes' || key === 'guests' || key === 'storages' || key === 'machines'
+        ? mergeByName(base[key] ?? {}, value as object)
+        : value;
+  }
+  return merged as unknown as WorldSpec;
+}
+
+function mergeByName(base: object, diff: object): object {
+  const named = base as Record<string, object | undefined>;
+  return { ...base, ...Object.fromEntries(Object.entries(diff).map(([name, value]) => [name, { ...named[name], ...(value as object) }])) };
+}
+
+/** How words with a unit or a dash are called in the plain data. */
+const fieldByYamlKey: Readonly<Record<string, string>> = {
+  memory: 'memoryBytes',
+  'other-memory': 'otherMemoryBytes',
+  arc: 'arcBytes',
+  takes: 'takesBytes',
+  disk: 'diskBytes',
+  total: 'totalBytes',
+  free: 'freeBytes',
+  used: 'usedBytes',
+  'boot-time': 'bootMs',
+  'healing-time': 'healingMs',
+  'shutdown-time': 'shutdownMs',
+  'start-time': 'startMs',
+  'up-for': 'upForMs',
+  'answers-after': 'answersAfterMs',
+  age: 'ageMs',
+  'backup-age': 'backupAgeMs',
+  'backup-job-failed': 'backupJobFailedMs',
+  'reports-every': 'reportsEveryMs',
+  'download-time': 'downloadMs',
+  every: 'everyMs',
+  after: 'afterMs',
+  for: 'forMs',
+  left: 'leftMs',
+  'replaced-left': 'replacedLeftMs',
+};
+
+function toSpecFields(words: object): Record<string, unknown> {
+  const camel = (word: string): string => fieldByYamlKey[word] ?? word.replace(/-(\w)/g, (_whole, letter: string) => letter.toUpperCase());
+  return Object.fromEntries(
+    Object.entries(words)
+      .filter(([, value]) => value !== undefined)
+      .map(([word, value]) => [camel(word), value]),
+  );
+}

@@ -1,0 +1,83 @@
+/** A world as people write it down: the way back from the plain data of `spec.ts` to the words of `parse-world.ts`. */
+import type { WorldSpec } from '../../world/spec.ts';
+
+/** @returns what YAML can hold and `parseWorldFile` reads back to the same world; latencies have no words */
+export function serializeWorldSpec({
+  latencies: _latencies,
+  nodes,
+  guests,
+  storages,
+  machines,
+  controllers,
+  ...rest
+}: WorldSpec): Readonly<Record<string, unknown>> {
+  const byName = Object.entries({ nodes, guests, storages, machines, controllers }).flatMap(([part, specs]) =>
+    specs === undefined
+      ? []
+      : [[part, Object.fromEntries(Object.entries(specs).map(([name, spec]) => [name, serializeFields(spec as object)]))]],
+  );
+  return { ...serializeFields(rest), ...(Object.fromEntries(byName) as Readonly<Record<string, unknown>>) };
+}
+
+/** Words with a unit, by how they are called in the plain data. */
+const sizeKeys: Readonly<Record<string, string>> = {
+  memoryBytes: 'memory',
+  otherMemoryBytes: 'other-memory',
+  arcBytes: 'arc',
+  takesBytes: 'takes',
+  diskBytes: 'disk',
+  totalBytes: 'total',
+  freeBytes: 'free',
+  usedBytes: 'used',
+};
+const durationKeys: Readonly<Record<string, string>> = {
+  bootMs: 'boot-time',
+  shutdownMs: 'shutdown-time',
+  startMs: 'start-time',
+  healingMs: 'healing-time',
+  ageMs: 'age',
+  backupAgeMs: 'backup-age',
+  backupJobFailedMs: 'backup-job-failed',
+  reportsEveryMs: 'reports-every',
+  downloadMs: 'download-time',
+  afterMs: 'after',
+  answersAfterMs: 'answers-after',
+  forMs: 'for',
+};
+
+/** Their keys are names from outside, not words of ours. */
+const verbatimFields: readonly string[] = ['installed', 'files', 'config', 'sickUnits', 'checks', 'priorities', 'stores', 'cables'];
+
+function serializeFields(spec: object): Readonly<Record<string, unknown>> {
+  return Object.fromEntries(Object.entries(spec).flatMap(([key, value]) => (value === undefined ? [] : [serializeField(key, value)])));
+}
+
+function serializeField(key: string, value: unknown): readonly [word: string, value: unknown] {
+  const size = sizeKeys[key];
+  if (size !== undefined && typeof value === 'number') return [size, formatExactSize(value)];
+  const span = durationKeys[key];
+  if (span !== undefined) return [span, typeof value === 'number' ? `${Math.round(value)}ms` : value];
+  const word = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (verbatimFields.includes(key)) return [word, value];
+  if (key === 'fileSystems' || key === 'storageRoom' || key === 'devices')
+    return [word, Object.fromEntries(Object.entries(value as object).map(([path, room]) => [path, serializeFields(room as object)]))];
+  if (Array.isArray(value)) return [word, value.map((one: unknown) => (isObject(one) ? serializeFields(one) : one))];
+  return [word, isObject(value) ? serializeFields(value) : value];
+}
+
+function isObject(value: unknown): value is object {
+  return typeof value === 'object' && value !== null;
+}
+
+const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
+
+/** In the largest unit that keeps it whole; bytes without a unit. */
+function formatExactSize(bytes: number): string | number {
+  let amount = bytes;
+  let unit = 0;
+  while (amount >= 1024 && amount % 1024 === 0 && unit < units.length - 1) {
+    amount /= 1024;
+    unit++;
+  }
+  return unit === 0 ? Math.round(bytes) : `${amount}${units[unit] ?? 'B'}`;
+}

@@ -1,0 +1,49 @@
+/** Clients at work on a machine that serves others: they are cut off when it goes down. */
+import type { SimNode } from '../hosts/node.ts';
+import type { SimFileWriter } from './server-state.ts';
+import type { ClientWorkSpec } from '../world/spec.ts';
+import type { SimEnvironment } from '../world/environment.ts';
+
+export function startClientWork(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, work: readonly ClientWorkSpec[]): void {
+  for (const { task, writer, of, afterMs, forMs } of work) {
+    const begin = (): void => {
+      // What goes down takes no connection any more.
+      if (node.power !== 'up') return;
+      if (task !== undefined) startBackupTask(world, node, task, of, forMs);
+      if (writer !== undefined) startFileWriter(world, node, { user: writer, file: of }, forMs);
+    };
+    if (afterMs === undefined) begin();
+    else world.timers.after(afterMs, begin);
+  }
+}
+
+/** In a datastore that is closed it fails at once. */
+function startBackupTask(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, type: string, id: string, forMs: number): void {
+  const store = id.split(':')[0] ?? '';
+  if ((node.serving.stores.get(store) ?? '') !== '') return;
+  const task = { pid: node.nextPid(), startedAtS: Math.floor(world.timers.now() / 1000), type, id };
+  node.backupTasks = [...node.backupTasks, task];
+  world.timers.after(forMs, () => (node.backupTasks = node.backupTasks.filter((one) => one !== task)));
+}
+
+function startFileWriter(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, writer: SimFileWriter, forMs: number): void {
+  if (!node.services.includes('smbd.service')) return;
+  node.serving.writers = [...node.serving.writers, writer];
+  world.timers.after(forMs, () => (node.serving.writers = node.serving.writers.filter((one) => one !== writer)));
+}
+
+/** The machine goes down, or its file server ends. @param why as it is told of the machine */
+export function interruptClientWork(
+  world: Pick<SimEnvironment, 'timers' | 'log'>,
+  node: SimNode,
+  who: 'all' | 'writers',
+  why: string,
+): void {
+  const lost = [
+    ...node.serving.writers.map(({ user, file }) => `${user} in ${file}`),
+    ...(who === 'all' ? node.backupTasks.map(({ type, id }) => `${type} of ${id}`) : []),
+  ];
+  node.serving.writers = [];
+  if (who === 'all') node.backupTasks = [];
+  for (const what of lost) world.log.record({ type: 'cut-off', machine: node.name, what, why });
+}

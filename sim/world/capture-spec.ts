@@ -1,0 +1,59 @@
+/** A simulated world in the middle of a run as the spec of another that begins there, for rehearsals of what comes after. */
+import type { SimGuest } from '../guests/guest.ts';
+import type { SimNode } from '../hosts/node.ts';
+import { saveReplicationTimes } from '../cluster/replication.ts';
+import type { GuestSpec, NodeSpec, WorldSpec } from './spec.ts';
+import type { World } from './world.ts';
+
+/** Between two turns nothing is on its way, so places, packages and kernels are all there is to carry over. */
+export function captureWorldSpec(world: World): WorldSpec {
+  saveReplicationTimes(world);
+  return {
+    ...world.spec,
+    nodes: Object.fromEntries(world.nodes.map((node) => [node.name, captureNodeSpec(node, world)])),
+    guests: Object.fromEntries(
+      world.guests.all.map((guest) => [guest.vmid, captureGuestSpec(guest, world.spec.guests?.[guest.vmid], world.timers.now())]),
+    ),
+  };
+}
+
+function captureNodeSpec(node: SimNode, { storages }: World): NodeSpec {
+  const { newKernel: _newKernel, pinnedKernel: _pinned, ...spec } = node.spec;
+  const { apt } = node;
+  const room = storages.changedOn(node).map((id) => {
+    const { totalBytes, usedBytes } = storages.roomOn(id, node);
+    return [id, { totalBytes, freeBytes: totalBytes - usedBytes }] as const;
+  });
+  return {
+    ...spec,
+    pending: apt.pending.map(({ name, from, to, origin, bytes }) => ({ name, to, origin, bytes, ...(from === undefined ? {} : { from }) })),
+    installed: { ...Object.fromEntries(apt.pending.map(({ name }) => [name, ''])), ...Object.fromEntries(apt.installed) },
+    removals: apt.removals,
+    held: apt.held,
+    kernel: node.runningKernel,
+    kernels: node.kernels.filter((release) => release !== node.runningKernel),
+    ...(node.pinnedKernel === undefined ? {} : { pinnedKernel: node.pinnedKernel }),
+    rebootRequired: node.rebootRequired,
+    sickUnits: Object.fromEntries(node.sickUnits),
+    missingStorages: [...node.missingStorages],
+    ...(room.length === 0 ? {} : { storageRoom: { ...spec.storageRoom, ...Object.fromEntries(room) } }),
+    off: node.power === 'off',
+  };
+}
+
+function captureGuestSpec(guest: SimGuest, spec: GuestSpec | undefined, nowMs: number): GuestSpec {
+  const { lock: _lock, replicas: _replicas, ...rest } = spec ?? { on: guest.node };
+  const replicas = Object.fromEntries(
+    [...guest.replicas].map(([node, { syncedAtMs, ...replica }]) => [
+      node,
+      { ...replica, ...(syncedAtMs === undefined ? {} : { ageMs: Math.max(0, nowMs - syncedAtMs) }) },
+    ]),
+  );
+  return {
+    ...rest,
+    on: guest.node,
+    status: guest.status === 'io-error' ? 'paused' : guest.status,
+    ...(guest.lock === undefined ? {} : { lock: guest.lock }),
+    ...(guest.replicas.size === 0 ? {} : { replicas }),
+  };
+}

@@ -1,0 +1,30 @@
+/** Reads files whose size we do not control. */
+import { open } from 'node:fs/promises';
+import { FileTooLargeError } from '../../ports/store.ts';
+
+const chunkBytes = 64 * 1024;
+
+/**
+ * Stops at the limit also for devices and pipes, which report no size.
+ *
+ * @throws FileTooLargeError, or the error of the operating system.
+ */
+export async function readFileUpTo(file: string, maxBytes: number): Promise<Buffer> {
+  const handle = await open(file, 'r');
+  try {
+    const { size } = await handle.stat();
+    const chunks: Buffer[] = [];
+    let total = 0;
+    while (Math.max(size, total) <= maxBytes) {
+      const buffer = Buffer.allocUnsafe(Math.max(size - total, chunkBytes));
+      const { bytesRead } = await handle.read(buffer, 0, buffer.length, null);
+      if (bytesRead === 0) return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
+      // A short read from a pipe is copied, so that it does not keep its whole buffer in memory.
+      chunks.push(bytesRead === buffer.length ? buffer : Buffer.from(buffer.subarray(0, bytesRead)));
+      total += bytesRead;
+    }
+    throw new FileTooLargeError(file, maxBytes);
+  } finally {
+    await handle.close();
+  }
+}

@@ -1,0 +1,25 @@
+/** One line to a program behind a socket of this machine, and one line back. */
+import { connect } from 'node:net';
+import type { Readable } from 'node:stream';
+
+/** The list of 10,000 guests takes up to 900 KB, depending on the length of the node names. */
+const maxLineLength = 1024 * 1024;
+
+/** @throws a Node.js system error when nothing listens there */
+export async function requestOverUnixSocket(path: string, line: string): Promise<string> {
+  const socket = connect(path);
+  await new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject));
+  socket.write(`${line}\n`);
+  return readFirstLine(socket);
+}
+
+/** @returns the line as far as it has come when the stream ends or the line is too long */
+export async function readFirstLine(stream: Readable): Promise<string> {
+  stream.setEncoding('utf8');
+  let text = '';
+  for await (const chunk of stream as AsyncIterable<string>) {
+    text += chunk;
+    if (text.includes('\n') || text.length > maxLineLength) break;
+  }
+  return text.split('\n')[0] ?? '';
+}

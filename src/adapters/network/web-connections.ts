@@ -1,0 +1,111 @@
+/**
+ * Limits the page's connections in time and number.
+ *
+ * Node's own `requestTimeout` only works on a server that listens itself. The page shares one port between TLS and plain HTTP, so its HTTP
+ * servers do not.
+ */
+import type { Socket } from 'node:net';
+
+export interface ConnectionLimits {
+  readonly maxConnections: number;
+  readonly maxConnectionsPerAddress: number;
+  /** From connecting, or from the end of the last response, until a request is complete. Sending single bytes does not extend it. */
+  readonly requestTimeoutMs: number;
+  /** How long a client may take to read a response. */
+  readonly responseTimeoutMs: number;
+}
+
+export const defaultConnectionLimits: ConnectionLimits = {
+  maxConnections: 100,
+  // Behind a reverse proxy, all 20 live streams come from one address.
+  maxConnectionsPerAddress: 30,
+  requestTimeoutMs: 10_000,
+  responseTimeoutMs: 60_000,
+};
+
+interface Connection {
+  /** The TCP socket, and after the handshake the TLS socket on top of it. */
+  socket: Socket;
+  readonly address: string | undefined;
+  /** Complete requests that are still being answered. */
+  activeRequests: number;
+  timer?: NodeJS.Timeout;
+}
+
+export class ConnectionTracker {
+  readonly #limits: ConnectionLimits;
+  /** The oldest connection comes first. */
+  readonly #connections = new Map<string, Connection>();
+
+  constructor(limits: ConnectionLimits) {
+    this.#limits = limits;
+  }
+
+  /**
+   * Starts the deadline of a new connection. At a limit it replaces the oldest connection without an active request, so that idle clients
+   * cannot lock anybody out.
+   *
+   * @returns `false` if the connection was closed because there is no room for it.
+   */
+  admit(socket: Socket): boolean {
+    const address = socket.remoteAddress;
+    const all = [...this.#connections.values()].filter((other) => !other.socket.destroyed);
+    const sameAddress = all.filter((other) => other.address === address);
+    const isAddressFull = sameAddress.length >= this.#limits.maxConnectionsPerAddress;
+    if (isAddressFull || all.length >= this.#limits.maxConnections) {
+      const idle = (isAddressFull ? sameAddress : all).find(({ activeRequests }) => activeRequests === 0);
+      (idle?.socket ?? socket).destroy();
+      if (idle === undefined) return false;
+    }
+    const key = getKey(socket);
+    const connection: Connection = { socket, address, activeRequests: 0 };
+    this.#connections.set(key, connection);
+    socket.once('close', () => {
+      clearTimeout(connection.timer);
+      if (this.#connections.get(key) === connection) this.#connections.delete(key);
+    });
+    setDeadline(connection, this.#limits.requestTimeoutMs);
+    return true;
+  }
+
+  /** From now on the connection is closed through its TLS socket. On Node 18, closing only the TCP socket leaves a request pending forever. */
+  upgradeToTls(socket: Socket): void {
+    const connection = this.#connections.get(getKey(socket));
+    if (connection !== undefined) connection.socket = socket;
+  }
+
+  /** Suspends the deadline while a complete request is answered, which for a live stream has no time limit. */
+  async whileAnswering(socket: Socket, answer: () => Promise<void>): Promise<void> {
+    const connection = this.#connections.get(getKey(socket));
+    if (connection === undefined) return;
+    connection.activeRequests += 1;
+    clearTimeout(connection.timer);
+    try {
+      await answer();
+    } finally {
+      connection.activeRequests -= 1;
+      setDeadline(connection, this.#limits.responseTimeoutMs);
+    }
+  }
+
+  /** Starts the deadline for the next request, once a response has been sent. */
+  awaitNextRequest(socket: Socket): void {
+    const connection = this.#connections.get(getKey(socket));
+    if (connection !== undefined) setDeadline(connection, this.#limits.requestTimeoutMs);
+  }
+
+  closeAll(): void {
+    for (const { socket } of this.#connections.values()) socket.destroy();
+  }
+}
+
+function setDeadline(connection: Connection, timeoutMs: number): void {
+  clearTimeout(connection.timer);
+  if (connection.activeRequests > 0 || connection.socket.destroyed) return;
+  connection.timer = setTimeout(() => connection.socket.destroy(), timeoutMs);
+}
+
+/** A TLS socket has no public link to the TCP socket below it, but both have the same endpoints. */
+function getKey({ remoteAddress, remotePort, localAddress }: Socket): string {
+  return [remoteAddress, remotePort, localAddress].join(' ');
+}

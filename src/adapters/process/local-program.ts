@@ -1,0 +1,88 @@
+/**
+ * Runs the small local programs that the adapters need themselves, such as sendmail, ssh-keygen or a secret command. Commands that
+ * work on the cluster go through the `Shell` port instead (`local-shell.ts`).
+ */
+import type { Result } from 'execa';
+import { formatBytes, formatDuration } from '../../model/text/format.ts';
+import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from '../shell/environment.ts';
+import { KILL_DELAY_MS, signalProcessGroup } from './process-group.ts';
+
+export interface LocalProgramOptions {
+  readonly timeoutMs?: number;
+  readonly input?: string;
+  /** Replaces the whole environment. */
+  readonly env?: Readonly<Record<string, string | undefined>>;
+  /**
+   * Keeps the program on our terminal and in our working directory, so that it can ask for a passphrase. Otherwise it gets its own
+   * process group, which Ctrl-C does not reach.
+   */
+  readonly foreground?: boolean;
+}
+
+export interface LocalProgramResult {
+  readonly exitCode: number;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+type FailureKind = 'not-found' | 'not-started' | 'timeout' | 'killed' | 'too-much-output';
+
+/** The program did not exit by itself. The error never quotes its arguments or output, because both may contain secrets. */
+export class LocalProgramError extends Error {
+  override readonly name = 'ProgramError';
+  constructor(
+    program: string,
+    readonly kind: FailureKind,
+    readonly detail: string,
+  ) {
+    super(`${program}: ${detail}`);
+  }
+}
+
+/**
+ * @returns the exit code and output of a program that exited by itself, whether it succeeded or not.
+ * @throws LocalProgramError in every other case, so that partial output is never mistaken for a result.
+ */
+export async function runLocalProgram(
+  [program = '', ...args]: readonly string[],
+  { timeoutMs = 30_000, input = '', env = COMMAND_ENV, foreground = false }: LocalProgramOptions = {},
+): Promise<LocalProgramResult> {
+  // Most invocations of proxroll never get here, so they should not pay for loading execa.
+  const { execa } = await import('execa');
+  const subprocess = execa(program, args, {
+    ...(foreground ? {} : { cwd: '/', detached: true }),
+    env,
+    extendEnv: false,
+    input,
+    timeout: timeoutMs,
+    forceKillAfterDelay: KILL_DELAY_MS,
+    maxBuffer: DEFAULT_MAX_OUTPUT_BYTES,
+    stripFinalNewline: false,
+    reject: false,
+    // execa's cleanup installs signal handlers that would end this process on SIGTERM before a run could pause.
+    cleanup: false,
+  });
+  // execa waits for the pipes to close, but a child of the program may hold them open long after the program was killed.
+  const closePipes = setTimeout(() => {
+    subprocess.stdout.destroy();
+    subprocess.stderr.destroy();
+  }, timeoutMs + KILL_DELAY_MS);
+  const result = await subprocess;
+  clearTimeout(closePipes);
+
+  const { exitCode, stdout, stderr, timedOut, isMaxBuffer } = result;
+  if (exitCode !== undefined && !timedOut && !isMaxBuffer) return { exitCode, stdout, stderr };
+  if (!foreground && subprocess.pid !== undefined) signalProcessGroup(subprocess.pid, 'SIGKILL');
+  throw new LocalProgramError(program, ...describeFailure(result, timeoutMs));
+}
+
+function describeFailure(
+  { timedOut, isMaxBuffer, signal, code }: Pick<Result, 'timedOut' | 'isMaxBuffer' | 'signal' | 'code'>,
+  timeoutMs: number,
+): [kind: FailureKind, detail: string] {
+  if (timedOut) return ['timeout', `no answer within ${formatDuration(timeoutMs)}`];
+  if (isMaxBuffer) return ['too-much-output', `printed more than ${formatBytes(DEFAULT_MAX_OUTPUT_BYTES)}`];
+  if (signal !== undefined) return ['killed', `killed by ${signal}`];
+  if (code === 'ENOENT') return ['not-found', 'there is no such program'];
+  return ['not-started', `could not be started (${code ?? 'unknown error'})`];
+}

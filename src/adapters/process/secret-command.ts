@@ -1,0 +1,17 @@
+import { homedir } from 'node:os';
+import { findFailureCause } from '../../clients/core/failure-cause.ts';
+import { LocalProgramError, runLocalProgram } from './local-program.ts';
+
+/**
+ * Reads a secret from a program such as sops or pass. It inherits our environment and home directory, where it finds its keys.
+ *
+ * @throws Error with the reason for the failure, which never includes what the program printed on stdout.
+ */
+export async function runSecretCommand(command: readonly string[], timeoutMs = 30_000): Promise<string> {
+  const env = { ...process.env, HOME: homedir(), LC_ALL: 'C' };
+  const { exitCode, stdout, stderr } = await runLocalProgram(command, { env, timeoutMs, foreground: true }).catch((error: unknown) => {
+    throw error instanceof LocalProgramError ? new Error(error.detail) : error;
+  });
+  if (exitCode !== 0) throw new Error(findFailureCause(stderr));
+  return stdout;
+}

@@ -1,0 +1,101 @@
+/** proxroll's own ssh key, and the host keys and certificates that a person has accepted for machines outside the cluster. */
+import { existsSync } from 'node:fs';
+import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { dirname, join } from 'node:path';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { posixQuote } from '../../model/text/posix-quote.ts';
+import type { MachineKeys } from '../../ports/machine-keys.ts';
+import {
+  getKeyFingerprint,
+  supportedHostKeyTypes,
+  parseKnownHosts,
+  readKnownHostKeys,
+  type HostKey,
+  type HostKeyFiles,
+} from './host-keys.ts';
+import { runLocalProgram } from '../process/local-program.ts';
+import { fetchCertificateFingerprint } from '../network/http-client.ts';
+
+export function getPrivateKeyPath(folder: string): string {
+  return join(folder, 'id_ed25519');
+}
+
+/** If a key was accepted with `proxroll trust`, it alone counts; otherwise those that root has accepted. */
+export function getMachineHostKeyFiles(folder: string): HostKeyFiles {
+  return {
+    getHostFile: (address) => join(folder, 'hosts', address),
+    shared: ['/root/.ssh/known_hosts', '/etc/ssh/ssh_known_hosts'],
+    advice: {
+      hostKey: (address) => `compare its fingerprint and accept it with: proxroll trust ${posixQuote(address)}`,
+      login: (address) => `add the key that \`proxroll key\` prints to authorized_keys on ${address}`,
+    },
+  };
+}
+
+export async function readTrustedCertFingerprint(folder: string, origin: string): Promise<string | undefined> {
+  const file = getCertificatePath(folder, origin);
+  return existsSync(file) ? (await readFile(file, 'utf8')).trim() : undefined;
+}
+
+function getCertificatePath(folder: string, origin: string): string {
+  const { hostname, port } = new URL(origin);
+  return join(folder, 'certificates', `${hostname}_${port || '443'}`);
+}
+
+export function createMachineKeyStore(folder: string, { port = 22, files = getMachineHostKeyFiles(folder) } = {}): MachineKeys {
+  return {
+    async ensureClientKey() {
+      const file = getPrivateKeyPath(folder);
+      if (!existsSync(file)) {
+        await mkdir(folder, { recursive: true, mode: 0o700 });
+        const fresh = `${file}.new`;
+        await Promise.all([fresh, `${fresh}.pub`].map((path) => rm(path, { force: true })));
+        await runSshKeygen('-q', '-t', 'ed25519', '-N', '', '-C', `proxroll@${hostname()}`, '-f', fresh);
+        await rm(`${fresh}.pub`);
+        await rename(fresh, file);
+      }
+      const line = (await runSshKeygen('-y', '-f', file)).trim();
+      await writeFile(`${file}.pub`, `${line}\n`);
+      return { line, file: `${file}.pub` };
+    },
+    async scanHostKeys(address) {
+      const [, host = address, behind = port] = /^\[(.+)\]:(\d+)$/.exec(address) ?? [];
+      const [shown, { trusted }] = await Promise.all([scanHostKeys(host, Number(behind)), readKnownHostKeys(address, files)]);
+      return {
+        shown: shown.map(({ type, blob }) => ({ type, key: blob.toString('base64'), fingerprint: getKeyFingerprint(blob) })),
+        trusted: trusted.map(({ blob }) => getKeyFingerprint(blob)),
+      };
+    },
+    trust: (address, { type, key }) => replaceFile(files.getHostFile(address), `${address} ${type} ${key}\n`),
+    async scanCertificate(origin) {
+      const [shown, trusted] = await Promise.all([fetchCertificateFingerprint(origin), readTrustedCertFingerprint(folder, origin)]);
+      return { shown, ...omitUndefined({ trusted }) };
+    },
+    trustCertificate: (origin, fingerprint) => replaceFile(getCertificatePath(folder, origin), `${fingerprint}\n`),
+  };
+}
+
+async function replaceFile(file: string, text: string): Promise<void> {
+  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
+  await writeFile(`${file}.new`, text, { mode: 0o600 });
+  await rename(`${file}.new`, file);
+}
+
+/** The keys that can be checked, the best first. @throws Error if there is none */
+async function scanHostKeys(address: string, port: number): Promise<readonly HostKey[]> {
+  // Its exit code is 1 also if a machine has no key of one of the types.
+  const { stdout, stderr } = await runLocalProgram(['ssh-keyscan', '-T', '10', '-p', `${port}`, '--', address]);
+  const lines = parseKnownHosts(stdout);
+  const keys = supportedHostKeyTypes.flatMap((wanted) => lines.filter(({ type }) => type === wanted));
+  if (keys.length > 0) return keys;
+  // Comments on what it found begin with a hash.
+  const why = stderr.split('\n').find((line) => line !== '' && !line.startsWith('#'));
+  throw new Error(why ?? `nothing answers as an ssh server at ${address} port ${port}`);
+}
+
+async function runSshKeygen(...args: readonly string[]): Promise<string> {
+  const { exitCode, stdout, stderr } = await runLocalProgram(['ssh-keygen', ...args]);
+  if (exitCode === 0) return stdout;
+  throw new Error(stderr.trim() || 'ssh-keygen failed');
+}

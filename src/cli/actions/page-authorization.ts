@@ -1,0 +1,71 @@
+/** Enforces the page's permissions in the root process, which does not trust the process that faces the network. */
+import type { WebAccount } from '../../web/auth/login.ts';
+import { findMissingPrivileges, formatMissingPrivileges, getVisibility } from '../../web/auth/permissions.ts';
+import { getPlanScope, getRunScope, type PermissionScope } from '../../web/auth/scope.ts';
+import type { PageAction, PageActionResult, PageActionRequest } from '../../web/page-actions.ts';
+import type { PageProcessHooks } from '../interfaces.ts';
+import { explainError } from '../error-messages.ts';
+import type { CliSession } from '../session.ts';
+import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+
+/** Verifies the ticket, and calls `perform` in the name of its owner if that account has the privileges. */
+export async function performIfAuthorized(
+  session: CliSession,
+  { ticket, from, wish }: PageActionRequest,
+  verifyLogin: PageProcessHooks['login'],
+  perform: () => Promise<PageActionResult>,
+): Promise<PageActionResult> {
+  const login = await verifyLogin(ticket, from, async () => {
+    try {
+      return await (await session.connectForControl()).listResources();
+    } catch (error) {
+      return { unavailable: toRefusal(error).refused };
+    }
+  });
+  if (login.kind === 'silent')
+    return { refused: 'Proxmox VE does not say whether you may do that', seen: login.why, next: 'try again in a minute' };
+  if (login.kind !== 'person') return { refused: 'Proxmox VE does not confirm your login', next: 'log in there again' };
+  const { name, permissions } = login.person;
+  session.globals = { ...session.globals, caller: name };
+  let answer: PageActionResult;
+  try {
+    // Privileges on the whole cluster cover every scope, so an administrator's request does not depend on reading the plan or the journal.
+    const missingOnCluster = findMissingPrivileges(permissions, wish.wish, 'cluster');
+    const missing = missingOnCluster.length === 0 ? [] : findMissingPrivileges(permissions, wish.wish, await loadScope(session, wish));
+    if (missing.length > 0)
+      return { refused: `${name} may not do that`, seen: `it needs ${formatMissingPrivileges(missing)}`, next: 'ask an administrator' };
+    answer = await perform();
+  } catch (error) {
+    answer = toRefusal(error);
+  }
+  return redactAnswer(session, answer, wish, login.person);
+}
+
+async function loadScope(session: CliSession, wish: PageAction): Promise<PermissionScope> {
+  if ('plan' in wish) return getPlanScope(await (await session.connectForControl()).readSavedPlan(wish.plan));
+  if (!('run' in wish)) return 'cluster';
+  const state = await findNewestUnfinishedRun(await session.connectForControl());
+  return getRunScope(state?.run === wish.run ? state : undefined);
+}
+
+function toRefusal(error: unknown): Extract<PageActionResult, { refused: string }> {
+  const { what, seen, next } = explainError(error);
+  return { refused: what, ...(seen === '' ? {} : { seen }), next };
+}
+
+/** Refusals, and what a resume accepts, can name any node or guest. For an account that may not audit them all, they go to the log instead. */
+function redactAnswer(
+  session: CliSession,
+  answer: PageActionResult,
+  { wish }: PageAction,
+  { name, permissions }: WebAccount,
+): PageActionResult {
+  if (getVisibility(permissions) === 'full') return answer;
+  if (!('refused' in answer)) return wish === 'resume' ? { said: 'The run continues' } : answer;
+  session.printNotice(`Refused "${wish}" for ${name}: ${[answer.refused, answer.seen, answer.next].filter(Boolean).join('; ')}`);
+  return {
+    refused: 'proxroll has refused the request',
+    seen: 'the reason may name nodes or guests that you may not audit',
+    next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+  };
+}

@@ -1,0 +1,92 @@
+import type { Command } from 'commander';
+import type { Config } from '../../config/schema.ts';
+import { isPlanApproved } from '../../gates/admission.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import type { PlanApprovalStatus } from '../../notifications/upcoming-run-message.ts';
+import type { CliActions } from '../interfaces.ts';
+import { formatPlanWithFindings, formatRefreshNotice } from '../plan-output.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+interface ApproveOptions {
+  readonly withdraw?: true;
+  readonly yes?: true;
+  readonly json?: true;
+}
+
+export function addApproveCommand(program: Command, session: CliSession): void {
+  program
+    .command('approve')
+    .description('let the timer carry out a plan, and no other')
+    .argument('[digest]', 'the digest that proxroll plan has printed; without it the plan of this moment is shown, and you are asked')
+    .option('--withdraw', 'take an approval back')
+    .option('-y, --yes', 'do not ask')
+    .option('--json', 'print what is approved as JSON')
+    .action((digest: string | undefined, options: ApproveOptions) => approve(session, digest, options));
+}
+
+async function approve(session: CliSession, given: string | undefined, { withdraw, yes, json }: ApproveOptions): Promise<void> {
+  const actions = await session.connect();
+  if (withdraw) {
+    await actions.approve(undefined);
+    if (json) session.printJson({ approved: false });
+    else session.print('No plan is approved any more.');
+    return;
+  }
+  const digest = given ?? (await showAndConfirmPlan(session, yes === true));
+  if (digest === undefined) return;
+  await approveSavedPlan(actions, digest);
+  const { timer } = await session.config();
+  if (json) session.printJson({ approved: true, digest });
+  else session.print(`Plan ${digest} is approved: the timer carries it out, and no other.`);
+  if (timer === 'any-plan')
+    session.printNotice('The timer does not ask for an approval yet. For that, set in the configuration: timer: approved-plans');
+}
+
+/** @throws CommandRefusedError for a plan that was not made here */
+export async function approveSavedPlan(actions: CliActions, digest: string): Promise<void> {
+  if ((await actions.readSavedPlan(digest)) === undefined) {
+    const what = `nothing was approved: there is no plan ${digest} on this node`;
+    throw new CommandRefusedError(what, '', 'look at the plan of this moment: proxroll plan');
+  }
+  await actions.approve(digest);
+}
+
+/** For a plan to be carried out later: which window is open now does not matter. */
+export async function connectIgnoringWindows(session: CliSession): Promise<CliActions> {
+  return session.environment.connect(session.globals, { ...(await session.config()), windows: [] }, 'cluster');
+}
+
+/** @returns the digest of the plan that the person has seen and agreed to */
+async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<string | undefined> {
+  if (!yes && !session.environment.interactive)
+    throw new CommandRefusedError(
+      'nothing was approved: there is no terminal to confirm on',
+      '',
+      'name the plan: proxroll approve DIGEST, or add --yes',
+    );
+  const actions = await connectIgnoringWindows(session);
+  const { findings, plan } = await actions.plan({ nodes: [], onRefresh: (machines) => session.printNotice(formatRefreshNotice(machines)) });
+  session.printNotice(formatPlanWithFindings(findings, plan, session.textOptions(), await actions.readEarlierRuns('')));
+  if (isEmptyPlan(plan) || (!yes && !(await session.confirm('Approve this plan for the timer?')))) {
+    session.printNotice('Nothing was approved.');
+    return undefined;
+  }
+  return computePlanDigest(plan);
+}
+
+/** Previews whether the stored approval would admit this plan, and says what differs if not. */
+export async function previewApproval(
+  actions: CliActions,
+  config: Pick<Config, 'moved_packages'>,
+  plan: Plan,
+): Promise<PlanApprovalStatus> {
+  const approval = await actions.readApproval();
+  if (approval === undefined) return {};
+  const stored = { digest: approval.digest, ...omitUndefined({ plan: await actions.readSavedPlan(approval.digest) }) };
+  return isPlanApproved(plan, stored, config)
+    ? { approval }
+    : { approval, difference: describePlanDifferences(stored.digest, stored.plan, plan) };
+}

@@ -1,0 +1,27 @@
+import type { Command } from 'commander';
+import { isBlockingFinding } from '../../model/run/finding.ts';
+import { sortBySeverity, formatFindings } from '../../report/plan/findings.ts';
+import { formatPlanSummary } from '../../report/plan/plan.ts';
+import { Exit } from '../exit-codes.ts';
+import type { CliSession } from '../session.ts';
+import { findBlockingRun } from '../unfinished-run.ts';
+
+export function addCheckCommand(program: Command, session: CliSession): void {
+  program
+    .command('check')
+    .description('check whether a run can start, and list what prevents it')
+    .option('--json', 'print the findings as JSON')
+    .action(async ({ json }: { json?: true }) => {
+      const actions = await session.connect();
+      const seen = await actions.check();
+      const standing = await findBlockingRun(actions);
+      const findings = [...(standing === undefined ? [] : [standing.finding]), ...seen.findings];
+      const blocked = findings.some(isBlockingFinding);
+      if (json) session.printJson({ blocked, findings: sortBySeverity(findings) });
+      else
+        session.print(
+          formatFindings(findings, session.textOptions(), formatPlanSummary(seen.plan, blocked ? [] : await actions.readEarlierRuns(''))),
+        );
+      session.exit = standing?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+    });
+}

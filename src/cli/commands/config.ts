@@ -1,0 +1,141 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Command } from 'commander';
+import { parseGuestNameAndTags } from '../../clients/proxmox/guests/guest-config.ts';
+import { clusterMembersQuery, guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
+import { parseQueryResult, type Query } from '../../clients/core/query.ts';
+import { findUnwritableCertificateFiles } from '../../config/sections/certificates.ts';
+import { getPrometheusConfig } from '../../config/sections/exporters.ts';
+import { formatConfigProblem, type ConfigProblem } from '../../config/load.ts';
+import { listUnifiControllers } from '../../config/machine-settings.ts';
+import { defaultConfigFile, findConfigKeyPosition } from '../../config/source.ts';
+import { defaultReceivers } from '../../config/sections/receivers.ts';
+import {
+  listNodeAndGuestReferences,
+  findUnusedConfigTags,
+  findBrokenConfigReferences,
+  type KnownNodesAndGuests,
+} from '../../config/references.ts';
+import type { Config } from '../../config/schema.ts';
+import { formatConfigAsYaml, summarizeConfig } from '../../config/format.ts';
+import type { CliEnvironment } from '../interfaces.ts';
+import { Exit } from '../exit-codes.ts';
+import { findReceiverProblems } from '../actions/loaded-receivers.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+export function addConfigCommand(program: Command, session: CliSession): void {
+  const config = program.command('config').description('check or show the configuration');
+  config
+    .command('check')
+    .description('check the configuration; report errors with line numbers')
+    .option('--json', 'print the problems as JSON')
+    .action(async ({ json }: { json?: true }) => {
+      const loaded = await session.environment.readConfig(session.globals);
+      const { problems, notes } = 'problems' in loaded ? { ...loaded, notes: [] } : await checkReferences(session, loaded.config);
+      const [wrong, remarks] = [problems, notes].map((some) => some.map(formatConfigProblem));
+      if (json) session.printJson({ problems, notes });
+      else if ('problems' in loaded || problems.length > 0) session.print([...(wrong ?? []), ...(remarks ?? [])].join('\n'));
+      else {
+        const lines = summarizeConfig(loaded.config).map((line) => `  ${line}`);
+        const valid =
+          lines.length === 0 ? ['The configuration is valid. Every setting has its default.'] : ['The configuration is valid:', ...lines];
+        session.print([...valid, ...(remarks ?? [])].join('\n'));
+      }
+      session.exit = problems.length === 0 ? Exit.ok : Exit.usage;
+    });
+  config
+    .command('show')
+    .description('show the settings that you changed, with their defaults')
+    .option('--all', 'show every setting')
+    .option('--json', 'print every setting as JSON')
+    .action(async ({ all, json }: { all?: true; json?: true }) => {
+      const effective = await session.config();
+      if (json) session.printJson(effective);
+      else session.print(formatConfigAsYaml(effective, all === true ? 'all' : 'changed'));
+    });
+  config
+    .command('sudoers')
+    .description('print the sudoers file that makes ssh_user as good as root, for /etc/sudoers.d/proxroll on every node')
+    .action(async () => {
+      const effective = await session.config();
+      if (effective.ssh_user === 'root')
+        throw new CommandRefusedError(
+          'ssh_user is root, and root needs no sudo',
+          '',
+          'to use another user, set ssh_user in the configuration first',
+        );
+      session.print(formatSudoersFile(effective.ssh_user));
+    });
+}
+
+/** A list of commands would not limit a user that may install packages and write systemd units. */
+function formatSudoersFile(user: string): string {
+  return [
+    `# This makes ${user} as good as root on this node: protect its SSH key like root's. Made by: proxroll config sudoers`,
+    '# Copy it to every other node of the cluster as /etc/sudoers.d/proxroll, mode 0440.',
+    `${user} ALL=(root) NOPASSWD: ALL`,
+  ].join('\n');
+}
+
+interface ReferenceCheckResult {
+  readonly problems: readonly ConfigProblem[];
+  /** Not necessarily wrong. */
+  readonly notes: readonly ConfigProblem[];
+}
+
+/** Compares what the configuration refers to with the files, servers and guests that exist. */
+async function checkReferences(session: CliSession, config: Config): Promise<ReferenceCheckResult> {
+  const { environment: entrance, globals } = session;
+  const problems = await checkSecretsAndReceivers(session, config);
+  const { guests } = config;
+  const isTagged = [Object.keys(guests.by_tag), guests.patch_tags, guests.never_patch_tags].flat().length > 0;
+  if (listNodeAndGuestReferences(config).length === 0 && !isTagged) return { problems, notes: [] };
+  const file = globals.configFile ?? defaultConfigFile;
+  const present = await readClusterNames(entrance);
+  if (present === undefined)
+    return { problems, notes: [{ file, what: 'names nodes, guests or tags: run this on a node, as root, to check that they exist' }] };
+  const placed = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
+    return {
+      file,
+      ...findConfigKeyPosition(config, path),
+      what: `${path.join('.').replace(/(excluded_nodes|patch_tags)\.\d+$/, '$1')}: ${what}`,
+    };
+  };
+  return {
+    problems: [...problems, ...findBrokenConfigReferences(config, present).map(placed)],
+    notes: findUnusedConfigTags(config, present).map(placed),
+  };
+}
+
+/** Checks secrets, and whether receivers can be reached. Sends no notifications. */
+async function checkSecretsAndReceivers({ environment: entrance, globals }: CliSession, config: Config): Promise<readonly ConfigProblem[]> {
+  // The default receiver is not checked: a node may have no sendmail.
+  const isUsual = Object.keys(config.receivers).length === 0 || isDeepStrictEqual(config.receivers, defaultReceivers);
+  const needsSecrets =
+    listUnifiControllers(config).length > 0 || Object.keys(config.certificates).length > 0 || getPrometheusConfig(config) !== undefined;
+  if (isUsual && !needsSecrets) return [];
+  const file = globals.configFile ?? defaultConfigFile;
+  const read = await entrance.loadReceivers(config);
+  const telling = { ...read, problems: [...read.problems, ...findUnwritableCertificateFiles(config.certificates, read.host)] };
+  return findReceiverProblems(isUsual ? { ...telling, receivers: [] } : telling, config, file);
+}
+
+/** Nodes and guests of the cluster, read from its files on this node. @returns nothing on other machines, and without root */
+async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>): Promise<KnownNodesAndGuests | undefined> {
+  const textOf = (file: string): Promise<string | undefined> => readText(file).catch(() => undefined);
+  const said = async <T>(query: Query<T>): Promise<T | undefined> => {
+    const stdout = await textOf(query.command.argv.at(-1) ?? '');
+    const reading = parseQueryResult(query, stdout === undefined ? undefined : { exitCode: 0, stdout, stderr: '', tookMs: 0 }, '');
+    return reading.known ? reading.value : undefined;
+  };
+  const [members, placements] = await Promise.all([said(clusterMembersQuery), said(guestLocationsQuery)]);
+  if (members === undefined || placements === undefined) return undefined;
+  // A node that has not reached its cluster since it started sees only itself.
+  if (members.kind === 'lone' && (await textOf('/etc/pve/corosync.conf')) !== undefined) return undefined;
+  const guests = placements.map(async ({ vmid, kind, node }) => {
+    const text = await textOf(`/etc/pve/nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`);
+    return [vmid, parseGuestNameAndTags(text ?? '')] as const;
+  });
+  const nodes = members.kind === 'lone' ? [members.ownNode] : members.nodes.map(({ name }) => name);
+  return { nodes, guests: new Map(await Promise.all(guests)) };
+}

@@ -1,0 +1,31 @@
+import type { Command } from 'commander';
+import { withAlternateScreen, createRunView } from '../../report/status/live-view.ts';
+import { createColourizer } from '../../report/terminal/terminal.ts';
+import { parseWholeNumberOption } from '../options.ts';
+import { printRunOutcome } from '../run-outcome.ts';
+import type { CliSession } from '../session.ts';
+
+export function addDemoCommand(program: Command, session: CliSession): void {
+  program
+    .command('demo')
+    .description('watch a run on a simulated five-node cluster')
+    .option('--seed <number>', 'random seed, for different timings', parseWholeNumberOption, 1)
+    .option('--speed <factor>', 'times faster than real time; 0 is as fast as it goes', parseWholeNumberOption, 60)
+    .option('--json', 'print how it ended as JSON')
+    .action(async ({ seed, speed, json }: { seed: number; speed: number; json?: true }) => {
+      const { environment: entrance } = session;
+      const view = withAlternateScreen(entrance.err, createRunView(entrance.err, session.globals.debug));
+      const interrupted = new AbortController();
+      const removeListener = entrance.onInterrupt(() => interrupted.abort());
+      const left = new Promise<undefined>((resolve) => interrupted.signal.addEventListener('abort', () => resolve(undefined)));
+      const outcome = await Promise.race([entrance.demo({ seed, speed }, view), left]).finally(() => {
+        removeListener();
+        view.end();
+      });
+      if (outcome === undefined) return;
+      if (!json) session.print('');
+      session.exit = printRunOutcome(session, outcome, json === true);
+      const command = createColourizer(entrance.err.colour)('bold', 'proxroll check');
+      if (!json) session.printNotice(`\nThat was a simulated cluster. Next, on a node of your own: ${command} (changes nothing)`);
+    });
+}

@@ -1,0 +1,27 @@
+import type { Command } from 'commander';
+import { listUnifiControllers } from '../../config/machine-settings.ts';
+import { formatDeviceUpdateTable } from '../../report/plan/pending-updates.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+export function addDevicesCommand(program: Command, session: CliSession): void {
+  program
+    .command('devices')
+    .description('list UniFi devices, and print the configuration lines that enable updates')
+    .argument('[name]', 'only this controller, by its name under machines')
+    .option('--json', 'print it as JSON')
+    .action(async (name: string | undefined, { json }: { json?: true }) => {
+      const controllers = listUnifiControllers(await session.config()).map(([one]) => one);
+      if (controllers.length === 0 || (name !== undefined && !controllers.includes(name)))
+        throw new CommandRefusedError(
+          name === undefined
+            ? 'there is no UniFi controller in the configuration'
+            : `there is no UniFi controller ${name} in the configuration`,
+          controllers.length === 0 ? '' : `known: ${controllers.join(', ')}`,
+          'add it first, such as machines: { network: { kind: unifi, host: 192.0.2.1, key: { file: /etc/proxroll/unifi } } }',
+        );
+      const { devices, silent } = await (await session.connect()).devices(name);
+      if (json) session.printJson({ devices, silent });
+      else session.print(formatDeviceUpdateTable(devices, silent, session.textOptions()));
+    });
+}

@@ -1,0 +1,50 @@
+import type { Command } from 'commander';
+import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
+import type { Explanation } from '../../model/run/finding.ts';
+import { pauseExplanations } from '../../report/status/pause-explanations.ts';
+import { wrapWithIndent, wrapText } from '../../report/terminal/text-layout.ts';
+import { pveCheckExplanations } from '../../stages/pve/checks/explained.ts';
+import { Exit, exitCodeExplanations } from '../exit-codes.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+export function addExplainCommand(program: Command, session: CliSession): void {
+  program
+    .command('explain')
+    .description('explain the code of a finding or pause, and how to fix it')
+    .argument('[code]', 'such as root-space, reboot.deadline or 4; without one, all are listed')
+    .action((code: string | undefined) => {
+      const all = getExplanationsByCode();
+      const { width } = session.textOptions();
+      const plain = (text: string) => text.replaceAll('`', '');
+      const column = Math.max(...[...all.keys()].map(({ length }) => length)) + 2;
+      if (code === undefined) {
+        for (const [name, { means }] of all) session.print(wrapWithIndent(name.padEnd(column), plain(means), width).join('\n'));
+        return;
+      }
+      const found = all.get(code);
+      if (found === undefined) {
+        const meant = findClosestMatch(code, [...all.keys()]);
+        const next = meant === undefined ? 'see all codes with: proxroll explain' : `did you mean: proxroll explain ${meant}`;
+        throw new CommandRefusedError(`there is no code ${code}`, '', next);
+      }
+      const { means, fix, more = '' } = found;
+      const parts = [
+        wrapText(plain(means), width),
+        fix === '' ? [] : wrapWithIndent('fix: ', plain(fix), width),
+        wrapText(plain(more), width),
+      ];
+      session.print(
+        parts
+          .filter((lines) => lines.join('') !== '')
+          .map((lines) => lines.join('\n'))
+          .join('\n\n'),
+      );
+    });
+}
+
+/** By code: checks, pauses, then exit codes by number. */
+export function getExplanationsByCode(): ReadonlyMap<string, Explanation> {
+  const exits = Object.entries(Exit).map(([name, code]) => [String(code), exitCodeExplanations[name as keyof typeof Exit]] as const);
+  return new Map([...Object.entries(pveCheckExplanations), ...Object.entries(pauseExplanations), ...exits]);
+}

@@ -1,0 +1,19 @@
+import type { Command } from 'commander';
+import { formatGuestUpdateTable } from '../../report/plan/pending-updates.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+export function addGuestsCommand(program: Command, session: CliSession): void {
+  program
+    .command('guests')
+    .description('list guests and their pending updates, and print the configuration lines that enable patching')
+    .argument('[vmid...]', 'only these')
+    .option('--json', 'print it as JSON')
+    .action(async (vmids: readonly string[], { json }: { json?: true }) => {
+      const strange = vmids.find((vmid) => !/^[1-9]\d{2,8}$/.test(vmid));
+      if (strange !== undefined) throw new CommandRefusedError(`${strange} is not a VMID`, '', 'name a guest by its number, such as 101');
+      const guests = await (await session.connect()).guests(vmids.map(Number));
+      if (json) session.printJson(guests);
+      else session.print(formatGuestUpdateTable(guests, session.textOptions()));
+    });
+}

@@ -1,0 +1,87 @@
+import type { Command } from 'commander';
+import {
+  buildRunHistoryJson,
+  formatRunHistory,
+  compareRuns,
+  formatRunComparison,
+  formatFullRunLog,
+} from '../../report/history/run-history.ts';
+import { getNodePatchHistory, formatNodePatchHistory } from '../../report/history/node-history.ts';
+import { Exit } from '../exit-codes.ts';
+import { hasJsonOption } from '../options.ts';
+import type { CliSession } from '../session.ts';
+
+export function addHistoryCommand(program: Command, session: CliSession): void {
+  const history = program
+    .command('history')
+    .description('list past runs, show or compare them')
+    .argument('[run]', 'the run to tell: its id, the beginning or end of it, or latest')
+    .option('--json', 'print it as JSON')
+    .action(async (run: string | undefined, { json }: { json?: true }) => {
+      if (run !== undefined) {
+        await showRun(session, run, json === true);
+        return;
+      }
+      const actions = await session.connectForRecords();
+      if (json) session.printJson((await actions.mapRuns((run) => buildRunHistoryJson([run]))).flat());
+      else session.print((await actions.mapRuns((run) => formatRunHistory([run]))).join('') || formatRunHistory([]));
+    });
+  history
+    .command('show')
+    .description('show a run event by event, as it is in its journal')
+    .argument('<run>', 'its id, the beginning or end of it, or latest')
+    .option('--json', 'print it as JSON')
+    .action((run: string, _options: { json?: true }, command: Command) => showRun(session, run, hasJsonOption(command)));
+  history
+    .command('diff')
+    .description('show what two runs did differently: nodes, versions, times')
+    .argument('<run>', 'the one run: its id, the beginning or end of it, or latest')
+    .argument('<other>', 'the other run, named in the same way')
+    .option('--json', 'print it as JSON')
+    .action(async (run: string, other: string, _options: { json?: true }, command: Command) => {
+      const actions = await session.connectForRecords();
+      const diff = compareRuns((await actions.readRun(run)).state, (await actions.readRun(other)).state);
+      if (hasJsonOption(command)) session.printJson(diff);
+      else session.print(formatRunComparison(diff, session.textOptions()));
+    });
+  history
+    .command('node')
+    .description('show when a node was last patched, by which run, with the versions before and after')
+    .argument('<node>', 'the node, by its short name')
+    .option('--json', 'print it as JSON')
+    .action(async (node: string, _options: { json?: true }, command: Command) => {
+      const found = await (
+        await session.connectForRecords()
+      ).mapRuns((run) => {
+        const states = run.kind === 'read' ? [run.state] : [];
+        const isKnown = states.some(({ steps }) => [...steps.values()].some(({ step }) => step.node === node));
+        return { works: getNodePatchHistory(states, node), isKnown };
+      });
+      const works = found.flatMap((run) => run.works).sort((a, b) => b.atMs - a.atMs);
+      const known = found.some(({ isKnown }) => isKnown);
+      if (hasJsonOption(command)) session.printJson(works);
+      else session.print(formatNodePatchHistory(node, works, known, session.textOptions()));
+    });
+  history
+    .command('verify')
+    .description('check every journal for damage')
+    .option('--json', 'print it as JSON')
+    .action(async (_options: { json?: true }, command: Command) => {
+      const json = hasJsonOption(command);
+      const runs = await (
+        await session.connectForRecords()
+      ).mapRuns((run) =>
+        run.kind === 'read' ? { run: run.state.run, whole: true as const } : { run: run.run, whole: false as const, why: run.detail },
+      );
+      if (json) session.printJson(runs);
+      else for (const run of runs) session.print(run.whole ? `${run.run}  intact` : `${run.run}  cannot be trusted: ${run.why}`);
+      if (runs.length === 0 && !json) session.print('There are no runs yet.');
+      if (runs.some((run) => !run.whole)) session.exit = Exit.blocked;
+    });
+}
+
+async function showRun(session: CliSession, run: string, json: boolean): Promise<void> {
+  const { entries } = await (await session.connectForRecords()).readRun(run);
+  if (json) session.printJson(entries);
+  else session.print(formatFullRunLog(entries, session.globals.debug));
+}

@@ -1,0 +1,154 @@
+import type { Command } from 'commander';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import {
+  clusterHoldPath,
+  formatHoldStatus,
+  findActiveHold,
+  formatHoldSummary,
+  isProxrollHoldFile,
+  nodeHoldPath,
+  isHoldActive,
+} from '../../model/cluster/hold.ts';
+import type { HoldFacts } from '../../model/cluster/node.ts';
+import { parsePointInTime } from '../../model/time/point-in-time.ts';
+import { formatDateTime } from '../../report/terminal/time-format.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+interface HoldOptions {
+  readonly cluster?: true;
+  readonly reason: string;
+  readonly until?: string;
+  readonly force?: true;
+  readonly json?: true;
+}
+
+/** A node, or all of the cluster when none is named. */
+interface HoldTarget {
+  readonly node?: string;
+  readonly title: string;
+  readonly path: string;
+  readonly release: string;
+}
+
+/** `hold` and `unhold`: a word left on a machine that it is to be left alone. */
+export function addHoldCommands(program: Command, session: CliSession): void {
+  program
+    .command('hold')
+    .description('exclude a node from runs until you release it')
+    .argument('[node]', 'the node, by its short name')
+    .option('--cluster', 'the whole cluster instead: the timer starts nothing')
+    .option('--reason <text>', 'why; shown wherever the hold is, with your name', '')
+    .option('--until <time>', "when the hold ends by itself: 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', saturday, 2h, 3d")
+    .option('--force', 'replace a hold that a person wrote by hand, without asking')
+    .option('--json', 'print it as JSON')
+    .action((node: string | undefined, options: HoldOptions) => hold(session, parseHoldTarget(node, options), options));
+  program
+    .command('unhold')
+    .description('release a node that was put on hold')
+    .argument('[node]', 'the node, by its short name')
+    .option('--cluster', 'the whole cluster instead')
+    .option('--force', 'release a hold that a person wrote by hand, without asking')
+    .option('--json', 'print it as JSON')
+    .action((node: string | undefined, options: Omit<HoldOptions, 'reason'>) => unhold(session, parseHoldTarget(node, options), options));
+}
+
+/** @throws CommandRefusedError unless it is one of the two */
+function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions, 'cluster'>): HoldTarget {
+  if ((node === undefined) !== (cluster === true))
+    throw new CommandRefusedError(
+      'nothing was changed: it is not clear what is meant',
+      '',
+      'name a node, or give --cluster for all of them',
+    );
+  if (node === undefined) return { title: 'the cluster', path: clusterHoldPath, release: 'proxroll unhold --cluster' };
+  return { node, title: node, path: nodeHoldPath, release: `proxroll unhold ${node}` };
+}
+
+async function hold(session: CliSession, target: HoldTarget, options: HoldOptions): Promise<void> {
+  const { reason, until, json } = options;
+  const { node, title, path } = target;
+  const untilMs = until === undefined ? undefined : parseHoldEnd(title, until, session.environment.clock.now());
+  const config = await session.config();
+  if (node !== undefined && !config.hold_paths.includes(path))
+    throw new CommandRefusedError(
+      `${node} was not put on hold: no run would heed it`,
+      `hold_paths of the configuration does not name ${path}`,
+      `add ${path} to hold_paths, or write one of its files on ${node} by hand`,
+    );
+  const actions = await session.connect();
+  const before = (await actions.readHoldFiles(node)).find((file) => file.path === path);
+  if (!(await confirmHoldChange(session, title, before, options, 'Replace it?'))) return;
+  await actions.hold(node, { reason, ...omitUndefined({ untilMs }) });
+  if (json) session.printJson({ ...toTargetJson(target), held: true, reason, ...omitUndefined({ untilMs, replaced: before?.text }) });
+  else {
+    session.print(
+      `${title} is on hold${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Take it away with: ${target.release}`,
+    );
+    if (before !== undefined) session.print(`Replaced: ${summarizeHoldFile(before)}`);
+  }
+}
+
+async function unhold(session: CliSession, target: HoldTarget, options: Omit<HoldOptions, 'reason'>): Promise<void> {
+  const { node, title, path } = target;
+  const actions = await session.connect();
+  const files = await actions.readHoldFiles(node);
+  const before = files.find((file) => file.path === path);
+  if (!(await confirmHoldChange(session, title, before, options, 'Take it away?'))) return;
+  await actions.unhold(node);
+  const other = findActiveHold(
+    files.filter((file) => file !== before),
+    session.environment.clock.now(),
+  );
+  if (options.json) session.printJson({ ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed: before?.text }) });
+  else if (other !== 'none') session.print(formatHoldStatus({ ...omitUndefined({ node }), known: true, ...other }));
+  else if (before === undefined) session.print(`${title} was not on hold.`);
+  else session.print(`${title} is not on hold any more. Taken away: ${summarizeHoldFile(before)}`);
+}
+
+function toTargetJson({ node }: HoldTarget) {
+  return node === undefined ? { cluster: true } : { node };
+}
+
+/** What a person wrote there is a person's to give up. @throws CommandRefusedError when nobody can be asked */
+async function confirmHoldChange(
+  session: CliSession,
+  node: string,
+  before: HoldFacts | undefined,
+  { force, json }: Pick<HoldOptions, 'force' | 'json'>,
+  question: string,
+): Promise<boolean> {
+  const { environment: entrance } = session;
+  if (force || before === undefined || isProxrollHoldFile(before.text) || !isHoldActive(before.text, entrance.clock.now())) return true;
+  const what = `${node} has a hold that was written by hand`;
+  if (json || !entrance.interactive)
+    throw new CommandRefusedError(
+      `${what}, and it was left as it is`,
+      `${before.path}: ${summarizeHoldFile(before)}`,
+      'if it may go: the same command with --force',
+    );
+  if (await session.confirm(`${what} (${before.path}): ${summarizeHoldFile(before)}\n${question}`)) return true;
+  session.printNotice('It was left as it is.');
+  return false;
+}
+
+function summarizeHoldFile({ text }: HoldFacts): string {
+  return toSingleLine(formatHoldSummary(text)) || 'an empty file';
+}
+
+/** @throws CommandRefusedError for what is no time, or is over */
+function parseHoldEnd(node: string, text: string, nowMs: number): number {
+  const what = `${node} was not put on hold`;
+  const now = `by the clock of this node it is ${formatDateTime(nowMs)}`;
+  const end = parsePointInTime(text, nowMs);
+  if ('wrong' in end)
+    throw new CommandRefusedError(
+      `${what}: ${end.wrong}`,
+      now,
+      "name its end like 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', 'sun 08:00', 2h or 3d",
+    );
+  if (end.ms <= nowMs)
+    throw new CommandRefusedError(`${what}: ${formatDateTime(end.ms)} is over`, now, 'name a time to come, or leave --until away');
+  return end.ms;
+}

@@ -1,0 +1,115 @@
+import type { Command } from 'commander';
+import { z } from 'zod';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isBlockingFinding } from '../../model/run/finding.ts';
+import { diffPlans, computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { sortBySeverity } from '../../report/plan/findings.ts';
+import { formatPackageChangelogs, formatPlanDifferences } from '../../report/plan/plan.ts';
+import { formatProxrollCommand } from '../../engine/planning/saved-plans.ts';
+import { Exit } from '../exit-codes.ts';
+import { readFileArgument } from '../file-arguments.ts';
+import { hasJsonOption, addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
+import { formatPlanWithFindings, formatRefreshNotice } from '../plan-output.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+import { findBlockingRun } from '../unfinished-run.ts';
+
+export function addPlanCommand(program: Command, session: CliSession): void {
+  const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
+  addNodeAndStageOptions(plan)
+    .option('--reboot-only', 'show a run that installs nothing and only reboots')
+    .option('--renew', 'show a run that renews every certificate, due or not')
+    .option('--changes', 'list every package with its versions, and its changelog where apt can fetch it')
+    .option('--json', 'print the findings and the plan as JSON')
+    .action((options: PlanOptions) => showPlan(session, options));
+  plan
+    .command('diff')
+    .description('compare two plans; each is the digest of a plan, a file written by plan --json, or now')
+    .argument('<first>', 'the one plan: its digest, a file written by plan --json, or now')
+    .argument('<second>', 'the other plan, named in the same way')
+    .option('--json', 'print it as JSON')
+    .action((first: string, second: string, _options: { json?: true }, command: Command) =>
+      showPlanDiff(session, first, second, hasJsonOption(command)),
+    );
+}
+
+interface PlanOptions extends RunScopeOptions {
+  readonly changes?: true;
+  readonly json?: true;
+}
+
+async function showPlan(session: CliSession, { node = [], changes, json, ...scope }: PlanOptions): Promise<void> {
+  session.setRunScope(scope);
+  const actions = await session.connect();
+  const standing = await findBlockingRun(actions);
+  // A run that is not over refreshes them itself.
+  const fresh = standing === undefined ? { onRefresh: (machines: number) => session.printNotice(formatRefreshNotice(machines)) } : {};
+  const { findings: seen, plan } = await actions.plan({ nodes: node, ...fresh });
+  const listed = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
+  const findings = [...(standing === undefined ? [] : [standing.finding]), ...seen];
+  const blocked = findings.some(isBlockingFinding);
+  const digest = computePlanDigest(plan);
+  if (json) session.printJson({ digest, blocked, findings: sortBySeverity(findings), plan, ...omitUndefined({ changes: listed }) });
+  else {
+    if (listed !== undefined) session.print(formatPackageChangelogs(listed, session.textOptions()));
+    session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
+    if (!blocked && !isEmptyPlan(plan))
+      session.print(`To do exactly this: ${formatProxrollCommand('run', { ...session.buildRunRequest(node), plan: digest })}`);
+  }
+  session.exit = standing?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+}
+
+async function showPlanDiff(session: CliSession, first: string, second: string, json: boolean): Promise<void> {
+  const differences = diffPlans(await loadPlanArgument(session, first), await loadPlanArgument(session, second));
+  if (json) session.printJson(differences);
+  else session.print(formatPlanDifferences(differences, session.textOptions()));
+}
+
+/** @throws CommandRefusedError when there is no such plan, or the file holds something else */
+async function loadPlanArgument(session: CliSession, name: string): Promise<Plan> {
+  if (name === 'now') return (await (await session.connect()).plan({ nodes: [] })).plan;
+  if (/^[0-9a-f]{12}$/.test(name)) {
+    const plan = await (await session.connect()).readSavedPlan(name);
+    if (plan === undefined)
+      throw new CommandRefusedError(`there is no plan ${name} on this node`, '', 'give a file written by: proxroll plan --json');
+    return plan;
+  }
+  const plan = parsePlanFile(
+    await readFileArgument(session.environment, name, 'now, the digest of a plan, or a file written by: proxroll plan --json'),
+  );
+  if (plan === undefined) throw new CommandRefusedError(`${name} holds no plan`, '', 'write one with: proxroll plan --json > FILE');
+  return plan;
+}
+
+/** A plan as `--json` wrote it, perhaps on another machine and by another release: only what is compared is looked at. */
+const stringList = z.array(z.string());
+const comparablePlanSchema = z.looseObject({
+  tracks: z.array(
+    z.looseObject({
+      node: z.string(),
+      steps: z.array(z.looseObject({ kind: z.string() })),
+      set: z.looseObject({
+        changes: z.array(z.looseObject({ name: z.string(), to: z.string() })),
+        removals: stringList,
+        keptBack: stringList,
+      }),
+      rebootReasons: stringList,
+      drained: z.boolean(),
+      guests: z.array(z.looseObject({ title: z.string(), way: z.string() })),
+    }),
+  ),
+  left: z.array(z.object({ subject: z.string(), why: z.string() })),
+});
+
+/** @returns nothing when it is no such document */
+function parsePlanFile(text: string): Plan | undefined {
+  let document: unknown;
+  try {
+    document = JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+  const parsed = z.looseObject({ plan: comparablePlanSchema }).safeParse(document);
+  return parsed.success ? (parsed.data.plan as unknown as Plan) : undefined;
+}

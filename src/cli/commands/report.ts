@@ -1,0 +1,56 @@
+import { Option, type Command } from 'commander';
+import { renderHtmlReport } from '../../report/html/html-report.ts';
+import { formatRunReport } from '../../report/run-report/text-report.ts';
+import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
+import { writeFileArgument } from '../file-arguments.ts';
+import { CommandRefusedError } from '../errors.ts';
+import type { CliSession } from '../session.ts';
+
+interface ReportOptions {
+  readonly json?: true;
+  readonly html?: true;
+  readonly output?: string;
+}
+
+export function addReportCommand(program: Command, session: CliSession): void {
+  program
+    .command('report')
+    .description('show what a run did on each machine (default: the latest run)')
+    .argument('[run]', 'the run to report: its id, the beginning or end of it, or latest')
+    .option('--json', 'print it as JSON')
+    .addOption(new Option('--html', 'print a self-contained HTML page').conflicts('json'))
+    .option('-o, --output <file>', 'write it to this file')
+    .action(async (run: string | undefined, { json, html, output }: ReportOptions) => {
+      const actions = await session.connectForRecords();
+      const last = run === undefined ? (await actions.readRuns()).at(-1) : undefined;
+      const name = run ?? (last?.kind === 'damaged' ? last.run : last?.state.run);
+      if (name === undefined) {
+        if (json) await put(`${JSON.stringify({ phase: 'none' }, null, 2)}\n`);
+        else if (html || output !== undefined)
+          throw new CommandRefusedError(
+            'there has been no run on this node yet, so there is nothing to write',
+            '',
+            'see it done anywhere: proxroll demo',
+          );
+        else session.print('There has been no run on this node yet.');
+        return;
+      }
+      const { state, entries } = await actions.readRun(name);
+      await put(rendered(buildRunReport(entries, await actions.readEarlierRuns(state.run))));
+
+      async function put(text: string): Promise<void> {
+        if (output === undefined) {
+          session.print(text);
+          return;
+        }
+        await writeFileArgument(output, () => session.environment.writeText(output, text));
+        session.printNotice(`Written: ${output}`);
+      }
+
+      function rendered(report: RunReport): string {
+        if (json) return `${JSON.stringify(report, null, 2)}\n`;
+        if (html) return renderHtmlReport(report);
+        return formatRunReport(report, output === undefined ? session.textOptions() : { width: 110, colour: false });
+      }
+    });
+}

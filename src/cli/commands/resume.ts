@@ -1,0 +1,38 @@
+import type { Command } from 'commander';
+import { formatList } from '../../model/text/format.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { watchRun } from '../watch-run.ts';
+import type { CliSession } from '../session.ts';
+import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+
+export function addResumeCommand(program: Command, session: CliSession): void {
+  program
+    .command('resume')
+    .description('continue a paused or interrupted run, and watch it')
+    .option('--json', 'print how it ended as JSON')
+    .action(async ({ json }: { json?: true }) => {
+      const actions = await session.connect();
+      const state = await findNewestUnfinishedRun(actions);
+      if (state === undefined) {
+        if (json) session.printJson({ phase: 'none' });
+        session.printNotice('There is no paused run to resume.');
+        return;
+      }
+      if (!(await actions.isServiceActive())) {
+        for (const text of describeWhatResumeAccepts(state)) session.printNotice(text);
+        await actions.startService({ nodes: [] });
+      }
+      session.exit = await watchRun(session, actions, session.environment.err, json === true);
+    });
+}
+
+/** For the rest of the run nothing pauses for these any more. */
+export function describeWhatResumeAccepts({ phase, paused, guests }: RunState): readonly string[] {
+  if (phase !== 'paused' || paused === undefined) return [];
+  const titleOf = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;
+  const { kernelErrors = [], guestsDown = [] } = paused;
+  return [
+    ...kernelErrors.map((error) => `This accepts the kernel error: ${error}`),
+    ...(guestsDown.length === 0 ? [] : [`This accepts that they stay down: ${formatList(guestsDown.map(titleOf))}`]),
+  ];
+}

@@ -1,0 +1,90 @@
+import type { Command } from 'commander';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { ControlRequest } from '../../engine/lifecycle/control-requests.ts';
+import { Exit } from '../exit-codes.ts';
+import { watchRun } from '../watch-run.ts';
+import type { CliSession } from '../session.ts';
+import { findNewestUnfinishedRun } from '../unfinished-run.ts';
+
+/** `pause` and `stop`: a person's word to the run that goes on. */
+export function addPauseAndStopCommands(program: Command, session: CliSession): void {
+  program
+    .command('pause')
+    .description('pause the run after the current step')
+    .option('--after-node', 'only once the present node is patched and its guests are back')
+    .option('--json', 'print whether the run was told as JSON')
+    .action(({ afterNode, json }: { afterNode?: true; json?: true }) => {
+      const when = afterNode === true ? 'once the present machine is finished' : 'after the current step';
+      const heard = `The run pauses ${when}. Continue later with: proxroll resume`;
+      return requestPauseOrStop(session, afterNode === true ? 'pause-between' : 'pause', heard, json === true);
+    });
+  program
+    .command('stop')
+    .description('the same as cancel, for a run that goes on')
+    .option('--json', 'print whether the run was told as JSON')
+    .action(({ json }: { json?: true }) =>
+      requestPauseOrStop(session, 'stop', 'The run ends at the next safe point. Watch it: proxroll status --follow', json === true),
+    );
+}
+
+async function requestPauseOrStop(session: CliSession, wish: ControlRequest, heard: string, json: boolean): Promise<void> {
+  const actions = await session.connectForControl();
+  const answer = await actions.sendControlRequest(wish);
+  if (answer !== 'idle') {
+    if (json) session.printJson({ wish, told: answer === 'told' });
+    else
+      session.print(
+        answer === 'told' ? heard : 'The run is being cancelled, and does not pause any more. Watch it: proxroll status --follow',
+      );
+    return;
+  }
+  const state = await findNewestUnfinishedRun(actions);
+  if (json) session.printJson({ wish, told: false, ...(state === undefined ? { phase: 'none' } : { phase: state.phase, run: state.run }) });
+  if (state === undefined) session.printNotice('No run is going on.');
+  else {
+    session.printNotice(
+      `proxroll: run ${state.run} was interrupted and does not run now; continue it: proxroll resume, or cancel it: proxroll cancel`,
+    );
+    session.exit = Exit.paused;
+  }
+}
+
+interface CancelOptions {
+  readonly follow?: boolean;
+  readonly json?: true;
+}
+
+export function addCancelCommands(program: Command, session: CliSession): void {
+  program
+    .command('cancel')
+    .description('end the run, also a paused one, and undo its temporary changes')
+    .option('--no-follow', 'return at once instead of watching it')
+    .option('--json', 'print how it ended as JSON')
+    .action((options: CancelOptions) => cancel(session, options));
+  program
+    .command('abandon')
+    .description('the same as cancel, for a run that does not go on')
+    .option('--json', 'print what is left as JSON')
+    .action(async ({ json }: CancelOptions) => {
+      const actions = await session.connectForRecords();
+      const isGoingOn = (await actions.isServiceActive()) && (await findNewestUnfinishedRun(actions))?.cancelling === undefined;
+      if (!isGoingOn) return cancel(session, omitUndefined({ json }));
+      if (json) session.printJson({ outcome: 'busy', holder: 'proxroll.service' });
+      session.printNotice('proxroll: the run is going on; to end it: proxroll cancel');
+      session.exit = Exit.busy;
+    });
+}
+
+/** The service does it, so it neither ends with this session nor has a limit of time. */
+async function cancel(session: CliSession, { follow: isWatched = true, json }: CancelOptions): Promise<void> {
+  const actions = await session.connectForRecords();
+  if ((await actions.cancel()) === 'nothing') {
+    if (json) session.printJson({ phase: 'none' });
+    session.printNotice('There is no unfinished run.');
+    return;
+  }
+  if (isWatched) {
+    session.exit = await watchRun(session, actions, session.environment.err, json === true);
+  } else if (json) session.printJson({ cancelling: true });
+  else session.print('The run is being cancelled. Watch it: proxroll status --follow');
+}

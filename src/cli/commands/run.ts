@@ -1,0 +1,169 @@
+import { Option, type Command } from 'commander';
+import { loadConfig } from '../../config/load.ts';
+import { defaultConfigFile } from '../../config/source.ts';
+import { admitRun } from '../../gates/admission.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import { isEmptyPlan } from '../../model/plan/plan.ts';
+import { createPlainLogView } from '../../report/status/live-view.ts';
+import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
+import { buildStepDurationStats } from '../../report/estimates/step-durations.ts';
+import type { RunState } from '../../engine/journal/run-state.ts';
+import { Exit } from '../exit-codes.ts';
+import { watchRun } from '../watch-run.ts';
+import { addNodeAndStageOptions, type RunScopeOptions } from '../options.ts';
+import { printRunOutcome } from '../run-outcome.ts';
+import { buildPlanChangedError, formatPlanWithFindings, formatRefreshNotice } from '../plan-output.ts';
+import { CommandRefusedError } from '../errors.ts';
+import { runAsSystemdService } from '../service-mode.ts';
+import type { CliSession } from '../session.ts';
+import { findBlockingRun } from '../unfinished-run.ts';
+
+interface RunOptions extends RunScopeOptions {
+  readonly dryRun?: true;
+  readonly plan?: string;
+  readonly yes?: true;
+  readonly service?: true;
+  readonly json?: true;
+}
+
+export function addRunCommand(program: Command, session: CliSession): void {
+  const run = program
+    .command('run')
+    .description('show the plan, ask, then start the run and watch it')
+    .option('--dry-run', 'go through a run without changing anything');
+  addNodeAndStageOptions(run)
+    .option('--plan <digest>', 'do what this plan says, without asking; refuse when it would be another one now')
+    .option('--reboot-only', 'install nothing, reboot every node once')
+    .option('--renew', 'renew every certificate, due or not')
+    .option('-y, --yes', 'do not ask')
+    .option('--json', 'print how it ended as JSON; needs --yes or --dry-run')
+    .addOption(new Option('--service', 'carry the run in this process, as proxroll.service does').hideHelp())
+    .action(async (options: RunOptions) => {
+      session.setRunScope(options);
+      if (options.service) {
+        session.inService = true;
+        session.exit = await runAsSystemdService(session, options.node ?? [], options.plan);
+      } else if (options.dryRun) await dryRun(session, options);
+      else await startAndFollow(session, options);
+    });
+}
+
+async function dryRun(session: CliSession, { node = [], plan: approved, json }: RunOptions): Promise<void> {
+  const view = createPlainLogView(session.environment.err, session.globals.debug);
+  const actions = await session.connect();
+  const trigger = { kind: 'operator', ...omitUndefined({ plan: approved }) } as const;
+  const outcome = await actions.startOrResume({
+    nodes: node,
+    trigger,
+    dryRun: true,
+    onFindings: () => undefined,
+    onEvent: (entry, state) => view.showEntry(entry, state),
+  });
+  if ('plan' in outcome) {
+    const preview = admitRun({ trigger, config: await session.config(), findings: outcome.findings, plan: outcome.plan });
+    if (preview.kind === 'plan-changed')
+      throw await buildPlanChangedError(actions, preview.requested, outcome.plan, session.buildRunRequest(node), false);
+  }
+  session.exit = printRunOutcome(session, outcome, json === true);
+  // A run that stands in the way has exit codes of its own, as it has for whoever checks or plans.
+  if (outcome.kind === 'blocked') session.exit = (await findBlockingRun(actions))?.exit ?? session.exit;
+}
+
+async function startAndFollow(session: CliSession, { node = [], plan: approved, yes: notAsked, json }: RunOptions): Promise<void> {
+  const { environment: entrance } = session;
+  const yes = notAsked === true || approved !== undefined;
+  if (!yes && (json === true || !entrance.interactive)) {
+    throw new CommandRefusedError(
+      `not started: ${json === true ? 'with --json nothing is asked' : 'there is no terminal to confirm on'}`,
+      '',
+      'start it without asking: proxroll run --yes, or: systemctl start proxroll',
+    );
+  }
+  const actions = await session.connect();
+  const standing = await findBlockingRun(actions);
+  if (standing !== undefined) {
+    if (json) session.printJson({ outcome: 'blocked', findings: [standing.finding] });
+    const { what, seen, next } = standing.finding;
+    throw new CommandRefusedError(`${what}, so nothing was started`, seen, next, standing.exit);
+  }
+  const { findings, plan } = await actions.plan({
+    nodes: node,
+    onRefresh: (machines) => session.printNotice(formatRefreshNotice(machines)),
+  });
+  const earlier = await actions.readEarlierRuns('');
+  // This only spares the operator a pointless start. The service asks the gate again, under the cluster lock.
+  const trigger = { kind: 'operator', ...omitUndefined({ plan: approved }) } as const;
+  const preview = admitRun({ trigger, config: await session.config(), findings, plan });
+  if (!yes && (await offerGuestShutdown(session, findings, earlier))) return startAndFollow(session, { node });
+  const text = formatPlanWithFindings(findings, plan, session.textOptions(), earlier);
+  if (json) session.printNotice(text);
+  else session.print(text);
+  if (preview.kind === 'blocked') {
+    if (json) session.printJson({ outcome: 'blocked', findings });
+    session.exit = Exit.blocked;
+    return;
+  }
+  if (preview.kind === 'plan-changed') {
+    if (json) session.printJson({ outcome: 'blocked', findings, digest: computePlanDigest(plan) });
+    throw await buildPlanChangedError(actions, preview.requested, plan, session.buildRunRequest(node), true);
+  }
+  if (!yes && (isEmptyPlan(plan) || !(await session.confirm('Start this run?')))) {
+    session.printNotice('Nothing was started.');
+    return;
+  }
+  await actions.startService({ nodes: node, ...omitUndefined({ plan: approved }) });
+  session.exit = await watchRun(session, actions, entrance.err, json === true);
+}
+
+/**
+ * Guests that cannot move keep a first run from starting, or a single node from rebooting. A person at the terminal can let them be shut down.
+ * @returns whether the configuration has changed, so that a run may start now
+ */
+async function offerGuestShutdown(session: CliSession, findings: readonly Finding[], earlier: readonly RunState[]): Promise<boolean> {
+  const { environment: entrance, globals } = session;
+  const blocking = findings.filter(isBlockingFinding);
+  const unmoved = blocking.length > 0 ? blocking : findings.filter(({ leavesReboot }) => leavesReboot === true);
+  const fixes = unmoved.flatMap(({ fixes = [] }) => fixes.find(({ shutsDown }) => shutsDown === true) ?? []);
+  const lines = [...new Set(fixes.flatMap((fix: SuggestedFix) => fix.lines ?? []))];
+  if (fixes.length < unmoved.length || lines.length === 0) return false;
+  const file = globals.configFile ?? defaultConfigFile;
+  const before = await entrance.readText(file).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return '';
+    throw error;
+  });
+  const added = `${before === '' || before.endsWith('\n') ? '' : '\n'}# Guests that proxroll shuts down while their node reboots.\n${lines.join('\n')}\n`;
+  // A file may be written so that nothing can be added at its end.
+  if ('problems' in loadConfig(`${before}${added}`, file)) return false;
+  const { width } = session.textOptions();
+  const isOne = unmoved.length === 1 && unmoved[0]?.guests === undefined;
+  const them = isOne ? 'it' : 'them';
+  const those = blocking.length === 0 ? 'their node reboots: each' : 'their own node reboots, one node after the other: each';
+  const choice = `proxroll can shut ${them} down while ${isOne ? 'its node reboots: it' : those} is then down for ${formatExpectedDowntime(earlier)}.`;
+  session.print(
+    [
+      ...unmoved.flatMap(({ what, seen, leavesReboot }) =>
+        wrapText(leavesReboot === true ? `${capitalizeSentence(what)}: ${seen}.` : `${what}.`, width),
+      ),
+      '',
+      ...wrapText(`${choice} This adds to ${file}:`, width),
+      '',
+      ...lines.map((line) => `    ${line}`),
+      '',
+      '',
+    ].join('\n'),
+  );
+  if (!(await session.confirm(`Shut ${them} down for the reboot?`))) return false;
+  await entrance.appendText(file, added);
+  session.printNotice('');
+  return true;
+}
+
+/** From the order to shut down until the node is back and starts them. */
+function formatExpectedDowntime(earlier: readonly RunState[]): string {
+  const usual = buildStepDurationStats(earlier);
+  const spreads = (['stop-guests', 'reboot'] as const).map((kind) => usual.estimate('', kind));
+  const minutes = (part: 'p50' | 'p95'): number => Math.ceil(spreads.reduce((sum, spread) => sum + (spread?.[part] ?? 0), 0) / 60_000);
+  return usual.isMeasured('reboot') ? `about ${minutes('p50')} min` : `some ${minutes('p50')} to ${minutes('p95')} min`;
+}

@@ -1,0 +1,50 @@
+import type { Command } from 'commander';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { formatHoldStatus } from '../../model/cluster/hold.ts';
+import { formatLastStartAttempt } from '../../report/status/last-start.ts';
+import { buildRunStatusJson, formatRunStatus } from '../../report/status/status.ts';
+import { Exit } from '../exit-codes.ts';
+import { watchRun } from '../watch-run.ts';
+import { getFinishedRunExitCode } from '../run-outcome.ts';
+import type { CliSession } from '../session.ts';
+import { findCurrentOrLatestRun } from '../unfinished-run.ts';
+
+export function addStatusCommand(program: Command, session: CliSession): void {
+  program
+    .command('status')
+    .description('show the current run, or the result of the last one')
+    .option('-f, --follow', 'watch the run until it ends; ^C ends the watching, not the run')
+    .option('--json', 'print it as JSON')
+    .action(async ({ follow: following, json }: { follow?: true; json?: true }) => {
+      const { out, clock } = session.environment;
+      const actions = await session.connectForRecords();
+      const carried = await actions.isServiceActive();
+      if (following && carried) {
+        session.exit = await watchRun(session, actions, json ? session.environment.err : out, json === true);
+        return;
+      }
+      const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
+      const stored = await actions.readLastStart();
+      const lastStart = stored?.state === 'waiting' && !carried ? { ...stored, state: 'interrupted' as const } : stored;
+      const notes = [
+        ...(lastStart === undefined ? [] : [formatLastStartAttempt(lastStart, session.textOptions())]),
+        ...holds.map(formatHoldStatus),
+      ];
+      // Nobody does so while the service stands still.
+      const state = newest === undefined || carried ? newest : { ...newest, cancelling: undefined };
+      if (state === undefined) {
+        if (json) return session.printJson({ phase: 'none', holds, ...omitUndefined({ lastStart }) });
+        session.print('There has been no run on this node yet. What one would do: proxroll plan');
+        return notes.forEach((note) => session.print(note));
+      }
+      const lost = state.phase === 'running' && !carried;
+      const earlier = state.phase === 'running' ? await actions.readEarlierRuns(state.run) : [];
+      if (json) session.printJson({ ...buildRunStatusJson(state, clock.now(), earlier), carried, holds, ...omitUndefined({ lastStart }) });
+      else {
+        session.print(formatRunStatus(state, clock.now(), session.textOptions(), lost ? 'lost' : earlier));
+        notes.forEach((note) => session.print(note));
+      }
+      if (lost) session.printNotice('proxroll: this run was interrupted and does not run now; continue it: proxroll resume');
+      session.exit = state.phase === 'paused' || lost ? Exit.paused : getFinishedRunExitCode(state);
+    });
+}

@@ -1,0 +1,152 @@
+/** Any error as what, seen, next and an exit code. The one place that turns errors into words for people. */
+import { CommandFailedError, summarizeCommandOutput, UnparsableOutputError } from '../clients/core/command.ts';
+import { formatConfigProblem, type ConfigProblem } from '../config/load.ts';
+import { defaultConfigFile } from '../config/source.ts';
+import { pluralize } from '../model/text/format.ts';
+import { formatRevertCommand, describeTemporaryChange } from '../model/run/temporary-change.ts';
+import { PauseError } from '../model/run/pause.ts';
+import { ShellError, type ShellErrorKind } from '../ports/shell.ts';
+import { DiskFullError } from '../ports/store.ts';
+import { wrapWithIndent } from '../report/terminal/text-layout.ts';
+import { JournalDamagedError, DiskFullAtStartError } from '../engine/journal/journal.ts';
+import { Exit, type ExitCode } from './exit-codes.ts';
+import { InvalidConfigError, CommandRefusedError } from './errors.ts';
+
+export interface ErrorExplanation {
+  readonly what: string;
+  /** Empty when `what` says it all. */
+  readonly seen: string;
+  readonly next: string;
+  readonly exit: ExitCode;
+}
+
+/** @returns what to tell; an error that nobody expected is a bug and says so */
+export function explainError(error: unknown): ErrorExplanation {
+  if (error instanceof CommandRefusedError) return { what: error.what, seen: error.seen, next: error.next, exit: error.exit };
+  if (error instanceof InvalidConfigError)
+    return {
+      what: `the configuration has ${pluralize(error.problems.length, 'problem')}, nothing was touched`,
+      seen: '',
+      next: `correct the file, then: proxroll ${formatConfigOption(error.problems)}config check`,
+      exit: Exit.usage,
+    };
+  if (error instanceof PauseError) return { ...error.reason, what: `${error.reason.what} [${error.code}]`, exit: Exit.paused };
+  if (error instanceof ShellError) return explainShellFailure(error);
+  if (error instanceof UnparsableOutputError)
+    return {
+      what: `${error.host} answered something that proxroll does not understand`,
+      seen: `\`${error.command}\`, ${error.field}: ${error.seen}`,
+      next: 'run that command by hand on that node; if its answer looks right, report it as a bug',
+      exit: Exit.blocked,
+    };
+  if (error instanceof CommandFailedError)
+    return {
+      what: `\`${error.argv.join(' ')}\` failed on ${error.host}`,
+      seen: `exit code ${error.answer.exitCode}: ${summarizeCommandOutput(error.answer)}`,
+      next: 'run that command by hand on that node and fix what it complains about',
+      exit: Exit.blocked,
+    };
+  if (error instanceof JournalDamagedError)
+    return {
+      what: `the journal of run ${error.run} cannot be used`,
+      seen: error.detail,
+      next: [
+        ...(error.before?.loans ?? []).map(
+          (loan) =>
+            `${describeTemporaryChange(loan)}, as far as can be read: check whether it still is, and undo it with: ${formatRevertCommand(loan)}`,
+        ),
+        `look at /var/lib/proxroll/runs/${error.run}; once nothing in it is needed any more, move that folder away`,
+      ].join('; '),
+      exit: Exit.blocked,
+    };
+  if (error instanceof DiskFullError)
+    return {
+      what: 'the disk with /var/lib/proxroll is full',
+      seen: error.message,
+      next: `free space there, then: ${error instanceof DiskFullAtStartError ? 'start it again; no run has begun' : 'proxroll resume'}`,
+      exit: Exit.paused,
+    };
+  return explainFileSystemError(error) ?? explainBug(error);
+}
+
+/** The option that names the file again, when it is not the one that is read by itself. */
+function formatConfigOption(problems: readonly ConfigProblem[]): string {
+  const file = problems[0]?.file ?? defaultConfigFile;
+  return file === defaultConfigFile ? '' : `-c ${file} `;
+}
+
+const shellFailureMessages: Readonly<Record<ShellErrorKind, readonly [what: string, next: string]>> = {
+  unreachable: ['cannot be reached over ssh', 'look whether it is up and whether this node reaches it: ssh, network, firewall'],
+  'host-key': [
+    'answers with a host key that the cluster does not know',
+    'if the node was reinstalled: pvecm updatecerts there; if not, find out who answers',
+  ],
+  login: ['refuses the login over ssh', 'look at ssh_user and ssh_keys: proxroll config show --all'],
+  'no-answer': ['stopped answering', 'the command may still be running there; look at the node before anything else'],
+  'dry-run': ['was not changed', 'run without --dry-run to make the change'],
+};
+
+function explainShellFailure(error: ShellError): ErrorExplanation {
+  const [what, next] = shellFailureMessages[error.kind];
+  return { what: `${error.host} ${what}`, seen: error.message, next, exit: Exit.blocked };
+}
+
+/** Errors of the operating system about files. One of our own that is missing would be our mistake. */
+function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
+  if (!(error instanceof Error)) return undefined;
+  const { code, path, message } = error as NodeJS.ErrnoException;
+  const about = path ?? 'a file';
+  if (code === 'EACCES' || code === 'EPERM')
+    return { what: `${about} may not be used by this user`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
+  if (code === 'ENOSPC' || code === 'EDQUOT')
+    return { what: `the disk with ${about} is full`, seen: message, next: 'free space there, then try again', exit: Exit.paused };
+  if (code === 'EROFS')
+    return {
+      what: `${about} is on a file system that is read-only`,
+      seen: message,
+      next: 'find out why (dmesg), then try again',
+      exit: Exit.paused,
+    };
+  if (path !== undefined && code !== undefined && (code !== 'ENOENT' || !path.startsWith('/var/lib/proxroll/')))
+    return { what: `${path} cannot be used`, seen: message, next: 'find out why (ls -ld, dmesg), then try again', exit: Exit.usage };
+  return undefined;
+}
+
+function explainBug(error: unknown): ErrorExplanation {
+  return {
+    what: 'this is a bug in proxroll',
+    seen: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
+    next: 'see how far a run got with: proxroll status; then report this to the maintainer (dpkg -s proxroll) with what the same command says under --debug',
+    exit: Exit.bug,
+  };
+}
+
+export interface ErrorFormatOptions {
+  readonly width: number;
+  /** Adds the stack of a bug. */
+  readonly debug: boolean;
+}
+
+/** @returns text for stderr, ending in a line break */
+export function formatCliError(error: unknown, { width, debug }: ErrorFormatOptions): string {
+  const trouble = explainError(error);
+  const problems = error instanceof InvalidConfigError ? error.problems.map(formatConfigProblem) : [];
+  const stack = debug && trouble.exit === Exit.bug ? listStackLines(error) : [];
+  return [
+    ...wrapWithIndent('proxroll: ', trouble.what, width),
+    ...problems.map((problem) => `  ${problem}`),
+    ...(trouble.seen === '' ? [] : wrapWithIndent('    seen: ', trouble.seen, width)),
+    ...(trouble.next === '' ? [] : wrapWithIndent('    next: ', trouble.next, width)),
+    ...stack,
+    '',
+  ].join('\n');
+}
+
+/** With the causes below: the first error is often not the one that matters. */
+function listStackLines(error: unknown): readonly string[] {
+  if (!(error instanceof Error)) return [];
+  return [
+    ...(error.stack ?? error.message).split('\n'),
+    ...(error.cause === undefined ? [] : ['caused by:', ...listStackLines(error.cause)]),
+  ];
+}

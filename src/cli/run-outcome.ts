@@ -1,0 +1,85 @@
+/** How a run ended, told to a person and to the shell. */
+import { formatHoldStatus } from '../model/cluster/hold.ts';
+import { isIncomplete } from '../gates/recovery.ts';
+import { formatFindings } from '../report/plan/findings.ts';
+import { buildRunStatusJson, formatRunStatus } from '../report/status/status.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import type { RunCommandOutcome } from './interfaces.ts';
+import { Exit, type ExitCode } from './exit-codes.ts';
+import { formatPlanWithFindings } from './plan-output.ts';
+import type { CliSession } from './session.ts';
+
+export function getOutcomeExitCode(outcome: RunCommandOutcome): ExitCode {
+  switch (outcome.kind) {
+    case 'finished':
+      return getFinishedRunExitCode(outcome.state);
+    case 'nothing-to-do':
+    case 'leaving':
+    case 'dry-run':
+    case 'held':
+    case 'wait-cancelled':
+      return Exit.ok;
+    case 'blocked':
+      return Exit.blocked;
+    case 'paused':
+    case 'needs-operator':
+      return Exit.paused;
+    case 'abandoned':
+      return outcome.state.loans.length === 0 ? Exit.ok : Exit.paused;
+    case 'busy':
+      return Exit.busy;
+    default:
+      return outcome satisfies never;
+  }
+}
+
+export function getFinishedRunExitCode(state: Pick<RunState, 'nodesDone' | 'unhealthy'>): ExitCode {
+  return isIncomplete(state) ? Exit.incomplete : Exit.ok;
+}
+
+/** Writes the answer to stdout. */
+export function printRunOutcome(session: CliSession, outcome: RunCommandOutcome, json: boolean): ExitCode {
+  const { kind, ...facts } = outcome;
+  if (json) session.printJson({ outcome: kind, ...('state' in outcome ? buildRunStatusJson(outcome.state) : facts) });
+  else session.print(formatRunOutcome(session, outcome));
+  return getOutcomeExitCode(outcome);
+}
+
+function formatRunOutcome(session: CliSession, outcome: RunCommandOutcome): string {
+  const options = session.textOptions();
+  switch (outcome.kind) {
+    case 'finished':
+    case 'paused':
+    case 'abandoned':
+    case 'needs-operator':
+      return formatRunStatus(outcome.state, outcome.state.lastAtMs, options);
+    case 'leaving':
+      return formatLocalRebootNotice(outcome.state);
+    case 'nothing-to-do':
+      return formatPlanWithFindings(outcome.findings, outcome.plan, options);
+    case 'blocked':
+      return formatFindings(outcome.findings, options);
+    case 'busy':
+      return `Nothing was started: ${outcome.holder} holds the cluster.`;
+    case 'held':
+      return formatHoldStatus(outcome.hold);
+    case 'wait-cancelled':
+      return 'Nothing was started: the wait was cancelled.';
+    case 'dry-run':
+      return `${formatPlanWithFindings(outcome.findings, outcome.plan, options)}\nDry run: nothing was changed. Package lists were not refreshed either: more may be pending.`;
+    default:
+      return outcome satisfies never;
+  }
+}
+
+export function formatLocalRebootNotice(state: RunState): string {
+  return `${state.node} reboots now, which ends this session. The run continues by itself; when it is back: proxroll status`;
+}
+
+/** As far as the journal tells; a process that was started by that very boot has another boot id. */
+export function isLocalNodeRebooting({ steps, node, bootId }: RunState): boolean {
+  return [...steps.values()].some(
+    (state) =>
+      state.status === 'in-flight' && state.step.kind === 'reboot' && state.step.node === node && state.remembered['bootId'] === bootId,
+  );
+}

@@ -1,0 +1,96 @@
+/** Watching a run of the service: ^C ends the watching, not the run. */
+import type { Clock } from '../ports/clock.ts';
+import { withAlternateScreen, createRunView, type RunView } from '../report/status/live-view.ts';
+import { buildRunStatusJson, formatRunStatus } from '../report/status/status.ts';
+import type { Terminal } from '../report/terminal/terminal.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import type { CliActions, FollowResult } from './interfaces.ts';
+import { Exit, type ExitCode } from './exit-codes.ts';
+import { getFinishedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
+import type { CliSession } from './session.ts';
+
+/** How often the elapsed times on the screen move on. */
+const redrawIntervalMs = 1000;
+
+/** @param on where the view goes; the answer goes to stdout */
+export async function watchRun(session: CliSession, actions: CliActions, on: Terminal, json: boolean): Promise<ExitCode> {
+  const view = withAlternateScreen(on, createRunView(on, session.globals.debug));
+  const interrupted = new AbortController();
+  const over = new AbortController();
+  const removeListener = session.environment.onInterrupt(() => interrupted.abort());
+  const ticking = redrawUntilAborted(view, session.environment.clock, over.signal);
+  let learning: Promise<void> | undefined;
+  let followed: FollowResult;
+  let last: RunState | undefined;
+  try {
+    followed = await actions.followRun(
+      (entry, state) => {
+        last = state;
+        view.showEntry(entry, state);
+        learning ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
+      },
+      interrupted.signal,
+      (doing) => view.setStepProgress?.(doing),
+    );
+    await learning;
+  } finally {
+    removeListener();
+    over.abort();
+    await ticking;
+    view.end();
+  }
+  return printFollowResult(session, followed, last, json);
+}
+
+async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await clock.sleep(redrawIntervalMs, signal);
+    if (signal.aborted) return;
+    view.tick(clock.now());
+  }
+}
+
+/** @param last where the run was when it was last heard of */
+function printFollowResult(session: CliSession, followed: FollowResult, last: RunState | undefined, json: boolean): ExitCode {
+  switch (followed.kind) {
+    case 'ended':
+      return printRunEnd(session, followed.state, json);
+    case 'no-run':
+      if (json) session.printJson({ phase: 'none', exit: followed.exit, log: followed.log });
+      session.printNotice(followed.log.join('\n'));
+      // An exit code of another kind, such as that of a signal, counts as a bug.
+      return Object.values(Exit).find((code) => code === followed.exit) ?? Exit.bug;
+    case 'idle':
+      if (json) session.printJson({ phase: 'none' });
+      session.printNotice('No run is going on. The last one: proxroll status');
+      return Exit.ok;
+    case 'interrupted':
+      if (json) session.printJson(last === undefined ? { phase: 'none' } : buildRunStatusJson(last));
+      session.printNotice(
+        last !== undefined && isLocalNodeRebooting(last)
+          ? `\n${formatLocalRebootNotice(last)}`
+          : `\nNo longer watching; ${last?.cancelling === undefined ? 'the run goes on' : 'it is still being cancelled'}. Watch it again: proxroll status --follow`,
+      );
+      return Exit.ok;
+    default:
+      return followed satisfies never;
+  }
+}
+
+function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitCode {
+  const isLeaving = state.phase === 'running' && isLocalNodeRebooting(state);
+  if (json) session.printJson(buildRunStatusJson(state));
+  else if (!isLeaving) session.print(`\n${formatRunStatus(state, state.lastAtMs, session.textOptions())}`);
+  if (state.phase === 'paused' || (state.phase === 'abandoned' && state.loans.length > 0)) return Exit.paused;
+  if (state.refused !== undefined) {
+    session.printNotice(`proxroll: the run was refused: ${state.refused}; what to do: proxroll status`);
+    return Exit.blocked;
+  }
+  if (state.phase !== 'running') return getFinishedRunExitCode(state);
+  if (isLeaving) {
+    session.printNotice(`\n${formatLocalRebootNotice(state)}`);
+    return Exit.ok;
+  }
+  session.printNotice('proxroll: the service ended in the middle of the run; see why: journalctl -u proxroll; then go on: proxroll resume');
+  return Exit.bug;
+}

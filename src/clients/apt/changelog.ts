@@ -1,0 +1,28 @@
+/** Changelogs of packages. Not every repository offers them. */
+import { compareVersions } from '../../model/packages/version.ts';
+import { readOnlyCommand } from '../core/command.ts';
+import { textQuery, type Query } from '../core/query.ts';
+
+/** It asks the network. */
+const changelogTimeoutMs = 20_000;
+
+/**
+ * The entries after the installed version, newest first. Needs no lock. @param from missing for a new package: then only the newest entry. Source:
+ * `man apt-get` (changelog), `man deb-changelog`.
+ */
+export function changelogQuery(name: string, to: string, from: string | undefined): Query<string> {
+  const patience = ['-o', 'Acquire::Retries=0', '-o', 'Acquire::http::Timeout=10', '-o', 'Acquire::https::Timeout=10'];
+  return textQuery(readOnlyCommand(changelogTimeoutMs, 'apt-get', '-qq', ...patience, 'changelog', '--', `${name}=${to}`), (text) =>
+    getChangelogSince(text, from),
+  );
+}
+
+export function getChangelogSince(text: string, from: string | undefined): string {
+  const entries = text.split(/^(?=[a-z0-9][a-z0-9.+-]* \([^)\n]+\) )/m).filter((entry) => /^\S+ \(/.test(entry));
+  const newer = from === undefined ? entries.slice(0, 1) : entries.filter((entry) => compareVersions(parseEntryVersion(entry), from) > 0);
+  return newer.join('').trimEnd();
+}
+
+function parseEntryVersion(entry: string): string {
+  return /^\S+ \(([^)]+)\)/.exec(entry)?.[1] ?? '';
+}

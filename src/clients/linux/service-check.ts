@@ -1,0 +1,68 @@
+/** Checks over the network, from this node. */
+import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
+import { textQuery, type Query } from '../core/query.ts';
+import type { ServiceCheck } from '../../model/network/service-check.ts';
+import { HttpRequestError } from '../../ports/http.ts';
+import { NetworkProbeError, type DnsQuestion } from '../../ports/net.ts';
+import type { Ports } from '../../ports/ports.ts';
+
+const checkTimeoutMs = 5_000;
+
+type NetworkPorts = Pick<Ports, 'http' | 'net'>;
+
+/** @param own the address of the machine @returns why the check fails; nothing if it succeeds */
+export async function findServiceCheckFailure(
+  check: ServiceCheck,
+  own: string | undefined,
+  ports: NetworkPorts,
+): Promise<string | undefined> {
+  const host = check.host ?? own;
+  if (host === undefined) return 'its address is not known';
+  const { kind, port, wanted } = check;
+  switch (kind) {
+    case 'tcp':
+      return captureFailure(() => ports.net.connect({ host, port }, checkTimeoutMs));
+    case 'dns': {
+      const question: DnsQuestion = { server: { host, port }, name: wanted, type: 'A', over: 'udp' };
+      return captureFailure(async () => {
+        const { code, records } = await ports.net.lookUp(question, checkTimeoutMs);
+        return code === 'NOERROR' && records > 0 ? undefined : `it says ${code} with ${records} records`;
+      });
+    }
+    case 'http':
+    case 'https': {
+      const url = `${kind}://${host.includes(':') ? `[${host}]` : host}:${port}${wanted}`;
+      return captureFailure(async () => {
+        const { status } = await ports.http.send({ method: 'GET', url, deadlineMs: checkTimeoutMs, effect: 'reads', anyCertificate: true });
+        return status < 400 ? undefined : `it answers with ${status}`;
+      });
+    }
+    default:
+      return kind satisfies never;
+  }
+}
+
+/** Asks for the root servers, which every DNS server can answer. */
+export async function isDnsServerResponding(host: string, over: DnsQuestion['over'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
+  const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', over };
+  return (
+    (await captureFailure(async () => ((await net.lookUp(question, checkTimeoutMs)).code === 'NOERROR' ? undefined : 'it refuses'))) ===
+    undefined
+  );
+}
+
+async function captureFailure(ask: () => Promise<string | undefined | void>): Promise<string | undefined> {
+  try {
+    return (await ask()) ?? undefined;
+  } catch (error) {
+    if (error instanceof HttpRequestError) return error.detail;
+    if (error instanceof NetworkProbeError) return error.message;
+    throw error;
+  }
+}
+
+/** The DNS servers of this machine. Source: `man resolv.conf`. */
+export const nameServersQuery: Query<readonly string[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/resolv.conf'),
+  (text) => [...text.matchAll(/^[ \t]*nameserver[ \t]+(\S+)/gm)].flatMap(([, address = '']) => (address === '' ? [] : [address])),
+);

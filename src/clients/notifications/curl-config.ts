@@ -1,0 +1,66 @@
+/**
+ * Messages as a config file for curl, for another node that has to send them: it has curl, but no proxroll. A file and no arguments, because
+ * addresses and headers contain secrets. Source: `man curl`, --config, --next.
+ */
+import { formatMailSubject, formatPlainTextBody, type NotificationMessage } from '../../model/notifications/message.ts';
+import type { MailReceiver } from '../../model/notifications/receiver.ts';
+import type { HttpRequest } from '../../ports/http.ts';
+
+export type CurlNotification =
+  | { readonly request: HttpRequest }
+  | { readonly mail: MailReceiver & { readonly smtp: object }; readonly message: NotificationMessage };
+
+/** Quiet, and temporary failures are tried again. */
+const commonOptions = [
+  'silent',
+  'show-error',
+  'fail',
+  'globoff',
+  formatOption('max-time', '30'),
+  formatOption('retry', '5'),
+  'retry-connrefused',
+  formatOption('output', '/dev/null'),
+];
+
+/** @returns nothing if there is no receiver */
+export function buildCurlConfig(sendings: readonly CurlNotification[]): string | undefined {
+  if (sendings.length === 0) return undefined;
+  return `${sendings.map((sending) => [...commonOptions, ...('request' in sending ? buildHttpOptions(sending.request) : buildMailOptions(sending.mail, sending.message))].join('\n')).join('\nnext\n')}\n`;
+}
+
+function buildHttpOptions({ method, url, headers = {}, body }: HttpRequest): readonly string[] {
+  return [
+    formatOption('url', url),
+    formatOption('request', method),
+    ...Object.entries(headers).map(([name, value]) => formatOption('header', `${name}: ${value}`)),
+    ...(body === undefined ? [] : [formatOption('data-raw', body)]),
+  ];
+}
+
+function buildMailOptions({ to, from, smtp }: MailReceiver, message: NotificationMessage): readonly string[] {
+  if (smtp === undefined) return [];
+  const { host, port, tls, login } = smtp;
+  const sender = from ?? `root@${message.host}`;
+  return [
+    formatOption('url', `${tls === 'implicit' ? 'smtps' : 'smtp'}://${host.includes(':') ? `[${host}]` : host}:${port}`),
+    ...(tls === 'starttls' ? ['ssl-reqd'] : []),
+    ...(login === undefined ? [] : [formatOption('user', `${login.user}:${login.password}`)]),
+    formatOption('mail-from', sender),
+    ...to.map((address) => formatOption('mail-rcpt', address)),
+    formatOption('header', `From: ${sender}`),
+    formatOption('header', `To: ${to.join(', ')}`),
+    formatOption('header', `Subject: ${formatMailSubject(message).replaceAll(/[^\x20-\x7e]/g, '?')}`),
+    formatOption('header', 'Auto-Submitted: auto-generated'),
+    formatOption('form-string', `=${formatPlainTextBody(message)}\n`),
+  ];
+}
+
+function formatOption(name: string, value: string): string {
+  const escaped = value
+    .replaceAll('\\', '\\\\')
+    .replaceAll('"', '\\"')
+    .replaceAll('\n', '\\n')
+    .replaceAll('\r', '\\r')
+    .replaceAll('\t', '\\t');
+  return `${name} = "${escaped}"`;
+}

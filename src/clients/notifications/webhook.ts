@@ -1,0 +1,65 @@
+/** Any web service. The body is a template of the administrator, or the message as JSON. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import {
+  formatPlainTextBody,
+  formatNotificationSubject,
+  escapeJsonString,
+  renderWebhookTemplate,
+  type NotificationMessage,
+} from '../../model/notifications/message.ts';
+import type { DeliveryResult, WebhookReceiver } from '../../model/notifications/receiver.ts';
+import { getUrlOrigin, type HttpResponse, type HttpRequest } from '../../ports/http.ts';
+import { classifyDeliveryResponse, notificationTimeoutMs, buildProbeRequest } from '../core/web-service.ts';
+
+export function buildWebhookRequest(receiver: WebhookReceiver, message: NotificationMessage): HttpRequest {
+  const { url, method, headers, contentType, template, trusts } = receiver;
+  return {
+    method,
+    url,
+    headers: { 'content-type': contentType, ...headers },
+    body:
+      template === undefined
+        ? JSON.stringify(buildDefaultPayload(message))
+        : renderWebhookTemplate(template, message, chooseEscaper(contentType)),
+    deadlineMs: notificationTimeoutMs,
+    effect: 'changes',
+    ...omitUndefined({ trusts }),
+  };
+}
+
+/** Asks the root of the host, because a request to the address itself might trigger something. */
+export function buildWebhookProbe({ url, trusts }: WebhookReceiver): HttpRequest {
+  return { ...buildProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
+}
+
+export function parseWebhookResponse(answer: HttpResponse): DeliveryResult {
+  // Its answer is not shown: it may repeat what was sent.
+  return classifyDeliveryResponse(answer);
+}
+
+function buildDefaultPayload(message: NotificationMessage): object {
+  const { kind, severity, cluster, host, run, atMs, outcome, text, facts, code, links } = message;
+  const time = new Date(atMs).toISOString();
+  return {
+    kind,
+    severity,
+    cluster,
+    host,
+    run,
+    time,
+    subject: formatNotificationSubject(message),
+    outcome,
+    text,
+    facts,
+    code,
+    links,
+    body: formatPlainTextBody(message),
+  };
+}
+
+function chooseEscaper(contentType: string): (value: string) => string {
+  if (/[/+]json\b/i.test(contentType)) return escapeJsonString;
+  if (/^application\/x-www-form-urlencoded\b/i.test(contentType)) return encodeURIComponent;
+  if (/[/+]xml\b|\/html\b/i.test(contentType)) return (value) => value.replaceAll(/[<>&"']/g, (char) => `&#${char.charCodeAt(0)};`);
+  return (value) => value;
+}

@@ -1,0 +1,200 @@
+/** Ceph as Proxmox VE manages it. Every command needs a quorum of monitors and may hang. */
+import { z } from 'zod';
+import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
+import type { CephFacts } from '../../model/cluster/cluster-state.ts';
+import type { ShellCommand } from '../../ports/shell.ts';
+import { mutatingCommand, runOrThrow, assertNotOption, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
+import {
+  lenientBoolean,
+  lenientNumber,
+  lenientString,
+  jsonQuery,
+  splitSortedList,
+  optionalField,
+  parseJsonOutput,
+} from '../core/lenient-json.ts';
+import { rawQuery, runQuery, runQueries, errorToUnknownValue, optionalFileQuery, unparsableOutput, type Query } from '../core/query.ts';
+
+/**
+ * Whether the cluster has its own Ceph; ask nothing else without it. A file without a monitor is left from a setup that was never finished. Source:
+ * `pveceph` writes `mon_host` with the first monitor.
+ */
+export const cephConfiguredQuery: Query<boolean> = configQuery(false, (text) =>
+  /^[ \t]*(mon[ _-]host[ \t]*=[ \t]*[^\s#;]|\[mon\.)/m.test(text),
+);
+
+/** Networks between its daemons and to guests: `10.0.0.0/24`. */
+export const cephNetworksQuery: Query<readonly string[]> = configQuery([], (text) => {
+  const lines = text.matchAll(/^[ \t]*(?:public|cluster)[ _-]network[ \t]*=[ \t]*([^#;\n]*)/gm);
+  return [...new Set([...lines].flatMap(([, networks]) => splitSortedList(networks)))];
+});
+
+function configQuery<T>(missing: T, parse: (text: string) => T): Query<T> {
+  return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/ceph.conf'), missing, (text, source) => {
+    if (!/^[ \t]*\[\w[^\]\n]*\]/m.test(text)) throw unparsableOutput(source, 'a section', undefined);
+    return parse(text);
+  });
+}
+
+/**
+ * With its path every node finds the configuration: the link in `/etc/ceph` exists only on nodes with a daemon (setup_pve_symlinks in
+ * PVE::Ceph::Tools). The keyring is on all nodes.
+ */
+export const cephBaseArgv = ['ceph', '-c', '/etc/pve/ceph.conf'] as const;
+
+/** What `ceph status` tells. */
+export type CephStatus = Omit<Extract<CephFacts, { kind: 'present' }>, 'kind' | 'osdsByHost' | 'nooutHosts' | 'flags' | 'managers'>;
+
+const osdCounts = { num_osds: lenientNumber, num_up_osds: lenientNumber };
+const statusSchema = z.object({
+  health: z.object({
+    status: z.string(),
+    checks: optionalField(z.record(z.string(), z.object({ severity: optionalField(z.string()), muted: optionalField(lenientBoolean) }))),
+    mutes: optionalField(z.array(z.object({ code: z.string() }))),
+  }),
+  quorum_names: optionalField(z.array(z.string())),
+  monmap: optionalField(z.object({ num_mons: optionalField(lenientNumber), mons: optionalField(z.array(z.unknown())) })),
+  // Octopus and older have the counts one level deeper.
+  osdmap: z.union([z.object(osdCounts), z.object({ osdmap: z.object(osdCounts) }).transform((outer) => outer.osdmap)]),
+  pgmap: z.object({
+    num_pgs: optionalField(lenientNumber),
+    pgs_by_state: optionalField(z.array(z.object({ state_name: z.string(), count: lenientNumber }))),
+  }),
+});
+
+/** Keys whose number is zero may be missing. */
+export const cephStatusQuery: Query<CephStatus> = jsonQuery(
+  cephJsonCommand('-s'),
+  statusSchema,
+  ({ health, osdmap, pgmap, quorum_names: inQuorum, monmap }) => {
+    const muted = new Set((health.mutes ?? []).map((mute) => mute.code));
+    const raised = Object.entries(health.checks ?? {}).filter(([code, check]) => check.muted !== true && !muted.has(code));
+    const errors = raised.flatMap(([code, { severity }]) => (severity === 'HEALTH_ERR' ? [code] : [])).sort();
+    const states = pgmap.pgs_by_state ?? [];
+    const settled = states.filter((state) => isCleanPgState(state.state_name)).reduce((sum, state) => sum + state.count, 0);
+    const listed = states.reduce((sum, state) => sum + state.count, 0);
+    const unsettled = Math.max(pgmap.num_pgs ?? 0, listed) - settled;
+    const healing = states.filter((state) => isRecoveringPgState(state.state_name)).reduce((sum, state) => sum + state.count, 0);
+    const configured = monmap?.num_mons ?? monmap?.mons?.length;
+    return {
+      ...(inQuorum === undefined || configured === undefined ? {} : { monitors: { inQuorum: [...inQuorum].sort(), configured } }),
+      health: health.status,
+      checks: raised.map(([code]) => code).sort(),
+      ...(errors.length === 0 ? {} : { errors }),
+      osds: osdmap.num_osds,
+      osdsUp: osdmap.num_up_osds,
+      unsettledPgs: unsettled,
+      ...(unsettled > 0 && healing === unsettled ? { heals: true as const } : {}),
+    };
+  },
+);
+
+const treeSchema = z.object({
+  nodes: z.array(z.object({ id: lenientNumber, name: lenientString, type: z.string(), children: optionalField(z.array(lenientNumber)) })),
+});
+
+/** OSD ids of each host, sorted. Hosts without OSDs are included. */
+export const osdTreeQuery: Query<Readonly<Record<string, readonly number[]>>> = jsonQuery(
+  cephJsonCommand('osd', 'tree'),
+  treeSchema,
+  ({ nodes }) => {
+    const osds = new Set(nodes.filter((node) => node.type === 'osd').map((node) => node.id));
+    const hosts = nodes
+      .filter((node) => node.type === 'host')
+      .map((host): [string, number[]] => {
+        return [host.name, (host.children ?? []).filter((id) => osds.has(id)).sort((a, b) => a - b)];
+      });
+    return Object.fromEntries(hosts);
+  },
+);
+
+const dumpSchema = z.object({
+  flags: optionalField(z.string()),
+  crush_node_flags: optionalField(z.record(z.string(), z.array(z.string()))),
+});
+
+/** Ceph sets these flags by itself and never removes them. */
+const formatFlags = ['sortbitwise', 'recovery_deletes', 'purged_snapdirs', 'pglog_hardlimit'];
+
+/** `nooutHosts`: hosts with their own noout. `flags`: set by somebody for the whole cluster. */
+export const osdFlagsQuery: Query<{ readonly nooutHosts: readonly string[]; readonly flags?: readonly string[] }> = jsonQuery(
+  cephJsonCommand('osd', 'dump'),
+  dumpSchema,
+  ({ flags, crush_node_flags: ofHosts }) => ({
+    nooutHosts: Object.entries(ofHosts ?? {})
+      .filter(([, set]) => set.includes('noout'))
+      .map(([host]) => host)
+      .sort(),
+    ...(flags === undefined ? {} : { flags: splitSortedList(flags).filter((flag) => !formatFlags.includes(flag)) }),
+  }),
+);
+
+const mgrSchema = z.object({
+  active_name: optionalField(lenientString),
+  standbys: optionalField(z.array(z.object({ name: lenientString }))),
+});
+
+/** `active` is empty if there is none. */
+export const cephManagersQuery: Query<{ readonly active: string; readonly standbys: readonly string[] }> = jsonQuery(
+  cephJsonCommand('mgr', 'dump'),
+  mgrSchema,
+  ({ active_name: active, standbys }) => ({ active: active ?? '', standbys: (standbys ?? []).map(({ name }) => name).sort() }),
+);
+
+/** Unknown if any part of it is unknown. Run on the own node. */
+export async function readCephFacts(at: HostShell): Promise<QueryResult<CephFacts>> {
+  try {
+    if (!(await runQuery(at, cephConfiguredQuery))) return knownValue({ kind: 'absent' });
+    const queries = { status: cephStatusQuery, osdsByHost: osdTreeQuery, flags: osdFlagsQuery, managers: cephManagersQuery };
+    return mapQueryResult(combineQueryResults(await runQueries(at, queries)), ({ status, osdsByHost, flags, managers }) => {
+      return { kind: 'present', ...status, osdsByHost, ...flags, managers };
+    });
+  } catch (error) {
+    return errorToUnknownValue(error);
+  }
+}
+
+export type OsdStopSafety = { readonly safe: true } | { readonly safe: false; readonly why: string };
+
+const safetySchema = z.object({ ok_to_stop: lenientBoolean, num_not_ok_pgs: optionalField(lenientNumber) });
+
+/** Whether all these OSDs may stop at the same time without making data unavailable. */
+export function osdOkToStopQuery(osds: readonly number[]): Query<OsdStopSafety> {
+  const command = readOnlyCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', 'ok-to-stop', ...osds.map(String), '-f', 'json');
+  return rawQuery(command, (answer, source, fail) => {
+    // 16 is EBUSY: not now. Older versions give the reason only on stderr.
+    if (answer.exitCode !== 0 && answer.exitCode !== 16) throw fail();
+    const why = answer.stderr.trim().split('\n')[0] ?? '';
+    if (answer.stdout.trim() === '') return answer.exitCode === 0 ? { safe: true } : { safe: false, why };
+    const { ok_to_stop: safe, num_not_ok_pgs: lost } = parseJsonOutput(safetySchema, answer.stdout, source);
+    if (safe && answer.exitCode === 0) return { safe: true };
+    return { safe: false, why: lost === undefined ? why : `${lost} placement groups would become unreachable` };
+  });
+}
+
+/** Sets the flag `noout` for one host, not for the whole cluster. Safe to repeat. */
+export async function setCephNoout(at: HostShell, host: string, wanted: 'set' | 'unset'): Promise<void> {
+  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', `${wanted}-group`, 'noout', assertNotOption(host)));
+}
+
+function cephJsonCommand(...words: readonly [string, ...string[]]): ShellCommand {
+  return readOnlyCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, '--connect-timeout', '10', ...words, '-f', 'json');
+}
+
+/** active+clean, also while scrubbing or trimming snapshots. */
+function isCleanPgState(state: string): boolean {
+  const words = state.split('+');
+  const harmless = /^(active|clean|scrubbing|deep|snaptrim|snaptrim_wait)$/;
+  return words.includes('active') && words.includes('clean') && words.every((word) => harmless.test(word));
+}
+
+/**
+ * Its objects are being copied, or will be next. Not if it waits for space (`backfill_toofull`) or for lost objects (`recovery_unfound`), which need
+ * a person. Source: Ceph's documentation, "Placement Group States".
+ */
+function isRecoveringPgState(state: string): boolean {
+  const words = state.split('+');
+  const harmless = /^(active|undersized|degraded|remapped|forced_recovery|forced_backfill|scrubbing|deep|snaptrim|snaptrim_wait)$/;
+  const atWork = /^(recovering|recovery_wait|backfilling|backfill_wait)$/;
+  return words.some((word) => atWork.test(word)) && words.every((word) => atWork.test(word) || harmless.test(word));
+}

@@ -1,0 +1,229 @@
+/**
+ * The files in `/etc/pve` that decide where guests can run: resource mappings, replication jobs, HA rules and groups, SDN zones, the balancer's
+ * settings. One local read instead of several pvesh processes.
+ */
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { HaRule, ResourceMappingFacts } from '../../../model/cluster/cluster-state.ts';
+import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
+import { splitSortedList } from '../../core/lenient-json.ts';
+import { groupGrepLinesByFile } from './pmxcfs.ts';
+import { rawQuery, unparsableOutput, type Query } from '../../core/query.ts';
+import { isSharedStorageType, type StorageConfig } from '../pvesh.ts';
+
+export interface ReplicationJob {
+  /** `101-0`. */
+  readonly id: string;
+  readonly vmid: number;
+  readonly target: string;
+  readonly enabled: boolean;
+}
+
+export interface ClusterConfig {
+  readonly mappings: readonly ResourceMappingFacts[];
+  readonly replication: readonly ReplicationJob[];
+  readonly haRules: readonly HaRule[];
+  /** Services that HA does not move back to a better node: `failback 0`, on Proxmox VE 8 `nofailback` of their group. */
+  readonly withoutFailback: readonly string[];
+  /** Nodes with an SDN network, by its name; missing if its zone has no limit. */
+  readonly networkNodes: Readonly<Record<string, readonly string[]>>;
+  /** Address or name of the server of each enabled storage that has one (NFS, SMB, GlusterFS, iSCSI, a backup server), by the storage's name. */
+  readonly storageServers: Readonly<Record<string, string>>;
+  /** Folder of the snippets, by the storage's name. */
+  readonly snippetFolders: Readonly<Record<string, string>>;
+  /** Every storage, sorted by name; missing if a type is unknown: then only Proxmox VE can tell. */
+  readonly storages?: readonly StorageConfig[];
+  /** As it is written in datacenter.cfg. */
+  readonly crs?: string;
+  /** `migration` of datacenter.cfg: `10.1.2.0/24`. */
+  readonly migrationNetwork?: string;
+  /** `max_workers` of datacenter.cfg. */
+  readonly maxWorkers?: number;
+}
+
+// The guest list is there whenever `/etc/pve` can be read.
+const sentinelFile = '/etc/pve/.vmlist';
+const configFiles = [
+  ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
+  ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg'],
+];
+
+/** Files may be missing: not every cluster has rules, mappings or replication. @throws CommandFailedError if even the guest list cannot be read */
+export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'grep', '-sH', '', sentinelFile, ...configFiles.map((file) => `/etc/pve/${file}`)),
+  (answer, source, fail) => {
+    const texts = groupGrepLinesByFile(answer.stdout, source);
+    if (answer.exitCode > 2 || (answer.exitCode !== 0 && !texts.has('.vmlist'))) throw fail();
+    if (!texts.has('.vmlist')) throw unparsableOutput(source, 'the guest list', answer.stdout);
+    const sections = (file: string) => parseSections(texts.get(file) ?? []);
+    const option = (name: string) =>
+      (texts.get('datacenter.cfg') ?? []).map((line) => /^(\w+):\s*(\S+)/.exec(line)).find((found) => found?.[1] === name)?.[2];
+    const [crs, maxWorkers] = [option('crs'), Number(option('max_workers'))];
+    const storages = parseStorages(sections('storage.cfg'));
+    const migrationNetwork = /(?:^|,)network=([^,]+)/.exec(option('migration') ?? '')?.[1];
+    return {
+      mappings: [
+        ...parseMappings('pci', sections('mapping/pci.cfg')),
+        ...parseMappings('usb', sections('mapping/usb.cfg')),
+        ...parseMappings('dir', sections('mapping/directory.cfg')),
+      ],
+      replication: sections('replication.cfg').flatMap(parseReplicationJob),
+      haRules: [
+        ...sections('ha/rules.cfg').flatMap(parseHaRule),
+        ...convertGroupsToRules(sections('ha/groups.cfg'), sections('ha/resources.cfg')),
+      ],
+      withoutFailback: listServicesWithoutFailback(sections('ha/groups.cfg'), sections('ha/resources.cfg')),
+      networkNodes: mapNetworksToNodes(sections('sdn/zones.cfg'), sections('sdn/vnets.cfg')),
+      storageServers: findStorageServers(sections('storage.cfg')),
+      snippetFolders: findSnippetFolders(sections('storage.cfg')),
+      ...omitUndefined({ storages, crs, migrationNetwork }),
+      ...(maxWorkers >= 1 ? { maxWorkers } : {}),
+    };
+  },
+);
+
+/** A section of a Proxmox VE config file: `TYPE: ID`, or only the id, and indented keys. A key may occur several times. */
+interface Section {
+  readonly type: string;
+  readonly id: string;
+  readonly keys: readonly (readonly [key: string, value: string])[];
+}
+
+function parseSections(lines: readonly string[]): readonly Section[] {
+  const sections: { type: string; id: string; keys: [string, string][] }[] = [];
+  for (const line of lines) {
+    const [, key, value] = /^\s+(\S+)(.*)$/s.exec(line) ?? [];
+    const [, type, id] = /^(?:([^\s:]+):\s*)?([^\s#]\S*)\s*$/.exec(line) ?? [];
+    if (key !== undefined) sections.at(-1)?.keys.push([key, value?.trim() ?? '']);
+    else if (id !== undefined) sections.push({ type: type ?? '', id, keys: [] });
+  }
+  return sections;
+}
+
+function getValue({ keys }: Section, name: string): string | undefined {
+  return keys.find(([key]) => key === name)?.[1];
+}
+
+/** A switch may have no value. */
+function isSet(section: Section, name: string): boolean {
+  return /^(1|yes|on|true|)$/i.test(getValue(section, name) ?? '0');
+}
+
+/** `map id=10de:1eb8,node=pve1,path=0000:01:00.0`, a line a device. */
+function parseMappings(kind: ResourceMappingFacts['kind'], sections: readonly Section[]): readonly ResourceMappingFacts[] {
+  return sections.map((section) => {
+    const nodes = section.keys.flatMap(([key, value]) => (key === 'map' ? (/(?:^|,)node=([^,]+)/.exec(value)?.[1] ?? []) : []));
+    return { kind, id: section.id, nodes: [...new Set(nodes)].sort(), live: isSet(section, 'live-migration-capable') };
+  });
+}
+
+function parseReplicationJob(section: Section): readonly ReplicationJob[] {
+  const vmid = /^(\d+)-\d+$/.exec(section.id)?.[1];
+  const target = getValue(section, 'target');
+  if (vmid === undefined || target === undefined || isSet(section, 'remove_job')) return [];
+  return [{ id: section.id, vmid: Number(vmid), target, enabled: !isSet(section, 'disable') }];
+}
+
+function parseHaRule(section: Section): readonly HaRule[] {
+  if (isSet(section, 'disable')) return [];
+  const services = splitSortedList(getValue(section, 'resources'));
+  if (section.type === 'node-affinity')
+    return [{ kind: 'node-affinity', id: section.id, services, ...parseNodeList(section), strict: isSet(section, 'strict') }];
+  const affinity = getValue(section, 'affinity');
+  if (section.type === 'resource-affinity' && (affinity === 'positive' || affinity === 'negative'))
+    return [{ kind: 'resource-affinity', id: section.id, services, affinity }];
+  return [];
+}
+
+/** `pve1:2,pve2`: the number is the priority. */
+function parseNodeList(section: Section): { readonly nodes: readonly string[]; readonly priorities?: Readonly<Record<string, number>> } {
+  const words = splitSortedList(getValue(section, 'nodes')).map((word) => word.split(':'));
+  const priorities = Object.fromEntries(words.flatMap(([name = '', number]) => (number === undefined ? [] : [[name, Number(number)]])));
+  return { nodes: words.map(([name = '']) => name), ...(Object.keys(priorities).length === 0 ? {} : { priorities }) };
+}
+
+/** Proxmox VE 8 has groups; once they are converted to rules, the file is gone. */
+function convertGroupsToRules(groups: readonly Section[], resources: readonly Section[]): readonly HaRule[] {
+  return groups.map((group) => ({
+    kind: 'node-affinity',
+    id: group.id,
+    services: resources.flatMap((resource) => (getValue(resource, 'group') === group.id ? [`${resource.type}:${resource.id}`] : [])),
+    ...parseNodeList(group),
+    strict: isSet(group, 'restricted'),
+  }));
+}
+
+function listServicesWithoutFailback(groups: readonly Section[], resources: readonly Section[]): readonly string[] {
+  const held = groups.filter((group) => isSet(group, 'nofailback')).map(({ id }) => id);
+  return resources
+    .filter(
+      (resource) => /^(0|no|off|false)$/.test(getValue(resource, 'failback') ?? '') || held.includes(getValue(resource, 'group') ?? ''),
+    )
+    .map(({ type, id }) => `${type}:${id}`);
+}
+
+function mapNetworksToNodes(zones: readonly Section[], vnets: readonly Section[]): ClusterConfig['networkNodes'] {
+  const limited = new Map(
+    zones.flatMap((zone) => (getValue(zone, 'nodes') === undefined ? [] : [[zone.id, parseNodeList(zone).nodes] as const])),
+  );
+  return Object.fromEntries(
+    vnets.flatMap((vnet) => {
+      const nodes = limited.get(getValue(vnet, 'zone') ?? '');
+      return nodes === undefined ? [] : [[vnet.id, nodes] as const];
+    }),
+  );
+}
+
+/**
+ * The default content of each storage type (`plugindata` of pve-storage's plugins). GlusterFS is missing on purpose: release 9 ignores a section
+ * that is left.
+ */
+const defaultContentByType: Readonly<Record<string, readonly string[] | undefined>> = {
+  ...{ btrfs: ['images', 'rootdir'], dir: ['images', 'rootdir'], lvmthin: ['images', 'rootdir'], zfspool: ['images', 'rootdir'] },
+  ...{ cifs: ['images'], iscsi: ['images'], iscsidirect: ['images'], lvm: ['images'], nfs: ['images'] },
+  ...{ rbd: ['images'], zfs: ['images'], cephfs: ['backup'], pbs: ['backup'], esxi: ['import'] },
+};
+
+/** `local` is always the same folder, whatever the file says (`parse_config` of PVE::Storage::Plugin). */
+function parseStorages(sections: readonly Section[]): readonly StorageConfig[] | undefined {
+  const isLocal = (section: Section) => section.type === 'dir' && /^(\/var\/lib\/vz)?$/.test(getValue(section, 'path') ?? '');
+  const named = sections.filter((section) => section.id !== 'local' || isLocal(section));
+  const all = named.some(({ id }) => id === 'local') ? named : [...named, defaultLocalStorage];
+  if (all.some(({ type }) => defaultContentByType[type] === undefined)) return undefined;
+  return all
+    .map((section): StorageConfig => {
+      const { id, type } = section;
+      const nodes = id === 'local' ? [] : splitSortedList(getValue(section, 'nodes'));
+      return {
+        storage: id,
+        plugin: type,
+        shared: isSet(section, 'shared') || isSharedStorageType(type),
+        enabled: !isSet(section, 'disable'),
+        content: splitSortedList(getValue(section, 'content') ?? defaultContentByType[type]?.join()),
+        ...(nodes.length === 0 ? {} : { nodes }),
+      };
+    })
+    .sort((a, b) => (a.storage < b.storage ? -1 : 1));
+}
+
+const defaultLocalStorage: Section = { type: 'dir', id: 'local', keys: [['content', 'backup,images,iso,rootdir,snippets,vztmpl']] };
+
+/** `local` exists without a section, and network shares have a default path (`get_subdir` and the plugins of pve-storage). */
+function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippetFolders'] {
+  const folders = storages.flatMap((storage) => {
+    const isMounted = /^(nfs|cifs|cephfs|glusterfs)$/.test(storage.type);
+    const path = getValue(storage, 'path') ?? (isMounted ? `/mnt/pve/${storage.id}` : undefined);
+    const own = /(?:^|,)\s*snippets=([^,]+)/.exec(getValue(storage, 'content-dirs') ?? '')?.[1];
+    return path === undefined ? [] : [[storage.id, `${path.replace(/(?<!\/)\/+$/, '')}/${own ?? 'snippets'}`] as const];
+  });
+  return { local: '/var/lib/vz/snippets', ...Object.fromEntries(folders) };
+}
+
+/** iSCSI and ZFS over iSCSI call it portal, with or without a port. */
+function findStorageServers(storages: readonly Section[]): ClusterConfig['storageServers'] {
+  return Object.fromEntries(
+    storages.flatMap((storage) => {
+      const server = getValue(storage, 'server') ?? getValue(storage, 'portal')?.replace(/^\[(.*)\](:\d+)?$|^([^:]+):\d+$/, '$1$3');
+      return server === undefined || isSet(storage, 'disable') ? [] : [[storage.id, server] as const];
+    }),
+  );
+}

@@ -1,0 +1,155 @@
+/** `/cluster/resources`: all guests, nodes and storages, as their nodes broadcast them. */
+import { z } from 'zod';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { GuestFacts, GuestStatus } from '../../../model/guests/guest.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
+import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
+import type { NodeBroadcast } from './status-broadcast.ts';
+import { lenientBoolean, lenientNumber, lenientString, jsonQuery, splitSortedList, optionalField } from '../../core/lenient-json.ts';
+import { isSharedStorageType, pveshGetCommand } from '../pvesh.ts';
+import type { Query } from '../../core/query.ts';
+
+export interface ClusterResources {
+  readonly guests: readonly GuestResource[];
+  readonly nodes: readonly NodeResource[];
+  readonly storages: readonly StorageFacts[];
+}
+
+export interface GuestResource extends Pick<GuestFacts, 'vmid' | 'kind' | 'node' | 'template' | 'tags' | 'lock' | 'pool'> {
+  /** Missing if its node has been silent for 300 s. */
+  readonly name?: string;
+  /** QEMU's word, for a VM that runs; `unknown` if its node has been silent for 300 s. */
+  readonly status?: string;
+  readonly maxMemoryBytes?: number;
+  /** Memory that it takes on its node; missing while that is 0, as right after its start. */
+  readonly usedBytes?: number;
+}
+
+export interface NodeResource extends Omit<NodeBroadcast, 'writtenAtS'> {
+  readonly name: string;
+  /** `online`, `offline`, or `unknown`: a member that broadcasts nothing. */
+  readonly status: string;
+}
+
+const guestSchema = z.object({
+  type: z.enum(['qemu', 'lxc']),
+  vmid: lenientNumber,
+  node: z.string().min(1),
+  name: optionalField(lenientString),
+  status: optionalField(z.string()),
+  maxmem: optionalField(lenientNumber),
+  mem: optionalField(lenientNumber),
+  memhost: optionalField(lenientNumber),
+  template: optionalField(lenientBoolean),
+  tags: optionalField(lenientString),
+  lock: optionalField(z.string()),
+  pool: optionalField(z.string()),
+});
+
+const nodeSchema = z.object({
+  type: z.literal('node'),
+  node: z.string().min(1),
+  status: optionalField(z.string()),
+  mem: optionalField(lenientNumber),
+  maxmem: optionalField(lenientNumber),
+  maxcpu: optionalField(lenientNumber),
+  uptime: optionalField(lenientNumber),
+});
+
+const storageSchema = z.object({
+  type: z.literal('storage'),
+  node: z.string().min(1),
+  storage: lenientString,
+  plugintype: optionalField(z.string()),
+  shared: optionalField(lenientBoolean),
+  status: optionalField(z.string()),
+  content: optionalField(z.string()),
+  disk: optionalField(lenientNumber),
+  maxdisk: optionalField(lenientNumber),
+});
+
+// Pools, networks, and whatever later releases add.
+const otherSchema = z.object({ type: z.string().refine((type) => !/^(qemu|lxc|node|storage)$/.test(type)) }).transform(() => undefined);
+
+const schemasByType: ReadonlyMap<unknown, z.ZodType<Row>> = new Map<unknown, z.ZodType<Row>>([
+  ['qemu', guestSchema],
+  ['lxc', guestSchema],
+  ['node', nodeSchema],
+  ['storage', storageSchema],
+]);
+
+type Row = z.infer<typeof guestSchema> | z.infer<typeof nodeSchema> | z.infer<typeof storageSchema> | z.infer<typeof otherSchema>;
+
+/** Selects the schema by type first, so that an error names the field and not "no alternative fits". */
+const rowSchema = z.unknown().transform((data, context): Row => {
+  const { type } = (data ?? {}) as { readonly type?: unknown };
+  const result = (schemasByType.get(type) ?? otherSchema).safeParse(data);
+  if (result.success) return result.data;
+  for (const issue of result.error.issues) context.issues.push({ ...issue, input: data } as never);
+  return z.NEVER;
+});
+
+/** Run states are up to 300 s old if their node is down. Memory is missing for some seconds after a boot, never 0. Recorded with Proxmox VE 9.2. */
+export const clusterResourcesQuery: Query<ClusterResources> = jsonQuery(
+  pveshGetCommand('/cluster/resources'),
+  z.array(rowSchema),
+  (rows) => {
+    const guests: GuestResource[] = [];
+    const nodes: NodeResource[] = [];
+    const storages: StorageFacts[] = [];
+    for (const row of rows) {
+      if (row?.type === 'node') nodes.push(toNodeResource(row));
+      else if (row?.type === 'storage') storages.push(toStorageFacts(row));
+      else if (row !== undefined) guests.push(toGuestResource(row));
+    }
+    return {
+      guests: guests.sort((a, b) => a.vmid - b.vmid),
+      nodes: nodes.sort((a, b) => (a.name < b.name ? -1 : 1)),
+      storages: storages.sort((a, b) => (`${a.node}/${a.storage}` < `${b.node}/${b.storage}` ? -1 : 1)),
+    };
+  },
+);
+
+export function parseGuestStatus(word: string | undefined): QueryResult<GuestStatus> {
+  if (word === undefined || word === 'unknown') return unknownValue('its node broadcasts nothing about it');
+  if (word === 'running' || word === 'paused' || word === 'stopped') return knownValue({ kind: word });
+  return knownValue({ kind: 'odd', word });
+}
+
+function toGuestResource(row: z.infer<typeof guestSchema>): GuestResource {
+  // `memhost`: what the VM's process takes, from Proxmox VE 9 on. `mem`: what the guest reports as used.
+  const usedBytes = Math.max(row.mem ?? 0, row.memhost ?? 0);
+  return {
+    vmid: row.vmid,
+    kind: row.type,
+    node: row.node,
+    ...omitUndefined({ name: row.name, status: row.status, maxMemoryBytes: row.maxmem, lock: row.lock, pool: row.pool }),
+    ...(usedBytes === 0 ? {} : { usedBytes }),
+    template: row.template === true,
+    tags: splitSortedList(row.tags),
+  };
+}
+
+function toNodeResource(row: z.infer<typeof nodeSchema>): NodeResource {
+  return {
+    name: row.node,
+    status: row.status ?? 'unknown',
+    ...omitUndefined({ memoryBytes: row.mem, maxMemoryBytes: row.maxmem, processors: row.maxcpu, uptimeS: row.uptime }),
+  };
+}
+
+function toStorageFacts(row: z.infer<typeof storageSchema>): StorageFacts {
+  const plugin = row.plugintype ?? 'unknown';
+  return {
+    node: row.node,
+    storage: row.storage,
+    plugin,
+    shared: row.shared === true || isSharedStorageType(plugin),
+    available: row.status === 'available',
+    content: splitSortedList(row.content),
+    // An iSCSI target reports the size 0.
+    ...(row.disk === undefined || row.maxdisk === undefined || row.maxdisk === 0
+      ? {}
+      : { room: { totalBytes: row.maxdisk, freeBytes: row.maxdisk - row.disk } }),
+  };
+}

@@ -1,0 +1,94 @@
+/** Votes as corosync counts them on one node. */
+import type { QdeviceFacts, QuorumFacts } from '../../../model/cluster/cluster-state.ts';
+import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
+import type { QdeviceState } from '../pvesh.ts';
+import { rawQuery, nonEmptyLines, unparsableOutput, type Query, type OutputOrigin } from '../../core/query.ts';
+
+export interface QuorumStatus extends Omit<QuorumFacts, 'qdevice'> {
+  /** Present members, sorted by node id. Match them by id: the name depends on the resolver. */
+  readonly members: readonly QuorumMember[];
+  /** Missing if the output has no row for it. */
+  readonly qdeviceVotes?: number;
+}
+
+export interface QuorumMember {
+  readonly nodeId: number;
+  readonly votes: number;
+  readonly name: string;
+  readonly local: boolean;
+  /** As printed: `A,V,NMW`, or `NR` for not registered. */
+  readonly qdevice?: string;
+}
+
+/** Exit code 2 is a complete answer without quorum. @throws CommandFailedError if corosync does not run (exit code 1) */
+export const quorumQuery: Query<QuorumStatus> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.quorum, 'corosync-quorumtool', '-s'),
+  (answer, source, fail) => {
+    if (answer.exitCode !== 0 && answer.exitCode !== 2) throw fail();
+    return parseQuorumStatus(answer.stdout, source);
+  },
+);
+
+/** The output may be decimal or hexadecimal. @throws UnparsableOutputError */
+export function parseQuorumStatus(text: string, source: OutputOrigin): QuorumStatus {
+  const quorate = parseField(text, 'Quorate', /^(Yes|No)$/, source);
+  const rows = parseMemberRows(text, source);
+  const members = rows.filter((row) => row.nodeId !== 0);
+  const present = Number(parseField(text, 'Nodes', /^\d+$/, source));
+  if (members.length !== present) throw unparsableOutput(source, 'Membership information', `${members.length} rows for ${present} nodes`);
+  const qdevice = rows.find((row) => row.nodeId === 0);
+  return {
+    quorate: quorate === 'Yes',
+    expectedVotes: Number(parseField(text, 'Expected votes', /^\d+$/, source)),
+    totalVotes: Number(parseField(text, 'Total votes', /^\d+$/, source)),
+    // Without quorum the line ends with "Activity blocked".
+    threshold: Number.parseInt(parseField(text, 'Quorum', /^\d+(\s+Activity blocked)?$/, source), 10),
+    flags: parseField(text, 'Flags', /^.*$/, source)
+      .split(/\s+/)
+      .filter((flag) => flag !== ''),
+    members: members.sort((a, b) => a.nodeId - b.nodeId),
+    ...(qdevice === undefined ? {} : { qdeviceVotes: qdevice.votes }),
+  };
+}
+
+/** The quorum device is trusted if it says that it is connected, and all present members see it alive and voting. */
+export function buildQuorumFacts(status: QuorumStatus, device: QdeviceState): QuorumFacts {
+  const { quorate, expectedVotes, totalVotes, threshold, flags } = status;
+  return { quorate, expectedVotes, totalVotes, threshold, flags, qdevice: buildQdeviceFacts(status, device) };
+}
+
+function buildQdeviceFacts(status: QuorumStatus, device: QdeviceState): QdeviceFacts {
+  const counted = status.qdeviceVotes !== undefined || status.flags.includes('Qdevice');
+  if (device.kind === 'none' && !counted) return { kind: 'none' };
+  const state = device.kind === 'none' ? 'nothing' : device.state;
+  const connected = device.kind === 'configured' && /^Connected\b/i.test(device.state);
+  const members = status.members.map((member) => `${member.name} ${member.qdevice ?? 'nothing'}`);
+  const alive = status.members.every((member) => /^A,V(,|$)/.test(member.qdevice ?? ''));
+  return {
+    kind: 'configured',
+    votes: status.qdeviceVotes ?? 0,
+    trusted: connected && alive,
+    seen: `it says ${state}; members see ${members.join(', ')}`,
+    ...(device.kind === 'configured' && device.host !== undefined ? { host: device.host } : {}),
+  };
+}
+
+function parseField(text: string, name: string, shape: RegExp, source: OutputOrigin): string {
+  const [, seen] = new RegExp(`^${name}:(.*)$`, 'm').exec(text) ?? [];
+  const word = seen?.trim();
+  if (word === undefined || !shape.test(word)) throw unparsableOutput(source, name, word);
+  return word;
+}
+
+function parseMemberRows(text: string, source: OutputOrigin): QuorumMember[] {
+  const [, table] = text.split(/^Membership information\s*\n-+\n/m);
+  const [header, ...rows] = nonEmptyLines(table ?? '');
+  if (header === undefined || !/^\s*Nodeid\s+Votes\b/.test(header)) throw unparsableOutput(source, 'Membership information', header);
+  return rows.map((row) => {
+    const shape = /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)\s+(?:((?:N?A,N?V,N?MW)|NR)\s+)?(\S+)(?:\s+(\(.*\)))?\s*$/i;
+    const [, id, votes, qdevice, name, remark] = shape.exec(row) ?? [];
+    if (id === undefined || votes === undefined || name === undefined) throw unparsableOutput(source, 'Membership information', row);
+    const member = { nodeId: Number(id), votes: Number(votes), name, local: remark === '(local)' };
+    return qdevice === undefined ? member : { ...member, qdevice };
+  });
+}

@@ -1,0 +1,25 @@
+/** Reads the state of Proxmox VE's firewall. Source: PVE/Service/pve_firewall.pm and PVE/API2/Firewall/IPSet.pm of pve-firewall. */
+import { z } from 'zod';
+import { commandTimeoutsMs, readOnlyCommand } from '../core/command.ts';
+import { jsonQuery } from '../core/lenient-json.ts';
+import { pveshGetCommand } from './pvesh.ts';
+import { matchOrThrow, textQuery, type Query } from '../core/query.ts';
+
+export const firewallEnabledQuery: Query<boolean> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.pvesh, 'pve-firewall', 'status'),
+  (text, source) => matchOrThrow(text, /^Status: (enabled|disabled)\//m, 'Status', source)[0] === 'enabled',
+);
+
+/** The network that the firewall always admits to the web interface. */
+export const firewallLocalNetworkQuery: Query<string> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.pvesh, 'pve-firewall', 'localnet'),
+  (text, source) =>
+    matchOrThrow(text, /^using (?:detected|user defined) local_network: ([0-9a-f.:]+(?:\/\d+)?)$/im, 'local_network', source)[0],
+);
+
+/** Whether the administrator has created the IP set `management`. The API rejects a rule that names it otherwise. */
+export const hasManagementIpSetQuery: Query<boolean> = jsonQuery(
+  pveshGetCommand('/cluster/firewall/ipset'),
+  z.array(z.object({ name: z.string() })),
+  (sets) => sets.some(({ name }) => name === 'management'),
+);

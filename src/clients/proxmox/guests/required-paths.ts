@@ -1,0 +1,78 @@
+/**
+ * Files, devices and folders that a guest's config names and that must exist on its node. The rules are those of the programs that look for them:
+ * qemu-server, pve-container's prestart hook, PVE::GuestHelpers, and lxc.
+ */
+import type { GuestKind, GuestVolume, RequiredHostPath } from '../../../model/guests/guest.ts';
+import { getDefaultProperty, getPropertyValue } from './property-string.ts';
+
+type Keys = readonly (readonly [key: string, value: string])[];
+
+export function listRequiredHostPaths(kind: GuestKind, keys: Keys, volumes: readonly GuestVolume[]): readonly RequiredHostPath[] {
+  const declared = volumes.flatMap(({ key, volume, declaredShared }): readonly RequiredHostPath[] =>
+    declaredShared && volume.startsWith('/') ? [{ key, path: volume, kind: 'declared' }] : [],
+  );
+  // Without a cloud-init drive these files are not used.
+  const hasCloudInit = volumes.some(({ use }) => use === 'cloud-init');
+  const named = keys.flatMap(([key, value]): readonly RequiredHostPath[] => {
+    if (key === 'hookscript') return [{ key, path: value, kind: 'script' }];
+    if (kind === 'lxc') return listContainerPaths(key, value);
+    return key === 'cicustom' && !hasCloudInit ? [] : listVmPaths(key, value);
+  });
+  return [...named, ...declared];
+}
+
+function listVmPaths(key: string, value: string): readonly RequiredHostPath[] {
+  if (key === 'cicustom')
+    return value.split(',').flatMap((part) => {
+      const path = /^(?:user|network|meta|vendor)=(.+)$/.exec(part)?.[1];
+      return path === undefined ? [] : [{ key, path, kind: 'file' as const, atStart: true as const }];
+    });
+  if (key === 'args')
+    return [...new Set(findPathsInQemuArgs(value))].map((path) => ({ key, path, kind: isSystemPath(path) ? 'system' : 'file' }));
+  if (key === 'rng0') {
+    const source = getDefaultProperty(value, 'source') ?? '';
+    return source === '/dev/hwrng' ? [{ key, path: source, kind: 'system' }] : [];
+  }
+  const rom = /^hostpci\d+$/.test(key) ? getPropertyValue(value, 'romfile') : undefined;
+  return rom === undefined ? [] : [{ key, path: `/usr/share/kvm/${rom}`, kind: 'file' }];
+}
+
+/** QEMU creates these itself: sockets, shared memory, logs. */
+const createdByQemuPattern = /^\/(run|var\/run|tmp|dev\/shm|var\/log)\//;
+
+/** Options of QEMU in `args`, such as `-fw_cfg name=opt/com.coreos/config,file=/var/lib/vz/snippets/core.ign`. */
+function findPathsInQemuArgs(args: string): readonly string[] {
+  const paths = [...args.matchAll(/(?:^|[\s=:'"])(\/[^\s,'"]+)/g)].map(([, path = '']) => path);
+  return paths.filter((path) => !path.startsWith('//') && !createdByQemuPattern.test(path));
+}
+
+/** Programs that lxc runs on the host at the start. `start` runs inside, and the others at the end. */
+const startHook = /^lxc\.hook\.(pre-start|pre-mount|mount|autodev|start-host)$/;
+const readByLxc = /^lxc\.(include|seccomp\.profile|mount\.fstab|seccomp|mount)$/;
+
+function listContainerPaths(key: string, value: string): readonly RequiredHostPath[] {
+  const [first = ''] = value.split(/\s+/);
+  if (/^dev\d+$/.test(key)) {
+    const path = getDefaultProperty(value, 'path') ?? '';
+    return path.startsWith('/') ? [{ key, path, kind: 'system' }] : [];
+  }
+  if (key === 'lxc.mount.entry') return parseMountEntry(key, value);
+  if (startHook.test(key) && first.startsWith('/')) return [{ key, path: first, kind: 'script' }];
+  return readByLxc.test(key) && first.startsWith('/') ? [{ key, path: first, kind: 'file' }] : [];
+}
+
+/** A line of fstab: source, place, type, options. A source that does not begin with one slash is a network share or made by the kernel. */
+function parseMountEntry(key: string, value: string): readonly RequiredHostPath[] {
+  const [source = '', , , options = ''] = value.trim().split(/\s+/);
+  const path = source.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(parseInt(octal, 8)));
+  if (!/^\/(?!\/)/.test(path)) return [];
+  const optional = options.split(',').includes('optional');
+  return [{ key, path, kind: isSystemPath(path) ? 'system' : 'data', ...(optional ? { optional } : {}) }];
+}
+
+/** Paths that every node has, or that the cluster shares. */
+function isSystemPath(path: string): boolean {
+  return /^\/(dev|proc|sys|run|var\/run|tmp|lib|lib32|lib64|usr|bin|sbin|boot|etc\/(pve|localtime|timezone|resolv\.conf|hosts))(\/|$)/.test(
+    path,
+  );
+}

@@ -1,0 +1,108 @@
+/** The settings in force: all of them, those that are not the defaults, or what they mean in a few lines. */
+import { isDeepStrictEqual } from 'node:util';
+import { stringify } from 'yaml';
+import { pluralize } from '../model/text/format.ts';
+import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
+import { formatTruncatedList } from '../report/terminal/text-layout.ts';
+import { listConfigKeys, isMapping, getValueAtPath } from './schema-keys.ts';
+import { listUnifiControllers, findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
+import { configSchema, type Config } from './schema.ts';
+
+interface Setting {
+  readonly path: readonly string[];
+  readonly value: unknown;
+  readonly usual: unknown;
+  readonly isChanged: boolean;
+}
+
+function listSettings(config: Config): readonly Setting[] {
+  return listConfigKeys().flatMap(({ path, group, defaultValue: usual }) => {
+    const value = getValueAtPath(config, path);
+    return group ? [] : [{ path, value, usual, isChanged: !isDeepStrictEqual(value, usual) }];
+  });
+}
+
+/** @returns YAML that can be read back. Each setting says whether it has its default, or what the default is. */
+export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): string {
+  const all = listSettings(config);
+  const shown = all.filter(({ isChanged }) => isChanged || which === 'all');
+  const lines = shown.flatMap(({ path, value, usual, isChanged }, at) => {
+    const [key = '', group] = [...path].reverse();
+    const indent = group === undefined ? '' : '  ';
+    const isFirst = group !== undefined && group !== shown[at - 1]?.path.at(-2);
+    const remark = `  # ${isChanged ? `default: ${formatInlineYaml(usual)}` : 'default'}`;
+    // Machines, receivers and the like: a line for each.
+    const entries = isMapping(value)
+      ? Object.entries(value).map(([name, entry]) => `${indent}  ${formatInlineYaml({ [name]: entry }).slice(1, -1)}`)
+      : [];
+    const setting =
+      entries.length === 0 ? [`${indent}${key}: ${formatInlineYaml(value)}${remark}`] : [`${indent}${key}:${remark}`, ...entries];
+    return [...(isFirst ? [`${group}:`] : []), ...setting];
+  });
+  const others = all.length - shown.length;
+  const rest = shown.length === 0 ? `# All ${others} settings have their defaults.` : `# The other ${others} settings have their defaults.`;
+  return [...lines, ...(others === 0 ? [] : [`${rest} To see them: proxroll config show --all`])].join('\n');
+}
+
+/** A value in one line of YAML. */
+export function formatInlineYaml(value: unknown): string {
+  return stringify(value, { collectionStyle: 'flow', lineWidth: 0, flowCollectionPadding: false }).trimEnd();
+}
+
+const maxValueLength = 80;
+
+/** @returns a few words for each, such as `reboot: always`. Of receivers only names and kinds: the rest may be secret. */
+export function listChangedSettings(config: Config): readonly string[] {
+  return listSettings(config)
+    .filter(({ isChanged }) => isChanged)
+    .map(({ path, value }) => {
+      const text = path[0] === 'receivers' ? formatReceivers(config.receivers) : formatInlineYaml(value);
+      return `${path.join('.')}: ${text.length <= maxValueLength ? text : `${text.slice(0, maxValueLength - 1)}…`}`;
+    });
+}
+
+function formatReceivers(receivers: Config['receivers']): string {
+  const texts = Object.entries(receivers).map(([name, { kind }]) => `${name} (${kind})`);
+  return texts.length === 0 ? 'none' : texts.join(', ');
+}
+
+/** So that a misread setting is seen by `config check`, and not at night. @returns a line for each subject; none where every setting has its default */
+export function summarizeConfig(config: Config): readonly string[] {
+  const { windows, time_zone, excluded_nodes, guests, certificates, exporters, receivers } = config;
+  const usual = configSchema.parse({});
+  const others = listChangedSettings({
+    ...config,
+    ...{ windows: [], time_zone: usual.time_zone, excluded_nodes: [], machines: {}, certificates: {}, exporters: {} },
+    guests: { ...usual.guests, never_patch_tags: guests.never_patch_tags },
+    receivers: usual.receivers,
+  });
+  if (listChangedSettings(config).length === 0) return [];
+  const patched = Object.keys(guests.patch).map((vmid) => `${vmid} (${findGuestConfigByVmid(config, Number(vmid))?.name ?? ''})`);
+  const machines = listConfiguredMachines(config).map(([name, { kind }]) => `${name} (${kind})`);
+  const devices = listUnifiControllers(config).flatMap(([, controller]) => Object.values(controller.devices));
+  return [
+    `When: ${windows.length === 0 ? 'any time' : `${windows.map(formatMaintenanceWindow).join('; ')}, ${time_zone === 'local' ? 'local time' : time_zone}`}`,
+    ...(excluded_nodes.length === 0 ? [] : [`Nodes that are not patched: ${formatTruncatedList(excluded_nodes)}`]),
+    `Guests of a node that reboots: ${formatTruncatedList([guests.default, ...listPolicyOverrides(guests)])}`,
+    ...formatCountedList('guest', 'is patched', 'are patched', patched),
+    ...(guests.patch_tags.length === 0 ? [] : [`Guests with one of these tags are patched: ${formatTruncatedList(guests.patch_tags)}`]),
+    ...formatCountedList('machine', 'is patched', 'are patched', machines),
+    ...formatCountedList('UniFi device', 'is updated', 'are updated', devices),
+    ...formatCountedList('certificate', 'is renewed', 'are renewed', Object.keys(certificates)),
+    ...Object.entries(exporters).map(([kind, { on }]) => `Exporter ${kind} on: ${formatTruncatedList(on.map(String))}`),
+    `Messages to: ${formatReceivers(receivers)}`,
+    ...(others.length === 0 ? [] : [`Other changed settings: ${formatTruncatedList(others)}`]),
+  ];
+}
+
+function listPolicyOverrides({ by_tag, by_vmid }: Config['guests']): readonly string[] {
+  return [...Object.entries(by_vmid), ...Object.entries(by_tag).map(([tag, policy]) => [`tag ${tag}`, policy])].map(
+    ([guest, policy]) => `${guest}: ${policy}`,
+  );
+}
+
+function formatCountedList(what: string, isDone: string, areDone: string, names: readonly string[]): readonly string[] {
+  return names.length === 0
+    ? []
+    : [`${pluralize(names.length, what)} ${names.length === 1 ? isDone : areDone}: ${formatTruncatedList(names)}`];
+}

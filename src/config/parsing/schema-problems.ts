@@ -1,0 +1,276 @@
+/** What zod found wrong, in plain words and with what to write instead. */
+import type { z } from 'zod';
+import { redactLikelySecrets } from '../../model/text/redact.ts';
+import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
+import { findClosestMatch } from './did-you-mean.ts';
+import { listConfigKeys, isMapping, listAllowedConfigKeys, getConfigKeyUnit, getValueAtPath } from '../schema-keys.ts';
+import { parseMacAddress } from '../sections/value-schemas.ts';
+
+export interface SchemaProblem {
+  readonly path: readonly string[];
+  /** Whether the key is wrong or its value. */
+  readonly at: 'key' | 'value';
+  readonly what: string;
+  /** The key that a mistyped one was most likely meant to be. */
+  readonly meant?: readonly string[];
+  /** A key that is missing, or the group in which one is. */
+  readonly missing?: readonly string[];
+}
+
+/** More are not listed: one mistake causes them all. */
+export const maxListedProblems = 100;
+
+/** @param value the whole configuration, as far as it was understood @param given the same as it was written, for quotes */
+export function describeSchemaIssues(
+  issues: readonly z.core.$ZodIssue[],
+  value: unknown,
+  given: unknown = value,
+): readonly SchemaProblem[] {
+  const all = issues.flatMap((issue) => describeIssue(issue, value, given));
+  // A key that is only mistyped is not missing as well.
+  const mistyped = new Set(all.flatMap(({ meant }) => (meant === undefined ? [] : [meant, meant.slice(0, -1)])).map(String));
+  return all.filter(({ missing }) => missing === undefined || !mistyped.has(String(missing)));
+}
+
+function describeIssue(issue: z.core.$ZodIssue, value: unknown, given: unknown): readonly SchemaProblem[] {
+  const path = issue.path.map(String);
+  const found = getValueAtPath(value, path);
+  if (issue.code === 'unrecognized_keys')
+    return issue.keys
+      .slice(0, maxListedProblems + 1)
+      .map((key) => ({ path: [...path, key], at: 'key', ...describeUnknownKey([...path, key], value) }));
+  if (issue.code === 'invalid_key') {
+    const why = issue.issues.map(({ message }) => message).join(', ');
+    return [{ path, at: 'key', what: `${path.join('.')}: the key ${why}${formatSwappedKeyHint(path, found)}` }];
+  }
+  const [group = '', entry] = path;
+  // `receivers: { kind: mail }`, without a name.
+  if (path.length === 2 && /^(machines|receivers)$/.test(group) && typeof getValueAtPath(value, [group, 'kind']) === 'string')
+    return entry === 'kind' ? [{ path, at: 'key', what: `${group}: each needs a name: write ${findExample([group])}` }] : [];
+  // Settings in a place where a text would do as well: the problem is in one of them.
+  const branch =
+    issue.code === 'invalid_union' && isMapping(found)
+      ? issue.errors.find((all) => all.length > 0 && !all.some(isAboutWholeValue))
+      : undefined;
+  if (branch !== undefined)
+    return branch.flatMap((inner) => describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, value, given));
+  // Without the positions in lists.
+  const name = path.filter((_, at) => !Array.isArray(getValueAtPath(value, path.slice(0, at)))).join('.') || 'the configuration';
+  if (path.length > 0 && found === undefined && (issue.code === 'invalid_type' || issue.code === 'invalid_union'))
+    return [
+      {
+        path,
+        at: 'value',
+        what: `${name} is missing: it ${describeRequirement(issue)}${formatMisnamedKindHint(path, value)}`,
+        missing: path,
+      },
+    ];
+  const what = `${name} ${describeWrongValue(issue, path, getValueAtPath(given, path) ?? found, value)}`;
+  const within = isMapping(found) ? path : issue.message.startsWith('needs ') ? path.slice(0, -1) : undefined;
+  return [{ path, at: 'value', what, ...(issue.code !== 'custom' || within === undefined ? {} : { missing: within }) }];
+}
+
+/** Another form is wanted altogether. */
+function isAboutWholeValue({ code, path }: z.core.$ZodIssue): boolean {
+  return path.length === 0 && ['invalid_type', 'invalid_value', 'invalid_union'].includes(code);
+}
+
+/** `type: omv`: without a kind the other keys are not checked, so that this one is named here. */
+function formatMisnamedKindHint(path: readonly string[], value: unknown): string {
+  const beside = path.at(-1) === 'kind' ? Object.keys(getValueAtPath(value, path.slice(0, -1)) ?? {}) : [];
+  const called = beside.find((key) => key === 'type' || findClosestMatch(key, ['kind']) !== undefined);
+  return called === undefined ? '' : `; the key is called kind, not ${called}`;
+}
+
+/** `dns1: 110` instead of `110: dns1`. */
+function formatSwappedKeyHint(path: readonly string[], value: unknown): string {
+  const mac = path[2] === 'devices' && typeof value === 'string' ? parseMacAddress(value) : undefined;
+  if (mac !== undefined) return `: write '${mac}': ${path[3]}`;
+  return path[0] === 'guests' && path.length === 3 && isVmid(value) ? `: write ${String(value)}: ${path[2]}` : '';
+}
+
+function isVmid(value: unknown): boolean {
+  return /^[1-9]\d{2,8}$/.test(String(value));
+}
+
+/** `patch: [110, 120]`. */
+function formatVmidListHint(path: readonly string[], value: unknown): string | undefined {
+  const behind = new Map([
+    ['guests.patch', 'NAME'],
+    ['guests.by_vmid', 'shutdown'],
+  ]).get(path.join('.'));
+  const vmids = Array.isArray(value) ? value : String(value).split(/[\s,]+/);
+  if (behind === undefined || vmids.length === 0 || !vmids.every(isVmid)) return undefined;
+  const lines = `write { ${vmids.map((vmid) => `${vmid}: ${behind}`).join(', ')} }`;
+  return behind === 'NAME'
+    ? `needs the name of each guest: ${lines}, as \`proxroll guests\` prints it`
+    : `needs a value for each guest: ${lines}`;
+}
+
+/** Keys of receivers in which nobody puts a secret by mistake. */
+const nonSecretReceiverKeyPattern = /^receivers\.[^.]+\.(kind|severity|about|method|(smtp\.)?(port|tls))(\.|$)/;
+
+function mayBeSecret(path: readonly string[]): boolean {
+  if (path[0] === 'receivers') return !nonSecretReceiverKeyPattern.test(path.join('.'));
+  return ['login', 'password', 'token'].some((key) => path.includes(key, 1)) || (path[0] === 'machines' && path[2] === 'key');
+}
+
+function describeWrongValue(issue: z.core.$ZodIssue, path: readonly string[], value: unknown, config: unknown): string {
+  if (issue.code === 'custom' && issue.params?.['together'] === true) return issue.message;
+  const vmids = issue.code === 'invalid_type' ? formatVmidListHint(path, value) : undefined;
+  if (vmids !== undefined) return vmids;
+  const must = describeRequirement(issue);
+  const form = findExample(path);
+  if (value === null && form !== undefined) return `has no value: write ${form}, or remove the line`;
+  if (value === null)
+    return `has no value: ${/^must be (one of|the|a program|an address) /.test(must) ? `it ${must}` : 'add one, or remove the line'}`;
+  if (issue.code === 'too_small' && issue.origin === 'array') return must;
+  // What to write instead comes last.
+  const [wanted = '', ...right] = must.split(/(?=: write )/);
+  return `${wanted}${mayBeSecret(path) ? '' : `, not ${quoteValue(value)}`}${right.join('')}${formatAdvice(issue, path, value, config)}`;
+}
+
+/** Messages of the schema itself begin with "must" as well. */
+function describeRequirement(issue: z.core.$ZodIssue): string {
+  const path = issue.path.map(String);
+  const unit = getConfigKeyUnit(path);
+  const inUnit = unit === undefined ? '' : `, in ${unit}`;
+  const choices = listChoices(issue);
+  if (choices !== undefined) return `must be one of ${choices.join(', ')}`;
+  if (issue.code === 'too_small' && issue.origin === 'array') return 'needs at least one entry';
+  if (issue.code === 'too_small' && issue.origin === 'string') return 'must not be empty';
+  if (issue.code === 'too_small') return `must be ${String(issue.minimum)} or more${inUnit}`;
+  if (issue.code === 'too_big') return `must be ${String(issue.maximum)} or less${inUnit}`;
+  if (issue.code !== 'invalid_type' || issue.message.startsWith('must ')) return issue.message;
+  const form = findExample(path);
+  return `must be ${typeNames[issue.expected] ?? issue.expected}${form === undefined ? inUnit : ` such as ${form}`}`;
+}
+
+function listChoices(issue: z.core.$ZodIssue): readonly string[] | undefined {
+  if (issue.code === 'invalid_value') return issue.values.map(String);
+  return issue.code === 'invalid_union' && 'options' in issue ? (issue.options as readonly unknown[]).map(String) : undefined;
+}
+
+function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: unknown, config: unknown): string {
+  if (typeof value !== 'string') return '';
+  const meant = findClosestMatch(value, listChoices(issue) ?? []);
+  if (meant !== undefined) return `: did you mean ${meant}?`;
+  if (path[0] === 'windows') return formatWindowHint(value);
+  if (value.startsWith('~/') && issue.message.includes(' path')) return `: write /root${value.slice(1)}`;
+  return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
+}
+
+/** `[sat,sun 04:00-08:00]` without quotes is two entries to YAML, and the first has no time. */
+function formatWindowHint(text: string): string {
+  if (parseMaintenanceWindow(`daily ${text}`) !== undefined) return `: for every day write: daily ${text}`;
+  return parseMaintenanceWindow(`${text} 00:00-24:00`) === undefined ? '' : `: put the whole window in quotes: ['sat,sun 04:00-08:00']`;
+}
+
+/** `pve1 pve2` in one text. */
+function formatListHint(text: string): string {
+  const words = text.split(/[\s,;]+/).filter((word) => word !== '');
+  return words.length > 1 && words.every((word) => /^[\w.*+/-]+$/.test(word)) ? `: write a list: [${words.join(', ')}]` : '';
+}
+
+const typeNames: Readonly<Record<string, string>> = {
+  string: 'text',
+  number: 'a number',
+  int: 'a whole number',
+  boolean: 'true or false',
+  array: 'a list',
+  object: 'settings',
+  record: 'settings',
+};
+
+function quoteValue(value: unknown): string {
+  if (value === null || value === undefined) return 'nothing';
+  if (Array.isArray(value)) return 'a list';
+  if (typeof value === 'object') return 'settings in { }';
+  if (typeof value === 'number' || typeof value === 'boolean') return String(value);
+  if (typeof value !== 'string') return 'something else';
+  // `admin:PASSWORD@192.0.2.5`
+  const text = redactLikelySecrets(value).replace(/(?<=^[^\s:/@]+:)[^\s/@]+(?=@)/, '[secret]');
+  return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
+}
+
+/** Examples for keys that want a list or settings. They can be pasted as they are. `*` stands for a name that people choose. */
+export const configValueExamples: Readonly<Record<string, string>> = {
+  guests: '{ default: shutdown }',
+  'guests.by_tag': '{ web: shutdown }',
+  'guests.by_vmid': '{ 110: shutdown }',
+  'guests.patch': '{ 110: dns1 }',
+  machines: '{ nas: { kind: omv, host: 192.0.2.5 } }',
+  'machines.*': '{ kind: linux, host: 192.0.2.5 }',
+  'machines.*.devices': "{ '74:ac:b9:00:00:01': attic }",
+  certificates:
+    '{ web: { names: [web.home.arpa], ca: 113, files: { on: 120, certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, reload: [systemctl, reload, nginx] } } }',
+  'certificates.*':
+    '{ names: [web.home.arpa], ca: 113, files: { on: 120, certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, reload: [systemctl, reload, nginx] } }',
+  'certificates.*.names': '[web.home.arpa]',
+  'certificates.*.files': '{ on: 120, certificate: /etc/nginx/web.crt, key: /etc/nginx/web.key, reload: [systemctl, reload, nginx] }',
+  'certificates.*.npm': '{ vmid: 110, login: { user: me@example.org, password: { file: /etc/proxroll/secrets/npm } } }',
+  'certificates.*.npm.login': '{ user: me@example.org, password: { file: /etc/proxroll/secrets/npm } }',
+  exporters: '{ node: { on: [pve1] } }',
+  'exporters.*': '{ on: [pve1] }',
+  'exporters.*.on': '[pve1]',
+  excluded_nodes: '[pve1]',
+  reboot_by_node: '{ pve1: normal }',
+  windows: "['sun 03:00-07:00']",
+  'windows.*': "'sun 03:00-07:00'",
+  receivers: '{ me: { kind: mail, to: [root] } }',
+  'receivers.*': '{ kind: mail, to: [root] }',
+  'receivers.*.to': '[me@example.org]',
+  'receivers.*.smtp': '{ host: mail.example.org }',
+  metrics: '{ textfile_folder: /var/lib/prometheus/node-exporter }',
+  limits: '{ failed_nodes: 1 }',
+  deadlines: '{ drain: 60 }',
+  attempts: '{ fetch: 5 }',
+};
+
+function findExample(path: readonly string[]): string | undefined {
+  if (path.length === 0) return 'drain: always';
+  const found = Object.entries(configValueExamples).find(([key]) => {
+    const parts = key.split('.');
+    return parts.length === path.length && parts.every((part, at) => part === '*' || part === path[at]);
+  });
+  return found?.[1];
+}
+
+/** Names of keys in other programs. */
+const keySynonyms: Readonly<Record<string, readonly string[]>> = {
+  host: ['ip', 'ipaddress', 'ipaddr', 'address', 'addr', 'hostname', 'server'],
+  vmid: ['id', 'ctid', 'vm', 'ct', 'guest'],
+  kind: ['type'],
+  user: ['username', 'login', 'sshuser', 'email', 'mail', 'identity'],
+  names: ['domains', 'domain', 'hostnames', 'san'],
+  certificate: ['cert', 'crt', 'fullchain'],
+  server: ['url', 'host', 'address'],
+  to: ['recipient', 'recipients', 'email', 'address'],
+  on: ['hosts', 'machines', 'machine', 'nodes', 'node', 'targets', 'host', 'vmid', 'vm', 'ct'],
+  file: ['path'],
+  key: ['apikey', 'token'],
+  url: ['webhook', 'address'],
+};
+
+/** What to write instead. @param config as far as it was understood @returns also the key that was most likely meant */
+function describeUnknownKey(path: readonly string[], config: unknown): { readonly what: string; readonly meant?: readonly string[] } {
+  const group = path.slice(0, -1);
+  const key = path[path.length - 1] ?? '';
+  const here = listAllowedConfigKeys(group, config);
+  const word = key.toLowerCase().replaceAll(/[\s_-]/g, '');
+  const called = findClosestMatch(key, here) ?? here.find((known) => keySynonyms[known]?.includes(word));
+  const what = `unknown key ${path.join('.')}`;
+  if (called === undefined) return { what: `${what}: ${suggestOtherLocation(group, key, here) ?? `known are ${here.join(', ')}`}` };
+  const meant = [...group, called];
+  return { what: `${what}: did you mean ${meant.join('.')}?`, meant };
+}
+
+function suggestOtherLocation(group: readonly string[], key: string, here: readonly string[]): string | undefined {
+  if (group.join('.') === 'guests' && /^\d+$/.test(key)) return `write \`by_vmid: { ${key}: … }\``;
+  if (key === 'password' && here.includes('ssh')) return 'proxroll logs in with its ssh key, see: proxroll key';
+  const keys = listConfigKeys();
+  const below = keys.find(({ path }) => path.length > 1 && path.join('.') === key);
+  if (below !== undefined) return `write \`${below.path.join(': { ')}: …${' }'.repeat(below.path.length - 1)}\``;
+  const other = keys.find(({ path }) => path[path.length - 1] === key);
+  return other === undefined ? undefined : `it is called ${other.path.join('.')}`;
+}

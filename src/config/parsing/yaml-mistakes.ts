@@ -1,0 +1,195 @@
+/** What keeps a text from being YAML, and what YAML reads in another way than it was meant: the mistakes, without their consequences. */
+import { isMap, isPair, isScalar, Lexer, Parser, Scalar, visit, type Document, type LineCounter, type YAMLError } from 'yaml';
+import { findEncodingProblem } from '../../model/text/encoding.ts';
+import { normalizeExporterName } from '../sections/exporters.ts';
+import { parseVmidReference } from '../sections/value-schemas.ts';
+
+interface SyntaxProblem {
+  readonly line: number;
+  readonly column: number;
+  readonly what: string;
+}
+
+export interface YamlProblemAtOffset {
+  /** Offset in the text. */
+  readonly at: number;
+  readonly what: string;
+}
+
+/** Errors that an earlier mistake causes. */
+const followOnErrorCodes: ReadonlySet<string> = new Set(['UNEXPECTED_TOKEN', 'MULTILINE_IMPLICIT_KEY', 'MISSING_CHAR']);
+
+/** Copied from a web page or a chat. */
+export function findMarkdownFence(text: string): SyntaxProblem | undefined {
+  const line = text.split('\n').findIndex((candidate) => /^ {0,3}```/.test(candidate));
+  const what = 'a Markdown fence (```) is not part of the file: remove this line, and the one at the other end';
+  return line < 0 ? undefined : { line: line + 1, column: 1, what };
+}
+
+/** Where a text is nested deeper than any configuration. */
+export function findExcessiveNesting(text: string): { readonly line?: number; readonly column?: number } {
+  const parser = new Parser();
+  for (const lexeme of new Lexer().lex(text)) {
+    for (const _ of parser.next(lexeme)) continue;
+    if (parser.stack.length < 100) continue;
+    const before = text.slice(0, parser.offset).split('\n');
+    return { line: before.length, column: (before.at(-1) ?? '').length + 1 };
+  }
+  return {};
+}
+
+export function listYamlSyntaxProblems(text: string, document: Document, lines: LineCounter): readonly SyntaxProblem[] {
+  const errors = [...document.errors, ...document.warnings];
+  const rows = text.split('\n');
+  const found = errors.map(({ code, message, pos: [offset] }) => {
+    const opened = message.startsWith('Missing closing') ? findLastQuoteOffset(document) : undefined;
+    const { line, col: column } = lines.linePos(opened ?? offset);
+    const row = rows[line - 1] ?? '';
+    const isTab = /^ *\t/.test(row);
+    const what = isTab ? 'YAML cannot be indented with tabs: use spaces' : describeParserError(code, message, row, text.slice(0, offset));
+    return { line, column: isTab ? 1 : column, code, isTab, what };
+  });
+  const tab = found.find(({ isTab }) => isTab);
+  const uneven = tab === undefined ? findIndentationProblem(errors[0], rows, lines) : undefined;
+  if (uneven !== undefined) return [uneven];
+  return found.filter((mistake, index) =>
+    tab !== undefined && mistake.line >= tab.line
+      ? mistake.isTab && found.findIndex(({ line }) => line === mistake.line) === index
+      : index === 0 || !followOnErrorCodes.has(mistake.code),
+  );
+}
+
+function findIndentationProblem(error: YAMLError | undefined, rows: readonly string[], lines: LineCounter): SyntaxProblem | undefined {
+  if (error === undefined) return undefined;
+  const { line, col: column } = lines.linePos(error.pos[0]);
+  const indentOf = (row = '') => row.search(/\S|$/);
+  const [row, below] = [rows[line - 1], rows[line]];
+  if (/^Nested mappings/.test(error.message) && indentOf(below) > indentOf(row))
+    return { line, column, what: 'the next line is indented too far: start both in the same column' };
+  return column <= indentOf(row) + 1 && /^(All mapping items|A block sequence|Unexpected scalar at node end)/.test(error.message)
+    ? { line, column, what: 'this line is not indented like the lines that it belongs to' }
+    : undefined;
+}
+
+/** The rest of the file is the text of a quote that is not closed. */
+function findLastQuoteOffset(document: Document): number | undefined {
+  let found: number | undefined;
+  visit(document, { Scalar: (_key, { type, range }) => void (type?.startsWith('QUOTE') === true && (found = range?.[0])) });
+  return found;
+}
+
+function describeParserError(code: string, message: string, row: string, before: string): string {
+  if (code === 'MULTIPLE_DOCS') return 'a second document starts here, and a file can only have one';
+  if (message.startsWith('Nested mappings'))
+    return /: [^:]*[,;] *[\w-]+: /.test(row)
+      ? 'put each key on its own line, without a comma'
+      : 'there are two colons in this line: put the value in quotes, or the keys in { }';
+  if (message.startsWith('Block collections are not allowed within flow'))
+    return 'a comma is missing before this: put one between two entries';
+  if (message.startsWith('Missing closing')) return 'this quote is never closed';
+  if (message.startsWith('Unexpected scalar at node end') && /['"]$/.test(before))
+    return 'this is behind the closing quote: remove it, or put the whole text in the other kind of quotes';
+  const [, bracket] = /^Flow .* end with a ([\]}])$/.exec(message) ?? [];
+  if (bracket !== undefined) return `a ${bracket === ']' ? '[' : '{'} above is not closed: its ${bracket} is missing here`;
+  const mark = message.startsWith('Alias cannot be') ? '*' : /^Plain value cannot start with .* (\S)$/.exec(message)?.[1];
+  return mark === undefined
+    ? `is not valid YAML: ${stripSourceFromYamlError(message)}`
+    : `a value that begins with ${mark} must be in quotes`;
+}
+
+/** What the parser says, without quoting the file: that may be a secret in the wrong place. */
+export function stripSourceFromYamlError(message: string): string {
+  return (message.split('\n')[0] ?? '').replace(/(token in YAML stream|before the alias\)|Unresolved tag|extra characters): .*$/, '$1');
+}
+
+/** Also if the second is written in another way. Only the last one would count. */
+export function findDuplicateYamlKeys(document: Document, lines: LineCounter): readonly YamlProblemAtOffset[] {
+  const found: YamlProblemAtOffset[] = [];
+  visit(document, {
+    Map: (_key, { items }, above) => {
+      const group = above.filter(isPair).at(-1)?.key;
+      const isExporter = isScalar(group) && group.value === 'exporters';
+      const seen = new Map<string, (typeof items)[number]>();
+      for (const pair of items) {
+        if (!isScalar(pair.key)) continue;
+        const name = String(pair.key.value).normalize('NFC');
+        const meant = isExporter ? normalizeExporterName(name) : `${parseVmidReference(name) ?? name}`;
+        const first = seen.get(meant);
+        seen.set(meant, first ?? pair);
+        if (first === undefined) continue;
+        const [from = 0, at = 0] = [first.key, pair.key].map((key) => (key as Scalar).range?.[0]);
+        const what = isMap(first.value) && isMap(pair.value) ? 'join them' : 'remove one of them';
+        found.push({ at, what: `${name} is defined twice (lines ${lines.linePos(from).line} and ${lines.linePos(at).line}): ${what}` });
+      }
+    },
+  });
+  return found;
+}
+
+/** `{ to: one, two }` has a key `two`, and `{ 110:dns1 }` a key without a value. They are taken out, so that they are reported only once. */
+export function removeStrayYamlKeys(document: Document): readonly YamlProblemAtOffset[] {
+  const found: YamlProblemAtOffset[] = [];
+  visit(document, {
+    Map: (_key, map) => {
+      if (map.flow !== true) return;
+      const joined = map.items.filter(({ key, value }) => value === null && isScalar(key) && /^[^\s/:]+:[^\s/:]+$/.test(String(key.value)));
+      for (const { key } of joined) {
+        const { value, range } = key as Scalar<string>;
+        found.push({ at: range?.[0] ?? 0, what: `put a space after the colon: ${value.replace(':', ': ')}` });
+      }
+      map.items = map.items.filter((item) => !joined.includes(item));
+      const isAlone = (at: number): boolean => at > 0 && map.items[at]?.value === null;
+      map.items.forEach(({ key }, at) => {
+        const before = map.items[at - 1]?.key;
+        if (!isAlone(at) || isAlone(at - 1) || !isScalar(key) || !isScalar(before)) return;
+        const what = `a comma ends the value of ${String(before.value)}: put several values in [ ], and a value with a comma in quotes`;
+        found.push({ at: key.range?.[0] ?? 0, what });
+      });
+      map.items = map.items.filter((_, at) => !isAlone(at));
+    },
+  });
+  return found;
+}
+
+/** `1.000` is one in YAML and a thousand in half of Europe. */
+export function findAmbiguousNumbers(document: Document): readonly YamlProblemAtOffset[] {
+  const found: YamlProblemAtOffset[] = [];
+  visit(document, {
+    Scalar: (_key, { value, source = '', range }) => {
+      if (typeof value === 'number' && /^\d{1,3}(\.\d{3})+$/.test(source))
+        found.push({ at: range?.[0] ?? 0, what: `${source} could be ${value} or ${source.replaceAll('.', '')}: write it without a point` });
+    },
+  });
+  return found;
+}
+
+/** @param row the line of the problem @returns the problem, with what is easily overlooked in that line */
+export function appendTypingHint(what: string, row = ''): string {
+  const isWithoutSpace = /^[ -]*([A-Za-z_]\w*|[1-9]\d{2,8}):[^\s/:]+( |$)(?!.*: )/.test(row);
+  const hint = describeLookalikeCharacter(row) ?? (isWithoutSpace ? 'put a space after the colon' : undefined);
+  return hint === undefined ? what : `${what}; ${hint}`;
+}
+
+/** Looks like a plain sign, or like nothing at all, and is a letter to YAML. */
+function describeLookalikeCharacter(row: string): string | undefined {
+  if (/^[^'"#]*\uff1a/.test(row)) return 'this line has a full-width colon (U+FF1A): type a plain one and a space instead';
+  if (/^([^'"#]*[\s:,[{])?[\u2018-\u201e]/.test(row)) return 'this line has curly quotes: type " or \' instead';
+  const [blank] = /[\u00a0\u1680\u2000-\u200b\u2028\u2029\u202f\u205f\u3000\ufeff]/.exec(row) ?? [];
+  const code = blank?.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0');
+  return code === undefined ? undefined : `this line has a special space (U+${code}): type a plain one instead`;
+}
+
+/** Keys and values with letters that could not be read. In a comment they do no harm. */
+export function findGarbledYamlScalars(document: Document): readonly YamlProblemAtOffset[] {
+  const found: YamlProblemAtOffset[] = [];
+  visit(document, {
+    Scalar: (_key, { value, type, range }) => {
+      if (typeof value !== 'string') return;
+      const isCurly =
+        type === Scalar.PLAIN && /^[\u201c-\u201e\u2018-\u201a\u00ab\u00bb].*[\u201c\u201d\u2018\u2019\u00ab\u00bb]$/u.test(value);
+      const what = findEncodingProblem(value) ?? (isCurly ? 'has curly quotes: type " or \' instead' : undefined);
+      if (what !== undefined) found.push({ at: range?.[0] ?? 0, what: `this ${what}` });
+    },
+  });
+  return found;
+}

@@ -1,0 +1,144 @@
+/** The keys of a certificate that is renewed. */
+import { isIP } from 'node:net';
+import { domainToASCII } from 'node:url';
+import { z } from 'zod';
+import { secretSourceSchema } from './receivers.ts';
+import {
+  hostSchema,
+  machineReferenceSchema,
+  portSchema,
+  addSchemaIssue,
+  commandArgvSchema,
+  userNameSchema,
+  vmidSchema,
+} from './value-schemas.ts';
+
+/** Files there have no permissions of their own. */
+const notInEtcPveMessage = 'must not be in /etc/pve; for the web interface of a node see docs/certificates.md';
+const filePathSchema = z.string().regex(/^\/[^\u0000-\u001f\u007f]*[^\u0000-\u001f\u007f/]$/, 'must be the absolute path of a file');
+/** A file of the CA may be in the home folder of its user. */
+const caFilePathSchema = z.string().regex(/^[^-\u0000-\u001f\u007f][^\u0000-\u001f\u007f]*$/, 'must be the path of a file');
+const daysSchema = z.int().min(1).max(3650);
+const hostNamePattern = /^(\*\.)?([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)*[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
+const certificateNameSchema = z
+  .string()
+  .overwrite((text) => (/^[^\x00-\x7f]+$/.test(text.replaceAll(/[\x00-\x7f]/g, '')) ? domainToASCII(text) || text : text))
+  .refine((text) => isIP(text) !== 0 || hostNamePattern.test(text), {
+    error: ({ input }) => {
+      const [, inAddress = ''] = /^(?:https?:\/\/)?([^/:]+)[/:]/i.exec(String(input)) ?? [];
+      return `must be a host name, one with *. before it, or an address${hostNamePattern.test(inAddress) ? `: write ${inAddress}` : ''}`;
+    },
+  })
+  .toLowerCase();
+
+const authoritySchema = z
+  .strictObject({
+    on: machineReferenceSchema.optional(),
+    user: userNameSchema.default('ca'),
+    certificate: caFilePathSchema.default('ca.crt'),
+    key: caFilePathSchema.default('ca.key'),
+    provisioner: z.string().min(1).optional(),
+    password_file: caFilePathSchema.optional(),
+    command: commandArgvSchema.optional(),
+    root: filePathSchema.optional(),
+    days: daysSchema.default(397),
+  })
+  .superRefine(({ on, command, root, provisioner, password_file }, context) => {
+    if ((on === undefined) === (command === undefined))
+      addSchemaIssue(
+        context,
+        'on',
+        'needs either `on: 113`, the machine of your CA, or `command: [PROGRAM, ARGUMENT]`, which reads a request and prints the certificate',
+      );
+    if (command !== undefined && root === undefined)
+      addSchemaIssue(context, 'root', 'is missing: with a command, add the root certificate of your CA: `root: FILE`');
+    if (provisioner !== undefined && password_file === undefined)
+      addSchemaIssue(
+        context,
+        'password_file',
+        'is missing: add the password of the provisioner: `password_file: FILE`, on the machine of your CA',
+      );
+  });
+
+export function isPublicCaName(name: string): boolean {
+  return /^(lets?encrypt|acme|zerossl|buypass|sectigo|digicert|googletrust(services)?)$/.test(name.toLowerCase().replaceAll(/[^a-z]/g, ''));
+}
+
+export const certificateSchema = z
+  .strictObject({
+    names: z.array(certificateNameSchema).min(1),
+    ca: z.union([machineReferenceSchema.transform((on) => authoritySchema.parse({ on })), authoritySchema], {
+      error: 'must be the machine of your CA, such as 113, or {on: 113, user: ca}',
+    }),
+    npm: z
+      .strictObject({
+        vmid: vmidSchema.optional(),
+        host: hostSchema.optional(),
+        port: portSchema.default(81),
+        https: z.boolean().optional(),
+        ca_file: filePathSchema.optional(),
+        sites_port: portSchema.default(443),
+        login: z.strictObject({ user: z.string().min(1), password: secretSourceSchema }),
+        certificate: z
+          .union([z.int().min(1), z.string().min(1)], { error: 'must be the number or the name of a certificate in Nginx Proxy Manager' })
+          .optional(),
+        container: z
+          .string()
+          .regex(/^[A-Za-z0-9][A-Za-z0-9_.-]*$/, 'must be the name of a container')
+          .optional(),
+      })
+      .refine(({ vmid, host: address }) => (vmid === undefined) !== (address === undefined), {
+        error: 'needs either the vmid of its guest, or its host',
+      })
+      // Port 81 has no TLS, unlike its web interface behind a proxy host.
+      .transform((said) => ({ ...said, https: said.https ?? said.port === 443 }))
+      .optional(),
+    files: z
+      .strictObject({
+        on: machineReferenceSchema,
+        certificate: filePathSchema.refine((file) => !file.startsWith('/etc/pve/'), notInEtcPveMessage),
+        key: filePathSchema.refine((file) => !file.startsWith('/etc/pve/'), notInEtcPveMessage),
+        reload: commandArgvSchema,
+        test: commandArgvSchema.optional(),
+        port: portSchema.default(443),
+        owner: userNameSchema.optional(),
+      })
+      .optional(),
+  })
+  .superRefine(({ names, npm, files }, context) => {
+    if ((npm === undefined) === (files === undefined))
+      addSchemaIssue(context, 'names', 'needs either `npm` (Nginx Proxy Manager) or `files` (any other server) beside it');
+    if (files !== undefined && names.every((name) => name.startsWith('*')))
+      addSchemaIssue(context, 'names', 'needs a name without *, to check which certificate clients get');
+  });
+
+export type CertificateConfig = z.infer<typeof certificateSchema>;
+export type CertificateAuthorityConfig = CertificateConfig['ca'];
+export type NginxProxyManagerConfig = NonNullable<CertificateConfig['npm']>;
+export type CertificateFilesConfig = NonNullable<CertificateConfig['files']>;
+export type MachineReference = z.infer<typeof machineReferenceSchema>;
+
+/** `ReadWritePaths` of `proxroll.service`. */
+const writablePathPattern = /^\/(etc|var|run)\//;
+
+/** @returns why the service cannot replace this file of its own node */
+export function explainUnwritablePath(path: string): string | undefined {
+  return writablePathPattern.test(path)
+    ? undefined
+    : `${path} is on the node that proxroll runs on, where its service can only write in /etc, /var and /run`;
+}
+
+/** @param ownNode the node that proxroll runs on */
+export function findUnwritableCertificateFiles(
+  certificates: Readonly<Record<string, Pick<CertificateConfig, 'files'>>>,
+  ownNode: string,
+): readonly { readonly path: readonly string[]; readonly what: string }[] {
+  return Object.entries(certificates).flatMap(([name, { files }]) =>
+    files?.on !== ownNode
+      ? []
+      : (['certificate', 'key'] as const).flatMap((which) => {
+          const what = explainUnwritablePath(files[which]);
+          return what === undefined ? [] : [{ path: ['certificates', name, 'files', which], what }];
+        }),
+  );
+}

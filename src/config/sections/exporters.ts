@@ -1,0 +1,102 @@
+/** The keys `exporters` and `prometheus`. */
+import { z } from 'zod';
+import { exporterNames } from '../../model/packages/exporter.ts';
+import { parseListenAddress } from '../../model/network/listen-address.ts';
+import { findClosestMatch } from '../parsing/did-you-mean.ts';
+import { caFileSchema, isHttpUrlWithoutLogin, secretSourceSchema } from './receivers.ts';
+import { machineReferenceSchema } from './value-schemas.ts';
+
+function formatUnknownExporter(word: string): string {
+  const meant = findClosestMatch(word, exporterNames);
+  const known = `must be one of ${exporterNames.join(', ')}`;
+  if (/^smart(ctl|mon|d)?$/.test(word)) return `${known}: Debian has no package for an exporter of smartctl`;
+  return `${known}${meant === undefined ? ': others need settings of their own, so install them yourself' : `: did you mean ${meant}?`}`;
+}
+
+/** `prometheus-node-exporter`, as its package is called, is `node`. */
+export function normalizeExporterName(word: string): string {
+  const plain = word
+    .toLowerCase()
+    .replace(/^prometheus[-_]/, '')
+    .replace(/[-_]exporter$/, '');
+  return exporterNames.find((name) => name === plain) ?? word;
+}
+
+const exporterKeys = {
+  on: z.array(machineReferenceSchema).min(1),
+  listen: z
+    .string()
+    .refine((text) => parseListenAddress(text) !== undefined, {
+      error: 'must be an address or a network, with a port below 32768 if you like: 192.0.2.5, 192.0.2.0/24 or 192.0.2.0/24:9100',
+    })
+    .optional(),
+};
+
+export const exportersSchema = z
+  .record(
+    z
+      .string()
+      .overwrite(normalizeExporterName)
+      .refine((word) => exporterNames.some((name) => name === word), { error: ({ input }) => formatUnknownExporter(String(input)) }),
+    z.strictObject(exporterKeys),
+  )
+  .default({})
+  .describe(
+    `Exporters that provide metrics to Prometheus (${exporterNames.map((name) => `\`${name}\``).join(', ')}), installed at the end of a run and kept up to date like other packages. \`node: {on: [nas, 110, pve1], listen: 192.0.2.0/24}\` lists entries of \`machines\`, VMIDs of guests that are patched, and nodes. \`listen\` is the address to listen on, or a network in which each machine uses its own address; by default an exporter listens on all addresses. \`docs/notifications.md\` has more.`,
+  );
+
+/** Pages of the web interface of Prometheus. */
+const prometheusUiPathPattern =
+  /\/(graph|query|alerts|targets|rules|config|flags|status|tsdb-status|service-discovery|classic|metrics|api|-)(\/.*)?$/;
+
+/** `http://192.0.2.9:9090/graph` as copied from a browser, and `192.0.2.9:9090`, are `http://192.0.2.9:9090`. */
+function normalizePrometheusUrl(text: string): string {
+  const address = /^[^/]+:\d+(\/.*)?$/.test(text) ? `http://${text}` : text;
+  if (!URL.canParse(address)) return address;
+  const { origin, pathname, search, hash } = new URL(address);
+  return prometheusUiPathPattern.test(pathname) || search !== '' || hash !== ''
+    ? `${origin}${pathname.replace(prometheusUiPathPattern, '').replace(/\/+$/, '')}`
+    : address;
+}
+
+const prometheusUrlSchema = z
+  .string()
+  .refine((text) => isHttpUrlWithoutLogin(normalizePrometheusUrl(text)), {
+    error: 'must be an address such as http://192.0.2.9:9090, without a login, or none',
+    abort: true,
+  })
+  .overwrite(normalizePrometheusUrl);
+
+const prometheusKeys = {
+  server: prometheusUrlSchema,
+  token: secretSourceSchema.optional(),
+  login: z.strictObject({ user: z.string().min(1), password: secretSourceSchema }).optional(),
+  ca_file: caFileSchema,
+};
+
+export const prometheusSchema = z
+  .union(
+    [
+      z.literal('none'),
+      prometheusUrlSchema,
+      z.strictObject(prometheusKeys).refine(({ token, login }) => token === undefined || login === undefined, {
+        error: 'needs token or login, not both',
+      }),
+    ],
+    { error: 'must be an address such as http://192.0.2.9:9090, or {server: ADDRESS, token: {file: PATH}}, or none' },
+  )
+  .default('none')
+  .describe(
+    'The Prometheus server, such as `http://192.0.2.9:9090`, to check that it can reach the exporters. If it needs a login: `{server: ADDRESS, token: {file: PATH}}`, or `login: {user: NAME, password: {file: PATH}}`; `ca_file` is for a certificate of your own CA.',
+  );
+
+export type PrometheusConfig = z.infer<z.ZodObject<typeof prometheusKeys>>;
+
+export function getPrometheusConfig({
+  prometheus,
+}: {
+  readonly prometheus: z.infer<typeof prometheusSchema>;
+}): PrometheusConfig | undefined {
+  if (prometheus === 'none') return undefined;
+  return typeof prometheus === 'string' ? { server: prometheus } : prometheus;
+}

@@ -1,0 +1,142 @@
+/** The keys of a receiver of notifications. Secrets are never in the configuration itself, only where to read them. */
+import { z } from 'zod';
+import { notificationKinds, notificationSeverities, findUnknownPlaceholders } from '../../model/notifications/message.ts';
+import { absolutePathSchema, hostSchema, portSchema, commandArgvSchema } from './value-schemas.ts';
+
+/** Also `Name <me@example.org>` and `mailto:me@example.org`. */
+const mailAddressSchema = z
+  .string()
+  .regex(/^((mailto:)?[^\s@<>":]+(@[^\s@<>":]+)?|[^<>\r\n]*<[^\s@<>":]+@[^\s@<>":]+>)$/, 'must be a mail address')
+  .transform((text) => /<(.+)>$/.exec(text)?.[1] ?? text.replace(/^mailto:/, ''));
+
+/** Where a secret is read. Exactly one of these. */
+export const secretSourceSchema = z
+  .strictObject(
+    {
+      credential: z
+        .string()
+        .regex(/^[A-Za-z0-9._-]{1,255}$/, 'must be the name of a systemd credential')
+        .optional(),
+      file: absolutePathSchema.optional(),
+      env: z
+        .string()
+        .regex(/^[A-Za-z_][A-Za-z0-9_]*$/, 'must be the name of an environment variable')
+        .optional(),
+      command: commandArgvSchema.optional(),
+    },
+    { error: ({ code }) => (code === 'invalid_type' ? inlineSecretMessage : undefined) },
+  )
+  .refine((where) => Object.values(where).filter((value) => value !== undefined).length === 1, {
+    error: 'must have exactly one of credential, file, env, command',
+  });
+
+const secretSourceExamples = '{file: PATH}, {credential: NAME}, {env: NAME} or {command: [PROGRAM, ARGUMENT]}';
+export const inlineSecretMessage = `must say where to read the secret, not the secret itself: ${secretSourceExamples}`;
+
+const textOrSecret = (text: z.ZodString) =>
+  z.union([text, secretSourceSchema], { error: `must be text, or say where to read a secret: ${secretSourceExamples}` });
+
+export const httpUrlSchema = z
+  .string()
+  .refine(isHttpUrlWithoutLogin, 'must begin with https:// or http://, such as https://ntfy.example.org, without a login');
+
+const commonReceiverKeys = {
+  severity: z.enum(notificationSeverities).default('info'),
+  about: z.array(z.enum(notificationKinds)).default([]),
+};
+export const caFileSchema = absolutePathSchema.optional();
+
+export const receiverSchema = z.discriminatedUnion(
+  'kind',
+  [
+    z
+      .strictObject({
+        kind: z.literal('mail'),
+        ...commonReceiverKeys,
+        to: z.array(mailAddressSchema).min(1),
+        from: mailAddressSchema.optional(),
+        smtp: z
+          .strictObject({
+            host: hostSchema,
+            port: portSchema.optional(),
+            tls: z.enum(['starttls', 'implicit', 'none']).default('starttls'),
+            user: z.string().min(1).optional(),
+            password: secretSourceSchema.optional(),
+            ca_file: caFileSchema,
+          })
+          .refine(({ user, password }) => (user === undefined) === (password === undefined), {
+            error: 'needs user and password, or neither',
+          })
+          .refine(({ tls, password }) => tls !== 'none' || password === undefined, { error: 'must not send a password without TLS' })
+          .optional(),
+      })
+      .refine(({ to, smtp }) => smtp === undefined || to.every((address) => address.includes('@')), {
+        error: 'needs full addresses such as me@example.org, because of smtp',
+        path: ['to'],
+      }),
+    z.strictObject({
+      kind: z.literal('discord'),
+      ...commonReceiverKeys,
+      url: secretSourceSchema,
+    }),
+    z.strictObject({
+      kind: z.literal('ntfy'),
+      ...commonReceiverKeys,
+      server: httpUrlSchema.default('https://ntfy.sh'),
+      topic: textOrSecret(z.string().regex(/^[-_A-Za-z0-9]{1,64}$/, 'must be a topic: letters, digits, - and _, at most 64')),
+      token: secretSourceSchema.optional(),
+      click: httpUrlSchema.optional(),
+      ca_file: caFileSchema,
+    }),
+    z.strictObject({
+      kind: z.literal('gotify'),
+      ...commonReceiverKeys,
+      server: httpUrlSchema,
+      token: secretSourceSchema,
+      ca_file: caFileSchema,
+    }),
+    z.strictObject({
+      kind: z.literal('webhook'),
+      ...commonReceiverKeys,
+      url: textOrSecret(httpUrlSchema),
+      method: z.enum(['POST', 'PUT']).default('POST'),
+      headers: z
+        .record(
+          z.string().regex(/^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/, 'must be the name of a header'),
+          textOrSecret(z.string().regex(/^[\x20-\x7e]*$/, 'must be printable ASCII')),
+        )
+        .default({}),
+      content_type: z
+        .string()
+        .regex(/^[\x21-\x7e]+(; *[\x21-\x7e]+)*$/, 'must be a media type')
+        .default('application/json'),
+      template: z
+        .string()
+        .refine((text) => findUnknownPlaceholders(text).length === 0, {
+          error: ({ input }) => `has unknown placeholders: ${findUnknownPlaceholders(String(input)).join(', ')}`,
+        })
+        .optional(),
+      ca_file: caFileSchema,
+    }),
+  ],
+  { error: ({ code }) => (String(code) === 'invalid_type' ? undefined : 'must be one of mail, discord, ntfy, gotify, webhook') },
+);
+
+export type ReceiverConfig = z.infer<typeof receiverSchema>;
+
+/** The default: whatever went wrong, the plan a day before the timer, and the summary before a reboot. Proxmox VE forwards mail for root to its notification targets. */
+export const defaultReceivers: Readonly<Record<string, ReceiverConfig>> = {
+  root: { kind: 'mail', severity: 'warning', about: ['paused', 'failed', 'blocked', 'finished', 'not-back'], to: ['root'] },
+  'root-reboots': { kind: 'mail', severity: 'info', about: ['planned', 'reboot'], to: ['root'] },
+};
+export type SecretSource = z.infer<typeof secretSourceSchema>;
+
+/** Without a login: it would be a secret in the configuration. */
+export function isHttpUrlWithoutLogin(text: string): boolean {
+  try {
+    const { protocol, username, password } = new URL(text);
+    return /^https?:$/.test(protocol) && username === '' && password === '';
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,55 @@
+/** A start that has not led to a run, because it waits or was refused. It has no journal, so `status` reads it from this file. */
+import { z } from 'zod';
+import type { RunTrigger } from '../../gates/admission.ts';
+import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
+import { ignoreDiskFull, type StateStore } from '../../ports/store.ts';
+
+const path = 'last-start.json';
+
+const lastStartSchema = z.object({
+  state: z.enum(['waiting', 'refused']),
+  trigger: z.enum(['timer', 'operator']),
+  atMs: z.number(),
+  /** Only those that block. */
+  findings: z.array(
+    z.object({
+      check: z.string(),
+      severity: z.enum(['blocker', 'unknown']),
+      subject: z.string(),
+      what: z.string(),
+      seen: z.string(),
+      next: z.string(),
+    }),
+  ),
+});
+
+export type LastStartAttempt = Readonly<z.infer<typeof lastStartSchema>>;
+
+/** A full disk is ignored: the reason is in the log and in the notification too. */
+export async function saveLastStartAttempt(
+  store: StateStore,
+  state: LastStartAttempt['state'],
+  trigger: RunTrigger,
+  atMs: number,
+  findings: readonly Finding[],
+): Promise<void> {
+  await ignoreDiskFull(
+    store.write(path, `${JSON.stringify({ state, trigger: trigger.kind, atMs, findings: findings.filter(isBlockingFinding) })}\n`),
+  );
+}
+
+/** @returns `undefined` also if the file is damaged. No decision depends on it. */
+export async function readLastStartAttempt(store: StateStore): Promise<LastStartAttempt | undefined> {
+  const text = await store.read(path);
+  if (text === undefined) return undefined;
+  try {
+    return lastStartSchema.safeParse(JSON.parse(text)).data;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+export async function clearLastStartAttempt(store: StateStore): Promise<void> {
+  if ((await store.read(path)) !== undefined) await store.remove(path);
+}

@@ -1,0 +1,18 @@
+import { buildNodeHost } from '../../clients/core/command.ts';
+import { getMachineSshTarget } from '../../config/machine-settings.ts';
+import type { Config } from '../../config/schema.ts';
+import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { Host } from '../../ports/shell.ts';
+
+/** How to run programs inside a guest: through its node, unless the configuration names another way. */
+export function getGuestHost(
+  guest: GuestFacts,
+  { nodes, ownNode }: Pick<ClusterState, 'nodes' | 'ownNode'>,
+  config: Pick<Config, 'guests' | 'machines'>,
+): Host {
+  const { vmid, kind, node: home } = guest;
+  const name = formatGuestTitle(guest);
+  const node = buildNodeHost(nodes.find((node) => node.name === home) ?? { name: home }, ownNode);
+  return { name, own: false, ...getMachineSshTarget(config, { node: name, guest }), through: { node, kind, vmid } };
+}

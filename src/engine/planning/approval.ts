@@ -1,0 +1,42 @@
+/** The plan that a person has approved for the timer; below the state folder. */
+import { z } from 'zod';
+import type { StoredApproval } from '../../gates/admission.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { StateStore } from '../../ports/store.ts';
+import { findPlanByDigest } from './saved-plans.ts';
+
+const path = 'approved.json';
+
+const approvalSchema = z.object({ digest: z.string().regex(/^[0-9a-f]{12}$/), by: z.string().optional(), atMs: z.number() });
+
+export type PlanApproval = Readonly<z.infer<typeof approvalSchema>>;
+
+export async function saveApproval(store: StateStore, approval: PlanApproval): Promise<void> {
+  await store.write(path, `${JSON.stringify(approval)}\n`);
+}
+
+/** @returns nothing too for a file that somebody has written by hand and that says no plan */
+export async function readApproval(store: StateStore): Promise<PlanApproval | undefined> {
+  const text = await store.read(path);
+  if (text === undefined) return undefined;
+  try {
+    return approvalSchema.safeParse(JSON.parse(text)).data;
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+/** The approval together with the plan that it names, for the admission gate. */
+export async function readApprovedPlan(store: StateStore): Promise<StoredApproval | undefined> {
+  const approval = await readApproval(store);
+  return approval === undefined
+    ? undefined
+    : { digest: approval.digest, ...omitUndefined({ plan: await findPlanByDigest(store, approval.digest) }) };
+}
+
+/** @param usedAtMs when a run used the approval; a later one is for another run */
+export async function deleteApproval(store: StateStore, usedAtMs = Number.POSITIVE_INFINITY): Promise<void> {
+  const { atMs = 0 } = (await readApproval(store)) ?? {};
+  if (atMs <= usedAtMs) await store.remove(path);
+}

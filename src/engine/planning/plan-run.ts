@@ -1,0 +1,74 @@
+/** Makes the plan that a run will execute, and journals it only if the admission gate admits it. The cluster lock is held. */
+import assert from 'node:assert/strict';
+import { admitRun, getOriginalTrigger, requiresApproval, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { deleteApproval, readApprovedPlan } from './approval.ts';
+import { readClusterHoldIfTimer } from '../safety/cluster-hold.ts';
+import type { RunContext } from '../run-context.ts';
+import { buildFullPlan } from '../lifecycle/run-stages.ts';
+import { saveRunFile } from '../journal/stored-runs.ts';
+import { formatProxrollCommand, describeChangesSinceApproval, savePlanByDigest } from './saved-plans.ts';
+import type { Runtime } from '../runtime.ts';
+import type { RunState } from '../journal/run-state.ts';
+
+/** The gate refused a run that has begun. Only package lists have changed, so the run is closed instead of paused. */
+export class AdmissionRefusedError extends Error {
+  override readonly name = 'AdmissionRefusedError';
+  constructor(readonly verdict: Extract<AdmissionVerdict, { kind: 'blocked' | 'held' }>) {
+    super('the run was not admitted');
+  }
+}
+
+/**
+ * @param trigger who started this process, which need not be who began the run.
+ * @throws AdmissionRefusedError, or PauseError if an operator asked for another plan.
+ */
+export async function planAndAdmitRun(seen: ClusterState, context: RunContext, trigger: RunTrigger): Promise<void> {
+  const { runtime: site } = context;
+  const { config, ports } = site;
+  const state = context.state();
+  const { run, only } = state;
+  const plan = await buildFullPlan(site, seen, only, new Set(state.nodesDone.map(({ node }) => node)));
+  const findings = site.stages.nodes.check(seen, config, { run, only, refreshed: true });
+  const [hold, approval] = [await readClusterHoldIfTimer(trigger, site), await readApprovedPlan(ports.store)];
+  const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval });
+  if (verdict.kind !== 'admit') {
+    await savePlanByDigest(ports.store, plan);
+    if (verdict.kind === 'plan-changed') throw await createPlanChangedPause(verdict.requested, plan, context);
+    assert(verdict.kind === 'blocked' || verdict.kind === 'held', `the admission gate answered ${verdict.kind} to a complete request`);
+    throw new AdmissionRefusedError(verdict);
+  }
+  await saveRunFile(ports.store, run, 'snapshot.json', seen);
+  await saveRunFile(ports.store, run, 'plan.json', plan);
+  await context.record({ type: 'plan.made', plan, findings });
+  if (usesApproval(site, state, trigger)) await deleteApproval(ports.store);
+}
+
+/** An approval counts for one run. A process that was killed right after it journaled the plan has not removed it yet. */
+export async function deleteUsedApproval(site: Runtime, state: RunState, trigger: RunTrigger): Promise<void> {
+  if (state.plan !== undefined && usesApproval(site, state, trigger))
+    await deleteApproval(site.ports.store, Math.max(state.beganAtMs, state.plan.takenAtMs));
+}
+
+function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
+  return state.approved !== undefined || requiresApproval(getOriginalTrigger(trigger, state), config);
+}
+
+async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {
+  const { runtime: site } = context;
+  const { only, rebootOnly } = context.state();
+  const asked = {
+    nodes: only,
+    ...omitUndefined({ stages: site.onlyStages, renew: site.renew }),
+    ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
+  };
+  return new PauseError('plan.moved', {
+    what: `the cluster is not as it was when plan ${requested} was approved`,
+    seen: await describeChangesSinceApproval(site.ports.store, requested, plan),
+    next: `proxroll cancel; look at what would be done now: ${formatProxrollCommand('plan', asked)}; then: ${formatProxrollCommand('run', { ...asked, plan: computePlanDigest(plan) })}`,
+  });
+}

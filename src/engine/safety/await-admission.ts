@@ -1,0 +1,140 @@
+/**
+ * Gathers the facts for the admission gate before a new run exists, and waits for as long as the gate says so. A start that is refused here
+ * leaves no run behind. Passing here allows no change yet: `plan-run.ts` asks the gate again under the cluster lock.
+ */
+import { admitRun, requiresApproval, type AdmissionRequest, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import type { ClusterHold } from '../../model/cluster/hold.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
+import type { Plan } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { StateStore } from '../../ports/store.ts';
+import { readApprovedPlan } from '../planning/approval.ts';
+import type { RunOptions } from '../lifecycle/execute-run.ts';
+import { readClusterHoldIfTimer } from './cluster-hold.ts';
+import { clearControlRequest, readControlRequest } from '../lifecycle/control-requests.ts';
+import { isTransientError } from '../steps/transient-errors.ts';
+import { buildFullPlan } from '../lifecycle/run-stages.ts';
+import { refreshPackageLists } from '../planning/refresh-package-lists.ts';
+import { clearLastStartAttempt, saveLastStartAttempt } from '../lifecycle/last-start.ts';
+import { generateRunId } from '../journal/stored-runs.ts';
+import { savePlanByDigest } from '../planning/saved-plans.ts';
+import type { Runtime } from '../runtime.ts';
+import { getConfiguredWindowStatus } from './time-left.ts';
+import { getPollIntervalMs } from '../steps/waiting.ts';
+
+interface Observation {
+  /** The id that the run gets if it begins. */
+  readonly run: string;
+  readonly snapshot: ClusterState;
+  readonly findings: readonly Finding[];
+  readonly plan?: Plan;
+}
+
+export type StartDecision =
+  /** `approved` is the digest of the plan that the run begins for, if there is one. */
+  | ({ readonly kind: 'begin'; readonly approved: string | undefined } & Observation)
+  | ({ readonly kind: 'blocked' } & Observation)
+  | { readonly kind: 'held'; readonly hold: ClusterHold }
+  | { readonly kind: 'wait-cancelled' };
+
+const pollMs = 10_000;
+/** Each check costs every node a second of a core, so a long wait checks less often. */
+const maxPollMs = 60_000;
+
+export async function waitForAdmission(site: Runtime, options: RunOptions): Promise<StartDecision> {
+  const { store, clock } = site.ports;
+  const { trigger } = options;
+  const startedAtMs = clock.now();
+  const startMs = clock.elapsed();
+  let transientMs = startMs;
+  let reported: string | undefined;
+  const decide = (facts: Partial<AdmissionRequest>): AdmissionVerdict => {
+    const nowMs = clock.elapsed();
+    const wait = {
+      elapsedMs: nowMs - startMs,
+      sinceTransientMs: nowMs - transientMs,
+      window: getConfiguredWindowStatus(site.config, clock.now()),
+    };
+    return admitRun({ trigger, config: site.config, wait, ...facts });
+  };
+
+  // A request to pause or cancel that is left from an earlier run is not meant for this start.
+  if (trigger.kind === 'timer') await clearControlRequest(store);
+  let seen = await observe(site, options);
+  for (;;) {
+    let verdict = decide({ findings: seen.findings });
+    if (verdict.kind === 'undecided' && requiresApproval(trigger, site.config)) {
+      seen = await observeWithPlan(site, options, seen);
+      verdict = decide({ findings: seen.findings, plan: seen.plan, approval: await readApprovedPlan(store) });
+    }
+    if (trigger.kind === 'timer' && (await isCancelled(store, options.stop))) return giveUp(store, { kind: 'wait-cancelled' });
+    if (verdict.kind === 'blocked') return { ...seen, kind: 'blocked', findings: verdict.findings };
+    if (verdict.kind !== 'wait') return { ...seen, kind: 'begin', approved: getRequestedDigest(trigger, seen.plan) };
+
+    if (verdict.isTransient) transientMs = clock.elapsed();
+    const reasons = verdict.findings.map(({ what }) => what).join('; ');
+    if (reasons !== reported) {
+      reported = reasons;
+      await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings);
+      options.onWait?.(verdict.findings, verdict.remainingMs);
+    }
+    // A blocker that showed only with the plan makes the next attempt refresh all package lists again.
+    const intervalMs = seen.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
+    await sleepUnlessCancelled(site, Math.min(verdict.remainingMs, intervalMs), options.stop);
+    if (await isCancelled(store, options.stop)) return giveUp(store, { kind: 'wait-cancelled' });
+    const early = decide({ hold: await readClusterHoldIfTimer(trigger, site) });
+    if (early.kind === 'held') return giveUp(store, early);
+    seen = await observeAgain(site, options, seen);
+  }
+}
+
+function getRequestedDigest(trigger: RunTrigger, plan: Plan | undefined): string | undefined {
+  if (trigger.kind === 'operator') return trigger.plan;
+  return plan === undefined ? undefined : computePlanDigest(plan);
+}
+
+async function observe(site: Runtime, { only }: RunOptions): Promise<Observation> {
+  const { store, clock, random } = site.ports;
+  const snapshot = await site.stages.nodes.discover(site);
+  const names = new Set(await store.list('runs'));
+  const run = generateRunId(clock, random, (name) => names.has(name));
+  return { run, snapshot, findings: site.stages.nodes.check(snapshot, site.config, { run, only }) };
+}
+
+/** A node that is busy with a backup may fail to answer once. The previous findings then stand, and they still block. */
+async function observeAgain(site: Runtime, options: RunOptions, previous: Observation): Promise<Observation> {
+  try {
+    return await observe(site, options);
+  } catch (error) {
+    if (!isTransientError(error)) throw error;
+    return previous;
+  }
+}
+
+/** The plan is kept, so that an operator can approve it by the digest that a refusal names. */
+async function observeWithPlan(site: Runtime, { only }: RunOptions, { run, snapshot: stale }: Observation): Promise<Observation> {
+  const refreshFailures = await refreshPackageLists(site, stale, only, () => undefined);
+  const snapshot = await site.stages.nodes.discover(site);
+  const findings = [...site.stages.nodes.check(snapshot, site.config, { run, only, refreshed: true }), ...refreshFailures];
+  const plan = await buildFullPlan(site, snapshot, only);
+  await savePlanByDigest(site.ports.store, plan, only.length === 0 && site.onlyStages === undefined ? findings : undefined);
+  return { run, snapshot, findings, plan };
+}
+
+async function sleepUnlessCancelled({ ports: { store, clock } }: Runtime, ms: number, stop: AbortSignal): Promise<void> {
+  const untilMs = clock.elapsed() + ms;
+  while (clock.elapsed() < untilMs && !(await isCancelled(store, stop)))
+    await clock.sleep(Math.min(pollMs, untilMs - clock.elapsed()), stop);
+}
+
+/** Without a run there is nothing to pause, so a request to pause ends the start as well. */
+async function isCancelled(store: StateStore, stop: AbortSignal): Promise<boolean> {
+  return stop.aborted || (await readControlRequest(store)) !== 'nothing';
+}
+
+async function giveUp(store: StateStore, decision: StartDecision): Promise<StartDecision> {
+  await clearControlRequest(store);
+  await clearLastStartAttempt(store);
+  return decision;
+}

@@ -1,0 +1,20 @@
+/** Reads the file that keeps the timer from starting anything. */
+import type { HostShell } from '../../clients/core/command.ts';
+import { holdFilesQuery } from '../../clients/linux/host.ts';
+import { tryQuery } from '../../clients/core/query.ts';
+import type { RunTrigger } from '../../gates/admission.ts';
+import { clusterHoldPath, findActiveHold, type ClusterHold } from '../../model/cluster/hold.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { Runtime } from '../runtime.ts';
+
+/** A file that cannot be read holds as well. */
+export async function readClusterHold(own: HostShell, clock: Pick<Clock, 'now'>): Promise<ClusterHold | undefined> {
+  const files = await tryQuery(own, holdFilesQuery([clusterHoldPath]));
+  const hold = files.known ? findActiveHold(files.value, clock.now()) : { path: clusterHoldPath, text: `it cannot be read: ${files.why}` };
+  return hold === 'none' ? undefined : { known: true, ...hold };
+}
+
+/** The hold concerns only the timer, so no other start pays for reading it. */
+export async function readClusterHoldIfTimer(trigger: RunTrigger, { ports: { shell, clock } }: Runtime): Promise<ClusterHold | undefined> {
+  return trigger.kind === 'timer' ? readClusterHold({ shell, host: { name: 'this node', own: true } }, clock) : undefined;
+}

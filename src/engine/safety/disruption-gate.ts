@@ -1,0 +1,60 @@
+/** Asks the disruption gate before a step takes a machine down. The executor calls it, so no stage can leave it out. */
+import { assessDisruption, type Dependency } from '../../gates/disruption.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import type { StepMemo } from '../../model/run/event.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import { getShortStepKind, type Step } from '../../model/plan/step.ts';
+import type { RunContext, StepHandler } from '../run-context.ts';
+import { ProcessStoppedError } from '../lifecycle/control-requests.ts';
+import { queryBeforeChanges } from '../steps/transient-errors.ts';
+import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
+
+const disruptiveSteps: ReadonlySet<string> = new Set(['reboot', 'restart', 'shut-down', 'roll-back']);
+
+/** This is long enough for a node to reboot or for a name server to restart. */
+const timeoutMs = 10 * 60_000;
+const pollMs = 5000;
+const warnAfterMs = 30_000;
+
+export function isDisruptiveStep({ kind }: Pick<Step, 'kind'>): boolean {
+  return disruptiveSteps.has(getShortStepKind(kind));
+}
+
+/**
+ * Returns once nothing depends on the step's machine any more.
+ *
+ * @throws PauseError if something does and waiting does not help; ProcessStoppedError; StepNotStartedError if the facts cannot be read for now
+ */
+export async function waitForDisruptionGate(
+  step: Step,
+  handler: StepHandler<Step>,
+  remembered: StepMemo,
+  context: RunContext,
+): Promise<void> {
+  if (handler.dependencies === undefined) throw new Error(`${step.id} takes a machine down, but does not report what depends on it`);
+  const { clock } = context.runtime.ports;
+  const beganMs = clock.elapsed();
+  let warning: WarningEvent | undefined;
+  for (;;) {
+    const dependencies: readonly QueryResult<Dependency>[] = await queryBeforeChanges(handler.dependencies(step, remembered, context));
+    const verdict = assessDisruption(dependencies);
+    if (verdict.kind === 'proceed') return withdrawWarning(warning, 'it may go down now', context);
+    const waitedMs = clock.elapsed() - beganMs;
+    if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createDisruptionPause(step, verdict);
+    if (context.stop.aborted) throw new ProcessStoppedError(step);
+    if (warning === undefined && waitedMs >= warnAfterMs) {
+      const what = `the run waits up to ${formatDuration(timeoutMs)} before it goes down: ${verdict.why}`;
+      warning = { type: 'warned', subject: step.node, what, next: verdict.fix };
+      await context.record(warning);
+    }
+    await clock.sleep(pollMs, context.stop);
+  }
+}
+
+export function createDisruptionPause(
+  { node }: Pick<Step, 'node'>,
+  { why, fix }: { readonly why: string; readonly fix: string },
+): PauseError {
+  return new PauseError('reboot.unsafe', { what: `${node} must not go down now`, seen: why, next: `${fix}; then: proxroll resume` });
+}

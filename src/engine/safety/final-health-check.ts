@@ -1,0 +1,44 @@
+/** The last health check of everything that a run has touched. */
+import { listOutages } from '../../gates/recovery.ts';
+import type { FinalGuestState } from '../../model/guests/final-guest-state.ts';
+import type { GuestBaseline, HealthProblem } from '../../model/run/health.ts';
+import type { RunContext } from '../run-context.ts';
+import { toGuestRecoveryTargets, waitForRecovery, type RecoveryTarget } from './recovery-gate.ts';
+
+/** Everything was verified earlier, so this only has to outlast a short hiccup. */
+const timeoutMs = 3 * 60_000;
+/** An observation of the cluster is repeated if the probes after it took longer than this. */
+const maxAgeMs = 15_000;
+
+export interface FinalHealth {
+  readonly after: FinalGuestState | undefined;
+  /** Everything that is down, unknown or does not answer. `after` and the temporary changes have the details. */
+  readonly unhealthy: readonly HealthProblem[];
+}
+
+export async function checkFinalHealth(context: RunContext): Promise<FinalHealth> {
+  const { ports, stages } = context.runtime;
+  const observed = await stages.nodes.readFinalGuestState(context);
+  const observedAtMs = ports.clock.elapsed();
+  const down = new Set(listOutages(observed, context.state().loans).map(({ subject }) => subject));
+  const targets = listTargets(context).filter(({ subject }) => !down.has(subject));
+  const unresponsive = await waitForRecovery(targets, timeoutMs, context);
+  const after = ports.clock.elapsed() - observedAtMs > maxAgeMs ? await stages.nodes.readFinalGuestState(context) : observed;
+  return {
+    after: unresponsive.length === 0 ? after : { elsewhere: [], oldQemu: [], ...after, unresponsive },
+    unhealthy: [...listOutages(after, context.state().loans), ...unresponsive],
+  };
+}
+
+function listTargets(context: RunContext): readonly RecoveryTarget[] {
+  const { plan, nodesDone, baselines } = context.state();
+  const succeeded = new Set(nodesDone.flatMap(({ node, failed }) => (failed === true ? [] : [node])));
+  const machines = (plan?.machines ?? [])
+    .filter(({ node }) => succeeded.has(node))
+    .flatMap((track) => context.runtime.stages.later.find(({ name }) => name === track.stage)?.recoveryTarget?.(track, context) ?? []);
+  // The first baseline shows the guest before the run did anything to it.
+  const first = new Map<number, GuestBaseline>();
+  for (const guest of baselines.flatMap(({ guests }) => guests)) if (!first.has(guest.vmid)) first.set(guest.vmid, guest);
+  const guests = toGuestRecoveryTargets([...first.values()], context);
+  return [...machines, ...guests.filter((guest) => !machines.some(({ subject }) => subject === guest.subject))];
+}

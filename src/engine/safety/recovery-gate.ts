@@ -1,0 +1,155 @@
+/** Records what answers in guests before a turn restarts them, and holds the run until it answers again. */
+import { assessRecovery, type ProbeResult } from '../../gates/recovery.ts';
+import { formatShortList, formatDuration } from '../../model/text/format.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatHealthProblem, type GuestBaseline, type HealthProblem } from '../../model/run/health.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
+import { createSemaphore } from '../../ports/semaphore.ts';
+import type { RunContext } from '../run-context.ts';
+import { createRequestedPause, CancelRequestedError } from '../lifecycle/control-requests.ts';
+import { isTransientError } from '../steps/transient-errors.ts';
+import { listGuestProbes, probeGuest } from './guest-probes.ts';
+import { withdrawWarning, type WarningEvent } from '../steps/unresponsive-hosts.ts';
+import { minutesToMs } from '../steps/step-limits.ts';
+import { getPollIntervalMs, retryTransientErrors } from '../steps/waiting.ts';
+
+export interface RecoveryTarget {
+  readonly subject: string;
+  readonly expected: readonly string[];
+  probe(): Promise<readonly ProbeResult[]>;
+}
+
+/** A ping of a guest agent costs its node a second of CPU. */
+const maxConcurrentProbes = 4;
+const pollMs = 5000;
+const baselineTimeoutMs = 2 * 60_000;
+/** Most guests boot within this time. */
+const warnAfterMs = 2 * 60_000;
+
+/**
+ * A guest keeps its first baseline of a turn: after a pause it may have been restarted already.
+ *
+ * @param turn the node or machine whose turn restarts the guests
+ * @throws PauseError if a guest's node cannot be asked
+ */
+export async function recordGuestBaselines(turn: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
+  const { config, ports } = context.runtime;
+  const recorded = new Set(getBaselines(turn, context).map(({ vmid }) => vmid));
+  const candidates = guests.filter((guest) => !recorded.has(guest.vmid) && listGuestProbes(guest, config).length > 0);
+  const baselines = await mapLimited(candidates, async (guest): Promise<GuestBaseline> => {
+    const named = { vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest) };
+    const wait = {
+      clock: ports.clock,
+      timeoutMs: baselineTimeoutMs,
+      stop: context.stop,
+      what: `${named.title} cannot be checked before its restart`,
+      next: `on ${guest.node}: qm agent ${guest.vmid} ping; then: proxroll resume`,
+      onLongWait: () => Promise.resolve(),
+    };
+    const { results, address } = await retryTransientErrors(wait, () =>
+      probeGuest(named, listGuestProbes(guest, config), undefined, context),
+    );
+    return {
+      ...named,
+      probes: results.filter(({ failure }) => failure === undefined).map(({ name }) => name),
+      ...omitUndefined({ address }),
+    };
+  });
+  if (baselines.length > 0) await context.record({ type: 'guests.probed', turn, guests: baselines });
+}
+
+function getBaselines(turn: string, context: RunContext): readonly GuestBaseline[] {
+  return context.state().baselines.flatMap((recorded) => (recorded.turn === turn ? recorded.guests : []));
+}
+
+/**
+ * Waits until the guests of this turn answer as they did before.
+ *
+ * @throws PauseError if they do not, or if the run is asked to pause; CancelRequestedError
+ */
+export async function waitForRecoveryGate(turn: string, context: RunContext): Promise<void> {
+  const { clock } = context.runtime.ports;
+  const timeoutMs = minutesToMs(context.runtime.config.deadlines.rejoin);
+  const baselines = getBaselines(turn, context).filter(({ vmid }) => !context.state().acceptedDown.includes(vmid));
+  const beganMs = clock.elapsed();
+  let warning: WarningEvent | undefined;
+  const problems = await waitForRecovery(toGuestRecoveryTargets(baselines, context), timeoutMs, context, async (open) => {
+    const waitedFor = open.map(formatHealthProblem).join('; ');
+    const request = await context.readControlRequest();
+    if (request === 'stop') throw new CancelRequestedError(`asked to stop while it waited for ${waitedFor}`);
+    if (request === 'pause' || context.stop.aborted) throw createRequestedPause(`it waited for ${waitedFor}`);
+    if (warning !== undefined || clock.elapsed() - beganMs < warnAfterMs) return;
+    const what = `the run waits up to ${formatDuration(timeoutMs)} for restarted guests: ${waitedFor}`;
+    warning = { type: 'warned', subject: turn, what, next: 'check their consoles' };
+    await context.record(warning);
+  });
+  if (problems.length === 0) return withdrawWarning(warning, 'its guests answer again', context);
+  const silent = baselines.filter(({ title }) => problems.some(({ subject }) => subject === title));
+  const [does, it] = silent.length === 1 ? ['does', 'it'] : ['do', 'them'];
+  throw new PauseError('guest.unresponsive', {
+    what: `${formatShortList(silent.map(({ title }) => title))} ${does} not answer after the restart for ${turn}`,
+    seen: problems.map(formatHealthProblem).join('; '),
+    next: `bring ${it} back first, because proxroll resume continues with or without ${it}`,
+    guestsDown: silent.map(({ vmid }) => vmid),
+  });
+}
+
+/** Leaves out guests in which nothing answered before, and guests whose own turn has already reported a failure. */
+export function toGuestRecoveryTargets(baselines: readonly GuestBaseline[], context: RunContext): readonly RecoveryTarget[] {
+  const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
+  return baselines
+    .filter(({ title, probes }) => probes.length > 0 && !failed.has(title))
+    .map((guest) => ({
+      subject: guest.title,
+      expected: guest.probes,
+      probe: async () => (await probeGuest(guest, guest.probes, guest.address, context)).results,
+    }));
+}
+
+/**
+ * Probes the targets until all have recovered, the time is up, or the process is stopped.
+ *
+ * @param onWait is called before each wait, and may end it by throwing
+ * @returns the problems that remain
+ */
+export async function waitForRecovery(
+  targets: readonly RecoveryTarget[],
+  timeoutMs: number,
+  context: RunContext,
+  onWait?: (problems: readonly HealthProblem[]) => Promise<void>,
+): Promise<readonly HealthProblem[]> {
+  const { clock } = context.runtime.ports;
+  const beganMs = clock.elapsed();
+  for (let open = targets; ;) {
+    const verdicts = await mapLimited(open, async (target) => assessRecovery({ ...target, observed: await observe(target) }));
+    const problems = verdicts.flatMap((problem) => problem ?? []);
+    const waitedMs = clock.elapsed() - beganMs;
+    if (problems.length === 0 || waitedMs >= timeoutMs) return problems;
+    await onWait?.(problems);
+    if (context.stop.aborted) return problems;
+    open = open.filter((_, index) => verdicts[index] !== undefined);
+    await clock.sleep(getPollIntervalMs(waitedMs, pollMs), context.stop);
+  }
+}
+
+async function observe(target: RecoveryTarget): Promise<QueryResult<readonly ProbeResult[]>> {
+  try {
+    return knownValue(await target.probe());
+  } catch (error) {
+    if (error instanceof PauseError) return unknownValue(error.reason.seen);
+    if (!isTransientError(error)) throw error;
+    return unknownValue(error.message);
+  }
+}
+
+function mapLimited<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<readonly R[]> {
+  const limit = createSemaphore(maxConcurrentProbes);
+  return Promise.all(
+    items.map(async (item) => {
+      const release = await limit.acquire();
+      return work(item).finally(release);
+    }),
+  );
+}

@@ -1,0 +1,62 @@
+/** Whether there is time to start one more machine: in the maintenance window, and before the run's own deadline. */
+import type { Config } from '../../config/schema.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { parseMaintenanceWindow, getWindowStatus, type MaintenanceWindowStatus } from '../../model/time/maintenance-window.ts';
+import type { RunContext } from '../run-context.ts';
+
+const nextWindowHint = 'it continues in the next window, by proxroll.timer or with: proxroll resume';
+
+/** One part of a turn, and the time that 19 of 20 take at most. */
+export interface TurnTimeEstimate {
+  readonly what: string;
+  readonly ms: number;
+}
+
+/** @throws PauseError `window.closed` or `run.deadline`, saying by how much it would be too late */
+export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTimeEstimate[], context: RunContext): void {
+  const { config, ports } = context.runtime;
+  const nowMs = ports.clock.now();
+  const state = context.state();
+  const neededMs = parts.reduce((sum, { ms }) => sum + ms, 0);
+  const needed = `its turn takes about ${formatRoughDuration(neededMs)} (${parts.map(({ what, ms }) => `${what} ${formatRoughDuration(ms)}`).join(', ')})`;
+  const window = getConfiguredWindowStatus(config, nowMs);
+  if (window.kind === 'closed')
+    throw new PauseError('window.closed', {
+      what: `${machine} is not started: no maintenance window is open`,
+      seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
+      next: nextWindowHint,
+    });
+  if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
+    throw new PauseError('window.closed', {
+      what: `${machine} is not started: it would not finish before the maintenance window closes`,
+      seen: `${needed}, ${formatDuration(window.leftMinutes * 60_000)} are left, and it would end ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)} too late`,
+      next: `make the window longer, or wait: ${nextWindowHint}`,
+    });
+  // Without pauses: the next window may open in a week.
+  const lateMs = getActiveDurationMs(state.beganAtMs, nowMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
+  if (lateMs > 0)
+    throw new PauseError('run.deadline', {
+      what: `${machine} is not started: the run would take longer than it may`,
+      seen: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
+      next: 'start the rest as a new run (proxroll cancel, then start it again), or raise deadlines.run, then: proxroll resume',
+    });
+}
+
+function formatRoughDuration(ms: number): string {
+  const unit = ms < 120_000 ? 1000 : 60_000;
+  return formatDuration(Math.max(unit, Math.round(ms / unit) * unit));
+}
+
+export function getConfiguredWindowStatus(config: Config, nowMs: number): MaintenanceWindowStatus {
+  if (config.windows.length === 0) return { kind: 'always' };
+  const windows = config.windows.flatMap((text) => parseMaintenanceWindow(text) ?? []);
+  return getWindowStatus(windows, nowMs, config.time_zone);
+}
+
+/** The first moment from now on at which a window is open; now if one is, or if there are none. */
+export function getNextWindowOpeningMs(config: Config, nowMs: number): number {
+  const window = getConfiguredWindowStatus(config, nowMs);
+  return window.kind === 'closed' ? Math.floor(nowMs / 60_000 + window.opensInMinutes) * 60_000 : nowMs;
+}

@@ -1,0 +1,92 @@
+/** What an error means: the run pauses, only one machine is left out, or it is a bug. */
+import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
+import { WebServiceError } from '../../clients/core/web-service.ts';
+import { getPauseTraits, PauseError, type PauseReason } from '../../model/run/pause.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import { ShellError } from '../../ports/shell.ts';
+import { DiskFullError } from '../../ports/store.ts';
+import type { RunContext } from '../run-context.ts';
+import { ProcessStoppedError, CancelRequestedError } from '../lifecycle/control-requests.ts';
+import { isTransientError } from './transient-errors.ts';
+import { createUnresponsiveHostPause } from './unresponsive-hosts.ts';
+import type { Runtime } from '../runtime.ts';
+import { getStepHandler } from './step-limits.ts';
+
+/** @returns the pause for an error; nothing for a bug */
+export function convertErrorToPause(error: unknown, context: RunContext): PauseError | undefined {
+  if (error instanceof PauseError) return error;
+  if (error instanceof ProcessStoppedError)
+    return createStoppedPause(`${describeInterruptedStep(error, context)}${formatStoppedGuests(context)}`);
+  if (!isTransientError(error)) return undefined;
+  if (context.stop.aborted) return createStoppedPause(`it was looking at the cluster (${error.message})`);
+  if (error instanceof UnparsableOutputError)
+    return new PauseError('foreign.unparsable', {
+      what: `${error.host} gave an answer that cannot be understood`,
+      seen: error.message,
+      next: 'run the command by hand and look at its output, then: proxroll resume',
+    });
+  const host = error instanceof ShellError || error instanceof CommandFailedError ? error.host : context.hosts.own;
+  return createUnresponsiveHostPause(host, error, '');
+}
+
+function createStoppedPause(seen: string): PauseError {
+  return new PauseError('asked', { what: 'the run was asked to stop', seen, next: 'continue with: proxroll resume' });
+}
+
+function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime: site }: RunContext): string {
+  if (getStepHandler(step, site.stages).traits.runsDetached === true) return `${id} is under way and continues without proxroll`;
+  // The reboot may still have waited for its checks.
+  if (kind === 'reboot') return `it is in step ${id}; if the reboot was ordered already, it happens without proxroll`;
+  return `it is in step ${id}; what is under way there ends by itself, and nothing new is started`;
+}
+
+/** Nothing starts these guests before the run continues. */
+function formatStoppedGuests(context: RunContext): string {
+  const titles = context.state().loans.flatMap((loan) => (loan.kind === 'guest-stopped' ? [loan.title] : []));
+  return titles.length === 0 ? '' : `; stopped until the run continues: ${titles.join(', ')}`;
+}
+
+/** @returns what `work` does, or why that machine is left out @throws what concerns the whole run */
+export async function catchAsSkipReason<T>(
+  machine: string,
+  site: Pick<Runtime, 'onBug'>,
+  work: () => T | Promise<T>,
+): Promise<T | Required<SkipReason>> {
+  try {
+    return await work();
+  } catch (error) {
+    if (affectsWholeRun(error)) throw error;
+    const { what, seen, next } = error instanceof PauseError ? error.reason : describeError(machine, error, site);
+    return { why: `${what}: ${seen}`, lift: next };
+  }
+}
+
+/** @returns the pause that ends the turn of that machine, also for a bug @throws what concerns the whole run */
+export function toMachineFailure(machine: string, error: unknown, context: RunContext): PauseError {
+  if (affectsWholeRun(error)) throw error;
+  const pause =
+    convertErrorToPause(error, context) ??
+    new PauseError('foreign.unparsable', describeError(machine, error, context.runtime), { cause: error });
+  if (affectsWholeRun(pause)) throw error;
+  return pause;
+}
+
+function affectsWholeRun(error: unknown): boolean {
+  if (error instanceof PauseError) return getPauseTraits(error.code).whole === true;
+  return error instanceof ProcessStoppedError || error instanceof CancelRequestedError || error instanceof DiskFullError;
+}
+
+const maxMessageLength = 300;
+
+function describeError(machine: string, error: unknown, { onBug }: Pick<Runtime, 'onBug'>): PauseReason {
+  const said = error instanceof Error ? error.message : String(error);
+  const seen = said.length > maxMessageLength ? `${said.slice(0, maxMessageLength)}…` : said;
+  if (error instanceof WebServiceError) return { what: `a request to ${machine} failed`, seen, next: error.next || `check ${machine}` };
+  if (isTransientError(error)) return { what: `${machine} gives no useful answer`, seen, next: `check ${machine}` };
+  onBug?.(machine, error);
+  return {
+    what: `a bug in proxroll, while it worked on ${machine}`,
+    seen: error instanceof Error ? `${error.name}: ${seen}` : seen,
+    next: 'report it to the maintainer (dpkg -s proxroll), with what the same command says under --debug',
+  };
+}

@@ -1,0 +1,42 @@
+/** Names a machine that keeps its step from starting. Until a step has started, the journal shows nothing about it. */
+import { formatDuration } from '../../model/text/format.ts';
+import type { Step } from '../../model/plan/step.ts';
+import type { RunContext } from '../run-context.ts';
+import { reachableAgainMessage, withdrawWarning, type WarningEvent } from './unresponsive-hosts.ts';
+
+/** A timer is needed because a single question may take minutes on an overloaded machine. */
+const warnAfterMs = 30_000;
+
+export interface SlownessWatch {
+  noteFailure(error: Error): void;
+  /** Stops the watch and withdraws its warning. */
+  answered(): Promise<void>;
+  /** Stops the watch and leaves its warning in place. */
+  stop(): Promise<void>;
+}
+
+export function watchForSlowness({ node }: Step, context: RunContext): SlownessWatch {
+  const timer = new AbortController();
+  let reason = 'it may be overloaded';
+  let warning: WarningEvent | undefined;
+  const warned = context.runtime.ports.clock.sleep(warnAfterMs, timer.signal).then(async () => {
+    if (timer.signal.aborted) return;
+    const what = `the run has waited ${formatDuration(warnAfterMs)} for an answer before its next step: ${reason}`;
+    warning = { type: 'warned', subject: node, what, next: `check the load and the console of ${node}` };
+    await context.record(warning);
+  });
+  // A failure to write the journal is thrown by `stop`.
+  warned.catch(() => undefined);
+  const stop = async () => {
+    timer.abort('stopped');
+    await warned;
+  };
+  return {
+    noteFailure: ({ message }) => (reason = message),
+    answered: async () => {
+      await stop();
+      warning = await withdrawWarning(warning, reachableAgainMessage, context);
+    },
+    stop,
+  };
+}

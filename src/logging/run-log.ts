@@ -1,0 +1,229 @@
+/**
+ * One line for each event. The service's log, `status`, `history`
+ * and the golden logs of the tests are these very lines.
+ */
+import type { GuestBaseline } from '../model/run/health.ts';
+import { listFinalGuestProblems, listFinalGuestRemarks } from '../model/guests/final-guest-state.ts';
+import type { GuestOperation, RunEvent, Wave } from '../model/run/event.ts';
+import { getShortStepKind, type Step } from '../model/plan/step.ts';
+import type { Plan } from '../model/plan/plan.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
+import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
+import { toSingleLine } from '../model/text/untrusted-text.ts';
+import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
+import { formatRemainingWork, getFinalMachineResult, formatMachineResult } from '../report/status/results.ts';
+
+/** What `journalctl -p` filters by. */
+export type RunLogLevel = 'info' | 'warning' | 'err';
+
+export interface RunLogLine {
+  readonly level: RunLogLevel;
+  readonly text: string;
+}
+
+/** @param state as it is with this event in it */
+export function formatRunEvent(event: RunEvent, state: RunState): RunLogLine {
+  const { level, text } = describeEvent(event, state);
+  return { level, text: toSingleLine(text) };
+}
+
+/**
+ * What people read of it: with the settings of the run below its beginning, and again when they have changed.
+ * @param debug also what says nothing new
+ */
+export function formatRunLogLines(event: RunEvent, state: RunState, debug = false): readonly RunLogLine[] {
+  if (!debug && isRedundantLogEvent(event)) return [];
+  const settings = event.type === 'run.began' || event.type === 'run.resumed' ? event.settings : undefined;
+  return [formatRunEvent(event, state), ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))])];
+}
+
+/** Characters: some three lines of a terminal. */
+const maxSettingsLength = 320;
+
+/** `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */
+export function formatChangedSettings(settings: readonly string[]): string {
+  if (settings.length === 0) return 'all settings have their defaults';
+  const shown = settings.filter((_, index) => settings.slice(0, index + 1).join('; ').length <= maxSettingsLength);
+  const more = settings.length - shown.length;
+  return `changed settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more, see: proxroll config show`}`;
+}
+
+/** The step's beginning has said it all, and the next line says that it is over. */
+export function isRedundantLogEvent(event: RunEvent): boolean {
+  return event.type === 'step.done' && event.how === 'ran' && (event.detail ?? '') === '';
+}
+
+/** With the priority that systemd takes off a line again (sd-daemon(3)). */
+export function addJournaldPriority({ level, text }: RunLogLine): string {
+  const priority: Readonly<Record<RunLogLevel, number>> = { err: 3, warning: 4, info: 6 };
+  return `<${priority[level]}>${text}`;
+}
+
+function formatBaseline({ title, probes }: GuestBaseline): string {
+  return probes.length === 0 ? `${title} does not answer, and will not be waited for` : `${title} answers on ${formatList(probes)}`;
+}
+
+function describeEvent(event: RunEvent, state: RunState): RunLogLine {
+  switch (event.type) {
+    case 'run.began':
+      return info(
+        `run ${event.run} began on ${event.node} (cluster ${event.cluster}, proxroll ${event.version}${event.only.length === 0 ? '' : `, only ${event.only.join(', ')}`}${event.stages === undefined ? '' : `, stages: ${event.stages.join(', ')}`}${event.rebootOnly !== undefined ? ', reboots only' : ''})${formatCaller(event)}`,
+      );
+    case 'run.resumed':
+      return info(`run resumed${formatCaller(event)}: ${formatStepProgress(state)}`);
+    case 'steps.planned':
+      if (event.failed !== undefined)
+        return warning(`${formatWaveName(event.wave)}: ${formatWaveSteps(event.steps, false)}; why: ${event.failed.why}`);
+      return info(`${formatWaveName(event.wave)}: ${formatWaveSteps(event.steps, !event.wave.includes(':') && event.wave !== 'put-back')}`);
+    case 'plan.made':
+      return info(`plan: ${formatPlanOrder(event.plan)}`);
+    case 'step.started':
+      return info(`${event.step}: started (${event.why})`);
+    case 'step.retried':
+      return warning(`${event.step}: trying again (${event.detail})`);
+    case 'step.done':
+      return info(`${event.step}: ${event.how === 'ran' ? 'done' : 'found already done'}${formatDetail(event.detail)}`);
+    case 'loan.taken':
+      return info(`temporary: ${getTemporaryChangeLabel(event.loan)}`);
+    case 'loan.returned':
+      return info(`undone: ${getTemporaryChangeLabel(event.loan)}${formatDetail(event.detail)}`);
+    case 'guests.probed':
+      return info(`${event.turn}: before their restart: ${event.guests.map(formatBaseline).join('; ')}`);
+    case 'guest.leaving':
+      return info(`${event.title}: ${describeGuestOperation(event)}`);
+    case 'guest.arrived':
+      return info(
+        `${event.title}: ${leavesGuestStopped(findLastGuestOperation(state, event.vmid)) ? 'is down' : 'runs'} on ${event.on} after ${formatDuration(event.tookMs)}`,
+      );
+    case 'guest.stays':
+      return warning(
+        `${event.title}: ${describeFailedOperation(findLastGuestOperation(state, event.vmid))} on ${event.on} (${event.detail})`,
+      );
+    case 'node.done': {
+      const away = state.loans.flatMap((loan) => ('vmid' in loan && loan.home === event.node ? [loan.title] : []));
+      const text = `${event.node}: ${formatMachineResult(getFinalMachineResult(event, state))}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}`;
+      return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
+    }
+    case 'warned':
+      if (event.takesBack !== undefined) return { level: 'info', text: `${event.subject}: ${event.what}` };
+      return warning(`${event.subject}: ${event.what}${event.next === '' ? '' : `; next: ${event.next}`}`);
+    case 'run.paused': {
+      const where = event.step === undefined ? '' : ` at ${event.step}`;
+      return {
+        level: 'err',
+        text: `run paused${where} [${event.code}]${formatCaller(event)}: ${event.what}; seen: ${event.seen}; next: ${event.next}`,
+      };
+    }
+    case 'run.finished': {
+      const patched =
+        event.patched.length === 0
+          ? 'nothing was patched'
+          : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
+      const remarks = event.after === undefined ? [] : listFinalGuestRemarks(event.after);
+      const results = [patched, ...formatGuestDowntimes(state)].join('; ');
+      const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; good to know: ${remarks.join('; ')}`}`;
+      // What could not be patched has been said; guests that are not as they were want a look.
+      const odd =
+        event.unhealthy !== undefined ||
+        state.loans.length > 0 ||
+        (event.after !== undefined && listFinalGuestProblems(event.after, state.loans).length > 0);
+      return odd ? warning(text) : info(text);
+    }
+    case 'run.abandoned':
+      if (event.refused !== undefined && event.outstanding.length === 0)
+        return warning(`run ended before it patched anything: ${event.refused}`);
+      return event.outstanding.length === 0
+        ? warning(`run cancelled${formatCaller(event)}: all temporary changes are undone`)
+        : { level: 'err', text: `run cancelled${formatCaller(event)}; undo by hand: ${event.outstanding.join('; ')}` };
+    default:
+      return event satisfies never;
+  }
+}
+
+function formatCaller({ by }: { readonly by?: string }): string {
+  return by === undefined ? '' : ` by ${by}`;
+}
+
+/** `3 of 18 steps done, 1 under way, temporary: pve1 maintenance`. */
+export function formatStepProgress(state: RunState): string {
+  const steps = [...state.steps.values()];
+  const inFlight = steps.filter((step) => step.status === 'in-flight').length;
+  return [
+    `${steps.filter((step) => step.status === 'done').length} of ${pluralize(steps.length, 'step')} done`,
+    ...(inFlight === 0 ? [] : [`${inFlight} under way`]),
+    ...(state.loans.length === 0 ? [] : [`temporary: ${state.loans.map(getTemporaryChangeLabel).join(', ')}`]),
+  ].join(', ');
+}
+
+function describeGuestOperation({ how, from, to }: Extract<RunEvent, { type: 'guest.leaving' }>): string {
+  switch (how) {
+    case 'live-migration':
+      return `leaves ${from} for ${to} (live migration)`;
+    case 'disk-migration':
+      return `leaves ${from} for ${to} (live migration with its local disks)`;
+    case 'restart-migration':
+      return `leaves ${from} for ${to} (restart migration)`;
+    case 'halt':
+      return `is shut down on ${from}, to be started elsewhere`;
+    case 'offline-migration':
+      return `leaves ${from} for ${to} while it is down`;
+    case 'shutdown':
+      return `is shut down on ${from}`;
+    case 'start':
+      return `is started on ${to}`;
+    default:
+      return how satisfies never;
+  }
+}
+
+/** What was last begun with the guest. */
+function findLastGuestOperation(state: RunState, vmid: number): GuestOperation | undefined {
+  return state.guests.filter((trip) => trip.vmid === vmid).at(-1)?.how;
+}
+
+function leavesGuestStopped(errand: GuestOperation | undefined): boolean {
+  return errand === 'shutdown' || errand === 'halt' || errand === 'offline-migration';
+}
+
+function describeFailedOperation(errand: GuestOperation | undefined): string {
+  if (errand === 'shutdown' || errand === 'halt') return 'does not shut down';
+  return errand === 'start' ? 'does not start' : 'stays';
+}
+
+/** A wave by the name people know it under. */
+function formatWaveName(wave: Wave): string {
+  const node = wave.slice(wave.indexOf(':') + 1);
+  if (wave.startsWith('before:')) return `${node}, before its upgrade`;
+  if (wave.startsWith('after:')) return `${node}, after its upgrade`;
+  if (wave.startsWith('again:')) return `${node}, once more`;
+  if (wave.startsWith('undo:')) return `${node}, going back`;
+  return wave.startsWith('turn:') ? node : wave;
+}
+
+/** One node's own turn: the kinds of its steps. A wave over the nodes: which nodes, even if it is only one. */
+function formatWaveSteps(steps: readonly Step[], shared: boolean): string {
+  if (steps.length === 0) return 'nothing to do';
+  const nodes = new Set(steps.map((step) => step.node));
+  const kinds = new Set(steps.map((step) => step.kind));
+  return (shared || nodes.size > 1) && (kinds.size === 1 || nodes.size === steps.length)
+    ? [...nodes].join(', ')
+    : steps.map((step) => getShortStepKind(step.kind)).join(', ');
+}
+
+function formatPlanOrder(plan: Plan): string {
+  const order = [...plan.tracks, ...(plan.machines ?? [])].map((track) => track.node);
+  return `${order.length === 0 ? 'nothing to do' : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((left) => `${left.subject} (${left.why})`).join(', ')}`}`;
+}
+
+function formatDetail(detail: string | undefined): string {
+  return detail === undefined || detail === '' ? '' : ` (${detail})`;
+}
+
+function info(text: string): RunLogLine {
+  return { level: 'info', text };
+}
+
+function warning(text: string): RunLogLine {
+  return { level: 'warning', text };
+}

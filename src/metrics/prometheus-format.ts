@@ -1,0 +1,134 @@
+/** The figures in Prometheus' text format. Times are told as times and not as ages, in seconds; what is not known has no series. */
+import { Gauge, Registry } from 'prom-client';
+import { omitUndefined } from '../model/omit-undefined.ts';
+import { temporaryChangeKinds } from '../model/run/temporary-change.ts';
+import { rebootReasons, runResults, type AptMetrics, type ClusterMetrics, type MachineMetrics } from '../model/metrics.ts';
+
+/** @returns text that ends in a line break; every name once, with its help */
+export async function formatPrometheusMetrics(figures: ClusterMetrics): Promise<string> {
+  const { version, web, cluster, lastRun, nodes, machines = [] } = figures;
+  const registry = new Registry();
+  registry.setDefaultLabels({ cluster });
+  type Labels = Readonly<Record<string, string>>;
+  /** A name without any value is left out as a whole. */
+  const gauge = (name: string, help: string, values: readonly (readonly [value: number | undefined, labels?: Labels])[]): void => {
+    const known = values.filter((one): one is readonly [number, Labels?] => one[0] !== undefined);
+    if (known.length === 0) return;
+    const made = new Gauge({ name: `proxroll_${name}`, help, labelNames: Object.keys(known[0]?.[1] ?? {}), registers: [registry] });
+    for (const [value, labels = {}] of known) made.set({ ...labels }, value);
+  };
+  const single = (name: string, help: string, value: number | undefined): void => gauge(name, help, [[value]]);
+  const perNode = (name: string, help: string, of: (node: ClusterMetrics['nodes'][number]) => number | undefined): void =>
+    gauge(
+      `node_${name}`,
+      help,
+      nodes.map((node) => [of(node), { node: node.node }]),
+    );
+
+  gauge('info', 'The proxroll that wrote these figures.', [[1, { version, ...omitUndefined({ web }) }]]);
+  single('look_timestamp_seconds', 'When the nodes were last looked at.', toSeconds(figures.lookedAtMs));
+  single(
+    'last_success_timestamp_seconds',
+    'When a run last finished without a machine that failed or a node that was skipped.',
+    toSeconds(figures.lastSuccessMs),
+  );
+  single(
+    'start_refused_timestamp_seconds',
+    'When a run was last asked for and not begun, blocked or busy.',
+    toSeconds(figures.refusedAtMs),
+  );
+  single('last_run_start_timestamp_seconds', 'When the last run began.', toSeconds(lastRun?.beganAtMs));
+  single('last_run_duration_seconds', 'From the beginning of the last run to its last event.', toSeconds(lastRun?.tookMs));
+  gauge('last_run_result', 'How the last run stands: 1 for the result that it has.', [
+    ...(lastRun === undefined ? [] : runResults.map((result) => [lastRun.result === result ? 1 : 0, { result }] as const)),
+  ]);
+  single('run_in_progress', 'Whether a run is going on.', lastRun?.result === 'running' ? 1 : 0);
+  single('run_paused', 'Whether a run is paused and needs you.', lastRun?.result === 'paused' ? 1 : 0);
+  single('run_paused_timestamp_seconds', 'Since when it waits.', toSeconds(lastRun?.pausedAtMs));
+  single('last_run_guest_memory_moved_bytes', 'Memory of the guests that the last run moved, each move counted.', lastRun?.movedBytes);
+  single('last_run_guests_interrupted', 'Guests that the last run stopped or restarted.', lastRun?.guestsInterrupted);
+  gauge(
+    'loans_outstanding',
+    'Settings that proxroll has changed and not put back yet.',
+    temporaryChangeKinds.map((kind) => [lastRun?.loans.filter((loan) => loan.kind === kind).length ?? 0, { kind }]),
+  );
+  const oldestLoan = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
+  single('loan_oldest_timestamp_seconds', 'When the oldest of them was taken.', toSeconds(oldestLoan));
+
+  const apt = (name: string, help: string, of: (one: AptMetrics) => number | undefined): void =>
+    gauge(
+      `apt_${name}`,
+      help,
+      (lastRun?.apt ?? []).map((one) => [of(one), { stage: one.stage, machine: one.machine, action: one.action }] as const),
+    );
+  apt('packages', 'Packages that apt installs now, or files while it downloads them.', ({ of }) => of);
+  apt('packages_done', 'How many of them it has come to.', ({ count }) => count);
+  apt('package_since_timestamp_seconds', 'Since when it is at the same package.', ({ sinceMs }) => toSeconds(sinceMs));
+
+  perNode('answers', 'Whether the node answered when it was last looked at.', ({ answers }) => toFlag(answers));
+  gauge(
+    'node_reboot_due',
+    'Whether the node should reboot, by reason.',
+    nodes.flatMap(({ node, rebootDue }) =>
+      rebootDue === undefined ? [] : rebootReasons.map((reason) => [rebootDue[reason] ? 1 : 0, { node, reason }] as const),
+    ),
+  );
+  perNode('reboot_due_since_timestamp_seconds', 'Since when a reboot was seen to be due.', ({ rebootDueSinceMs }) =>
+    toSeconds(rebootDueSinceMs),
+  );
+  perNode('packages_pending', 'Packages that an upgrade would change.', ({ packages }) => packages);
+  perNode('security_packages_pending', 'Those of them that come from a security repository.', ({ security }) => security);
+  perNode('security_pending_since_timestamp_seconds', 'Since when security packages were seen to be pending.', ({ securitySinceMs }) =>
+    toSeconds(securitySinceMs),
+  );
+  perNode('hold', 'Whether somebody wants the node left alone.', ({ held }) => toFlag(held));
+  perNode('last_patched_timestamp_seconds', 'When a run last patched or rebooted the node.', ({ patchedAtMs }) => toSeconds(patchedAtMs));
+  perNode(
+    'exposure_seconds',
+    'Longest time from the publication of a security fix until the node ran with it, in its last patching.',
+    ({ exposureMs }) => toSeconds(exposureMs),
+  );
+  const perMachine = (name: string, help: string, value: (machine: MachineMetrics) => number | undefined): void =>
+    gauge(
+      `machine_${name}`,
+      help,
+      machines.map((one) => [value(one), { stage: one.stage, machine: one.machine }] as const),
+    );
+  perMachine('last_patched_timestamp_seconds', 'When a run last got a machine that is no node through its turn.', ({ patchedAtMs }) =>
+    toSeconds(patchedAtMs),
+  );
+  perMachine('failed', 'Whether such a machine did not get through its last turn.', ({ failed }) => toFlag(failed));
+  perMachine('packages_pending', 'Packages that an upgrade of such a machine would change.', ({ packages }) => packages);
+  perMachine('security_packages_pending', 'Those of them that are for security.', ({ security }) => security);
+  perMachine('restart_due', 'Whether a restart of such a machine is due, whatever is pending.', ({ restartDue }) => toFlag(restartDue));
+  perMachine('start_timestamp_seconds', 'When a device of a network has last started.', ({ startedAtMs }) => toSeconds(startedAtMs));
+  gauge(
+    'machine_certificate_expiry_timestamp_seconds',
+    'Until when the certificate is valid that clients are shown, by name.',
+    machines.flatMap(({ stage, machine, expires = [] }) =>
+      expires.map(({ name, atMs }) => [toSeconds(atMs), { stage, machine, name }] as const),
+    ),
+  );
+  gauge('reboot_unplanned', 'Whether a reboot is due that no coming run will do.', [
+    ...nodes.map(({ node, rebootLeft }) => [toFlag(rebootLeft), { stage: 'pve', machine: node }] as const),
+    ...machines.map(({ machine, stage, restartLeft }) => [toFlag(restartLeft), { stage, machine }] as const),
+  ]);
+  gauge(
+    'machine_info',
+    'The firmware that a device of a network runs.',
+    machines.flatMap(({ stage, machine, version }) => (version === undefined ? [] : [[1, { stage, machine, version }] as const])),
+  );
+  return registry.metrics();
+}
+
+function toFlag(isSo: boolean | undefined): number | undefined {
+  return isSo === undefined ? undefined : isSo ? 1 : 0;
+}
+
+function toSeconds(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : ms / 1000;
+}
+
+function findOldest(times: readonly number[] = []): number | undefined {
+  return times.length === 0 ? undefined : Math.min(...times);
+}

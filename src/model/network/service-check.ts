@@ -1,0 +1,28 @@
+/** A service that must answer: `http://:3000/api/health`, `tcp://:5432`, `dns:///example.org`. */
+
+export interface ServiceCheck {
+  /** As it was written. */
+  readonly text: string;
+  readonly kind: 'http' | 'https' | 'tcp' | 'dns';
+  /** Missing for the machine itself. */
+  readonly host?: string;
+  readonly port: number;
+  /** The path of a page, or the name to look up. */
+  readonly wanted: string;
+}
+
+const defaultPorts = { http: 80, https: 443, tcp: undefined, dns: 53 } as const;
+
+export function parseServiceCheck(text: string): ServiceCheck | undefined {
+  const [, scheme = '', bracketed, plain, digits, rest = ''] =
+    /^(https?|tcp|dns):\/\/(?:\[([0-9a-fA-F:.]+)\]|([A-Za-z0-9._-]*))(?::(\d{1,5}))?(\/[\x21-\x7e]*)?$/.exec(text) ?? [];
+  if (!Object.hasOwn(defaultPorts, scheme)) return undefined;
+  const kind = scheme as ServiceCheck['kind'];
+  const port = digits === undefined ? defaultPorts[kind] : Number(digits);
+  if (port === undefined || port < 1 || port > 65_535) return undefined;
+  const name = rest.slice(1);
+  if (kind === 'dns' && !/^(?!-)[A-Za-z0-9_-]{1,63}(\.[A-Za-z0-9_-]{1,63})*\.?$/.test(name)) return undefined;
+  if (kind === 'tcp' && name !== '') return undefined;
+  const host = bracketed ?? plain ?? '';
+  return { text, kind, ...(host === '' ? {} : { host }), port, wanted: kind === 'dns' ? name : rest || '/' };
+}

@@ -1,0 +1,73 @@
+/** Package versions, compared as dpkg does. */
+
+/**
+ * Runs of digits are compared by number, everything else by character, with `~` before the end.
+ * @returns below 0 when `a` is older than `b`, 0 when neither is
+ */
+export function compareVersions(a: string, b: string): number {
+  const [epochA, restA] = splitEpoch(a);
+  const [epochB, restB] = splitEpoch(b);
+  if (epochA !== epochB) return epochA - epochB;
+  const [upstreamA, revisionA] = splitRevision(restA);
+  const [upstreamB, revisionB] = splitRevision(restB);
+  return compareParts(upstreamA, upstreamB) || compareParts(revisionA, revisionB);
+}
+
+/** `10.0.2` of `10.0.2-4`. */
+export function getUpstreamVersion(version: string): string {
+  return splitRevision(version)[0];
+}
+
+/** 9 of `9.0.3`. */
+export function getMajorVersion(version: string): number | undefined {
+  const digits = /^(?:\d+:)?(\d+)/.exec(version)?.[1];
+  return digits === undefined ? undefined : Number(digits);
+}
+
+function splitEpoch(version: string): [number, string] {
+  const [, epoch, rest] = /^(?:(\d+):)?(.*)$/s.exec(version) ?? [];
+  return [Number(epoch ?? 0), rest ?? ''];
+}
+
+function splitRevision(version: string): [string, string] {
+  const dash = version.lastIndexOf('-');
+  return dash === -1 ? [version, ''] : [version.slice(0, dash), version.slice(dash + 1)];
+}
+
+function compareParts(a: string, b: string): number {
+  const [partsA, partsB] = [splitIntoRuns(a), splitIntoRuns(b)];
+  for (let index = 0; index < Math.max(partsA.length, partsB.length); index++) {
+    const partA = partsA[index] ?? '';
+    const partB = partsB[index] ?? '';
+    const order = index % 2 === 1 ? compareDigits(partA, partB) : compareText(partA, partB);
+    if (order !== 0) return order;
+  }
+  return 0;
+}
+
+/** Characters and digits by turns, beginning with characters, which may be empty. */
+function splitIntoRuns(text: string): readonly string[] {
+  const parts: readonly string[] = text.match(/\d+|\D+/g) ?? [];
+  return /^\D/.test(text) ? parts : ['', ...parts];
+}
+
+/** A run of digits, such as a timestamp, can be too long for a JavaScript number. */
+function compareDigits(a: string, b: string): number {
+  const length = Math.max(a.length, b.length);
+  const [paddedA, paddedB] = [a.padStart(length, '0'), b.padStart(length, '0')];
+  return paddedA < paddedB ? -1 : paddedA > paddedB ? 1 : 0;
+}
+
+function compareText(a: string, b: string): number {
+  for (let index = 0; index < Math.max(a.length, b.length); index++) {
+    const order = getSortWeight(a[index]) - getSortWeight(b[index]);
+    if (order !== 0) return order;
+  }
+  return 0;
+}
+
+function getSortWeight(character: string | undefined): number {
+  if (character === undefined) return 0;
+  if (character === '~') return -1;
+  return /[A-Za-z]/.test(character) ? character.charCodeAt(0) : character.charCodeAt(0) + 256;
+}

@@ -1,0 +1,24 @@
+/** The packages of a whole plan, each change once, with the machines that get it. */
+import { isSecurityUpdate, type PackageChange } from '../packages/package-set.ts';
+import type { Plan } from './plan.ts';
+import type { QueryResult } from '../query-result.ts';
+
+export interface PlannedPackageChange extends Omit<PackageChange, 'origin'> {
+  readonly security: boolean;
+  readonly nodes: readonly string[];
+}
+
+export type PackageChangeWithChangelog = PlannedPackageChange & { readonly changelog: QueryResult<string> };
+
+/** Sorted by name; one entry where nodes go from the same version to the same version. */
+export function listPlannedPackageChanges({ tracks, machines = [] }: Plan): readonly PlannedPackageChange[] {
+  const found = new Map<string, PlannedPackageChange>();
+  for (const { node, set } of [...tracks, ...machines])
+    for (const change of set?.changes ?? []) {
+      const { name, from, to } = change;
+      const key = `${name} ${from ?? ''} ${to}`;
+      const nodes = [...(found.get(key)?.nodes ?? []), node];
+      found.set(key, { name, to, security: isSecurityUpdate(change), nodes, ...(from === undefined ? {} : { from }) });
+    }
+  return [...found].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, change]) => change);
+}

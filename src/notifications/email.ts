@@ -1,0 +1,90 @@
+/** A message as a mail: HTML of its own, made for clients that know tables and inline styles only, and the same as plain text. */
+import { formatBytes, mib } from '../model/text/format.ts';
+import { toSingleLine } from '../model/text/untrusted-text.ts';
+import {
+  sanitizeNotification,
+  formatMailSubject,
+  formatPlainTextBody,
+  formatNotificationSubject,
+  type NotificationMessage,
+  type NotificationSeverity,
+} from '../model/notifications/message.ts';
+import type { MailReceiver } from '../model/notifications/receiver.ts';
+import type { MailMessage } from '../ports/mail.ts';
+import { formatDateTime } from '../report/terminal/time-format.ts';
+
+/** What every mail server takes with its usual limit of 10 MB: an attachment grows by more than a third on its way. */
+const maxAttachmentBytes = 5 * mib;
+
+/**
+ * @param receiver whose sender is `root` at this node unless it names one
+ * @param report the page of the run, to be attached
+ */
+export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, given: NotificationMessage, report?: string): MailMessage {
+  const message = sanitizeNotification(given);
+  const bytes = Buffer.byteLength(report ?? '');
+  const said =
+    report === undefined
+      ? ''
+      : bytes <= maxAttachmentBytes
+        ? 'the report is attached'
+        : `the report is too large for a mail (${formatBytes(bytes)})`;
+  return {
+    from: receiver.from ?? `proxroll <root@${message.host}>`,
+    to: receiver.to,
+    // A line break would begin another header.
+    subject: toSingleLine(formatMailSubject(message)),
+    text: `${formatNotificationSubject(message)}\n\n${formatPlainTextBody(message)}\n\n${formatFooter(message, said)}\n`,
+    html: renderEmailHtml(message, said),
+    atMs: message.atMs,
+    ...(report === undefined || bytes > maxAttachmentBytes
+      ? {}
+      : { attached: { name: `proxroll-${message.run ?? 'run'}.html`, html: report } }),
+  };
+}
+
+/** Dark enough for white text on them. */
+const severityColours: Readonly<Record<NotificationSeverity, string>> = { info: '#1f6f43', warning: '#8a4b00', error: '#a3201d' };
+const severityLabels: Readonly<Record<NotificationSeverity, string>> = {
+  info: 'for information',
+  warning: 'worth a look',
+  error: 'action needed',
+};
+
+function renderEmailHtml(message: NotificationMessage, said: string): string {
+  const { outcome, text, facts, severity, cluster, host } = message;
+  const where = cluster === '' || cluster === host ? host : `${cluster}, ${host}`;
+  const cell = 'padding:8px 12px;border-top:1px solid #d9dde3;vertical-align:top;text-align:left;';
+  const rows = facts.map(
+    ({ name, value }) =>
+      `<tr><th scope="row" style="${cell}font-weight:600;white-space:nowrap;">${escapeHtml(name)}</th><td style="${cell}">${escapeHtml(value)}</td></tr>`,
+  );
+  return [
+    '<!doctype html>',
+    '<html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">',
+    `<meta name="color-scheme" content="light"><title>${escapeHtml(formatNotificationSubject(message))}</title></head>`,
+    '<body style="margin:0;padding:16px;background:#eef0f3;color:#1b1f24;font:15px/1.5 system-ui,-apple-system,\'Segoe UI\',Roboto,sans-serif;">',
+    '<table role="presentation" style="width:100%;max-width:640px;margin:0 auto;border-collapse:collapse;background:#ffffff;">',
+    `<tr><td style="padding:14px 16px;background:${severityColours[severity]};color:#ffffff;">`,
+    `<div style="font-size:13px;">${escapeHtml(where)} · ${severityLabels[severity]}</div>`,
+    `<h1 style="margin:2px 0 0;font-size:19px;line-height:1.3;font-weight:600;">${escapeHtml(outcome)}</h1></td></tr>`,
+    text === '' ? '' : `<tr><td style="padding:14px 16px 0;">${escapeHtml(text)}</td></tr>`,
+    rows.length === 0
+      ? ''
+      : `<tr><td style="padding:14px 4px;"><table style="width:100%;border-collapse:collapse;font-size:14px;">${rows.join('')}</table></td></tr>`,
+    `<tr><td style="padding:10px 16px 14px;font-size:13px;color:#57606a;">${escapeHtml(formatFooter(message, said))}</td></tr>`,
+    '</table></body></html>',
+    '',
+  ]
+    .filter((line, index, all) => line !== '' || index === all.length - 1)
+    .join('\n');
+}
+
+function formatFooter({ host, atMs, run }: NotificationMessage, said: string): string {
+  const more = run === undefined ? [] : [`more with: proxroll status, proxroll report ${run}`];
+  return [`proxroll on ${host}, ${formatDateTime(atMs)}`, ...(said === '' ? [] : [said]), ...more].join('; ');
+}
+
+function escapeHtml(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
+}

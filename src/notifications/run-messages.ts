@@ -1,0 +1,311 @@
+/** Which events are worth a message, and what it says: what happened to which machine, what was not done and why, what is next. */
+import { isIncomplete } from '../gates/recovery.ts';
+import { pluralize, formatDuration, formatList } from '../model/text/format.ts';
+import type { JournalEntry } from '../model/run/event.ts';
+import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
+import { listFinalGuestRemarks, type FinalGuestState } from '../model/guests/final-guest-state.ts';
+import { describeTemporaryChange } from '../model/run/temporary-change.ts';
+import type { NotificationMessage } from '../model/notifications/message.ts';
+import { countSecurityUpdates } from '../model/packages/package-set.ts';
+import { describePauseWaitsFor, getPauseTraits } from '../model/run/pause.ts';
+import { isEmptyPlan, isUpToDate } from '../model/plan/plan.ts';
+import { formatActiveDuration } from '../model/time/active-duration.ts';
+import { isMachineStep, getShortStepKind } from '../model/plan/step.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import { formatDateTime } from '../report/terminal/time-format.ts';
+import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
+import {
+  getMessageOrigin,
+  listGuestsDownFacts,
+  toMessageFacts,
+  buildFullAndBriefFacts,
+  listTemporaryChangeFacts,
+  summarizeTemporaryChangeFacts,
+  summarizeMachineFacts,
+  listMachineFacts,
+  mergeFactsByValue,
+  type NameValuePair,
+} from './message-facts.ts';
+import { wasSkippedOrFailed } from '../report/status/machine-rows.ts';
+import { capitalizeSentence } from '../report/terminal/text-layout.ts';
+import { buildRebootMessage } from './reboot-message.ts';
+import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
+
+/** @param state with the entry in it @returns nothing for an event that is not worth a message */
+export function buildEventMessage({ event, at }: JournalEntry, state: RunState): NotificationMessage | undefined {
+  switch (event.type) {
+    case 'plan.made':
+      return isEmptyPlan(event.plan) ? undefined : buildStartMessage(state, at);
+    case 'step.started':
+      return buildRestartMessage(state, event.step, at);
+    case 'run.paused':
+      return {
+        ...getMessageOrigin(state, at),
+        kind: 'paused',
+        severity: getPauseTraits(event.code).severity ?? 'error',
+        outcome: formatRunOutcome(state),
+        text: `The run is paused and waits for ${describePauseWaitsFor(event.code)}. What it means: proxroll explain ${event.code}`,
+        code: event.code,
+        ...buildFullAndBriefFacts(
+          [
+            ['seen', event.seen],
+            ['next', event.next],
+            ...listGuestsDownFacts(state),
+            ...listMachineFacts(state),
+            ...listTemporaryChangeFacts(state),
+          ],
+          [
+            ['seen', event.seen],
+            ['next', event.next],
+            ...listGuestsDownFacts(state),
+            ...summarizeMachineFacts(state),
+            ...summarizeTemporaryChangeFacts(state),
+          ],
+        ),
+      };
+    case 'run.finished': {
+      const hasFailed = isIncomplete(state);
+      return {
+        ...getMessageOrigin(state, at),
+        kind: 'finished',
+        severity: hasFailed ? 'error' : event.left.length === 0 && state.warnings.length === 0 ? 'info' : 'warning',
+        outcome: [formatRunOutcome(state), ...summarizeSkipped(state), ...summarizeWarnings(state)].join(', '),
+        text: [
+          `It took ${formatActiveDuration(state.beganAtMs, at, state.pauses)}`,
+          ...formatGuestDowntimes(state).map((text) => capitalizeSentence(text)),
+        ]
+          .map((text) => `${text}.`)
+          .join(' '),
+        ...(hasFailed ? { code: '6' } : {}),
+        ...buildFullAndBriefFacts(
+          [
+            ...listMachineFacts(state),
+            ...listRemainingFacts(event.left, state),
+            ...listRemarkFacts(event.after),
+            ...listWarningFacts(state),
+          ],
+          [
+            ...summarizeMachineFacts(state),
+            ...listRemainingFacts(event.left, state),
+            ...listRemarkFacts(event.after),
+            ...listWarningFacts(state),
+          ],
+        ),
+      };
+    }
+    case 'run.abandoned':
+      // A refused start has a notification of its own.
+      if (event.refused !== undefined && event.outstanding.length === 0) return undefined;
+      return {
+        ...getMessageOrigin(state, at),
+        kind: 'abandoned',
+        severity: event.outstanding.length === 0 ? 'warning' : 'error',
+        outcome:
+          event.outstanding.length === 0
+            ? 'cancelled, temporary changes undone'
+            : `cancelled, ${pluralize(event.outstanding.length, 'change')} to undo by hand`,
+        text: 'Nodes that are patched stay patched.',
+        facts: toMessageFacts(...event.outstanding.map((text): NameValuePair => ['undo by hand', text]), ...listMachineFacts(state)),
+      };
+    case 'run.resumed':
+      return buildResumedRebootMessage(state, at);
+    case 'guests.probed':
+    case 'run.began':
+    case 'steps.planned':
+    case 'step.retried':
+    case 'step.done':
+    case 'loan.taken':
+    case 'loan.returned':
+    case 'guest.leaving':
+    case 'guest.arrived':
+    case 'guest.stays':
+    case 'node.done':
+    case 'warned':
+      return undefined;
+    default:
+      return event satisfies never;
+  }
+}
+
+/** @param against findings, or what holds the cluster */
+export function buildRunBlockedMessage(
+  place: { readonly cluster: string; readonly host: string },
+  atMs: number,
+  against: readonly Finding[] | string,
+): NotificationMessage {
+  const base = { ...place, atMs, kind: 'blocked' as const };
+  if (typeof against === 'string')
+    return {
+      ...base,
+      severity: 'warning',
+      outcome: 'not started: another run is in progress',
+      text: '',
+      code: '5',
+      facts: toMessageFacts(['held by', against]),
+    };
+  const wrong = against.filter(isBlockingFinding);
+  return {
+    ...base,
+    severity: 'error',
+    outcome: `not started: ${wrong[0]?.what ?? ''}${wrong.length < 2 ? '' : `, and ${wrong.length - 1} more`}`,
+    text: 'Nothing was touched. See all of it with: proxroll check',
+    code: wrong[0]?.check ?? '3',
+    facts: toMessageFacts(
+      ...wrong
+        .slice(0, 12)
+        .map(({ subject, what, seen, next }): NameValuePair => [subject, [what, seen, next].filter((part) => part !== '').join('; ')]),
+    ),
+  };
+}
+
+/** Where the timer has started nothing, because this run waits for a person. */
+export function buildStillPausedMessage(state: RunState, atMs: number): NotificationMessage {
+  const { what = 'no reason is known', seen = '', next = '' } = state.paused ?? {};
+  return {
+    ...getMessageOrigin(state, atMs),
+    kind: 'blocked',
+    severity: 'error',
+    outcome: 'not started: the last run is paused',
+    text: `It has been paused since ${formatDateTime(state.paused?.atMs ?? state.lastAtMs)}: ${what}.`,
+    code: state.paused?.code ?? '4',
+    facts: toMessageFacts(
+      ['seen', seen],
+      ['next', next],
+      ['or cancel it with', 'proxroll cancel'],
+      ...summarizeTemporaryChangeFacts(state),
+    ),
+  };
+}
+
+/** The service ended with an error in the middle of things. */
+export function buildRunFailedMessage(
+  place: Pick<NotificationMessage, 'cluster' | 'host' | 'run'>,
+  atMs: number,
+  why: string,
+): NotificationMessage {
+  return {
+    ...place,
+    atMs,
+    kind: 'failed',
+    severity: 'error',
+    outcome: 'the run was interrupted by an error',
+    text: 'What was under way on the nodes goes on there; the journal knows how far the run got.',
+    code: '1',
+    facts: toMessageFacts(['seen', why], ['next', 'journalctl -u proxroll, then: proxroll resume']),
+  };
+}
+
+/** Sent by another node when the one proxroll runs on does not come back; written before its reboot. */
+export function buildNodeDownMessage(state: RunState, peer: string, waitedMs: number): NotificationMessage {
+  const borrowed = state.loans.filter((loan) => loan.kind !== 'guard');
+  return {
+    ...getMessageOrigin(state, state.lastAtMs),
+    host: peer,
+    kind: 'not-back',
+    severity: 'error',
+    outcome: `${state.node} is not back`,
+    text: `${state.node}, on which proxroll runs, has not come back from its reboot within ${formatDuration(waitedMs)}. ${peer} now undoes the temporary changes made for it.`,
+    facts: toMessageFacts(
+      ['next', `look at the console of ${state.node}; once it is up the run goes on by itself`],
+      ...borrowed.map((loan): NameValuePair => ['temporary change', describeTemporaryChange(loan)]),
+      ...listMachineFacts(state),
+    ),
+  };
+}
+
+/** What `proxroll notify test` sends. */
+export function buildTestMessage(host: string, atMs: number): NotificationMessage {
+  return {
+    kind: 'test',
+    severity: 'info',
+    cluster: '',
+    host,
+    atMs,
+    outcome: 'test message',
+    text: 'If you can read this, proxroll can reach you. Nothing has happened on the cluster.',
+    facts: toMessageFacts(['next', 'nothing to do']),
+  };
+}
+
+function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
+  const { tracks = [], machines = [], left = [] } = state.plan ?? {};
+  const nodes = tracks.map(({ node, set, rebootReasons, note }): NameValuePair => {
+    const security = countSecurityUpdates(set);
+    const packages = `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : `, ${security} of them security`}`;
+    return [
+      node,
+      [
+        packages,
+        rebootReasons.length === 0 ? 'no reboot foreseen' : `reboot: ${rebootReasons.join('; ')}`,
+        ...(note === undefined ? [] : [note]),
+      ].join('; '),
+    ];
+  });
+  const order = [...nodes, ...machines.map(({ node, gets }): NameValuePair => [node, gets.join('; ')])];
+  return {
+    ...getMessageOrigin(state, atMs),
+    kind: 'started',
+    severity: 'info',
+    outcome: `started: ${formatMachineCounts([...tracks, ...machines])}`,
+    text: '',
+    ...buildFullAndBriefFacts(
+      [...order, ...left.map(({ subject, why }): NameValuePair => [`not planned: ${subject}`, why])],
+      [
+        ...mergeFactsByValue(order),
+        ...mergeFactsByValue(left.map(({ subject, why }): NameValuePair => [subject, why])).map(([who, why]): NameValuePair => [
+          `not planned: ${who}`,
+          why,
+        ]),
+      ],
+    ),
+  };
+}
+
+function buildRestartMessage(state: RunState, id: string, atMs: number): NotificationMessage | undefined {
+  const step = state.steps.get(id)?.step;
+  if (step?.kind === 'reboot') return buildRebootMessage(state, step, atMs);
+  if (step === undefined || !isMachineStep(step) || step.device?.isWayOut !== true || getShortStepKind(step.kind) !== 'restart')
+    return undefined;
+  return {
+    ...getMessageOrigin(state, atMs),
+    kind: 'reboot',
+    severity: 'info',
+    outcome: `${step.node} is about to restart`,
+    text: 'Nothing gets out of the network until it is back, which takes some minutes. The run goes on by itself.',
+    facts: toMessageFacts(['why', step.why]),
+  };
+}
+
+/** It was announced, and then held back at its gates for a person: now it comes after all. */
+function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
+  const { paused, pauses } = state;
+  if (paused?.step === undefined || getPauseTraits(paused.code).gate !== true || pauses.at(-1)?.endedAtMs !== atMs) return undefined;
+  return buildRestartMessage(state, paused.step, atMs);
+}
+
+/** Machines that a run should have worked on and did not, though they have not failed: on hold, out of reach, not to be emptied. */
+function summarizeSkipped({ plan, nodesDone }: RunState): readonly string[] {
+  const names = new Set([
+    ...(plan?.left ?? []).flatMap(({ subject, why }) => (isUpToDate(why) ? [] : [subject])),
+    ...nodesDone.flatMap((done) => (done.failed !== true && wasSkippedOrFailed(done) ? [done.node] : [])),
+  ]);
+  return names.size === 0 ? [] : [`${names.size > 2 ? names.size : formatList([...names])} skipped`];
+}
+
+function summarizeWarnings({ warnings: { length } }: RunState): readonly string[] {
+  return length === 0 ? [] : [pluralize(length, 'warning')];
+}
+
+function listRemarkFacts(after: FinalGuestState | undefined): readonly NameValuePair[] {
+  return after === undefined ? [] : listFinalGuestRemarks(after).map((text): NameValuePair => ['good to know', text]);
+}
+
+/** Without what is said of its node already. */
+function listRemainingFacts(texts: readonly string[], { nodesDone }: RunState): readonly NameValuePair[] {
+  const told = new Set(nodesDone.flatMap(({ node, left }) => left.map((why) => `${node}: ${why}`)));
+  return texts.filter((text) => !told.has(text)).map((text) => ['remaining', text]);
+}
+
+function listWarningFacts(state: RunState): readonly NameValuePair[] {
+  return state.warnings.map(({ subject, what, next }) => [`warning: ${subject}`, next === '' ? what : `${what}; next: ${next}`]);
+}

@@ -1,0 +1,159 @@
+/** Runs of the past: a line each, one of them event by event, or two side by side. */
+import { pluralize, formatDuration } from '../../model/text/format.ts';
+import { compareNamesNaturally } from '../../model/text/compare-names.ts';
+import type { JournalEntry } from '../../model/run/event.ts';
+import { getActiveDurationMs } from '../../model/time/active-duration.ts';
+import { applyJournalEntry, type RunState } from '../../engine/journal/run-state.ts';
+import { formatDateTime, formatTimeWithSeconds } from '../terminal/time-format.ts';
+import type { TextOutputOptions } from '../plan/findings.ts';
+import { getNodePatchRecord, formatNodePatchRecord, type NodePatchRecord } from './node-history.ts';
+import { wrapWithIndent } from '../terminal/text-layout.ts';
+import { countPackagesAndReboots, formatMachineCounts } from '../status/results.ts';
+import { createColourizer } from '../terminal/terminal.ts';
+import { formatRunLogLines } from '../../logging/run-log.ts';
+import { computePercentiles } from '../estimates/step-durations.ts';
+
+/** A run on disk; one whose journal cannot be read is listed and says why. */
+export type PastRun =
+  | { readonly kind: 'read'; readonly state: RunState }
+  | { readonly kind: 'damaged'; readonly run: string; readonly detail: string };
+
+/** @param runs oldest first */
+export function formatRunHistory(runs: readonly PastRun[]): string {
+  if (runs.length === 0) return 'There has been no run on this node yet.\n';
+  return runs.map((run) => `${run.kind === 'read' ? formatRunLine(run.state) : `${run.run}  cannot be read: ${run.detail}`}\n`).join('');
+}
+
+function formatRunLine(state: RunState): string {
+  const { packages, reboots } = countPackagesAndReboots(state);
+  const took = formatDuration(getActiveDurationMs(state.beganAtMs, state.lastAtMs, state.pauses));
+  const why = state.phase === 'paused' ? ` [${state.paused?.code ?? ''}]` : '';
+  const facts = [formatMachineCounts(state.nodesDone), pluralize(packages, 'package'), pluralize(reboots, 'reboot')].join(', ');
+  return `${state.run}  ${formatDateTime(state.beganAtMs)}  ${`${state.phase}${why}`.padEnd(9)}  ${took.padEnd(11)}  ${facts}`;
+}
+
+export function buildRunHistoryJson(runs: readonly PastRun[]): readonly object[] {
+  return runs.map((run) => {
+    if (run.kind === 'damaged') return { run: run.run, readable: false, why: run.detail };
+    const { state } = run;
+    return {
+      run: state.run,
+      readable: true,
+      phase: state.phase,
+      beganAtMs: state.beganAtMs,
+      lastAtMs: state.lastAtMs,
+      nodes: state.nodesDone,
+      loans: state.loans.length,
+    };
+  });
+}
+
+/** The log of one run, each line with its day and time. */
+export function formatFullRunLog(entries: readonly JournalEntry[], debug = false): string {
+  let state: RunState | undefined;
+  return entries
+    .map((entry) => {
+      state = applyJournalEntry(state, entry);
+      const date = formatDateTime(entry.at).slice(0, 10);
+      return formatRunLogLines(entry.event, state, debug)
+        .map(({ text }) => `${date} ${formatTimeWithSeconds(entry.at)}  ${text}\n`)
+        .join('');
+    })
+    .join('');
+}
+
+/** What two runs did differently. */
+interface RunComparison {
+  readonly runs: readonly [RunOverview, RunOverview];
+  readonly nodes: readonly NodeDiff[];
+  /** Kinds of steps whose middle time differs, those that changed most first. */
+  readonly times: readonly { readonly kind: string; readonly ms: readonly [number, number] }[];
+}
+
+interface RunOverview {
+  readonly run: string;
+  readonly beganAtMs: number;
+  readonly phase: RunState['phase'];
+  readonly tookMs: number;
+}
+
+interface NodeDiff {
+  readonly node: string;
+  /** Missing on the side that did nothing to it. */
+  readonly works: readonly [NodePatchRecord | undefined, NodePatchRecord | undefined];
+  /** Packages that both touched: which version each left behind. */
+  readonly versions: readonly { readonly name: string; readonly to: readonly [string, string] }[];
+  /** Packages that only one of them touched. */
+  readonly only: readonly [readonly string[], readonly string[]];
+}
+
+export function compareRuns(a: RunState, b: RunState): RunComparison {
+  const nodes = [...new Set([a, b].flatMap((state) => [...state.steps.values()].map(({ step }) => step.node)))].sort(compareNamesNaturally);
+  return {
+    runs: [toRunOverview(a), toRunOverview(b)],
+    nodes: nodes
+      .map((node) => compareNodeWork(node, getNodePatchRecord(a, node), getNodePatchRecord(b, node)))
+      .filter((diff) => diff.works.some(Boolean)),
+    times: compareStepTimes(a, b),
+  };
+}
+
+function toRunOverview({ run, beganAtMs, lastAtMs, phase }: RunState): RunOverview {
+  return { run, beganAtMs, phase, tookMs: lastAtMs - beganAtMs };
+}
+
+function compareNodeWork(node: string, a: NodePatchRecord | undefined, b: NodePatchRecord | undefined): NodeDiff {
+  const [toA, toB] = [a, b].map((work) => new Map((work?.packages ?? []).map((change) => [change.name, change.to]))) as [
+    Map<string, string>,
+    Map<string, string>,
+  ];
+  const both = [...toA].flatMap(([name, to]) => {
+    const other = toB.get(name);
+    return other === undefined || other === to ? [] : [{ name, to: [to, other] as const }];
+  });
+  const lone = (mine: Map<string, string>, other: Map<string, string>) => [...mine.keys()].filter((name) => !other.has(name));
+  return { node, works: [a, b], versions: both, only: [lone(toA, toB), lone(toB, toA)] };
+}
+
+/** Less is chance. */
+const minTimeDifferenceMs = 1000;
+
+function compareStepTimes(a: RunState, b: RunState): RunComparison['times'] {
+  const [timesA, timesB] = [getMedianStepTimes(a), getMedianStepTimes(b)];
+  return [...timesA]
+    .flatMap(([kind, ms]) => {
+      const other = timesB.get(kind);
+      return other === undefined || Math.abs(other - ms) < minTimeDifferenceMs ? [] : [{ kind, ms: [ms, other] as const }];
+    })
+    .sort((x, y) => Math.abs(y.ms[1] - y.ms[0]) - Math.abs(x.ms[1] - x.ms[0]));
+}
+
+function getMedianStepTimes(state: RunState): ReadonlyMap<string, number> {
+  const byKind = new Map<string, number[]>();
+  for (const step of state.steps.values())
+    if (step.status === 'done' && step.how === 'ran') byKind.set(step.step.kind, [...(byKind.get(step.step.kind) ?? []), step.tookMs]);
+  return new Map([...byKind].map(([kind, all]) => [kind, computePercentiles(all).p50]));
+}
+
+export function formatRunComparison({ runs: [a, b], nodes, times: changed }: RunComparison, { width, colour }: TextOutputOptions): string {
+  const paint = createColourizer(colour);
+  const runText = ({ run, beganAtMs, phase, tookMs }: RunOverview) =>
+    `run ${run}, ${formatDateTime(beganAtMs)}, ${phase} after ${formatDuration(tookMs)}`;
+  const name = Math.max(0, ...nodes.map(({ node }) => node.length), ...changed.map(({ kind }) => kind.length)) + 2;
+  return [
+    ...wrapWithIndent('- ', runText(a), width),
+    ...wrapWithIndent('+ ', runText(b), width),
+    ...nodes.flatMap(({ node, works, versions, only }) => [
+      '',
+      paint('bold', node),
+      ...wrapWithIndent('  - ', works[0] === undefined ? 'nothing was done' : formatNodePatchRecord(works[0]), width),
+      ...wrapWithIndent('  + ', works[1] === undefined ? 'nothing was done' : formatNodePatchRecord(works[1]), width),
+      ...versions.flatMap((change) => wrapWithIndent('  ', `${change.name}: ${change.to[0]}, then ${change.to[1]}`, width)),
+      ...(works[1] === undefined || only[0].length === 0 ? [] : wrapWithIndent('  - only: ', only[0].join(', '), width)),
+      ...(works[0] === undefined || only[1].length === 0 ? [] : wrapWithIndent('  + only: ', only[1].join(', '), width)),
+    ]),
+    ...(changed.length === 0 ? [] : ['', paint('bold', 'middle time of a step')]),
+    ...changed.map(({ kind, ms }) => `  ${kind.padEnd(name)}${formatDuration(ms[0])}, then ${formatDuration(ms[1])}`),
+    '',
+  ].join('\n');
+}

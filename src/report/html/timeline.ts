@@ -1,0 +1,101 @@
+/** The run as lanes over time: one for each node, and one for what went over all of them. */
+import { formatTimeOfDay } from '../terminal/time-format.ts';
+import { formatStepName } from '../status/results.ts';
+import type { RunReport } from '../run-report/run-report.ts';
+import type { PauseTimeSpan, StepTimeSpan } from '../run-report/time-spans.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import { listActiveIntervals } from '../../model/time/active-duration.ts';
+import { findStepTraits, type StepCategory } from '../../model/plan/step-traits.ts';
+import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts';
+
+/** Few colours, so that the timeline can be read at a glance. */
+const colourClasses: readonly [name: string, what: string, work: readonly StepCategory[]][] = [
+  ['lists', 'lists and downloads', ['lists and downloads']],
+  ['settings', 'settings of the cluster', []],
+  ['moves', 'guests moving', ['moving guests away', 'moving guests back']],
+  ['upgrade', 'installing packages', ['installing packages']],
+  ['reboot', 'rebooting', ['reboots']],
+  ['rejoin', 'waiting for healthy nodes', ['waiting for healthy nodes']],
+];
+
+function getColourClass(kind: string): string {
+  const work = findStepTraits(kind)?.work;
+  return colourClasses.find(([, , works]) => work !== undefined && works.includes(work))?.[0] ?? 'settings';
+}
+
+/** @param steps the table of every step */
+export function renderTimeline(report: RunReport, steps: SafeHtml): SafeHtml {
+  const { nodes, shared } = report;
+  const bar = (what: string, pieces: readonly SafeHtml[]) => markup`<div class="bar" role="img" aria-label="${what}">${pieces}</div>\n`;
+  const piece = (hue: string, fromMs: number, toMs: number, text: string) =>
+    markup`<i class="${hue}" style="left:${getOffsetPercent(fromMs, report)}%;width:${getWidthPercent(fromMs, toMs, report)}%" title="${text}"></i>`;
+  const lane = (name: string, spans: readonly StepTimeSpan[]) => [
+    markup`<div class="lane">${name}</div>\n`,
+    bar(
+      `${name}: ${spans.length === 0 ? 'nothing yet' : spans.map((span) => describeSpan(span, report)).join(', ')}`,
+      spans.flatMap((span) =>
+        listActiveIntervals(span.startedAtMs, span.endedAtMs ?? span.leftAtMs ?? report.lastAtMs, report.pauses).map(([fromMs, toMs]) =>
+          piece(getColourClass(span.kind), fromMs, toMs, describeSpan(span, report)),
+        ),
+      ),
+    ),
+  ];
+  const waits = report.pauses.filter((pause) => (pause.endedAtMs ?? report.lastAtMs) > pause.startedAtMs);
+  const waitText = (pause: PauseTimeSpan) =>
+    `paused for ${formatDuration((pause.endedAtMs ?? report.lastAtMs) - pause.startedAtMs)}: ${pause.what}`;
+  const stood = waits.map((pause) => piece('pause', pause.startedAtMs, pause.endedAtMs ?? report.lastAtMs, waitText(pause)));
+  const lanes = [
+    ...(shared.length === 0 ? [] : lane('all nodes', shared)),
+    ...nodes.flatMap((node) => lane(node.node, node.spans)),
+    ...(waits.length === 0 ? [] : [markup`<div class="lane">paused</div>\n`, bar(waits.map(waitText).join('; '), stood)]),
+  ];
+  const used = new Set([...shared, ...nodes.flatMap((node) => node.spans)].map((span) => getColourClass(span.kind)));
+  const entry = (hue: string, what: string) => markup`<li><i class="${hue}"></i>${what}</li>`;
+  const legend = [
+    ...colourClasses.filter(([name]) => used.has(name)).map(([name, what]) => entry(name, what)),
+    ...(waits.length === 0 ? [] : [entry('pause', 'paused')]),
+  ];
+  return renderHtmlSection(
+    'timeline',
+    'Timeline',
+    markup`<div class="lanes">\n<div class="lane"></div>\n<div class="axis" aria-hidden="true">${renderTicks(report)}</div>\n${lanes}</div>\n`,
+    markup`<ul class="legend">${legend}</ul>\n`,
+    steps,
+  );
+}
+
+function describeSpan(span: StepTimeSpan, report: RunReport): string {
+  const took = formatDuration(span.tookMs);
+  return span.endedAtMs === undefined
+    ? `${formatStepName(span.kind)} ${isStillRunning(span, report) ? 'running' : 'not done'} after ${took}`
+    : `${formatStepName(span.kind)} ${took}`;
+}
+
+function isStillRunning({ leftAtMs }: StepTimeSpan, { phase }: RunReport): boolean {
+  return phase === 'running' && leftAtMs === undefined;
+}
+
+function getOffsetPercent(atMs: number, { beganAtMs, lastAtMs }: RunReport): string {
+  const whole = Math.max(1, lastAtMs - beganAtMs);
+  return Math.min(100, Math.max(0, ((atMs - beganAtMs) / whole) * 100)).toFixed(2);
+}
+
+function getWidthPercent(fromMs: number, toMs: number, report: RunReport): string {
+  return (Number(getOffsetPercent(toMs, report)) - Number(getOffsetPercent(fromMs, report))).toFixed(2);
+}
+
+/** Minutes between two times on the axis; the finest that gives at most six. */
+const tickIntervalsMin = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1440, 2880, 10_080] as const;
+const maxTicks = 6;
+
+/** The beginning, and round times after it that do not run into it or over the edge. */
+function renderTicks(report: RunReport): readonly SafeHtml[] {
+  const { beganAtMs, lastAtMs } = report;
+  const wholeMs = lastAtMs - beganAtMs;
+  const stepMs = (tickIntervalsMin.find((min) => wholeMs / (min * 60_000) <= maxTicks) ?? 10_080) * 60_000;
+  const first = Math.ceil((beganAtMs + wholeMs * 0.09) / stepMs) * stepMs;
+  const round = Array.from({ length: maxTicks + 1 }, (_, index) => first + index * stepMs).filter((at) => at < lastAtMs - wholeMs * 0.09);
+  const mark = (atMs: number, last: boolean) =>
+    markup`<span${last ? markup` class="last"` : emptyHtml} style="left:${getOffsetPercent(atMs, report)}%">${formatTimeOfDay(atMs)}</span>`;
+  return [mark(beganAtMs, false), ...round.map((at) => mark(at, false)), ...(wholeMs < 60_000 ? [] : [mark(lastAtMs, true)])];
+}

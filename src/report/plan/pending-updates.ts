@@ -1,0 +1,99 @@
+/** Guests and UniFi devices with their pending updates, and the lines of the configuration that enable patching. */
+import { defaultConfigFile } from '../../config/source.ts';
+import { suggestValidName } from '../../config/sections/value-schemas.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import { escapeControlCharacters } from '../../model/text/untrusted-text.ts';
+import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
+import type { ListedDevice, UnreachableController } from '../../model/network/network-device.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
+import type { TextOutputOptions } from './findings.ts';
+import { wrapWithIndent } from '../terminal/text-layout.ts';
+import { formatTable } from '../terminal/table.ts';
+
+export function formatGuestUpdateTable(guests: readonly ListedGuest[], options: TextOutputOptions): string {
+  if (guests.length === 0) return 'There is no such guest.\n';
+  const { width } = options;
+  const columns = ['guest', 'node', 'system', 'pending', 'patched', 'last patched'].map((title) => ({ title }));
+  const rows = guests.map((guest) => ({
+    cells: [
+      formatGuestTitle(guest),
+      guest.node,
+      guest.system ?? '-',
+      formatPendingUpdates(guest),
+      guest.named ? 'yes' : 'no',
+      guest.patchedAtMs === undefined ? '-' : formatDateTime(guest.patchedAtMs),
+    ],
+  }));
+  const closed = guests.flatMap((guest) =>
+    guest.why === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, formatReasonWithFix(guest.why, guest.lift), width),
+  );
+  const open = guests.filter(({ named, why }) => !named && why === undefined);
+  return [
+    ...formatTable(columns, rows, width),
+    ...(closed.length === 0 ? [] : ['', 'These cannot be patched yet:', ...closed]),
+    ...formatConfigSnippet('patch', ['guests:', '  patch:'], open.map(formatGuestConfigLine), options),
+    '',
+  ].join('\n');
+}
+
+/** What is pasted into the configuration. */
+function formatConfigSnippet(
+  what: string,
+  above: readonly string[],
+  lines: readonly string[],
+  { configFile = defaultConfigFile }: TextOutputOptions,
+): readonly string[] {
+  if (lines.length === 0) return [];
+  return ['', `To ${what} the others as well, add the ones you want to ${configFile}:`, '', ...above, ...lines];
+}
+
+function formatReasonWithFix(why: string, lift = ''): string {
+  return `${why}${lift === '' ? '' : `; next: ${lift}`}`;
+}
+
+function formatPendingUpdates({ pending, security = 0, restartDue }: ListedGuest): string {
+  if (pending === undefined) return '-';
+  return [`${pending}${security === 0 ? '' : `, ${security} security`}`, ...(restartDue === true ? ['restart due'] : [])].join(', ');
+}
+
+/** A name may be a word that YAML reads as something else, such as `no`. */
+function formatGuestConfigLine({ vmid, name }: ListedGuest): string {
+  return `    ${vmid}: ${/^[a-z][a-z0-9.-]*$/i.test(name) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(name) ? name : escapeControlCharacters(JSON.stringify(name))}`;
+}
+
+export function formatDeviceUpdateTable(
+  devices: readonly ListedDevice[],
+  silent: readonly UnreachableController[],
+  options: TextOutputOptions,
+): string {
+  const { width } = options;
+  const columns = ['device', 'kind', 'connected to', 'firmware', 'newer', 'up for', 'updated'].map((title) => ({ title }));
+  const rows = devices.map(({ name, kind, uplink = '-', version = '-', newer = '-', upForS, condition, called }) => ({
+    cells: [
+      name,
+      kind,
+      uplink,
+      version,
+      newer,
+      condition ?? (upForS === undefined ? '-' : formatDuration(upForS * 1000)),
+      called === undefined ? 'no' : called === name ? 'yes' : `yes, as ${called}`,
+    ],
+  }));
+  const controllers = [...new Set(devices.map(({ controller }) => controller))];
+  const missing = controllers.flatMap((controller) => {
+    const open = devices.filter((device) => device.controller === controller && device.called === undefined);
+    return open.length === 0
+      ? []
+      : [
+          `  ${controller}:`,
+          '    devices:',
+          ...open.map(({ mac, name }) => `      '${mac}': ${JSON.stringify(suggestValidName(name) || mac.replaceAll(':', '-'))}`),
+        ];
+  });
+  return [
+    ...(devices.length === 0 ? [] : formatTable(columns, rows, width)),
+    ...silent.flatMap(({ controller, why, lift }) => wrapWithIndent(`${controller}: `, formatReasonWithFix(why, lift), width)),
+    ...formatConfigSnippet('update', ['machines:'], missing, options),
+    '',
+  ].join('\n');
+}

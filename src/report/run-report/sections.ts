@@ -1,0 +1,334 @@
+/** The parts of a report after its head, once for the text and for the page. */
+import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
+import { compareNames } from '../../model/text/compare-names.ts';
+import { formatDisplacedGuest, formatOldQemuNotice, formatUnreachableNode } from '../../model/guests/final-guest-state.ts';
+import { isUpToDate } from '../../model/plan/plan.ts';
+import { fastRebootLabels } from '../../model/plan/step.ts';
+import { formatRoundedMinutes, formatTimeOfDay } from '../terminal/time-format.ts';
+import { groupSimilarFindings, sortBySeverity } from '../plan/findings.ts';
+import { formatGuestInterruption, formatGuestHistoryEntry, formatGuestLocation } from './guest-history.ts';
+import { capitalizeSentence } from '../terminal/text-layout.ts';
+import { chooseMachineNoun, formatUpToDateMachines, formatStepName } from '../status/results.ts';
+import type { NodeReport, PackageReport, RunReport } from './run-report.ts';
+import type { StepTimeSpan } from './time-spans.ts';
+import { formatPercentage } from './time-breakdown.ts';
+
+export type StatusTone = 'good' | 'warn' | 'bad' | 'soft';
+
+/** Text that the page marks: as a coloured word, as code, or as a line of its own. */
+export interface StyledText {
+  readonly text: string;
+  readonly as: StatusTone | 'code' | 'line';
+}
+
+export type ReportCell = string | readonly (string | StyledText)[];
+
+export interface ReportTable {
+  readonly caption: string;
+  /** `figures` are aligned at the right, `long` texts need room. */
+  readonly columns: readonly { readonly title: string; readonly kind?: 'figures' | 'long' }[];
+  readonly rows: readonly (readonly ReportCell[])[];
+  /** Sentences rather than facts: the text has a paragraph for each row. */
+  readonly isProse?: true;
+  /** Above the table; the page can fold it away under this line. */
+  readonly summary?: string;
+  readonly isFolded?: boolean;
+  readonly below?: string;
+}
+
+export interface ReportSection {
+  readonly id: string;
+  readonly title: string;
+  readonly tables: readonly ReportTable[];
+  readonly note?: string;
+  /** On the page, in place of tables. */
+  readonly empty?: string;
+}
+
+export interface UnfinishedWork {
+  readonly subject: string;
+  readonly why: string;
+}
+
+/** What was not done, and why: what remains on a machine, what the run did not get to, and what the plan left out. */
+export function listUnfinishedWork({ nodes, left }: RunReport): readonly UnfinishedWork[] {
+  return [
+    ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
+      (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
+    ),
+    ...left.filter(({ why }) => !isUpToDate(why)),
+  ];
+}
+
+function omitIfEmpty(table: ReportTable): readonly ReportTable[] {
+  return table.rows.length === 0 ? [] : [table];
+}
+
+/** First what a person may have to act on. */
+export function buildUrgentReportSections(report: RunReport): readonly ReportSection[] {
+  const { elsewhere = [], oldQemu = [], silent = [], unresponsive = [], unseen } = report.after ?? {};
+  const guests = [
+    ...elsewhere.map((guest) => ({ subject: guest.title, why: formatDisplacedGuest(guest) })),
+    ...oldQemu.map((guest) => ({ subject: guest.title, why: formatOldQemuNotice(guest) })),
+    ...silent.map(({ node, why }) => ({ subject: node, why: formatUnreachableNode(why) })),
+    ...unresponsive.map(({ subject, problem }) => ({ subject, why: problem })),
+    ...(unseen === undefined ? [] : [{ subject: 'not seen', why: unseen }]),
+  ];
+  const section = (id: string, title: string, caption: string, rows: readonly UnfinishedWork[]): ReportSection => ({
+    id,
+    title,
+    tables: omitIfEmpty({
+      caption,
+      columns: [{ title: 'Machine' }, { title: 'Why', kind: 'long' }],
+      rows: rows.map(({ subject, why }) => [subject, why]),
+    }),
+  });
+  return [
+    section('undone', 'Not done', 'What was not done, and why', listUnfinishedWork(report)),
+    section('guests-after', 'Guests that are not as planned, or not on the new QEMU', 'Which guests, and why', guests),
+  ];
+}
+
+export function buildReportSections(report: RunReport): readonly ReportSection[] {
+  return [
+    buildNodesSection(report),
+    { id: 'packages', title: 'Packages', tables: groupByPackageSet(report.nodes).map(buildPackagesTable) },
+    buildRebootsSection(report),
+    buildGuestsSection(report),
+    buildFindingsSection(report),
+    buildChangesSection(report),
+    buildTimeSection(report),
+  ];
+}
+
+function buildNodesSection(report: RunReport): ReportSection {
+  const { nodes, learnedFrom } = report;
+  const settled = formatUpToDateMachines(report);
+  const isExpected = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
+  const rows = nodes.map((node): readonly ReportCell[] => [
+    node.node,
+    [{ text: node.result.word, as: getResultTone(node) }],
+    formatPlannedTurn(node),
+    [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
+    ...(isExpected ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
+    node.tookMs === undefined ? '–' : formatDuration(node.tookMs),
+  ]);
+  const note = [
+    ...(settled === '' ? [] : [`${capitalizeSentence(settled)}.`]),
+    ...(isExpected ? [`The expected times were learned from ${pluralize(learnedFrom, 'earlier run')}.`] : []),
+  ].join(' ');
+  const columns = [
+    { title: capitalizeSentence(chooseMachineNoun(nodes)) },
+    { title: 'Result' },
+    { title: 'Planned', kind: 'long' },
+    { title: 'What happened', kind: 'long' },
+    ...(isExpected ? [{ title: 'Expected', kind: 'figures' } as const] : []),
+    { title: 'Took', kind: 'figures' },
+  ] as const;
+  return {
+    id: 'nodes',
+    title: 'Plan and what happened',
+    tables: omitIfEmpty({ caption: 'Plan and what happened, by machine', columns, rows }),
+    ...(note === '' ? { empty: 'Nothing was planned.' } : { note }),
+  };
+}
+
+function getResultTone(node: NodeReport): StatusTone {
+  if (node.status === 'paused' || node.failed === true || (node.status === 'left' && node.endedAtMs === undefined)) return 'bad';
+  return node.status !== 'done' || node.result.remaining.length > 0 ? 'warn' : 'good';
+}
+
+export function formatPlannedTurn({ planned, gets }: Pick<NodeReport, 'planned' | 'gets'>): string {
+  if (gets !== undefined) return gets.join(', ');
+  if (planned === undefined) return '–';
+  const { packages, rebootReasons, rebootBy, guests, guestsGoingDown } = planned;
+  const toMove = guests - guestsGoingDown;
+  return [
+    pluralize(packages, 'package'),
+    rebootReasons.length === 0 ? 'no reboot' : rebootBy === undefined ? 'reboot' : fastRebootLabels[rebootBy],
+    ...(toMove === 0 ? [] : [`${pluralize(toMove, 'guest')} to move`]),
+    ...(guestsGoingDown === 0 ? [] : [`${toMove === 0 ? pluralize(guestsGoingDown, 'guest') : guestsGoingDown} to shut down`]),
+  ].join(', ');
+}
+
+/** Longer lists are folded. */
+const maxUnfoldedRows = 40;
+
+type Group = readonly [NodeReport, ...NodeReport[]];
+
+/** Machines that got the very same set are told together. */
+function groupByPackageSet(nodes: readonly NodeReport[]): readonly Group[] {
+  const groups = new Map<string, [NodeReport, ...NodeReport[]]>();
+  for (const node of nodes.filter((one) => one.packages.length > 0 || one.removed.length > 0 || one.keptBack.length > 0)) {
+    const key = JSON.stringify([node.packagesAre, node.packages, node.removed, node.keptBack]);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [node]);
+    else group.push(node);
+  }
+  return [...groups.values()];
+}
+
+function buildPackagesTable(group: Group): ReportTable {
+  const [{ packages, packagesAre, removed, keptBack }] = group;
+  const names = group.map(({ node }) => node).join(', ');
+  const security = packages.filter((change) => change.security).length;
+  return {
+    caption: `Packages ${packagesAre} on ${names}`,
+    summary: `${names}: ${pluralize(packages.length, 'package')} ${packagesAre}${security === 0 ? '' : `, ${security} of them security`}`,
+    isFolded: packagesAre !== 'installed' || packages.length > maxUnfoldedRows,
+    columns: [{ title: 'Package' }, { title: 'Version' }, { title: 'From' }],
+    rows: [...packages].sort((a, b) => Number(b.security) - Number(a.security) || compareNames(a.name, b.name)).map(buildPackageRow),
+    below: [
+      ...(removed.length === 0 ? [] : [`Removed: ${removed.join(', ')}.`]),
+      ...(keptBack.length === 0 ? [] : [`Kept back by apt: ${keptBack.join(', ')}.`]),
+    ].join(' '),
+  };
+}
+
+function buildPackageRow({ name, from, to, origin, security }: PackageReport): readonly ReportCell[] {
+  return [
+    security ? [name, { text: 'security', as: 'warn' }] : name,
+    [{ text: from === undefined ? `new, ${to}` : `${from} → ${to}`, as: 'code' }],
+    origin,
+  ];
+}
+
+function buildRebootsSection({ nodes }: RunReport): ReportSection {
+  const rows = nodes.flatMap(({ node, reboot, kernelBefore, kernelAfter }): readonly (readonly ReportCell[])[] => {
+    if (reboot === undefined) return [];
+    const kernel = kernelAfter === undefined ? '–' : `${kernelBefore ?? 'unknown'} → ${kernelAfter}`;
+    return [
+      [
+        node,
+        reboot.why,
+        [{ text: kernel, as: 'code' }],
+        formatTimeOfDay(reboot.atMs),
+        reboot.awayMs === undefined ? 'not back' : formatDuration(reboot.awayMs),
+      ],
+    ];
+  });
+  const columns = [
+    { title: capitalizeSentence(chooseMachineNoun(nodes)) },
+    { title: 'Why', kind: 'long' },
+    { title: 'Kernel' },
+    { title: 'At' },
+    { title: 'Back after', kind: 'figures' },
+  ] as const;
+  return {
+    id: 'reboots',
+    title: 'Reboots',
+    tables: omitIfEmpty({ caption: 'Reboots and their reasons', columns, rows }),
+    empty: 'No reboots.',
+  };
+}
+
+function buildGuestsSection({ guests, totals }: RunReport): ReportSection {
+  const rows = guests.map((guest): readonly ReportCell[] => [
+    guest.title,
+    guest.memoryBytes === undefined ? '–' : formatBytes(guest.memoryBytes),
+    guest.legs.map((leg) => ({ text: formatGuestHistoryEntry(leg), as: 'line' })),
+    formatGuestLocation(guest),
+    formatGuestInterruption(guest) ?? 'no',
+  ]);
+  const columns = [
+    { title: 'Guest' },
+    { title: 'Memory', kind: 'figures' },
+    { title: 'Moves and restarts' },
+    { title: 'Now' },
+    { title: 'Interrupted', kind: 'figures' },
+  ] as const;
+  const summary = `${pluralize(guests.length, 'guest')} moved or stopped, ${totals.guestsInterrupted === 0 ? 'none' : totals.guestsInterrupted} interrupted`;
+  return {
+    id: 'guests',
+    title: 'Guests',
+    tables: omitIfEmpty({ caption: 'What happened to each guest', summary, isFolded: rows.length > maxUnfoldedRows, columns, rows }),
+    empty: 'No guest was moved or stopped.',
+  };
+}
+
+function buildFindingsSection({ findings, warnings }: RunReport): ReportSection {
+  const tones = { blocker: 'bad', unknown: 'bad', warning: 'warn', info: 'soft' } as const;
+  const rows = [
+    ...groupSimilarFindings(sortBySeverity(findings)).map((group): readonly ReportCell[] => {
+      const [{ severity, what, seen, next }] = group;
+      const found = [what, seen].filter((text) => text !== '').join('; ');
+      return [group.map(({ subject }) => subject).join(', '), [{ text: severity, as: tones[severity] }], found, next];
+    }),
+    ...warnings.map(({ subject, what, next }): readonly ReportCell[] => [subject, [{ text: 'warning', as: 'warn' }], what, next]),
+  ];
+  const columns = [{ title: 'About' }, { title: 'Severity' }, { title: 'What was found', kind: 'long' }, { title: 'What to do' }] as const;
+  return {
+    id: 'findings',
+    title: 'Findings',
+    tables: omitIfEmpty({ caption: 'Findings and warnings', isProse: true, columns, rows }),
+    empty: 'No findings.',
+  };
+}
+
+function buildChangesSection({ loans }: RunReport): ReportSection {
+  const left = loans.filter(({ returnedAtMs }) => returnedAtMs === undefined).length;
+  const rows = loans.map(({ what, takenAtMs, returnedAtMs, detail, byHand }): readonly ReportCell[] => [
+    what,
+    formatTimeOfDay(takenAtMs),
+    returnedAtMs === undefined
+      ? [{ text: 'still in place', as: 'bad' }, '– undo by hand:', { text: byHand ?? '', as: 'code' }]
+      : `${formatTimeOfDay(returnedAtMs)}${detail === undefined ? '' : `, ${detail}`}`,
+  ]);
+  const summary =
+    left === 0
+      ? `All ${pluralize(loans.length, 'temporary change')} undone`
+      : `${left} of ${pluralize(loans.length, 'temporary change')} still in place`;
+  const columns = [{ title: 'Change' }, { title: 'Made' }, { title: 'Undone' }];
+  return {
+    id: 'changes',
+    title: 'Temporary changes',
+    tables: omitIfEmpty({
+      caption: 'When each change was made and undone',
+      summary,
+      isFolded: left === 0 && rows.length > 12,
+      columns,
+      rows,
+    }),
+    empty: 'No temporary changes.',
+  };
+}
+
+function buildTimeSection({ shares, lost, beganAtMs, lastAtMs }: RunReport): ReportSection {
+  const whole = Math.max(1, lastAtMs - beganAtMs);
+  const spent: ReportTable = {
+    caption: 'Where the time went',
+    columns: [{ title: 'Spent on' }, { title: 'Part', kind: 'figures' }, { title: 'Time', kind: 'figures' }],
+    rows: shares.map(({ what, ms }) => [what, formatPercentage(ms, whole), formatDuration(ms)]),
+  };
+  const losses: ReportTable = {
+    caption: 'Time lost, and why',
+    summary: 'Time lost',
+    columns: [{ title: 'What' }, { title: 'Why', kind: 'long' }, { title: 'Time', kind: 'figures' }],
+    rows: lost.map(({ what, why, ms }) => [what, why, formatDuration(ms)]),
+  };
+  return { id: 'time', title: 'Time', tables: [spent, ...omitIfEmpty(losses)] };
+}
+
+/** Every step in its order. */
+export function buildStepsTable({ nodes, shared, phase }: RunReport): ReportTable {
+  const spans = [...shared, ...nodes.flatMap((node) => node.spans)].sort((a, b) => a.startedAtMs - b.startedAtMs);
+  const took = ({ endedAtMs, leftAtMs, tookMs }: StepTimeSpan) =>
+    endedAtMs !== undefined ? formatDuration(tookMs) : phase === 'running' && leftAtMs === undefined ? 'running' : 'not done';
+  return {
+    caption: 'Steps',
+    columns: [{ title: 'Step' }, { title: 'Began' }, { title: 'Took', kind: 'figures' }, { title: 'Why, and result', kind: 'long' }],
+    rows: spans.map((span) => [
+      `${span.node} ${formatStepName(span.kind)}`,
+      formatTimeOfDay(span.startedAtMs),
+      took(span),
+      [
+        span.why,
+        span.detail ?? '',
+        span.foundDone ? 'found already done' : '',
+        ...span.retries.map(({ detail }) => `tried again: ${detail}`),
+      ]
+        .filter((text) => text !== '')
+        .join('; '),
+    ]),
+  };
+}

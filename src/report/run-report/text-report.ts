@@ -1,0 +1,83 @@
+/** The report of a run as plain lines, for a terminal and for a file. */
+import { formatBytes, pluralize } from '../../model/text/format.ts';
+import type { TextOutputOptions } from '../plan/findings.ts';
+import { capitalizeSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
+import { formatDoneCounts, formatPauseDetails, formatRunMetadata, formatPauseTitle } from '../status/results.ts';
+import type { RunReport } from './run-report.ts';
+import {
+  buildReportSections,
+  buildStepsTable,
+  buildUrgentReportSections,
+  type ReportCell,
+  type ReportSection,
+  type ReportTable,
+} from './sections.ts';
+import { formatTable } from '../terminal/table.ts';
+import { createColourizer } from '../terminal/terminal.ts';
+import { formatChangedSettings } from '../../logging/run-log.ts';
+import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
+
+export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
+  const paint = createColourizer(colour);
+  const hue = report.phase === 'finished' && report.incomplete !== true ? 'green' : report.phase === 'running' ? 'yellow' : 'red';
+  const { paused, down } = report;
+  const parts: readonly Omit<ReportSection, 'id'>[] = [
+    ...buildUrgentReportSections(report),
+    ...buildReportSections(report),
+    { title: 'Steps', tables: [buildStepsTable(report)] },
+  ];
+  return [
+    ...wrapWithIndent('', `${report.cluster}: ${capitalizeSentence(report.headline)}`, width).map((line) => paint(hue, line)),
+    ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
+    ...(report.settings === undefined ? [] : wrapWithIndent('  ', formatChangedSettings(report.settings), width)),
+    ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
+    ...(paused === undefined ? [] : formatTitledBlock(paint('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width))),
+    ...parts.flatMap(({ title, tables, note = '' }) =>
+      formatTitledBlock(paint('bold', title), [
+        ...tables.flatMap((table) => formatReportTable(table, width)),
+        ...(note === '' ? [] : wrapWithIndent('  ', note, width)),
+      ]),
+    ),
+    '',
+  ].join('\n');
+}
+
+function formatTotals({ totals, nodes }: RunReport): string {
+  const { packages, security, reboots, guestsMoved, guestsInterrupted, movedBytes, loansOut } = totals;
+  return [
+    formatDoneCounts(nodes),
+    ...(packages === 0 ? [] : [`${pluralize(packages, 'package')} installed${security === 0 ? '' : `, ${security} of them security`}`]),
+    ...(reboots === 0 ? [] : [pluralize(reboots, 'reboot')]),
+    ...(guestsMoved + guestsInterrupted === 0 ? [] : [`${pluralize(guestsMoved, 'guest')} moved, ${guestsInterrupted} interrupted`]),
+    ...(movedBytes === 0 ? [] : [`${formatBytes(movedBytes)} of memory moved live`]),
+    ...(loansOut === 0 ? [] : [`${pluralize(loansOut, 'temporary change')} still in place`]),
+  ].join('; ');
+}
+
+/** Without a line of titles where two columns explain themselves. On a narrow screen each row is a paragraph. */
+function formatReportTable({ summary, isProse, columns, rows, below = '' }: ReportTable, width: number): readonly string[] {
+  if (rows.length === 0) return [];
+  const cells = rows.map((row) => row.map(toPlainText));
+  const indent = summary === undefined ? '  ' : '    ';
+  const lines = formatTable(
+    columns,
+    cells.map((row) => ({ cells: row })),
+    width - indent.length,
+  ).map((line) => `${indent}${line}`);
+  const isWide = lines.every((line) => getDisplayWidth(line) <= width);
+  const name = Math.min(28, Math.max(...cells.map(([head = '']) => getDisplayWidth(head))));
+  const paragraphs = cells.flatMap(([head = '', ...others]) =>
+    wrapWithIndent(`${indent}${padToWidth(head, name)}  `, others.filter((text) => text !== '' && text !== '–').join('; '), width),
+  );
+  return [
+    ...(summary === undefined ? [] : wrapWithIndent('  ', summary, width)),
+    ...(isWide && isProse !== true && columns.length > 2 ? lines : paragraphs),
+    ...(below === '' ? [] : wrapWithIndent('  ', below, width)),
+  ];
+}
+
+function toPlainText(cell: ReportCell): string {
+  if (typeof cell === 'string') return cell;
+  const isLines = cell.some((part) => typeof part !== 'string' && part.as === 'line');
+  return cell.map((part) => (typeof part === 'string' ? part : part.text)).join(isLines ? '; ' : ' ');
+}

@@ -1,0 +1,35 @@
+/** What the log and `status` say about a start that has not led to a run. */
+import { formatDuration } from '../../model/text/format.ts';
+import type { Finding } from '../../model/run/finding.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
+import { groupSimilarFindings, formatFindingTitle, type TextOutputOptions } from '../plan/findings.ts';
+import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
+
+export interface LastStartAttempt {
+  /** `interrupted`: the service ended while it waited, for example because the node lost power. */
+  readonly state: 'waiting' | 'refused' | 'interrupted';
+  readonly trigger: 'timer' | 'operator';
+  readonly atMs: number;
+  readonly findings: readonly Finding[];
+}
+
+export function formatLastStartAttempt({ state, trigger, atMs, findings }: LastStartAttempt, { width }: TextOutputOptions): string {
+  const when = formatDateTime(atMs);
+  const headline = {
+    waiting: `The timer fired on ${when} and waits for this to pass (to give up: proxroll cancel):`,
+    interrupted: `The timer fired on ${when}, but the service ended while it waited for this to pass (to start now: proxroll run):`,
+    refused: `The start ${trigger === 'timer' ? 'by the timer ' : ''}on ${when} was refused:`,
+  }[state];
+  const lines = groupSimilarFindings(findings).flatMap(([finding, ...same]) => [
+    ...wrapWithIndent('  ', formatFindingTitle(finding), width),
+    ...(finding.seen === '' ? [] : wrapWithIndent('    seen: ', finding.seen, width)),
+    ...(finding.next === '' ? [] : wrapWithIndent('    next: ', finding.next, width)),
+    ...(same.length === 0 ? [] : wrapWithIndent('    same: ', same.map(({ subject }) => subject).join(', '), width)),
+  ]);
+  return [...wrapText(headline, width), ...lines].join('\n');
+}
+
+export function formatTimerWait(findings: readonly Finding[], remainingMs: number): string {
+  const limit = formatDuration(Math.ceil(remainingMs / 60_000) * 60_000);
+  return `the timer waits up to ${limit} for this to pass: ${findings.map(({ what }) => what).join('; ')}`;
+}

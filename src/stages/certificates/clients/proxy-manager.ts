@@ -1,0 +1,320 @@
+/**
+ * Nginx Proxy Manager, as version 2.15.1 behaves. Its answers contain all private keys, so only its short error messages are shown. An uploaded
+ * certificate is used only after a host is saved again: that tests nginx's configuration and reloads it.
+ */
+import { z } from 'zod';
+import { parseCertificateChain } from '../x509.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import type { PasswordCredentials } from '../../../model/network/credentials.ts';
+import { compareVersions } from '../../../model/packages/version.ts';
+import type { Http, HttpResponse, HttpRequest } from '../../../ports/http.ts';
+import { optionalField } from '../../../clients/core/lenient-json.ts';
+import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
+
+export interface ProxyManagerCertificate {
+  readonly id: number;
+  readonly name: string;
+  /** `other` for uploaded certificates. */
+  readonly provider: string;
+  /** That of the server first; empty before the first upload. */
+  readonly certificate: string;
+  readonly hosts: readonly ProxyManagerHost[];
+}
+
+export interface ProxyManagerHost {
+  readonly kind: HostKind;
+  readonly id: number;
+  /** Empty for a stream. */
+  readonly names: readonly string[];
+  /** Only for a stream. */
+  readonly port?: number;
+  /** It is enabled, and nginx has accepted its configuration. */
+  readonly served: boolean;
+}
+
+/** The first version that lists the hosts of a certificate; older ones answer with an error. */
+const minVersionByHostKind = { proxy_hosts: '2.12.3', redirection_hosts: '2.12.3', dead_hosts: '2.12.3', streams: '2.13.0' } as const;
+type HostKind = keyof typeof minVersionByHostKind;
+const allKinds = Object.keys(minVersionByHostKind) as readonly HostKind[];
+
+const hostSchema = z.object({
+  id: z.number(),
+  certificate_id: optionalField(z.number()),
+  domain_names: optionalField(z.array(z.string())),
+  incoming_port: optionalField(z.number()),
+  // Older versions write 1.
+  enabled: z.coerce.boolean(),
+  meta: optionalField(z.object({ nginx_online: optionalField(z.boolean()) })),
+});
+const metaSchema = z.object({
+  certificate: optionalField(z.string()),
+  certificate_key: optionalField(z.string()),
+  intermediate_certificate: optionalField(z.string()),
+});
+const certificateSchema = z.object({
+  id: z.number(),
+  nice_name: z.string(),
+  provider: z.string(),
+  meta: z.unknown(),
+  proxy_hosts: optionalField(z.array(hostSchema)),
+  redirection_hosts: optionalField(z.array(hostSchema)),
+  dead_hosts: optionalField(z.array(hostSchema)),
+  streams: optionalField(z.array(hostSchema)),
+});
+const versionSchema = z.object({ version: z.object({ major: z.number(), minor: z.number(), revision: z.number() }) });
+const userSchema = z.object({ permissions: z.object({ visibility: z.string() }) });
+const errorSchema = z.object({ error: z.union([z.string(), z.object({ message: z.string() })]) });
+
+/** Saving a host starts nginx several times. */
+const requestTimeoutMs = 60_000;
+/** Each certificate comes with its key and all of its hosts, which may be thousands. */
+const maxResponseBytes = 64 * 1024 * 1024;
+
+/** By account. A token is valid for a day. */
+const tokens = new WeakMap<PasswordCredentials, string>();
+
+/** It answers 404 for that. */
+class PermissionDeniedError extends WebServiceError {
+  constructor(user: string) {
+    super(
+      'refused',
+      `${user} may not do that there`,
+      'give that account the right to manage hosts and certificates, and to see those of all',
+    );
+  }
+}
+
+type ApiRequest = Pick<HttpRequest, 'method' | 'effect'> & {
+  readonly path: string;
+  readonly body?: object | string;
+  readonly type?: string;
+};
+
+export class ProxyManagerClient {
+  constructor(
+    private readonly origin: string,
+    private readonly account: PasswordCredentials,
+    private readonly http: Http,
+  ) {}
+
+  async listCertificates(): Promise<readonly ProxyManagerCertificate[]> {
+    const version = await this.#version();
+    const told = allKinds.filter((kind) => compareVersions(version, minVersionByHostKind[kind]) >= 0);
+    const expand = told.length === 0 ? '' : `?expand=${told.join(',')}`;
+    const rows = this.#read(
+      z.array(certificateSchema),
+      await this.#asked({ method: 'GET', path: `/nginx/certificates${expand}`, effect: 'reads' }),
+    );
+    const others = await Promise.all(allKinds.map(async (kind) => [kind, told.includes(kind) ? [] : await this.#hosts(kind)] as const));
+    return rows.map((one) => ({
+      id: one.id,
+      name: one.nice_name,
+      provider: one.provider,
+      certificate: joinChain(metaSchema.safeParse(one.meta).data),
+      hosts: others.flatMap(([kind, listed]) =>
+        [...(one[kind] ?? []), ...listed.filter((other) => other.certificate_id === one.id)].map((user) => toHost(kind, user)),
+      ),
+    }));
+  }
+
+  /** Whether this account also sees items of others. */
+  async canSeeAllItems(): Promise<boolean> {
+    const answer = await this.#asked({ method: 'GET', path: '/users/me?expand=permissions', effect: 'reads' });
+    return this.#read(userSchema, answer).permissions.visibility === 'all';
+  }
+
+  /** Reloads nginx by saving a host as it is. Never a 404 host: saving removes its certificate (2.13.0 to 2.15.1). @returns false if there is no such host */
+  async reloadNginx(all: readonly ProxyManagerCertificate[], first: ProxyManagerCertificate): Promise<boolean> {
+    const users = [first, ...all].flatMap(({ id, hosts }) => hosts.map((user) => ({ ...user, certificate: id })));
+    const plain = async () => {
+      const hosts = await this.#hosts('proxy_hosts');
+      return hosts.filter((one) => (one.certificate_id ?? 0) === 0).map((one) => ({ ...toHost('proxy_hosts', one), certificate: 0 }));
+    };
+    const canBeSaved = ({ kind, served }: ProxyManagerHost): boolean => served && kind !== 'dead_hosts';
+    const one = users.find(canBeSaved) ?? (await plain()).find(canBeSaved);
+    if (one === undefined) return false;
+    await this.saveHost(one, one.certificate);
+    return true;
+  }
+
+  /** With its key; nothing before the first upload. */
+  async getKeyPair(id: number): Promise<{ readonly certificate: string; readonly key: string } | undefined> {
+    const one = this.#read(certificateSchema, await this.#asked({ method: 'GET', path: `/nginx/certificates/${id}`, effect: 'reads' }));
+    const said = metaSchema.safeParse(one.meta).data;
+    return said?.certificate_key === undefined ? undefined : { certificate: joinChain(said), key: said.certificate_key };
+  }
+
+  /** Creates an empty entry. @returns its number */
+  async createCertificate(name: string): Promise<number> {
+    const body = { provider: 'other', nice_name: name };
+    const answer = await this.#asked({ method: 'POST', path: '/nginx/certificates', body, effect: 'changes' });
+    return this.#read(z.object({ id: z.number() }), answer).id;
+  }
+
+  /** Replaces the certificate of that entry. */
+  async uploadCertificate(id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> {
+    const [own, ...between] = parseCertificateChain(pair.certificate) ?? [];
+    if (own === undefined) throw new Error('no certificate to upload');
+    // A missing part would keep its old content.
+    const parts = {
+      certificate: own.pem,
+      certificate_key: pair.key,
+      ...(between.length === 0 ? {} : { intermediate_certificate: between.map(({ pem }) => pem).join('') }),
+    };
+    const boundary = 'proxroll-part';
+    const body = [
+      ...Object.entries(parts).flatMap(([name, text]) => [
+        `--${boundary}`,
+        `Content-Disposition: form-data; name="${name}"; filename="${name}.pem"`,
+        'Content-Type: application/x-pem-file',
+        '',
+        text,
+      ]),
+      `--${boundary}--`,
+      '',
+    ].join('\r\n');
+    const type = `multipart/form-data; boundary=${boundary}`;
+    await this.#asked({ method: 'POST', path: `/nginx/certificates/${id}/upload`, body, type, effect: 'changes' });
+  }
+
+  /** Saves a host as it is: nginx tests its configuration and reloads it. */
+  async saveHost({ kind, id }: Pick<ProxyManagerHost, 'kind' | 'id'>, certificate: number): Promise<void> {
+    const path = `/nginx/${kind.replace('_', '-')}/${id}`;
+    const answer = await this.#asked({ method: 'PUT', path, body: { certificate_id: certificate }, effect: 'changes' });
+    // It accepts a certificate that does not exist, and the host is then without TLS.
+    const { certificate: shown } = this.#read(z.object({ certificate: z.unknown() }), answer);
+    if (certificate !== 0 && (shown === null || shown === undefined))
+      throw new WebServiceError('refused', `it has no certificate ${certificate} any more`, 'see which one its hosts should have');
+  }
+
+  /** Empty if this account may not see this kind. */
+  async #hosts(kind: HostKind): Promise<readonly z.infer<typeof hostSchema>[]> {
+    try {
+      return this.#read(
+        z.array(hostSchema),
+        await this.#asked({ method: 'GET', path: `/nginx/${kind.replace('_', '-')}`, effect: 'reads' }),
+      );
+    } catch (error) {
+      if (error instanceof PermissionDeniedError) return [];
+      throw error;
+    }
+  }
+
+  /** Needs no login. */
+  async #version(): Promise<string> {
+    const answer = await this.#send({ method: 'GET', path: '/', effect: 'reads' }, {});
+    if (answer.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${answer.status})`, '');
+    const { major, minor, revision } = this.#read(versionSchema, answer).version;
+    return `${major}.${minor}.${revision}`;
+  }
+
+  async #asked(order: ApiRequest): Promise<HttpResponse> {
+    for (const isLast of [false, true]) {
+      const token = tokens.get(this.account) ?? (await this.#logIn());
+      const answer = await this.#send(order, { authorization: `Bearer ${token}` });
+      if (answer.status < 300) return answer;
+      const said = getErrorMessage(answer);
+      // It never answers 401: an expired token is a bad request, an invalid one a server error.
+      if (!isLast && (/token/i.test(said) || answer.status === 500)) {
+        tokens.delete(this.account);
+        continue;
+      }
+      throw this.#refusal(answer, said, order);
+    }
+    throw new Error('nobody gets here');
+  }
+
+  async #logIn(): Promise<string> {
+    const { user: identity, password: secret } = this.account;
+    const answer = await this.#send({ method: 'POST', path: '/tokens', body: { identity, secret }, effect: 'reads' }, {});
+    if (answer.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${answer.status})`, '');
+    const reason = getErrorMessage(answer);
+    if (answer.status >= 400 && /password|user found/i.test(reason))
+      throw new WebServiceError('refused', `it does not let ${identity} in`, 'see whether user and password in npm.login are right');
+    if (answer.status >= 400) throw this.#refusal(answer, reason, { method: 'POST', path: '/tokens', effect: 'reads' });
+    const said = parseJsonResponse(answer, z.object({ token: z.string().optional(), requires_2fa: z.boolean().optional() }));
+    if (said?.requires_2fa === true)
+      throw new WebServiceError(
+        'refused',
+        `${identity} needs a second factor`,
+        'make an account without one for proxroll, which may manage hosts and certificates',
+      );
+    if (said?.token === undefined)
+      throw new WebServiceError('refused', 'what answers there is no Nginx Proxy Manager', 'see whether host and port are right');
+    tokens.set(this.account, said.token);
+    return said.token;
+  }
+
+  async #send(
+    { method, path, body, type = 'application/json', effect }: ApiRequest,
+    identity: Readonly<Record<string, string>>,
+  ): Promise<HttpResponse> {
+    const content = body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) };
+    const headers = { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': type }), ...identity };
+    const url = `${this.origin}/api${path}`;
+    const { trusts } = this.account;
+    return sendServiceRequest(
+      this.http,
+      {
+        method,
+        url,
+        headers,
+        ...content,
+        ...omitUndefined({ trusts }),
+        deadlineMs: requestTimeoutMs,
+        effect,
+        maxBodyLength: maxResponseBytes,
+      },
+      (detail) =>
+        new WebServiceError(
+          'refused',
+          `its own certificate is not trusted here: ${detail}`,
+          'name the certificate of its CA, a file on this node: npm.ca_file',
+        ),
+    );
+  }
+
+  #refusal({ status }: HttpResponse, said: string, { method, effect }: ApiRequest): WebServiceError {
+    // nginx in front of it answers this while it starts.
+    if (status === 502 || status === 504)
+      return new WebServiceError(effect === 'changes' ? 'lost' : 'silent', `it starts (it answers ${status})`, '');
+    if (status === 404) return new PermissionDeniedError(this.account.user);
+    if (method === 'PUT' && status === 500)
+      return new WebServiceError('refused', 'nginx does not accept its configuration', 'see why, in its container: nginx -t');
+    return new WebServiceError(
+      'refused',
+      said === '' ? `it answers ${status}` : truncateWithEllipsis(said, 200),
+      'see what its own pages say',
+    );
+  }
+
+  /** @throws WebServiceError, without the answer */
+  #read<T>(shape: z.ZodType<T>, answer: HttpResponse): T {
+    const said = parseJsonResponse(answer, shape);
+    if (said === undefined)
+      throw new WebServiceError('refused', 'its answer makes no sense', 'see whether host and port are those of Nginx Proxy Manager');
+    return said;
+  }
+}
+
+function toHost(
+  kind: HostKind,
+  { id, domain_names: names = [], incoming_port: port, enabled, meta: state }: z.infer<typeof hostSchema>,
+): ProxyManagerHost {
+  return {
+    kind,
+    id,
+    names: names.map((name) => name.toLowerCase()),
+    ...(port === undefined ? {} : { port }),
+    served: enabled && state?.nginx_online !== false,
+  };
+}
+
+function joinChain(said: z.infer<typeof metaSchema> | undefined): string {
+  return [said?.certificate, said?.intermediate_certificate].flatMap((text) => (text === undefined ? [] : [text.trim(), ''])).join('\n');
+}
+
+function getErrorMessage(answer: HttpResponse): string {
+  const error = parseJsonResponse(answer, errorSchema)?.error;
+  return typeof error === 'string' ? error : (error?.message ?? '');
+}

@@ -1,0 +1,74 @@
+/** The state of one certificate: where it is, and what clients get. */
+import { WebServiceError } from '../../clients/core/web-service.ts';
+import type { CertificateConfig } from '../../config/sections/certificates.ts';
+import { getProbeHostname, parseCertificateChain, type Certificate } from './x509.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { NetworkProbeError, type NetworkProbe } from '../../ports/net.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { openFileCertificateTarget } from './targets/file-target.ts';
+import { openProxyManagerTarget } from './targets/proxy-manager-target.ts';
+import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
+
+/** What a client gets under one name; `why` if that is nothing. */
+export type ServedCertificate = { readonly name: string } & ({ readonly certificate: Certificate } | { readonly why: string });
+
+export async function openCertificateTarget(
+  name: string,
+  said: CertificateConfig,
+  site: Pick<Runtime, 'ports' | 'config' | 'logins'>,
+  seen: Pick<ClusterState, 'nodes' | 'ownNode'>,
+): Promise<CertificateTarget> {
+  const { ports, config, logins } = site;
+  const around = { ports, config, seen };
+  const { npm, files } = said;
+  if (files !== undefined) return openFileCertificateTarget(said, files, around);
+  const login = logins?.[`certificates.${name}`];
+  if (npm === undefined || login === undefined || !('user' in login))
+    throw new CertificateTargetError('what opens Nginx Proxy Manager cannot be read', 'proxroll config check');
+  try {
+    return await openProxyManagerTarget(name, said.names, npm, login, around);
+  } catch (error) {
+    if (error instanceof WebServiceError) throw new WebServiceError(error.kind, `Nginx Proxy Manager: ${error.message}`, error.next);
+    throw error;
+  }
+}
+
+const handshakeTimeoutMs = 5_000;
+
+export async function fetchServedCertificates(
+  { server, names }: Pick<CertificateTarget, 'server' | 'names'>,
+  net: NetworkProbe,
+): Promise<readonly ServedCertificate[]> {
+  return Promise.all(
+    names.map(async (name): Promise<ServedCertificate> => {
+      try {
+        const [certificate] =
+          parseCertificateChain(await net.fetchCertificateChain(getProbeHostname(name), server, handshakeTimeoutMs)) ?? [];
+        return certificate === undefined ? { name, why: 'what is shown there is no certificate' } : { name, certificate };
+      } catch (error) {
+        if (!(error instanceof NetworkProbeError)) throw error;
+        return { name, why: error.message };
+      }
+    }),
+  );
+}
+
+export function getInstalledCertificate({ certificate }: Pick<CertificateTarget, 'certificate'>): Certificate | undefined {
+  return parseCertificateChain(certificate)?.[0];
+}
+
+/** Somebody has replaced it on the server; a reload would change nothing. */
+export function servesNewerCertificate(shown: readonly ServedCertificate[], { fingerprint, validFromMs: fromMs }: Certificate): boolean {
+  return shown.some((one) => 'certificate' in one && one.certificate.fingerprint !== fingerprint && one.certificate.validFromMs > fromMs);
+}
+
+/** @returns the names under which clients get another certificate or none, with what they get */
+export function listServedCertificateMismatches(shown: readonly ServedCertificate[], fingerprint: string): readonly string[] {
+  return shown.flatMap((one) => {
+    if ('why' in one) return [`${one.name}: ${one.why}`];
+    const { certificate } = one;
+    if (certificate.fingerprint === fingerprint) return [];
+    const until = new Date(certificate.validUntilMs).toISOString().slice(0, 10);
+    return [`${one.name} shows another one (of ${certificate.issuer}, valid until ${until})`];
+  });
+}

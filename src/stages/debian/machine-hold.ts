@@ -1,0 +1,20 @@
+/** A hold counts in the middle of a node's turn too: then its packages are not changed, and it is not rebooted. */
+import { findActiveHold, formatHoldSummary, formatUnholdHint } from '../../model/cluster/hold.ts';
+import type { HoldFacts } from '../../model/cluster/node.ts';
+import { PauseError } from '../../model/run/pause.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import type { RunContext } from '../../engine/run-context.ts';
+import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+
+/** @param files as they were just read @throws PauseError if one of them exists, UnreadableStateError if they are unknown */
+export function assertMachineNotOnHold(node: string, files: QueryResult<readonly HoldFacts[]>, context: RunContext): void {
+  const hold = findActiveHold(unwrapOrThrow(files), context.runtime.ports.clock.now());
+  if (hold === 'none') return;
+  const { path } = hold;
+  const words = formatHoldSummary(hold.text);
+  throw new PauseError('check.blocked', {
+    what: `${node} was put on hold in the middle of its turn`,
+    seen: `${path}${words === '' ? ' is there' : ` says: ${words}`}`,
+    next: `${formatUnholdHint(node, path)}; then: proxroll resume`,
+  });
+}

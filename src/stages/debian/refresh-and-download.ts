@@ -1,0 +1,95 @@
+/** Refreshes the package lists and downloads packages. Both are safe to repeat, and install nothing. */
+import { distUpgradeArgv, aptUpdateArgv } from '../../clients/apt/apt-get.ts';
+import { downloadUnitName, refreshUnitName } from '../../clients/linux/unit-names.ts';
+import { PauseError, type PauseCode } from '../../model/run/pause.ts';
+import type { FetchStep, Step } from '../../model/plan/step.ts';
+import { getHostShell, type RunContext, type StepHandler, type StepProbeResult } from '../../engine/run-context.ts';
+import { removeSystemdJob, pollSystemdJob, retryAfterPackageLock, startSystemdJob } from './systemd-job.ts';
+
+/** @param onEnd called when the job has succeeded, just before that is in the journal */
+type JobSuccessCallback<S> = (step: S, context: RunContext) => void;
+
+export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(onEnd?: JobSuccessCallback<S>): StepHandler<S> => ({
+  run: ({ node }, _remembered, context) =>
+    startSystemdJob(getHostShell(context, node), refreshUnitName(context.state().run), aptUpdateArgv()),
+  probe: (step, _remembered, context) =>
+    checkRepeatableJob(
+      step.node,
+      refreshUnitName(context.state().run),
+      context,
+      'refresh.failed',
+      `apt-get update failed on ${step.node}`,
+      () => onEnd?.(step, context),
+    ),
+  onTimeout: ({ node }, seen, next = `on ${node}: apt-get update, then`) => ({
+    code: 'refresh.failed',
+    reason: {
+      what: `the package lists of ${node} could not be refreshed`,
+      seen,
+      next: `${next}: proxroll resume`,
+    },
+  }),
+});
+
+export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<FetchStep>): StepHandler<FetchStep> => ({
+  run: ({ node, chosen }, _remembered, context) =>
+    startSystemdJob(getHostShell(context, node), downloadUnitName(context.state().run), distUpgradeArgv('download-only', chosen)),
+  probe: (step, _remembered, context) =>
+    checkRepeatableJob(
+      step.node,
+      downloadUnitName(context.state().run),
+      context,
+      'fetch.failed',
+      `the packages for ${step.node} could not be downloaded`,
+      () => onEnd(step, context),
+    ),
+  onTimeout: ({ node }, seen, next = `look at the line of ${node} to its repositories, then`) => ({
+    code: 'fetch.failed',
+    reason: {
+      what: `the packages for ${node} are not downloaded yet`,
+      seen,
+      next: `${next}: proxroll resume`,
+    },
+  }),
+});
+
+/** A lock is temporary; other errors of apt need a person. */
+async function checkRepeatableJob(
+  node: string,
+  unit: string,
+  context: RunContext,
+  code: PauseCode,
+  what: string,
+  onEnd: () => void,
+): Promise<StepProbeResult> {
+  const on = getHostShell(context, node);
+  const state = await pollSystemdJob(on, unit, context);
+  switch (state.kind) {
+    case 'absent':
+      return { yes: false, seen: `${unit} does not run on ${node}`, again: true };
+    case 'working':
+      return { yes: false, seen: `${unit} runs on ${node}` };
+    case 'succeeded':
+      onEnd();
+      await removeSystemdJob(on, unit, 'succeeded');
+      return { yes: true };
+    case 'failed': {
+      await removeSystemdJob(on, unit, 'failed');
+      const { failure } = state;
+      if (failure.kind === 'locked') return retryAfterPackageLock('apt', node, failure.by);
+      const next =
+        failure.kind === 'unauthorised'
+          ? `${failure.repository} wants a subscription that ${node} does not have: add the key, or disable that repository on ${node}`
+          : failure.kind === 'no-space'
+            ? `free space on ${node} (apt-get clean)`
+            : failure.kind === 'interrupted'
+              ? `on ${node}: dpkg --configure -a`
+              : failure.kind === 'renamed'
+                ? `if ${failure.repository} is still whose it was, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
+                : `on ${node}: journalctl -u ${unit}, and fix what it reports`;
+      throw new PauseError(code, { what, seen: state.cause, next: `${next}; then: proxroll resume` });
+    }
+    default:
+      return state satisfies never;
+  }
+}

@@ -1,0 +1,152 @@
+/** An exporter from Debian: its package, its settings, its service and its answer. */
+import { getExporterPackageName, type ExporterName } from '../../../model/packages/exporter.ts';
+import type { ShellCommand } from '../../../ports/shell.ts';
+import {
+  mutatingCommand,
+  readOnlyCommand,
+  runOrThrow,
+  assertNotOption,
+  commandTimeoutsMs,
+  type HostShell,
+} from '../../../clients/core/command.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  matchOrThrow,
+  optionalFileQuery,
+  textQuery,
+  unparsableOutput,
+  type Query,
+} from '../../../clients/core/query.ts';
+
+import { parseUnitProperties } from '../../../clients/linux/systemd.ts';
+
+/** `half`: not completely installed. */
+export interface ExporterPackageState {
+  readonly is: 'whole' | 'half' | 'absent';
+  readonly version?: string;
+}
+
+const packageFormat = '-f=${db:Status-Abbrev}\\t${Package}\\t${Version}\\n';
+
+/** A removed package still has a row while its settings exist. Source: `man dpkg-query`. */
+export function exporterPackageQuery(kind: ExporterName): Query<ExporterPackageState> {
+  return rawQuery(
+    readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', packageFormat, getExporterPackageName(kind)),
+    ({ exitCode, stdout, stderr }, source, fail) => {
+      if (exitCode === 1 && /no packages found matching/.test(stderr)) return { is: 'absent' };
+      if (exitCode !== 0) throw fail();
+      const [state, version] = matchOrThrow(stdout, /^(\S+) *\t\S+\t(\S*)$/m, 'the state of a package', source);
+      if (/^.[nc]$/.test(state)) return { is: 'absent' };
+      return { is: /^.i$/.test(state) ? 'whole' : 'half', version };
+    },
+  );
+}
+
+export function getExporterDefaultsPath(kind: ExporterName): string {
+  return `/etc/default/${getExporterPackageName(kind)}`;
+}
+
+/** A drop-in: Debian's services are started five times within a second, and then no more. */
+export function getRestartDropInPath(kind: ExporterName): string {
+  return `/etc/systemd/system/${getExporterPackageName(kind)}.service.d/proxroll.conf`;
+}
+
+export const restartDropInContent = `# Made by proxroll: at a start of the machine its address may not be there yet.
+[Service]
+Restart=on-failure
+RestartSec=5s
+`;
+
+export function fileContentQuery(path: string): Query<string | undefined> {
+  return {
+    ...optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', assertNotOption(path)), undefined, (text) => text),
+    keepsLongLines: true,
+  };
+}
+
+export interface ExporterServiceState {
+  /** `trying`: it has ended and will be started again. */
+  readonly is: 'running' | 'trying' | 'failed' | 'down';
+  /** A masked service never starts. */
+  readonly starts: 'yes' | 'no' | 'masked';
+  readonly pid: number;
+}
+
+/** Source: `man systemctl`, seen with systemd 252 and 257. */
+export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceState> {
+  const properties = 'LoadState,ActiveState,SubState,MainPID,UnitFileState';
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', getExporterPackageName(kind), `--property=${properties}`),
+    (text, source) => {
+      const { LoadState: load = '', ActiveState: active = '', MainPID: pid = '', UnitFileState: state = '' } = parseUnitProperties(text);
+      if (load === '' || active === '' || !/^\d+$/.test(pid)) throw unparsableOutput(source, 'the state of a service', text);
+      return {
+        is: active === 'active' ? 'running' : active === 'failed' ? 'failed' : active === 'inactive' ? 'down' : 'trying',
+        starts: load === 'masked' || /^masked/.test(state) ? 'masked' : state === 'enabled' ? 'yes' : 'no',
+        pid: Number(pid),
+      };
+    },
+  );
+}
+
+/** Empty if the process has ended. Source: `man ps`. */
+export function processCommandLineQuery(pid: number): Query<string> {
+  return rawQuery(
+    readOnlyCommand(commandTimeoutsMs.file, 'ps', '-w', '-w', '-o', 'args=', '-p', `${pid}`),
+    ({ exitCode, stdout }, _source, fail) => {
+      if (exitCode > 1) throw fail();
+      return stdout.trim();
+    },
+  );
+}
+
+/** Gets the metrics with bash, because a small Debian has no curl. Prints only the status line and the line that names the exporter. */
+export const fetchMetricsScript =
+  'exec 3<>"/dev/tcp/$1/$2" || exit 7; printf "GET /metrics HTTP/1.0\\r\\nHost: %s\\r\\n\\r\\n" "$1" >&3; IFS= read -r first <&3; printf "%s\\n" "$first"; grep -a "^$3{" <&3; exit 0';
+
+export interface MetricsResponse {
+  /** Of HTTP; 0 without an answer. */
+  readonly status: number;
+  /** It is an exporter of this kind. */
+  readonly isExpectedExporter: boolean;
+}
+
+/* */
+export function exporterMetricsQuery(kind: ExporterName, address: string, port: number): Query<MetricsResponse> {
+  const name = `${kind}_exporter_build_info`;
+  const argv = ['timeout', '10', 'bash', '-c', fetchMetricsScript, 'metrics', assertNotOption(address), `${port}`, name] as const;
+  return rawQuery(readOnlyCommand(commandTimeoutsMs.file, ...argv), ({ exitCode, stdout }, _source, fail) => {
+    if (exitCode === 7 || exitCode === 124) return { status: 0, isExpectedExporter: false };
+    if (exitCode !== 0) throw fail();
+    const [first = '', ...rest] = nonEmptyLines(stdout);
+    return {
+      status: Number(/^HTTP\/\S+ (\d{3})/.exec(first)?.[1] ?? 0),
+      isExpectedExporter: rest.some((line) => line.startsWith(`${name}{`)),
+    };
+  });
+}
+
+/** An interruption leaves either the old text or the new one. @throws CommandFailedError, ShellError */
+export async function replaceFileOnHost(on: HostShell, path: string, text: string): Promise<void> {
+  const beside = `${assertNotOption(path)}.proxroll-new`;
+  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', path.replace(/\/[^/]*$/, '')));
+  await runOrThrow(on, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', beside), stdin: text });
+  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'mv', '-f', beside, path));
+}
+
+export function removeFileCommand(path: string): ShellCommand {
+  return mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', assertNotOption(path));
+}
+
+export const daemonReloadCommand = mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'daemon-reload');
+
+/** @param how `reset-failed`: otherwise systemd would not start it for a while */
+export function exporterServiceCommand(kind: ExporterName, how: 'enable' | 'disable' | 'reset-failed' | 'restart' | 'stop'): ShellCommand {
+  return mutatingCommand(
+    how === 'stop' || how === 'restart' ? commandTimeoutsMs.systemdStop : commandTimeoutsMs.systemd,
+    'systemctl',
+    how,
+    getExporterPackageName(kind),
+  );
+}

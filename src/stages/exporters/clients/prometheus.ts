@@ -1,0 +1,74 @@
+/** The targets of Prometheus. Source: its HTTP API, `targets`; seen with 2.42 and 2.53. */
+import { z } from 'zod';
+import type { HeaderCredentials } from '../../../model/network/credentials.ts';
+import { HttpRequestError, type Http } from '../../../ports/http.ts';
+import { parseJsonResponse, truncateWithEllipsis, WebServiceError } from '../../../clients/core/web-service.ts';
+
+export interface PrometheusTarget {
+  readonly address: string;
+  readonly port: number;
+  /** `unknown`: not scraped yet. */
+  readonly health: 'up' | 'down' | 'unknown';
+  readonly lastError: string;
+  /** Changes with each scrape. */
+  readonly lastScrape: string;
+}
+
+const suggestedFix = 'check Prometheus';
+const requestTimeoutMs = 15_000;
+/** Thousands of targets with all of their labels. */
+const maxResponseBytes = 64 * 1024 * 1024;
+
+const targetsSchema = z.object({
+  status: z.literal('success'),
+  data: z.object({
+    activeTargets: z.array(
+      z.object({
+        scrapeUrl: z.string(),
+        health: z.enum(['up', 'down', 'unknown']),
+        lastError: z.string().default(''),
+        lastScrape: z.string().default(''),
+      }),
+    ),
+  }),
+});
+
+export interface PrometheusConnection extends HeaderCredentials {
+  readonly server: string;
+}
+
+export async function fetchPrometheusTargets(
+  { server, authorization, trusts }: PrometheusConnection,
+  http: Http,
+): Promise<readonly PrometheusTarget[]> {
+  const answer = await http
+    .send({
+      method: 'GET',
+      url: `${server.replace(/\/+$/, '')}/api/v1/targets?state=active`,
+      deadlineMs: requestTimeoutMs,
+      effect: 'reads',
+      maxBodyLength: maxResponseBytes,
+      ...(authorization === undefined ? {} : { headers: { authorization } }),
+      ...(trusts === undefined ? {} : { trusts }),
+    })
+    .catch((error: unknown) => {
+      if (error instanceof HttpRequestError)
+        throw new WebServiceError(error.kind === 'certificate' ? 'refused' : 'silent', error.message, suggestedFix);
+      throw error;
+    });
+  const said = parseJsonResponse(answer, targetsSchema);
+  if (said !== undefined) return said.data.activeTargets.flatMap(toTarget);
+  const isPassing = answer.status >= 500 || answer.status === 429;
+  throw new WebServiceError(isPassing ? 'silent' : 'refused', `it answers ${answer.status} and no list of targets`, suggestedFix);
+}
+
+function toTarget({
+  scrapeUrl,
+  lastError,
+  ...rest
+}: z.infer<typeof targetsSchema>['data']['activeTargets'][number]): readonly PrometheusTarget[] {
+  if (!URL.canParse(scrapeUrl)) return [];
+  const { hostname, port, protocol } = new URL(scrapeUrl);
+  const address = hostname.replace(/^\[|\]$/g, '');
+  return [{ ...rest, address, port: Number(port || (protocol === 'https:' ? 443 : 80)), lastError: truncateWithEllipsis(lastError, 200) }];
+}

@@ -1,0 +1,91 @@
+/** The machines that get an exporter. Pure. */
+import { buildNodeHost } from '../../clients/core/command.ts';
+import { listUnifiControllers, listConfiguredMachines } from '../../config/machine-settings.ts';
+import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
+import type { Config } from '../../config/schema.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import type { Host } from '../../ports/shell.ts';
+import { selectGuestsToPatch } from '../guests/select-guests.ts';
+import type { MachineSelection } from '../os-patching/create-stage.ts';
+import { getEffectiveMachineConfig, getMachineHost, getMachineId } from '../os-patching/machine.ts';
+import { selectMachinesToPatch } from '../machines/select-machines.ts';
+
+export interface ExporterHost {
+  /** In reports. */
+  readonly title: string;
+  /** The name that other machines may use. */
+  readonly name: string;
+  readonly host: Host;
+  readonly guest?: NonNullable<MachineStep['guest']>;
+  readonly holdPaths: readonly string[];
+}
+
+export type ExporterHostOrSkipReason = ExporterHost | (SkipReason & { readonly title: string });
+
+type ClusterInventory = Pick<ClusterState, 'nodes' | 'guests' | 'ownNode'>;
+
+/** @returns each machine once */
+export function resolveExporterHosts(
+  on: readonly (string | number)[],
+  config: Config,
+  seen: ClusterInventory,
+): readonly ExporterHostOrSkipReason[] {
+  const machines = selectMachinesToPatch(config, seen);
+  const guests = selectGuestsToPatch(config, seen);
+  const named: MachineSelection = { machines: [...machines.machines, ...guests.machines], left: [...machines.left, ...guests.left] };
+  const found = on.map((word) => resolveExporterHost(`${word}`, config, seen, named));
+  return found.filter(({ title }, at) => found.findIndex((other) => other.title === title) === at);
+}
+
+function resolveExporterHost(
+  word: string,
+  config: Config,
+  seen: ClusterInventory,
+  { machines, left }: MachineSelection,
+): ExporterHostOrSkipReason {
+  const node = seen.nodes.find(({ name }) => name === word);
+  if (node !== undefined) return resolveNode(node, config, seen);
+  const said = listConfiguredMachines(config).find(([name]) => name === word)?.[1];
+  const vmid = said?.vmid ?? (/^\d+$/.test(word) ? Number(word) : undefined);
+  const machine = machines.find(({ title, guest }) => (vmid === undefined ? title === word : guest?.vmid === vmid));
+  if (machine !== undefined) {
+    const { guest } = getMachineId(machine);
+    return {
+      title: machine.title,
+      name: machine.name,
+      host: getMachineHost(machine, seen, config),
+      holdPaths: getEffectiveMachineConfig(machine, config).hold_paths,
+      ...(guest === undefined ? {} : { guest }),
+    };
+  }
+  const reason = left.find(
+    ({ subject }) => subject === word || (vmid !== undefined && new RegExp(`^(vm|ct|guest) ${vmid}\\b`).test(subject)),
+  );
+  if (reason !== undefined) return { ...reason, title: reason.subject };
+  return { title: word, ...explainUnknownHost(word, config, seen) };
+}
+
+/** Excluded nodes get no exporter either. */
+function resolveNode(
+  { name, address, host }: ClusterInventory['nodes'][number],
+  { excluded_nodes, hold_paths }: Config,
+  { ownNode }: ClusterInventory,
+): ExporterHostOrSkipReason {
+  if (excluded_nodes.includes(name)) return { title: name, why: 'it is in excluded_nodes', lift: 'take it out of one of the two' };
+  if (!host.answered) return { title: name, why: `cannot connect: ${host.why}` };
+  return { title: name, name, host: buildNodeHost({ name, address }, ownNode), holdPaths: hold_paths };
+}
+
+function explainUnknownHost(word: string, config: Config, { nodes }: ClusterInventory): SkipReason {
+  if (listUnifiControllers(config).some(([name]) => name === word))
+    return { why: 'it is a controller of network devices', lift: 'take it out of exporters' };
+  if (/^\d+$/.test(word)) return { why: 'no guest with that vmid is patched', lift: `name it first: guests.patch: { ${word}: NAME }` };
+  const names = [...nodes.map(({ name }) => name), ...listConfiguredMachines(config).map(([name]) => name)];
+  const meant = findClosestMatch(word, names);
+  return {
+    why: 'there is no node or machine with this name',
+    lift: meant === undefined ? `those are ${names.join(', ')}` : `did you mean ${meant}?`,
+  };
+}

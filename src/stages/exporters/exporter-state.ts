@@ -1,0 +1,206 @@
+/** The present state of an exporter on a machine, and what it lacks. */
+import { isIP } from 'node:net';
+import type { HostShell } from '../../clients/core/command.ts';
+import { getArgsFromDefaultsFile, getFlagFromDefaultsFile, setFlagsInDefaultsFile } from './clients/defaults-file.ts';
+import {
+  processCommandLineQuery,
+  getExporterDefaultsPath,
+  exporterServiceQuery,
+  fileContentQuery,
+  exporterMetricsQuery,
+  exporterPackageQuery,
+  restartDropInContent,
+  getRestartDropInPath,
+  type MetricsResponse,
+  type ExporterPackageState,
+  type ExporterServiceState,
+} from './clients/exporter-service.ts';
+import { listeningPortsQuery, globalIpAddressesQuery, type ListeningPort } from '../../clients/linux/os-facts.ts';
+import { runQueries, type QueryResults } from '../../clients/core/query.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { getExporterPackageName, getDefaultExporterPort, type ExporterName } from '../../model/packages/exporter.ts';
+import { isLoopback, parseSocketAddress, formatSocketAddress, parseListenAddress } from '../../model/network/listen-address.ts';
+import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
+import type { ExporterRef } from '../../model/plan/step.ts';
+import type { Config } from '../../config/schema.ts';
+import { filterAddressesInNetwork } from '../../model/network/address.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+
+export interface ExporterSetup {
+  readonly package: ExporterPackageState;
+  /** Its file in `/etc/default`, and the drop-in that restarts its service; missing if they do not exist. */
+  readonly defaults?: string;
+  readonly patience?: string;
+  readonly service: ExporterServiceState;
+  readonly listeners: readonly ListeningPort[];
+  readonly addresses: readonly string[];
+}
+
+export interface ExporterState extends ExporterSetup {
+  /** Of the running program. */
+  readonly commandLine: string;
+  readonly answer: MetricsResponse;
+}
+
+const noMetricsResponse: MetricsResponse = { status: 0, isExpectedExporter: false };
+export const listenAddressFlag = 'web.listen-address';
+export const textfileDirectoryFlag = 'collector.textfile.directory';
+
+export async function readExporterSetup(on: HostShell, kind: ExporterName): Promise<QueryResult<ExporterSetup>> {
+  return toExporterSetup(await runQueries(on, exporterSetupQueries(kind)));
+}
+
+export function exporterSetupQueries(kind: ExporterName) {
+  return {
+    package: exporterPackageQuery(kind),
+    defaults: fileContentQuery(getExporterDefaultsPath(kind)),
+    patience: fileContentQuery(getRestartDropInPath(kind)),
+    service: exporterServiceQuery(kind),
+    listeners: listeningPortsQuery,
+    addresses: globalIpAddressesQuery,
+  };
+}
+
+export function toExporterSetup(readings: QueryResults<ReturnType<typeof exporterSetupQueries>>): QueryResult<ExporterSetup> {
+  return mapQueryResult(combineQueryResults(readings), ({ defaults, patience: dropIn, ...rest }) => ({
+    ...rest,
+    ...omitUndefined({ defaults, patience: dropIn }),
+  }));
+}
+
+/** @param there its state, if it was just read @throws ShellError */
+export async function readExporterState(
+  on: HostShell,
+  { kind, flags }: ExporterRef,
+  there?: ExporterSetup,
+): Promise<QueryResult<ExporterState>> {
+  const first = there === undefined ? await readExporterSetup(on, kind) : knownValue(there);
+  if (!first.known) return first;
+  const { service } = first.value;
+  if (service.is !== 'running') return knownValue({ ...first.value, commandLine: '', answer: noMetricsResponse });
+  const { address, port } = getExporterListenAddress(kind, flags, first.value);
+  const more = await runQueries(on, {
+    commandLine: processCommandLineQuery(service.pid),
+    answer: exporterMetricsQuery(kind, address === '' ? '127.0.0.1' : address, port),
+  });
+  return mapQueryResult(combineQueryResults(more), (said) => ({ ...first.value, ...said }));
+}
+
+/** An empty address means everywhere. Without `listen` in the configuration, the present setting counts. */
+export function getExporterListenAddress(
+  kind: ExporterName,
+  flags: ExporterRef['flags'],
+  { defaults = '' }: Pick<ExporterSetup, 'defaults'>,
+): { readonly address: string; readonly port: number } {
+  return (
+    parseSocketAddress(flags[listenAddressFlag] ?? getFlagFromDefaultsFile(defaults, listenAddressFlag) ?? '') ?? {
+      address: '',
+      port: getDefaultExporterPort(kind),
+    }
+  );
+}
+
+/** `*:9100`, `192.0.2.5:9100` */
+export function formatExporterListenAddress(...wanted: Parameters<typeof getExporterListenAddress>): string {
+  const { address, port } = getExporterListenAddress(...wanted);
+  return address === '' ? `port ${port}` : formatSocketAddress(address, port);
+}
+
+/** Files to write, by path. Settings of a person that have the same effect are not changed. */
+export function getExporterFilesToWrite({ kind, flags }: ExporterRef, now: ExporterSetup): Readonly<Record<string, string>> {
+  const { defaults = '' } = now;
+  const wanted = setFlagsInDefaultsFile(defaults, flags);
+  if (wanted === defaults) return {};
+  const { address } = getExporterListenAddress(kind, flags, now);
+  const isThereLate = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
+  // The arguments are written last, so they prove that all is done.
+  return {
+    ...(isThereLate && now.patience === undefined ? { [getRestartDropInPath(kind)]: restartDropInContent } : {}),
+    [getExporterDefaultsPath(kind)]: wanted,
+  };
+}
+
+/** Whether the running program has the arguments of the file. Only our own are compared, because the quotes of others are lost. */
+export function runsWithConfiguredFlags(defaults: string, commandLine: string): boolean {
+  return [listenAddressFlag, textfileDirectoryFlag].every((name) => {
+    const value = getFlagFromDefaultsFile(defaults, name);
+    const words = `${commandLine} `;
+    if (value === undefined) return !new RegExp(` --?${name.replaceAll('.', '\\.')}[ =]`).test(words);
+    return [`-${name}=${value} `, `-${name} ${value} `].some((word) => words.includes(word));
+  });
+}
+
+/** @returns the program that uses its port, such as `nginx on *:9100` */
+export function findExporterPortConflict(
+  { kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>,
+  now: Pick<ExporterSetup, 'defaults' | 'listeners'>,
+): string | undefined {
+  const wanted = getExporterListenAddress(kind, flags, now);
+  const other = now.listeners.find(({ place, program }) => {
+    const taken = parseSocketAddress(place);
+    if (taken?.port !== wanted.port || isExporterProgram(kind, program)) return false;
+    return taken.address === '' || wanted.address === '' || taken.address === wanted.address;
+  });
+  return other === undefined ? undefined : `${other.program ?? 'another program'} on ${other.place}`;
+}
+
+/** The kernel keeps 15 characters of a name. */
+function isExporterProgram(kind: ExporterName, program: string | undefined): boolean {
+  return program === getExporterPackageName(kind).slice(0, 15);
+}
+
+/** @returns why it does not answer; nothing if it does */
+export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>, now: ExporterState): string | undefined {
+  const { service, listeners, answer, defaults = '' } = now;
+  const wanted = getExporterListenAddress(kind, flags, now);
+  const where = formatExporterListenAddress(kind, flags, now);
+  if (service.is === 'failed') return 'its service has failed';
+  if (service.is === 'trying') return 'its service ends again and again';
+  if (service.is === 'down') return 'its service does not run';
+  const own = listeners.filter(({ program }) => isExporterProgram(kind, program)).flatMap(({ place }) => parseSocketAddress(place) ?? []);
+  // Only the machine can resolve a name.
+  const isName = wanted.address !== '' && isIP(wanted.address) === 0;
+  if (!own.some(({ address, port }) => port === wanted.port && (isName || address === wanted.address)))
+    return `it does not listen on ${where}`;
+  // With a login or TLS of its own, the exporter does not let us in.
+  if (/web\.config/.test(getArgsFromDefaultsFile(defaults)) && /^40[01]$/.test(`${answer.status}`)) return undefined;
+  if (answer.status === 0) return `there is no answer on ${where}`;
+  if (answer.status !== 200) return `it answers ${answer.status} on ${where}`;
+  return answer.isExpectedExporter ? undefined : `what answers on ${where} is no exporter of this kind`;
+}
+
+/** The default folder of Debian's node exporter (measured). */
+const defaultTextfileFolder = '/var/lib/prometheus/node-exporter';
+
+/** @param isOwn proxroll runs there and writes its own metrics @returns the settings that it should have, or why they are not possible */
+export function getDesiredExporterFlags(
+  kind: ExporterName,
+  isOwn: boolean,
+  { exporters, metrics }: Pick<Config, 'exporters' | 'metrics'>,
+  now: Pick<ExporterSetup, 'addresses' | 'defaults'>,
+): ExporterRef['flags'] | SkipReason {
+  const listen = exporters[kind]?.listen;
+  const address = listen === undefined ? undefined : resolveListenAddress(kind, listen, now.addresses);
+  if (typeof address === 'object') return address;
+  const folder = metrics.textfile_folder;
+  const readsOurs = folder === defaultTextfileFolder && getFlagFromDefaultsFile(now.defaults ?? '', textfileDirectoryFlag) === undefined;
+  return {
+    ...(address === undefined ? {} : { [listenAddressFlag]: address }),
+    ...(kind !== 'node' || !isOwn || readsOurs ? {} : { [textfileDirectoryFlag]: folder }),
+  };
+}
+
+function resolveListenAddress(kind: ExporterName, text: string, own: readonly string[]): string | SkipReason {
+  const { at, port = getDefaultExporterPort(kind) } = parseListenAddress(text) ?? { at: text };
+  const isEverywhere = at === '0.0.0.0' || at === '::';
+  const [address] =
+    isIP(at) === 0 ? (filterAddressesInNetwork(at, own) ?? []) : isEverywhere || isLoopback(at) || own.includes(at) ? [at] : [];
+  if (address !== undefined) return formatSocketAddress(address, port);
+  const where = `exporters.${kind}.listen`;
+  const has = own.length === 0 ? 'none that others reach' : own.join(', ');
+  if (isIP(at) === 0) return { why: `it has no address in ${at}, which ${where} names, but ${has}`, lift: `correct ${where}` };
+  return {
+    why: `${at}, which ${where} names, is not its address; it has ${has}`,
+    lift: `write the network instead, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
+  };
+}

@@ -1,0 +1,98 @@
+/** Whether Prometheus gets the metrics of an exporter. */
+import { isIP } from 'node:net';
+import { WebServiceError } from '../../clients/core/web-service.ts';
+import { getPrometheusConfig } from '../../config/sections/exporters.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { fetchPrometheusTargets, type PrometheusTarget } from './clients/prometheus.ts';
+import { getExporterPackageName, type ExporterName } from '../../model/packages/exporter.ts';
+import { isLoopback, formatSocketAddress } from '../../model/network/listen-address.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import type { ExporterRef } from '../../model/plan/step.ts';
+import { getExporterListenAddress, type ExporterSetup } from './exporter-state.ts';
+
+export interface ExporterEndpoint {
+  readonly kind: ExporterName;
+  /** Of its machine. */
+  readonly name: string;
+  /** Of its machine, beginning with the one that it listens on. */
+  readonly addresses: readonly string[];
+  readonly port: number;
+  /** Prometheus runs on the same machine. */
+  readonly isOnPrometheusHost: boolean;
+}
+
+/** @param server the address of Prometheus, as `ownNode` sees it */
+export function getExporterEndpoint(
+  { kind, name, flags, on }: ExporterRef,
+  there: ExporterSetup,
+  server: string,
+  ownNode: string,
+): ExporterEndpoint {
+  const { address, port } = getExporterListenAddress(kind, flags, there);
+  const addresses = [...new Set([...(address === '' ? [] : [address]), ...there.addresses])];
+  const asks = new URL(server).hostname.replace(/^\[|\]$/g, '');
+  const isHere = isLoopback(asks) || asks === 'localhost';
+  return {
+    kind,
+    name,
+    addresses,
+    port,
+    isOnPrometheusHost: isHere ? on === ownNode : there.addresses.includes(asks) || matchesHostname(asks, name),
+  };
+}
+
+/** Targets with its port, and an address or the name of its machine. */
+export function findTargetsOfExporter(
+  { name, addresses, port, isOnPrometheusHost: isBeside }: ExporterEndpoint,
+  targets: readonly PrometheusTarget[],
+): readonly PrometheusTarget[] {
+  const isIts = (address: string): boolean => {
+    if (isLoopback(address) || address === 'localhost') return isBeside;
+    return addresses.includes(address) || matchesHostname(address, name);
+  };
+  return targets.filter((target) => target.port === port && isIts(target.address));
+}
+
+/** The name may have a domain. */
+export function matchesHostname(host: string, name: string): boolean {
+  return isIP(host) === 0 && (host === name || host.startsWith(`${name}.`));
+}
+
+/** @returns the problem; nothing if one target is up */
+export function findScrapeProblem(reached: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
+  const its = findTargetsOfExporter(reached, targets);
+  if (its.some(({ health }) => health === 'up')) return undefined;
+  const [first] = its;
+  const { kind, addresses, port } = reached;
+  const place = formatSocketAddress(addresses[0] ?? reached.name, port);
+  if (first === undefined)
+    return {
+      why: `Prometheus does not ask it: it has no target ${place}`,
+      lift: `add to scrape_configs of Prometheus, and reload it: - { job_name: ${kind}, static_configs: [{ targets: ['${place}'] }] }`,
+    };
+  if (first.health === 'unknown') return { why: 'Prometheus has not asked it yet', lift: 'look again in some minutes: proxroll plan' };
+  const lastError = first.lastError === '' ? 'it does not say why' : first.lastError;
+  return {
+    why: `Prometheus does not get its metrics: ${lastError}`,
+    lift: `see whether a firewall is between them, and on its machine: systemctl status ${getExporterPackageName(kind)}`,
+  };
+}
+
+export interface PrometheusTargetList {
+  readonly server: string;
+  readonly all: readonly PrometheusTarget[];
+}
+
+/** Only if the configuration names a Prometheus. */
+export async function readPrometheusTargets({ config, logins, ports }: Runtime): Promise<PrometheusTargetList | SkipReason> {
+  const said = getPrometheusConfig(config);
+  const login = logins?.['prometheus'];
+  if (said === undefined || login === undefined || 'key' in login || 'user' in login)
+    return { why: 'the login of Prometheus cannot be read', lift: 'proxroll config check' };
+  try {
+    return { server: said.server, all: await fetchPrometheusTargets({ server: said.server, ...login }, ports.http) };
+  } catch (error) {
+    if (!(error instanceof WebServiceError)) throw error;
+    return { why: `it is not known whether Prometheus gets its metrics: ${error.message}`, lift: error.next };
+  }
+}

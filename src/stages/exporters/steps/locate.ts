@@ -1,0 +1,26 @@
+/** The name of an exporter is not that of its machine. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import type { ExporterRef, MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { locateMachine } from '../../os-patching/steps/define-step.ts';
+import { readExporterState, type ExporterState } from '../exporter-state.ts';
+
+export interface LocatedExporter {
+  readonly on: HostShell;
+  readonly id: ExporterRef;
+}
+
+/** A guest may have moved meanwhile. */
+export async function locateExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter> {
+  const { exporter: id } = step;
+  if (id === undefined) throw new Error(`${step.id} is about no exporter`);
+  const isNode = context.getClusterState().nodes.some(({ name }) => name === id.on);
+  if (!isNode) await locateMachine({ ...step, node: id.on }, context);
+  return { on: getHostShell(context, id.on), id };
+}
+
+export async function observeExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter & { readonly now: ExporterState }> {
+  const there = await locateExporter(step, context);
+  return { ...there, now: unwrapOrThrow(await readExporterState(there.on, there.id)) };
+}

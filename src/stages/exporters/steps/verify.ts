@@ -1,0 +1,125 @@
+/** Checks that the exporter answers, and that Prometheus gets its metrics. */
+import { runQuery } from '../../../clients/core/query.ts';
+import { unitLogQuery } from '../../../clients/linux/systemd.ts';
+import { getExporterPackageName } from '../../../model/packages/exporter.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import type { RunContext, StepProbeResult, MachineStepHandler } from '../../../engine/run-context.ts';
+import { getPrometheusConfig } from '../../../config/sections/exporters.ts';
+import { findExporterProblem, type ExporterState } from '../exporter-state.ts';
+import {
+  findScrapeProblem,
+  getExporterEndpoint,
+  findTargetsOfExporter,
+  readPrometheusTargets,
+  type ExporterEndpoint,
+} from '../scrape-status.ts';
+import { observeExporter, type LocatedExporter } from './locate.ts';
+import { createPerRunState } from '../../../engine/per-run-state.ts';
+
+const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
+/** After a minute it will not change any more. */
+const giveUpAfterMs = 60_000;
+/** A service may fail again at once. */
+const stableForMs = 5_000;
+
+/** Since when each step sees the same. */
+const lastObservations = createPerRunState(() => new Map<string, { readonly what: string; readonly sinceMs: number }>());
+
+function measureUnchangedMs({ id }: MachineStep, what: string, context: RunContext): number {
+  const nowMs = context.runtime.ports.clock.elapsed();
+  const seen = lastObservations(context);
+  const last = seen.get(id);
+  if (last?.what === what) return nowMs - last.sinceMs;
+  seen.set(id, { what, sinceMs: nowMs });
+  return 0;
+}
+
+export const verifyExporterHandler: MachineStepHandler = {
+  traits: { ...about, awaited: 'it to answer', usuallyS: 10 },
+  pollMs: 2000,
+  run: () => Promise.resolve(),
+  probe: async (step, _remembered, context) => {
+    const { on, id, now } = await observeExporter(step, context);
+    const missing = findExporterProblem(id, now);
+    const forMs = measureUnchangedMs(step, missing ?? '', context);
+    if (missing === undefined) return forMs >= stableForMs ? { yes: true } : { yes: false, seen: 'it answers, for a moment' };
+    // systemd does not restart a failed service.
+    if (now.service.is !== 'failed' && forMs < giveUpAfterMs) return { yes: false, seen: missing };
+    throw new PauseError('rejoin.deadline', {
+      what: `${step.node} does not work`,
+      seen: `${missing}${await readLastLogLine(on, id, now)}`,
+      next: `on ${id.on}: journalctl -u ${getExporterPackageName(id.kind)}`,
+    });
+  },
+  onTimeout: describeExporterTimeout,
+};
+
+export function describeExporterTimeout({ node, exporter }: MachineStep, seen: string): ReturnType<MachineStepHandler['onTimeout']> {
+  const next = exporter === undefined ? 'see its service' : `on ${exporter.on}: systemctl status ${getExporterPackageName(exporter.kind)}`;
+  return { code: 'rejoin.deadline', reason: { what: `${node} does not work`, seen, next } };
+}
+
+/** Messages of systemd, which give no reason. */
+const systemdNoisePattern = /^(prometheus-\S+\.service: |Started |Starting |Stopping |Stopped |Failed to start |-- )/;
+
+/** @returns the last line of its program, if that does not run */
+async function readLastLogLine(on: LocatedExporter['on'], { kind }: LocatedExporter['id'], { service }: ExporterState): Promise<string> {
+  if (service.is === 'running') return '';
+  const log = await runQuery(on, unitLogQuery(getExporterPackageName(kind), 50));
+  const last = log
+    .split('\n')
+    .filter((line) => line.trim() !== '' && !systemdNoisePattern.test(line))
+    .at(-1);
+  return last === undefined ? '' : `: ${last.trim()}`;
+}
+
+export const verifyScrapeHandler: MachineStepHandler = {
+  traits: { ...about, awaited: 'Prometheus to ask it', usuallyS: 60 },
+  pollMs: 5000,
+  remember: async (step, context) => {
+    const { id, now } = await observeExporter(step, context);
+    const targets = await readPrometheusTargets(context.runtime);
+    // By Prometheus's own clock: to notice a new scrape.
+    return {
+      before: 'all' in targets ? findTargetsOfExporter(getEndpoint(id, now, context), targets.all).map(({ lastScrape }) => lastScrape) : [],
+    };
+  },
+  run: () => Promise.resolve(),
+  probe: async (step, remembered, context): Promise<StepProbeResult> => {
+    const { id, now } = await observeExporter(step, context);
+    const targets = await readPrometheusTargets(context.runtime);
+    if ('why' in targets) {
+      if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, seen: targets.why };
+      return succeedWithWarning(step, targets.why, 'check whether Prometheus runs, then: proxroll plan --stage exporters', context);
+    }
+    const reached = getEndpoint(id, now, context);
+    const its = findTargetsOfExporter(reached, targets.all);
+    const before = remembered['before'] as readonly string[];
+    const since = its.filter(({ lastScrape, health }) => health !== 'unknown' && !before.includes(lastScrape));
+    const missing = findScrapeProblem(reached, its.length === 0 ? its : since);
+    if (missing === undefined) return { yes: true, detail: 'up in Prometheus' };
+    if (its.length === 0) return succeedWithWarning(step, missing.why, missing.lift ?? '', context);
+    if (since.length === 0) return { yes: false, seen: 'Prometheus has not asked it since' };
+    if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, seen: missing.why };
+    throw new PauseError('rejoin.deadline', {
+      what: `${step.node} does not reach Prometheus`,
+      seen: missing.why,
+      next: missing.lift ?? '',
+    });
+  },
+  onTimeout: (step, seen) => {
+    const { reason } = describeExporterTimeout(step, seen);
+    return { code: 'host.silent', reason: { ...reason, what: `whether Prometheus reaches ${step.node} is not known` } };
+  },
+};
+
+function getEndpoint(id: LocatedExporter['id'], now: ExporterState, { runtime: site, hosts }: RunContext): ExporterEndpoint {
+  return getExporterEndpoint(id, now, getPrometheusConfig(site.config)?.server ?? '', hosts.own);
+}
+
+/** The exporter works, so the step succeeds with a warning. */
+async function succeedWithWarning({ node }: MachineStep, what: string, next: string, context: RunContext): Promise<StepProbeResult> {
+  await context.record({ type: 'warned', subject: node, what, next });
+  return { yes: true, detail: 'Prometheus does not have it yet' };
+}

@@ -1,0 +1,42 @@
+/** All guests of the cluster and their pending updates. Changes nothing. */
+import { isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
+import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { readMetricsHistory } from '../../metrics/collect.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { summarizePendingUpdates } from '../os-patching/inspect-machine.ts';
+import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
+import { guestToMachine } from '../os-patching/machine.ts';
+import { getNotRunningSkipReason } from './select-guests.ts';
+
+/** @param only these; all except templates if empty */
+export async function listGuestsWithUpdates(site: Runtime, seen: ClusterState, only: readonly number[]): Promise<readonly ListedGuest[]> {
+  const all = seen.guests.known ? seen.guests.value : [];
+  const wanted = all.filter(({ vmid, template }) => (only.length === 0 ? !template : only.includes(vmid)));
+  const { machines = {} } = await readMetricsHistory(site.ports.store);
+  return Promise.all(
+    wanted.map(async (guest): Promise<ListedGuest> => {
+      const { vmid, kind, name, node } = guest;
+      const patchedAtMs = machines[formatGuestTitle(guest)]?.patchedAtMs;
+      const listed = {
+        vmid,
+        kind,
+        name,
+        node,
+        named: isGuestConfiguredForPatching(site.config, guest),
+        ...(patchedAtMs === undefined ? {} : { patchedAtMs }),
+      };
+      const down = getNotRunningSkipReason(guest);
+      if (down !== undefined) return { ...listed, ...down };
+      const inside = await inspectMachineOrSkip(guestToMachine(guest, site.config), seen, site);
+      const system = inside.system === undefined ? {} : { system: inside.system.name };
+      const { packages: pending, ...due } = (inside.kind === 'open' ? summarizePendingUpdates(inside) : inside.due) ?? {};
+      return {
+        ...listed,
+        ...system,
+        ...(pending === undefined ? {} : { pending, ...due }),
+        ...(inside.kind === 'open' ? {} : inside.reason),
+      };
+    }),
+  );
+}

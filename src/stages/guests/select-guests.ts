@@ -1,0 +1,75 @@
+/** The guests to patch: named in the configuration by vmid and name, which must both match, or by tag. Pure. */
+import {
+  findGuestConfigByVmid,
+  findMachineConfigByVmid,
+  findGuestPatchConfig,
+  type GuestPatchConfig,
+} from '../../config/machine-settings.ts';
+import type { Config } from '../../config/schema.ts';
+import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { formatUnholdHint } from '../../model/cluster/hold.ts';
+import type { SkippedMachine, SkipReason } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { MachineSelection } from '../os-patching/create-stage.ts';
+import { guestToMachine } from '../os-patching/machine.ts';
+
+export function selectGuestsToPatch(
+  config: Pick<Config, 'guests' | 'machines'>,
+  seen: Pick<ClusterState, 'guests' | 'nodes'>,
+): MachineSelection {
+  const { guests: wanted } = config;
+  const subjectOf = (vmid: string) => `guest ${vmid} (${findGuestConfigByVmid({ guests: wanted }, Number(vmid))?.name ?? ''})`;
+  if (!seen.guests.known) {
+    const subjects = [...Object.keys(wanted.patch).map(subjectOf), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
+    const why = `it is not known where it is: ${seen.guests.why}`;
+    return { machines: [], left: subjects.map((subject) => ({ subject, why, lift: fixAndCheck })) };
+  }
+  const all = seen.guests.value;
+  const guests: { readonly guest: GuestFacts; readonly settings: GuestPatchConfig }[] = [];
+  const left: SkippedMachine[] = [];
+  for (const guest of all) {
+    const named = findGuestPatchConfig(config, guest);
+    // It has its own turn under `machines`.
+    if (named === undefined || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
+    const why = getGuestSkipReason(named.name, guest, wanted.never_patch_tags, 'guests.patch') ?? getNodeHoldSkipReason(guest, seen);
+    if (why === undefined) guests.push({ guest, settings: named });
+    else left.push({ subject: formatGuestTitle(guest), ...why });
+  }
+  for (const vmid of Object.keys(wanted.patch))
+    if (!all.some((guest) => guest.vmid === Number(vmid)))
+      left.push({ subject: subjectOf(vmid), why: 'no guest of this cluster has that vmid', lift: 'correct guests.patch' });
+  const orderOf = ({ config }: GuestFacts) => (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
+  return {
+    machines: guests
+      .sort((a, b) => orderOf(a.guest) - orderOf(b.guest) || a.guest.vmid - b.guest.vmid)
+      .map(({ guest, settings }) => ({ ...guestToMachine(guest, config), settings })),
+    left,
+  };
+}
+
+const fixAndCheck = 'fix that, then: proxroll check';
+
+/** @param where the key of the configuration */
+export function getGuestSkipReason(name: string, guest: GuestFacts, never: readonly string[], where: string): SkipReason | undefined {
+  const { vmid, tags } = guest;
+  if (guest.name !== name)
+    return { why: `${where} calls it ${name}; a vmid may have been used again`, lift: `if it is meant: ${vmid}: ${guest.name}` };
+  const tag = tags.find((one) => never.includes(one));
+  if (tag !== undefined) return { why: `its tag ${tag} is in guests.never_patch_tags`, lift: 'remove that tag' };
+  if (guest.template) return { why: 'it is a template', lift: `take it out of ${where}` };
+  return getNotRunningSkipReason(guest);
+}
+
+/** The guests of a node on hold are not restarted. */
+export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pick<ClusterState, 'nodes'>): SkipReason | undefined {
+  const host = nodes.find((node) => node.name === name)?.host;
+  const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
+  return hold === 'none' ? undefined : { why: `${name} is held by ${hold.path}`, lift: formatUnholdHint(name, hold.path) };
+}
+
+/** @returns nothing if it runs */
+export function getNotRunningSkipReason({ status }: Pick<GuestFacts, 'status'>): SkipReason | undefined {
+  if (!status.known) return { why: `whether it runs is not known: ${status.why}`, lift: fixAndCheck };
+  if (status.value.kind === 'running') return undefined;
+  return { why: `it is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and stays so`, lift: 'start it' };
+}

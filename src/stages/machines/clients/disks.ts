@@ -1,0 +1,132 @@
+/** Disks: arrays of the kernel (md), file systems of btrfs, and what disks report of their own health. */
+import { z } from 'zod';
+import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { lenientNumber, optionalField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
+import {
+  rawQuery,
+  nonEmptyLines,
+  matchOrThrow,
+  optionalFileQuery,
+  textQuery,
+  unparsableOutput,
+  type Query,
+} from '../../../clients/core/query.ts';
+
+export interface MdArray {
+  readonly name: string;
+  /** No disk is missing or being synchronised. */
+  readonly isComplete: boolean;
+  /** `check`, `resync`, `recovery` or `reshape`, with its progress. */
+  readonly work?: string;
+}
+
+/** Empty if the kernel has no md driver. Recorded with mdadm 4.4. */
+export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/mdstat'),
+  [],
+  (stdout, source) => {
+    if (!stdout.startsWith('Personalities')) throw unparsableOutput(source, 'the first line', stdout);
+    return stdout
+      .split(/^(?=md\S* : )/m)
+      .slice(1)
+      .map((text) => {
+        const [, name = '', state = ''] = /^(\S+) : (\S+)/.exec(text) ?? [];
+        const [, wanted, there] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(text) ?? [];
+        const [, work, share] = /\b(check|resync|recovery|reshape)\s*=\s*(\S+)/.exec(text) ?? [];
+        // raid0 has no such figures.
+        return {
+          name,
+          isComplete: state === 'active' && wanted === there,
+          ...(work === undefined ? {} : { work: `${work} (${share ?? ''})` }),
+        };
+      });
+  },
+);
+
+/** Mount points of btrfs, one for each file system. */
+export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/self/mounts'),
+  (text, source) => {
+    const byDevice = new Map<string, string>();
+    const lines = nonEmptyLines(text);
+    if (lines.length === 0) throw unparsableOutput(source, 'a mount', text);
+    for (const line of lines) {
+      const [device = '', place = '', kind] = line.split(' ');
+      if (!place.startsWith('/')) throw unparsableOutput(source, 'a mount', line);
+      // Subvolumes are mounted in several places.
+      if (kind === 'btrfs' && !byDevice.has(device))
+        byDevice.set(
+          device,
+          place.replaceAll(/\\(\d{3})/g, (_whole, code: string) => String.fromCharCode(Number.parseInt(code, 8))),
+        );
+    }
+    return [...byDevice.values()].sort();
+  },
+);
+
+/** Whether a scrub is running. In its first seconds it has no status, only an expected end. Recorded with btrfs-progs 6.2 and 6.14. */
+export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
+  return textQuery(readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'scrub', 'status', assertNotOption(mount)), (text) =>
+    /^(Status:\s+running|ETA:|Time left:)/m.test(text),
+  );
+}
+
+/** Recorded with the same. */
+export function btrfsMissingBytesQuery(mount: string): Query<number> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'filesystem', 'usage', '-b', assertNotOption(mount)),
+    (text, source) => {
+      const [bytes] = matchOrThrow(text, /^[ \t]*Device missing:\s+(\d+)$/m, 'Device missing', source);
+      return Number(bytes);
+    },
+  );
+}
+
+const statsSchema = z.object({
+  'device-stats': z.array(
+    z.object({
+      device: z.string(),
+      write_io_errs: lenientNumber,
+      read_io_errs: lenientNumber,
+      flush_io_errs: lenientNumber,
+      corruption_errs: lenientNumber,
+      generation_errs: lenientNumber,
+    }),
+  ),
+});
+
+/** Errors of each device since the counters were reset. Recorded with the same. */
+export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<string, number>>> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', '--format', 'json', 'device', 'stats', assertNotOption(mount)),
+    (text, source) =>
+      Object.fromEntries(
+        parseJsonOutput(statsSchema, text, source)['device-stats'].map(({ device, ...errors }) => [
+          device,
+          Object.values(errors).reduce((sum, count) => sum + count, 0),
+        ]),
+      ),
+  );
+}
+
+const disksSchema = z.object({ devices: optionalField(z.array(z.object({ name: z.string() }))) });
+
+/** Empty without smartmontools. Source: `man smartctl`. */
+export const smartDisksQuery: Query<readonly string[]> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--scan'),
+  ({ exitCode, stdout }, source, fail) => {
+    if (exitCode === 127) return [];
+    if (exitCode !== 0) throw fail();
+    return (parseJsonOutput(disksSchema, stdout, source).devices ?? []).map(({ name }) => name);
+  },
+);
+
+const healthSchema = z.object({ smart_status: optionalField(z.object({ passed: z.boolean() })) });
+
+/** Nothing if the disk reports no state, as most disks of VMs. The exit code is a set of bits, and not 0 for a failing disk. */
+export function smartHealthQuery(disk: string): Query<boolean | undefined> {
+  return rawQuery(
+    readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--health', assertNotOption(disk)),
+    ({ stdout }, source) => parseJsonOutput(healthSchema, stdout, source).smart_status?.passed,
+  );
+}

@@ -1,0 +1,63 @@
+/** Storages of the cluster that are on a machine, and backups that go there. */
+import type { ScheduledServerJob } from './clients/pbs.ts';
+import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
+import { backupJobsQuery, clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
+import { runQueries } from '../../clients/core/query.ts';
+import { readClusterResources } from '../../clients/proxmox/cluster/resource-files.ts';
+import { findMachineConfig } from '../../config/machine-settings.ts';
+import { listServedStorages } from '../../gates/dependencies.ts';
+import { formatDuration } from '../../model/text/format.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../engine/run-context.ts';
+import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { excludeOtherMachinesAddresses } from '../os-patching/dependents.ts';
+
+async function readServedStorages(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+  const { addresses } = await runQueries(getHostShell(context, step.node), { addresses: globalIpAddressesQuery });
+  const known = context.hosts.get(step.node).ssh?.address;
+  const name = findMachineConfig(context.runtime.config, step)?.name ?? step.node;
+  const claimed = [...valueOrDefault(addresses, []), ...(known === undefined ? [] : [known])];
+  const own = excludeOtherMachinesAddresses(claimed, step, context.runtime.config);
+  return listServedStorages({ name, addresses: own, ...omitUndefined({ vmid: step.guest?.vmid }) }, context.getClusterState());
+}
+
+/** `files on pve2`. */
+export async function readActiveServedStorages(
+  step: MachineStep,
+  context: RunContext,
+): Promise<QueryResult<readonly string[]> | undefined> {
+  const here = await readServedStorages(step, context);
+  if (here.length === 0) return undefined;
+  return mapQueryResult(await readClusterResources(getLocalShell(context)), ({ storages }) =>
+    storages.filter(({ storage, available }) => available && here.includes(storage)).map(({ storage, node }) => `${storage} on ${node}`),
+  );
+}
+
+export interface GuestBackupActivity {
+  readonly running: readonly string[];
+  readonly next: readonly ScheduledServerJob[];
+}
+
+/** A running backup does not tell its storage, so all count if any may go there. @throws UnreadableStateError, ShellError */
+export async function readGuestBackupActivity(step: MachineStep, context: RunContext): Promise<GuestBackupActivity> {
+  const here = await readServedStorages(step, context);
+  const holdsBackups = valueOrDefault(context.getClusterState().storages, []).some(
+    ({ storage, content }) => here.includes(storage) && content.includes('backup'),
+  );
+  if (!holdsBackups) return { running: [], next: [] };
+  const { tasks, jobs } = await runQueries(getLocalShell(context), { tasks: clusterTasksQuery, jobs: backupJobsQuery });
+  const nowMs = context.runtime.ports.clock.now();
+  return {
+    running: filterRunningTasks(unwrapOrThrow(tasks))
+      .filter(({ type }) => type === 'vzdump')
+      .map(
+        ({ node, id, startedAtS }) =>
+          `backup of ${id === '' ? 'guests' : `guest ${id}`} on ${node}, for ${formatDuration(Math.max(0, nowMs - startedAtS * 1000))}`,
+      ),
+    next: valueOrDefault(jobs, [])
+      .filter(({ storage }) => here.includes(storage))
+      .map(({ storage, atMs }) => ({ what: `backup of guests to ${storage}`, atMs })),
+  };
+}

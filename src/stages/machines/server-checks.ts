@@ -1,0 +1,86 @@
+/** What must be as before on a server, besides what is compared on every machine. */
+import {
+  btrfsMountsQuery,
+  btrfsDeviceErrorsQuery,
+  mdArraysQuery,
+  btrfsMissingBytesQuery,
+  smartDisksQuery,
+  smartHealthQuery,
+} from './clients/disks.ts';
+import type { HostShell } from '../../clients/core/command.ts';
+import { pbsDaemonVersionQuery, pbsFingerprintQuery, usableDatastoresQuery } from './clients/pbs.ts';
+import { predictedInterfaceNamesQuery, activeInterfaceNamesQuery } from '../../clients/linux/network.ts';
+import { omvPendingModulesQuery } from './clients/openmediavault.ts';
+import { runQueryList, runQueries } from '../../clients/core/query.ts';
+import { findMachineConfig } from '../../config/machine-settings.ts';
+import { mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import { getHostShell } from '../../engine/run-context.ts';
+import type { ExtraBaselineChecks, MachineBaseline } from '../os-patching/verification/baseline.ts';
+import { readActiveServedStorages } from './served-storages.ts';
+
+export const serverBaselineChecks: ExtraBaselineChecks = {
+  read: async (step, context) => {
+    const on = getHostShell(context, step.node);
+    const said = findMachineConfig(context.runtime.config, step);
+    const storages = await readActiveServedStorages(step, context);
+    return {
+      ...(said?.kind === 'pbs' ? await readBackupServerHealth(on) : await readDiskHealth(on)),
+      ...(said?.kind === 'omv' ? keepKnownLists(await runQueries(on, { settings: omvPendingModulesQuery })) : {}),
+      ...(storages === undefined ? {} : keepKnownLists({ storages })),
+      ...(step.guest === undefined ? { interfaces: await listStableInterfaceNames(on) } : {}),
+    };
+  },
+  missing: {
+    stores: (name) => `datastore ${name} cannot be used`,
+    fingerprint: (text) => `its certificate has changed, and other machines trust the one with fingerprint ${text}`,
+    storages: (name) => `storage ${name} is not active`,
+    disks: (name) => `${name}: no longer so`,
+  },
+};
+
+/** Without those that could not be read. */
+function keepKnownLists(readings: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineBaseline {
+  return Object.fromEntries(Object.entries(readings).flatMap(([what, reading]) => (reading.known ? [[what, reading.value]] : [])));
+}
+
+async function readBackupServerHealth(on: HostShell): Promise<MachineBaseline> {
+  const { stores, fingerprint, daemon } = await runQueries(on, {
+    stores: usableDatastoresQuery,
+    fingerprint: pbsFingerprintQuery,
+    daemon: pbsDaemonVersionQuery,
+  });
+  const troubles = mapQueryResult(daemon, ({ installed, running }) =>
+    installed === running ? [] : [`its daemon still runs ${running}, and ${installed} is installed`],
+  );
+  return keepKnownLists({ stores, fingerprint: mapQueryResult(fingerprint, (text) => [text]), troubles });
+}
+
+async function readDiskHealth(on: HostShell): Promise<MachineBaseline> {
+  const { arrays, mounts, drives } = await runQueries(on, { arrays: mdArraysQuery, mounts: btrfsMountsQuery, drives: smartDisksQuery });
+  if (!arrays.known || !mounts.known || !drives.known) return {};
+  const [missing, errors, healths] = await Promise.all([
+    runQueryList(on, mounts.value.map(btrfsMissingBytesQuery)),
+    runQueryList(on, mounts.value.map(btrfsDeviceErrorsQuery)),
+    runQueryList(on, drives.value.map(smartHealthQuery)),
+  ]);
+  return {
+    disks: [
+      ...arrays.value.filter(({ isComplete: whole }) => whole).map(({ name }) => `array ${name} has all of its disks`),
+      ...missing.flatMap((count, index) => (valueOrDefault(count, 1) === 0 ? [`${mounts.value[index] ?? ''} has all of its devices`] : [])),
+      ...errors.flatMap((counts) =>
+        Object.entries(valueOrDefault(counts, {})).flatMap(([device, count]) => (count === 0 ? [`${device} has no errors`] : [])),
+      ),
+      ...healths.flatMap((passed, index) =>
+        valueOrDefault(passed, undefined) === true ? [`${drives.value[index] ?? ''} reports itself healthy`] : [],
+      ),
+    ],
+  };
+}
+
+/** Interfaces that keep their names at the next boot. An interface that udev would name differently has no address then. */
+export async function listStableInterfaceNames(on: HostShell): Promise<readonly string[]> {
+  const { links } = await runQueries(on, { links: activeInterfaceNamesQuery });
+  const names = valueOrDefault(links, []);
+  const fitting = await runQueryList(on, names.map(predictedInterfaceNamesQuery));
+  return names.filter((name, index) => fitting[index]?.known === true && fitting[index].value.includes(name));
+}

@@ -1,0 +1,126 @@
+/** Who uses a backup server or a file server now, and how it is taken offline while it is patched. */
+import { mutatingCommand, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
+import { backupServerTasksQuery } from '../../clients/proxmox/backup-server.ts';
+import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
+import { runQuery, runQueryList, runQueries } from '../../clients/core/query.ts';
+import { findMachineConfig } from '../../config/machine-settings.ts';
+import { pluralize, formatDuration } from '../../model/text/format.ts';
+import { combineQueryResults } from '../../model/query-result.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import type { ShellCommand } from '../../ports/shell.ts';
+import type { RunContext } from '../../engine/run-context.ts';
+import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import {
+  datastoreOperationsQuery,
+  takeDatastoreOfflineCommand,
+  isTakenOfflineByProxroll,
+  pbsScheduledJobsQueries,
+  bringDatastoreOnlineCommand,
+  pbsDatastoresQuery,
+  type ScheduledServerJob,
+} from './clients/pbs.ts';
+import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clients/disks.ts';
+import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUnit, sambaWritersQuery } from './clients/file-shares.ts';
+
+export interface ServerDriver {
+  readUsage(on: HostShell, nowMs: number): Promise<ServerUsage>;
+  /** Jobs that the server starts by itself. */
+  listScheduledJobs(on: HostShell): Promise<readonly ScheduledServerJob[]>;
+  /** Its datastores, or the unit of Samba. @param lent taken offline by this run */
+  readServices(
+    on: HostShell,
+    lent: readonly string[],
+  ): Promise<{ readonly online: readonly string[]; readonly offline: readonly string[] }>;
+  takeOffline(part: string, run: string): ShellCommand;
+  bringOnline(part: string): ShellCommand;
+  describeOffline(parts: readonly string[], machine: string): string;
+}
+
+export interface ServerUsage {
+  readonly activities: readonly {
+    /** `backup of tank:vm/105 by pve@pbs, for 3 min` */
+    readonly text: string;
+    /** The address of the client. */
+    readonly from?: string;
+  }[];
+  /** Bytes written over NFS: only when they grow between two looks is somebody writing. */
+  readonly written?: number;
+  /** Connected over NFS. */
+  readonly clients?: readonly string[];
+}
+
+export function getServerDriver(step: MachineStep, { runtime: site }: Pick<RunContext, 'runtime'>): ServerDriver {
+  return findMachineConfig(site.config, step)?.kind === 'pbs' ? backupServerDriver : fileServerDriver;
+}
+
+/** Its datastores are offline while it is patched, so that a backup fails at once and not half way. */
+const backupServerDriver: ServerDriver = {
+  readUsage: async (on, nowMs) => {
+    const said = await runQueries(on, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
+    const tasks = unwrapOrThrow(said.tasks).map(({ type, id, user, startedAtS }) => {
+      const age = formatDuration(Math.max(0, nowMs - startedAtS * 1000));
+      return `${id === '' ? type : `${type} of ${id}`} by ${user}, for ${age}`;
+    });
+    const names = unwrapOrThrow(said.stores).map(({ name }) => name);
+    const clients = (await runQueryList(on, names.map(datastoreOperationsQuery))).flatMap((active, at) => {
+      const count = unwrapOrThrow(active);
+      return count === 0 ? [] : [`${pluralize(count, 'client')} in datastore ${names[at] ?? ''}`];
+    });
+    // What a task reads and writes is counted there too.
+    return { activities: (tasks.length > 0 ? tasks : clients).map((text) => ({ text })) };
+  },
+  // Older releases do not tell all jobs.
+  listScheduledJobs: async (on) =>
+    Object.values(await runQueries(on, pbsScheduledJobsQueries)).flatMap((jobs) => (jobs.known ? jobs.value : [])),
+  readServices: async (on) => {
+    const stores = await runQuery(on, pbsDatastoresQuery);
+    return {
+      online: stores.filter(({ maintenance }) => maintenance === undefined).map(({ name }) => name),
+      offline: stores.filter(isTakenOfflineByProxroll).map(({ name }) => name),
+    };
+  },
+  takeOffline: takeDatastoreOfflineCommand,
+  bringOnline: bringDatastoreOnlineCommand,
+  describeOffline: (stores, machine) =>
+    `${stores.length === 1 ? 'datastore' : 'datastores'} ${stores.join(', ')} of ${machine} ${stores.length === 1 ? 'is' : 'are'} offline`,
+};
+
+/** Samba is stopped while it is patched. Arrays and scrubs are waited for too, as a restart would interrupt them. */
+const fileServerDriver: ServerDriver = {
+  readUsage: async (on) => {
+    const { written, clients, arrays, mounts, ...said } = unwrapOrThrow(
+      combineQueryResults(
+        await runQueries(on, {
+          writers: sambaWritersQuery,
+          written: nfsBytesWrittenQuery,
+          clients: nfsClientsQuery,
+          arrays: mdArraysQuery,
+          mounts: btrfsMountsQuery,
+        }),
+      ),
+    );
+    const writers = said.writers ?? (await runQuery(on, legacySambaWritersQuery));
+    const scrubs = await runQueryList(on, mounts.map(btrfsScrubRunningQuery));
+    return {
+      activities: [
+        ...writers.map(({ client, file, address }) => ({
+          text: `${client} writes ${file}`,
+          ...(address === undefined ? {} : { from: address }),
+        })),
+        ...arrays.flatMap(({ name, work }) => (work === undefined ? [] : [{ text: `${work} of array ${name}` }])),
+        ...scrubs.flatMap((runs, at) => (unwrapOrThrow(runs) ? [{ text: `scrub of ${mounts[at] ?? ''}` }] : [])),
+        // An NFS server other than the kernel's counts nothing.
+        ...(written === undefined && clients.length > 0 ? [{ text: `${clients.join(', ')} may write over NFS` }] : []),
+      ],
+      ...(written === undefined ? {} : { written, clients }),
+    };
+  },
+  listScheduledJobs: () => Promise.resolve([]),
+  readServices: async (on, lent) => {
+    const running = await runQuery(on, runningServicesQuery);
+    return { online: running.filter((name) => name === sambaUnit), offline: lent.filter((name) => !running.includes(name)) };
+  },
+  takeOffline: (unit) => mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', unit),
+  bringOnline: (unit) => mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', unit),
+  describeOffline: (_units, machine) => `Samba is stopped on ${machine}`,
+};

@@ -1,0 +1,80 @@
+/** OpenMediaVault: settings that an upgrade has changed are applied. What a person has changed is left alone. */
+import { omvApplyModulesArgv, omvNetworkModules, omvPendingModulesQuery } from '../clients/openmediavault.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { settingsUnitName } from '../../../clients/linux/unit-names.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { removeSystemdJob, readSystemdJobState, startSystemdJob, jobStillRunningResult } from '../../debian/systemd-job.ts';
+import { getBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
+
+interface PendingModules {
+  /** Changed by the upgrade. */
+  readonly ours: readonly string[];
+  /** Changed by somebody else before it. */
+  readonly theirs: readonly string[];
+  /** Only a person may apply these. */
+  readonly network: readonly string[];
+}
+
+async function readPendingModules(step: MachineStep, context: RunContext): Promise<PendingModules> {
+  const before = getBaselineList(step, 'settings', context);
+  const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
+  const now = all.filter((part) => !omvNetworkModules.includes(part));
+  // If the earlier changes could not be read, all may be somebody else's.
+  const theirs = now.filter((part) => before?.includes(part) ?? true);
+  return { ours: now.filter((part) => !theirs.includes(part)), theirs, network: all.filter((part) => omvNetworkModules.includes(part)) };
+}
+
+export const applyOmvSettingsHandler = defineMachineStep(
+  {
+    deadlineKeys: ['upgrade'],
+    attempts: 'other',
+    awaited: 'its settings to be applied',
+    usuallyS: 60,
+    work: 'installing packages',
+    restoresNode: true,
+    runsDetached: true,
+  },
+  {
+    run: async (step, _remembered, context) => {
+      const { ours } = await readPendingModules(step, context);
+      if (ours.length > 0)
+        await startSystemdJob(getHostShell(context, step.node), settingsUnitName(context.state().run), omvApplyModulesArgv(ours));
+    },
+    probe: async (step, _remembered, context) => {
+      const [on, unit] = [getHostShell(context, step.node), settingsUnitName(context.state().run)];
+      const job = await readSystemdJobState(on, unit);
+      if (job.kind === 'working') return jobStillRunningResult(unit, step.node);
+      if (job.kind !== 'absent') await removeSystemdJob(on, unit, job.kind);
+      const { ours, theirs, network } = await readPendingModules(step, context);
+      if (job.kind === 'failed')
+        throw new PauseError('upgrade.incomplete', {
+          what: `the settings of ${ours.join(', ')} could not be applied on ${step.node}`,
+          seen: job.cause,
+          next: `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: proxroll run`,
+        });
+      if (ours.length > 0) return { yes: false, seen: `settings of ${ours.join(', ')} are not applied`, again: true };
+      if (theirs.length > 0)
+        await context.record({
+          type: 'warned',
+          subject: step.node,
+          what: `settings of ${theirs.join(', ')} were changed by somebody before the upgrade, and were left as they are`,
+          next: 'see what was changed, then apply it in its web interface',
+        });
+      if (network.length > 0)
+        await context.record({
+          type: 'warned',
+          subject: step.node,
+          what: `OpenMediaVault wants to write the network settings of this machine anew (${network.join(', ')}), which could cut it off; they were left as they are`,
+          next: 'check that Network > Interfaces in its web interface has every interface with its address, and apply the pending changes there while you have access to its console',
+        });
+      return { yes: true };
+    },
+    onTimeout: pauseOnTimeout(
+      'upgrade.deadline',
+      (node) => `the settings of ${node} were not applied in time`,
+      'check what is stuck there; then: proxroll run',
+    ),
+  },
+);

@@ -1,0 +1,119 @@
+/** Shuts down guests with disks on the machine, and starts them after its checks. Their policy must allow it. */
+import { failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { guestUnitName } from '../../../clients/linux/unit-names.ts';
+import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { DependentGuest, MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, getLocalShell, pauseOnTimeout, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
+import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
+import { waitForRecoveryGate, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
+import { removeSystemdJob, readSystemdJobState } from '../../debian/systemd-job.ts';
+import { isGuestStopped as isDownOn, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
+import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+
+interface LocatedDependant extends DependentGuest {
+  readonly node: string;
+  readonly isDown: boolean;
+}
+
+async function locateDependants({ dependants = [] }: MachineStep, context: RunContext): Promise<readonly LocatedDependant[]> {
+  const places = new Map((await runQuery(getLocalShell(context), guestLocationsQuery)).map(({ vmid, node }) => [vmid, node]));
+  const found = dependants.map(async (guest): Promise<readonly LocatedDependant[]> => {
+    const node = places.get(guest.vmid);
+    return node === undefined ? [] : [{ ...guest, node, isDown: await isDownOn(getHostShell(context, node), guest) }];
+  });
+  return (await Promise.all(found)).flat();
+}
+
+function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly Extract<TemporaryChange, { kind: 'guest-stopped' }>[] {
+  return context.state().loans.flatMap((loan) => (loan.kind === 'guest-stopped' && loan.sake === node ? [loan] : []));
+}
+
+/** The other guests are down meanwhile. */
+const maxShutdownWaitMs = 10 * 60_000;
+
+export const shutDownDependentGuestsHandler = defineMachineStep(
+  { deadlineKeys: ['guest'], attempts: 'other', awaited: 'guests with disks there to shut down', usuallyS: 30, work: 'moving guests away' },
+  {
+    run: async (step, _remembered, context) => {
+      const { run } = context.state();
+      const vmids = new Set(step.dependants?.map(({ vmid }) => vmid));
+      await recordGuestBaselines(
+        step.node,
+        valueOrDefault(context.getClusterState().guests, []).filter(({ vmid }) => vmids.has(vmid)),
+        context,
+      );
+      for (const { kind, vmid, title, node, isDown } of await locateDependants(step, context)) {
+        if (isDown) continue;
+        const loan: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
+        if (!listStoppedGuests(step, context).some((other) => other.vmid === vmid)) await context.record({ type: 'loan.taken', loan });
+        await requestGuestShutdown(getHostShell(context, node), guestUnitName(vmid, run, 0), { kind, vmid });
+      }
+    },
+    probe: async (step, _remembered, context) => {
+      const guests = await locateDependants(step, context);
+      let hasEnded = false;
+      let isLate = false;
+      for (const { vmid, title, node, isDown } of guests) {
+        const [on, unit] = [getHostShell(context, node), guestUnitName(vmid, context.state().run, 0)];
+        const job = await readSystemdJobState(on, unit);
+        if (job.kind === 'working') return { yes: false, seen: `${title} shuts down` };
+        const neverAsked = job.kind === 'failed' && failedBeforeReachingGuest(job.log);
+        // The tool has given up waiting, and the guest may still shut down.
+        if (job.kind === 'failed' && !isDown && !neverAsked && getStepElapsedMs(step, context) < maxShutdownWaitMs) {
+          isLate = true;
+          continue;
+        }
+        if (job.kind !== 'absent') await removeSystemdJob(on, unit, job.kind);
+        hasEnded ||= job.kind === 'succeeded';
+        if (job.kind !== 'failed' || isDown) continue;
+        const loan = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
+        if (neverAsked && loan !== undefined) await context.record({ type: 'loan.returned', loan, detail: 'it runs on' });
+        throw new PauseError('check.blocked', {
+          what: `${title} does not shut down, so ${step.node} was left as it is`,
+          seen: job.cause,
+          next: `shut it down by hand on ${node}; then: proxroll run`,
+        });
+      }
+      const up = guests.filter(({ isDown }) => !isDown).map(({ title }) => title);
+      return up.length === 0
+        ? { yes: true }
+        : { yes: false, seen: `${up.join(', ')} still runs`, ...(hasEnded || isLate ? {} : { again: true }) };
+    },
+    onTimeout: pauseOnTimeout(
+      'check.blocked',
+      (node) => `guests with disks on ${node} did not shut down in time`,
+      'shut them down by hand; then: proxroll run',
+    ),
+  },
+);
+
+/** A guest that cannot be started stays a temporary change, which `proxroll loans` lists. */
+export const startDependentGuestsHandler = defineMachineStep(
+  {
+    deadlineKeys: ['guest'],
+    attempts: 'other',
+    awaited: 'guests with disks there to start',
+    usuallyS: 30,
+    work: 'moving guests back',
+    restoresNode: true,
+  },
+  {
+    run: async (step, _remembered, context) => {
+      await revertTemporaryChanges(listStoppedGuests(step, context), context);
+      await waitForRecoveryGate(step.node, context);
+    },
+    probe: (step, _remembered, context) => {
+      const down = listStoppedGuests(step, context).map(({ title }) => title);
+      return Promise.resolve({ yes: true, ...(down.length === 0 ? {} : { detail: `${down.join(', ')} is still down` }) });
+    },
+    onTimeout: pauseOnTimeout(
+      'rejoin.deadline',
+      (node) => `guests with disks on ${node} have not started`,
+      'start them by hand; proxroll loans names them',
+    ),
+  },
+);

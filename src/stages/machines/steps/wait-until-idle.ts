@@ -1,0 +1,85 @@
+/** A server is patched only when nobody uses it. It has to be idle in two looks, a minute apart, because backups follow each other. */
+import { formatDuration } from '../../../model/text/format.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { createPerRunState } from '../../../engine/per-run-state.ts';
+import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
+import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';
+import { getServerDriver, type ServerUsage } from '../server-drivers.ts';
+
+const idleIntervalMs = 60_000;
+const idleOnceMessage = 'nobody uses it now; this is checked again after a minute';
+
+/** The first look at which each machine was idle. */
+const firstIdleObservations = createPerRunState(() => new Map<string, ServerUsage & { readonly atMs: number }>());
+
+/** What the rest of its turn may take: 19 of 20 steps take less than twice their usual time. */
+function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
+  const { steps = [] } = context.state().plan?.machines?.find((track) => track.node === node) ?? {};
+  return steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
+}
+
+/** @returns what is going on there; empty when it is idle @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError */
+export async function listServerActivities(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+  return (await readUsage(step, context)).activities.map(({ text }) => text);
+}
+
+type UsageWithSchedule = ServerUsage & Pick<GuestBackupActivity, 'next'>;
+
+async function readUsage(step: MachineStep, context: RunContext): Promise<UsageWithSchedule> {
+  const busy = await getServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
+  const { running, next } = await readGuestBackupActivity(step, context);
+  // A backup server tells more of the same.
+  return { ...busy, activities: busy.activities.length > 0 ? busy.activities : running.map((text) => ({ text })), next };
+}
+
+/** Guests that will be shut down for it write there until then, through their nodes. */
+function ignoreDependentGuests(busy: UsageWithSchedule, { dependants }: MachineStep, context: RunContext): UsageWithSchedule {
+  if (dependants === undefined) return busy;
+  const nodes = context.getClusterState().nodes.map(({ address }) => address);
+  const { written: _, ...rest } = busy;
+  return { ...rest, activities: busy.activities.filter(({ from }) => from === undefined || !nodes.includes(from)) };
+}
+
+export function formatServerActivities(users: readonly string[]): string {
+  return `${users.slice(0, 3).join('; ')}${users.length > 3 ? `; ${users.length - 3} more` : ''}`;
+}
+
+export const pauseOnBusyServer = pauseOnTimeout(
+  'check.blocked',
+  (node) => `${node} was in use all the time, so nothing was changed`,
+  'check whether that is stuck; then: proxroll run',
+);
+
+export const waitUntilIdleHandler = defineMachineStep(
+  { deadlineKeys: ['drain'], attempts: 'other', awaited: 'backups and clients to finish', usuallyS: 65, work: 'settings of the cluster' },
+  {
+    run: () => Promise.resolve(),
+    probe: async (step, _remembered, context) => {
+      const { clock } = context.runtime.ports;
+      const looks = firstIdleObservations(context);
+      const now = ignoreDependentGuests(await readUsage(step, context), step, context);
+      const first = looks.get(step.id);
+      looks.set(step.id, { ...now, atMs: clock.elapsed() });
+      if (now.activities.length > 0) {
+        looks.delete(step.id);
+        return { yes: false, seen: formatServerActivities(now.activities.map(({ text }) => text)) };
+      }
+      if (first === undefined) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs };
+      if (first.written !== now.written) {
+        const clients = new Set([...(first.clients ?? []), ...(now.clients ?? [])]);
+        return { yes: false, seen: `${[...clients].join(', ') || 'a client'} writes over NFS`, afterMs: idleIntervalMs };
+      }
+      looks.set(step.id, first);
+      const idleMs = clock.elapsed() - first.atMs;
+      if (idleMs < idleIntervalMs) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs - idleMs };
+      const soonMs = estimateTurnMs(step, context);
+      const next = [...(await getServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...now.next]
+        .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
+        .find(({ inMs }) => inMs > 0 && inMs < soonMs);
+      return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} begins in ${formatDuration(next.inMs)}` };
+    },
+    pollMs: 5000,
+    onTimeout: pauseOnBusyServer,
+  },
+);

@@ -1,0 +1,55 @@
+/** Long work on a machine without systemd. It runs on without a connection, and a folder in /run has its result. Both are gone after a restart. */
+import type { Argv, ShellCommand } from '../../../ports/shell.ts';
+import { mutatingCommand, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+import { sanitizeLogTail, maxLogBytes } from '../../../clients/linux/systemd.ts';
+
+/** `$1`: the folder, followed by the program. The file `exit` appears when it is complete. */
+export const startDetachedJobScript = [
+  'umask 077; d=$1; mkdir "$d" || exit 1; shift',
+  `setsid sh -c 'd=$1; shift; "$@" >"$d/log" 2>&1; echo $? >"$d/new"; mv "$d/new" "$d/exit"' job "$d" "$@" </dev/null >/dev/null 2>&1 &`,
+  'echo $! >"$d/pid"',
+].join('\n');
+
+/** The process id may belong to another process by now, so its command line must name the folder. */
+export const detachedJobStateScript = [
+  'ended() { [ -f "$1/exit" ] && echo "ended $(cat "$1/exit")"; }',
+  'ended "$1" && exit',
+  '[ -f "$1/pid" ] && tr "\\000" " " <"/proc/$(cat "$1/pid")/cmdline" 2>/dev/null | grep -qF "$1" && echo working && exit',
+  'ended "$1" || echo absent',
+].join('\n');
+
+function getJobFolder(name: string): string {
+  return `/run/${name}`;
+}
+
+export function startDetachedJobCommand(name: string, argv: Argv): ShellCommand {
+  return mutatingCommand(commandTimeoutsMs.systemd, 'sh', '-c', startDetachedJobScript, 'proxroll', getJobFolder(name), ...argv);
+}
+
+export function removeDetachedJobCommand(name: string): ShellCommand {
+  return mutatingCommand(commandTimeoutsMs.file, 'rm', '-rf', getJobFolder(name));
+}
+
+export type DetachedJobState = { readonly kind: 'absent' | 'working' } | { readonly kind: 'ended'; readonly exitCode: number };
+
+/* */
+export function detachedJobStateQuery(name: string): Query<DetachedJobState> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', detachedJobStateScript, 'proxroll', getJobFolder(name)),
+    (text, source) => {
+      const [, word, code] = /^(absent|working|ended)(?: (\d+))?$/m.exec(text) ?? [];
+      if (word === 'ended' && code !== undefined) return { kind: 'ended', exitCode: Number(code) };
+      if (word !== 'absent' && word !== 'working') throw unparsableOutput(source, 'the job', text);
+      return { kind: word };
+    },
+  );
+}
+
+/** Without secrets. */
+export function detachedJobLogQuery(name: string): Query<string> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.journal, 'tail', '-c', `${maxLogBytes}`, `${getJobFolder(name)}/log`),
+    sanitizeLogTail,
+  );
+}

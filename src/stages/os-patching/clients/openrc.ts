@@ -1,0 +1,57 @@
+/** Systems without systemd, such as Alpine Linux with OpenRC and BusyBox. */
+import type { FileSystemFacts } from '../../../model/cluster/node.ts';
+import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { packageInstallPaths, type ListeningPort } from '../../../clients/linux/os-facts.ts';
+import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
+
+/** Running services: OpenRC keeps a link for each. Source: `man rc-status`, openrc's RC_SVCDIR. */
+export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/run/openrc/started'),
+  (text, source) => {
+    const names = nonEmptyLines(text);
+    const odd = names.find((name) => !/^[\w.@+-]+$/.test(name));
+    if (odd !== undefined) throw unparsableOutput(source, 'a service', odd);
+    return [...names].sort();
+  },
+);
+
+/** Services that start with the machine: a link for each in the folder of its runlevel. Source: `man rc-update`. */
+export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/etc/runlevels/sysinit', '/etc/runlevels/boot', '/etc/runlevels/default'),
+  (text, source) => {
+    const names = nonEmptyLines(text).filter((line) => !line.endsWith(':'));
+    const odd = names.find((name) => !/^[\w.@+-]+$/.test(name));
+    if (odd !== undefined || names.length === 0) throw unparsableOutput(source, 'a service', odd);
+    return names;
+  },
+);
+
+/** For systems without `ss`. It does not list the programs. Source: BusyBox 1.35. */
+export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'netstat', '-l', '-t', '-n'),
+  (text, source) => {
+    const [first = '', heads = '', ...rows] = nonEmptyLines(text);
+    if (!first.startsWith('Active Internet connections') || !heads.startsWith('Proto '))
+      throw unparsableOutput(source, 'the heading', text);
+    const places = rows.map((row) => {
+      const [place] = matchOrThrow(row, /^tcp6?\s+\d+\s+\d+\s+(\S+:\d+)\s+\S+\s+LISTEN\s*$/, 'a port', source);
+      return place;
+    });
+    return [...new Set(places)].sort().map((place) => ({ place }));
+  },
+);
+
+/** Like `packageDiskSpaceQuery`. Source: POSIX, `df -P`; it exits 1 if a path is missing. */
+export const posixDiskSpaceQuery: Query<readonly FileSystemFacts[]> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'df', '-P', '-k', ...packageInstallPaths),
+  ({ exitCode, stdout }, source, fail) => {
+    if (exitCode > 1) throw fail();
+    const rows = [...stdout.matchAll(/^.* (\d+) +\d+ +(\d+) +\d+% +(\/.*)$/gm)].map(
+      ([, total, free, mountPoint = '']) =>
+        [mountPoint, { mountPoint, totalBytes: Number(total) * 1024, freeBytes: Number(free) * 1024 }] as const,
+    );
+    const byMountPoint = new Map(rows);
+    if (!byMountPoint.has('/')) throw unparsableOutput(source, 'a row for /', stdout);
+    return [...byMountPoint.values()];
+  },
+);

@@ -1,0 +1,131 @@
+/**
+ * Package managers other than apt (recordings `dnf-*` of 4.14, `dnf5-*` of 5.4, `apk2-*` of 2.14, `apk3-*` of 3.0, `pacman-*`, `zypper-*`). Both
+ * generations of dnf take the same words.
+ */
+import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
+import { rawQuery, nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../../../clients/core/query.ts';
+import { isValidPackageChange, isValidPackageName } from '../../../model/text/untrusted-text.ts';
+import type { PackageChange, PackageSet } from '../../../model/packages/package-set.ts';
+import type { Argv } from '../../../ports/shell.ts';
+
+/** Version 4 of dnf adds another line break. */
+const dnfQueryFormat = '%{name} %{epoch}:%{version}-%{release} %{repoid}\\n';
+
+type Upgrade = Pick<PackageChange, 'name' | 'to' | 'origin'>;
+
+function buildDnfUpgradesQuery(...which: readonly string[]): Query<readonly Upgrade[]> {
+  return textQuery(
+    readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dnf', '-q', 'repoquery', '--upgrades', ...which, '--qf', dnfQueryFormat),
+    (text, source) =>
+      nonEmptyLines(text).map((line) => {
+        const [, name, to, origin] = /^(\S+) (\d+:[^\s-]+-[^\s-]+) (\S+)$/.exec(line) ?? [];
+        if (name === undefined || to === undefined || origin === undefined || !isValidPackageChange({ name, to }))
+          throw unparsableOutput(source, 'a package', line);
+        return { name, to, origin };
+      }),
+  );
+}
+
+export const dnfUpgradesQuery = buildDnfUpgradesQuery();
+
+/** Updates with a security advisory. */
+export const dnfSecurityUpgradesQuery = buildDnfUpgradesQuery('--security');
+
+export interface RpmPackage {
+  readonly name: string;
+  /** With its epoch: `1:1.26.3-1.fc41`. */
+  readonly version: string;
+  readonly installedAtS: number;
+}
+
+/** A kernel may be listed several times. Source: `man rpm`, recordings `rpm-*`. */
+export const rpmInstalledQuery: Query<readonly RpmPackage[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.dpkg, 'rpm', '-qa', '--qf', '%{NAME} %{EPOCHNUM}:%{VERSION}-%{RELEASE} %{INSTALLTIME}\\n'),
+  (text, source) => {
+    const packages = nonEmptyLines(text).map((line) => {
+      const [, name, version, seconds] = /^(\S+) (\d+:[^\s-]+-[^\s-]+) (\d+)$/.exec(line) ?? [];
+      if (name === undefined || version === undefined || !isValidPackageChange({ name, to: version }))
+        throw unparsableOutput(source, 'a package', line);
+      return { name, version, installedAtS: Number(seconds) };
+    });
+    if (packages.length === 0) throw unparsableOutput(source, 'the package list', text);
+    return packages;
+  },
+);
+
+/**
+ * Packages with the running kernel or its modules. Their version counts, because names differ: Oracle's is `kernel-uek`, those of ELRepo are
+ * `kernel-ml` and `kernel-lt`. @param running from `uname -r`, which ends with the architecture
+ */
+export function findRunningKernelRpms(installed: readonly Pick<RpmPackage, 'name' | 'version'>[], running: string): readonly string[] {
+  const isKernel = (name: string) =>
+    /^kernel(-|$)/.test(name) && !/-(headers|devel|devel-matched|doc|srpm-macros|tools|tools-libs)$/.test(name);
+  return installed.flatMap(({ name, version }) =>
+    isKernel(name) && running.startsWith(`${version.slice(version.indexOf(':') + 1)}.`) ? [name] : [],
+  );
+}
+
+export function dnfRefreshArgv(): Argv {
+  return ['dnf', '-q', 'makecache', '--refresh'];
+}
+
+/** Exactly these versions, and what they need. */
+export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 'to'>[]): Argv {
+  return ['dnf', '-y', 'upgrade', ...changes.map(({ name, to }) => assertNotOption(`${name}-${to}`))];
+}
+
+/** After the script of a package has failed, apk exits 1 and prints the number of errors, whatever else happens. */
+export const apkSimulationQuery: Query<PackageSet> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', 'upgrade'),
+  (answer, source, fail) => {
+    const lines = nonEmptyLines(answer.stdout);
+    const isWhole = /^(OK: |\d+ errors?; )/.test(lines.at(-1) ?? '');
+    if (answer.exitCode > 1 || (answer.exitCode === 1 && !isWhole)) throw fail();
+    if (!isWhole) throw unparsableOutput(source, 'its last line', answer.stdout);
+    const changes: PackageChange[] = [];
+    const removals: string[] = [];
+    for (const line of lines.slice(0, -1)) {
+      const [, verb = '', name = '', from, to = ''] = /^\(\d+\/\d+\) (\w+) (\S+) \((?:(\S+) -> )?(\S+)\)$/.exec(line) ?? [];
+      const found = { name, ...(from === undefined ? {} : { from }), to, origin: 'apk' };
+      if (verb === 'Purging' && isValidPackageName(name)) removals.push(name);
+      else if (/^(Upgrading|Installing|Downgrading)$/.test(verb) && isValidPackageChange(found)) changes.push(found);
+      else if (!/^(Reinstalling|Replacing)$/.test(verb) && !line.startsWith('WARNING: ')) throw unparsableOutput(source, 'a package', line);
+    }
+    return { changes, removals, keptBack: [] };
+  },
+);
+
+export function apkRefreshArgv(): Argv {
+  return ['apk', 'update'];
+}
+
+export function apkUpgradeArgv(): Argv {
+  return ['apk', 'upgrade'];
+}
+
+/** Exits 1 without updates, and without package lists. Packages on hold do not count. */
+export const pacmanUpdateCountQuery: Query<number> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'pacman', '-Qu'),
+  (answer, source, fail) => {
+    if (answer.exitCode === 1 && `${answer.stdout}${answer.stderr}` === '') return 0;
+    if (answer.exitCode !== 0) throw fail();
+    if (answer.stdout === '') throw unparsableOutput(source, 'a package', answer.stdout);
+    return countUpdateLines(answer.stdout, source, /^\S+ \S+ -> \S+( \[ignored\])?$/, (line) => !line.endsWith(']'));
+  },
+);
+
+/** Prints nothing without updates. */
+export const zypperUpdateCountQuery: Query<number> = rawQuery(
+  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'zypper', '-q', 'lu'),
+  (answer, source, fail) => {
+    if (answer.exitCode !== 0) throw fail();
+    return countUpdateLines(answer.stdout, source, /^(S |--|v ).*[|+]/, (line) => line.startsWith('v '));
+  },
+);
+
+function countUpdateLines(text: string, source: OutputOrigin, known: RegExp, waits: (line: string) => boolean): number {
+  const lines = nonEmptyLines(text);
+  const strange = lines.find((line) => !known.test(line));
+  if (strange !== undefined) throw unparsableOutput(source, 'a package', strange);
+  return lines.filter(waits).length;
+}

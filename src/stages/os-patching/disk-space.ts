@@ -1,0 +1,51 @@
+/** Whether a machine has enough disk space: a full disk stops dpkg half way. Pure. */
+import { formatBytes, gib, mib } from '../../model/text/format.ts';
+import type { Config } from '../../config/schema.ts';
+import type { FileSystemFacts } from '../../model/cluster/node.ts';
+import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import { isKernelImagePackage } from './plan-machine.ts';
+
+/** More than any upgrade needs, so the percentage does not matter. */
+const ampleFreeBytes = gib;
+
+/** These packages write the initrd again, beside the old one. Source: `man update-initramfs`, the triggers of Debian's packages. */
+const rebuildsInitrdPattern =
+  /^(udev|kmod|lvm2|mdadm|plymouth|busybox.*|firmware-.*|linux-firmware|.*-microcode|microcode_ctl|.*initramfs.*|dracut.*|mkinitfs)$/;
+
+/** Checked first, because on a full disk even apt's simulation fails. */
+export function findFullFileSystem(room: readonly FileSystemFacts[], { root_used_percent }: Config['limits']): SkipReason | undefined {
+  for (const { mountPoint, totalBytes, freeBytes } of room) {
+    const used = ((totalBytes - freeBytes) / Math.max(1, totalBytes)) * 100;
+    const isRoot = mountPoint === '/';
+    if (isBootMount(mountPoint) || used <= root_used_percent || (!isRoot && freeBytes >= ampleFreeBytes)) continue;
+    const what = isRoot ? 'its root file system' : `its file system ${mountPoint}`;
+    return { why: `${what} is ${Math.ceil(used)} % full, ${formatBytes(freeBytes)} are free`, lift: 'free space in it' };
+  }
+  return undefined;
+}
+
+/** @param kernels packages with a kernel @returns nothing if no kernel is installed, or there is room for one more */
+export function findFullBootPartition(
+  room: readonly FileSystemFacts[],
+  { changes }: PackageSet,
+  kernels: readonly string[],
+  { boot_free_mib }: Config['limits'],
+): SkipReason | undefined {
+  const names = changes.map(({ name }) => stripArchitecture(name));
+  if (!names.some((name) => isKernelImagePackage(name, kernels) || rebuildsInitrdPattern.test(name))) return undefined;
+  for (const { mountPoint, totalBytes, freeBytes } of room) {
+    // Usually there are two kernels. On small boards one needs far less than the limit.
+    const wantedBytes = Math.min(boot_free_mib * mib, (totalBytes - freeBytes) / 2);
+    if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;
+    return {
+      why: `its ${mountPoint} has too little room for another kernel: ${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} are free`,
+      lift: 'remove old kernels in it',
+    };
+  }
+  return undefined;
+}
+
+function isBootMount(mountPoint: string): boolean {
+  return /^\/boot(\/|$)/.test(mountPoint);
+}

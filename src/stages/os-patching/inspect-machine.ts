@@ -1,0 +1,342 @@
+/** One look into a machine that is not a node: its system, its pending packages, and what prevents patching it. */
+import type { HostShell } from '../../clients/core/command.ts';
+import { partialUpgradeSimulationQuery, upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
+import {
+  wasDpkgBusyDuringAudit,
+  listAuditedPackages,
+  formatDpkgAudit,
+  dpkgAuditQuery,
+  listPackagesChangedSinceBoot,
+  formatDpkgRepairCommands,
+} from '../../clients/apt/dpkg.ts';
+import {
+  hostTimeQuery,
+  holdFilesQuery,
+  rebootRequiredFileQuery,
+  rebootRequiredPackagesQuery,
+  listPackagesRequiringReboot,
+  uptimeQuery,
+} from '../../clients/linux/host.ts';
+import {
+  applianceMarkerFilesQuery,
+  detectAppliance,
+  kernelAndRebootInstallTimesQuery,
+  kernelPackagesQuery,
+  listeningPortsQuery,
+  globalIpAddressesQuery,
+  packageDiskSpaceQuery,
+  osReleaseQuery,
+  type OsRelease,
+} from '../../clients/linux/os-facts.ts';
+import { runsSystemdQuery } from '../../clients/linux/systemd.ts';
+import { aptSettingsQuery, isUnattendedUpgradesActive } from '../../clients/apt/unattended-upgrades.ts';
+import { guestStatusQuery } from '../../clients/proxmox/guests/qm-pct.ts';
+import { runQueries, tryQuery } from '../../clients/core/query.ts';
+import { findGuestConfigByVmid } from '../../config/machine-settings.ts';
+import type { Config } from '../../config/schema.ts';
+import { findReleaseUpgrades } from '../../gates/release-upgrade.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { GuestFacts } from '../../model/guests/guest.ts';
+import { findActiveHold, formatHoldSummary } from '../../model/cluster/hold.ts';
+import {
+  selectSecurityUpdates,
+  countSecurityUpdates,
+  emptyPackageSet,
+  type PackageSet,
+  findUnexpectedRemovals,
+} from '../../model/packages/package-set.ts';
+import type { MachinePatchStatus } from '../../model/metrics.ts';
+import type { FileSystemFacts, HoldFacts } from '../../model/cluster/node.ts';
+import { combineQueryResults, knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../model/query-result.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import { ShellError, type Host } from '../../ports/shell.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { getEffectiveMachineConfig, getMachineHost, appliancesByKind, type MachineToPatch, type Appliance } from './machine.ts';
+import type { MachineNetworkIdentity } from './dependents.ts';
+import { findFullBootPartition, findFullFileSystem } from './disk-space.ts';
+import { listDueRestartReasons } from './plan-machine.ts';
+import { isDnsServer } from './verification/service-probes.ts';
+import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-agent.ts';
+import { countOnlySystems, nonAptSystems, type NonAptSystem } from './non-apt-systems.ts';
+
+export type MachineInspection =
+  /** `restart`: why a restart is already needed. */
+  | {
+      readonly kind: 'open';
+      readonly system: OsRelease;
+      readonly tool: 'apt' | NonAptSystem['tool'];
+      readonly pending: PackageSet;
+      readonly restart: readonly string[];
+      /** Packages with a kernel. */
+      readonly kernels: readonly string[];
+      readonly place: MachineNetworkIdentity;
+      /** `ADDRESS:PORT` */
+      readonly ports: readonly string[];
+      /** The proxy of apt; empty without one. */
+      readonly proxy: string;
+      readonly lacksAgent: boolean;
+      /** unattended-upgrades works in it, too. */
+      readonly isUnattended: boolean;
+    }
+  /** `system`: if it could be reached. `due`: what its owner has to patch, if known. */
+  | { readonly kind: 'closed'; readonly system?: OsRelease; readonly reason: SkipReason; readonly due?: PendingUpdateSummary };
+
+export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
+
+export function summarizePendingUpdates({
+  pending,
+  restart,
+}: Pick<Extract<MachineInspection, { kind: 'open' }>, 'pending' | 'restart'>): PendingUpdateSummary {
+  return { packages: pending.changes.length, security: countSecurityUpdates(pending), restartDue: restart.length > 0 };
+}
+
+/** The guest agent of a VM answers some 100 s after its start. */
+const agentBootGraceS = 180;
+
+const quickDisconnectMs = 10_000;
+
+/** @param stop ends the wait for the agent of a booting VM; without it there is no wait */
+export async function inspectMachine(
+  machine: MachineToPatch,
+  seen: ClusterState,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+  stop?: AbortSignal,
+): Promise<MachineInspection> {
+  const { guest } = machine;
+  if (guest?.config.known === true && guest.config.value.isWindows === true)
+    return skipMachine('it runs Windows', 'leave it to Windows Update');
+  const host = getMachineHost(machine, seen, config);
+  for (let tries = 1; ; tries++) {
+    const beganMs = ports.clock.elapsed();
+    try {
+      return await inspectReachableMachine(machine, host, { ports, config: getEffectiveMachineConfig(machine, config) });
+    } catch (error) {
+      if (!(error instanceof ShellError)) throw error;
+      // A connection that breaks once does not cost a machine its updates; one that hangs would hang again.
+      if (tries === 1 && error.kind === 'no-answer' && ports.clock.elapsed() - beganMs < quickDisconnectMs) continue;
+      if (stop?.aborted !== false || !(await isBooting(error, host, ports)))
+        return skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
+      await ports.clock.sleep(5_000, stop);
+    }
+  }
+}
+
+function skipMachine(why: string, lift?: string, system?: OsRelease): MachineInspection {
+  return { kind: 'closed', reason: { why, ...omitUndefined({ lift }) }, ...omitUndefined({ system }) };
+}
+
+/** The name of the machine is printed before the reason. */
+function stripHostPrefix(why: string, { name }: Host): string {
+  return why.startsWith(`${name}: `) ? why.slice(name.length + 2) : why;
+}
+
+/** @throws ShellError if it cannot be reached */
+async function inspectReachableMachine(
+  machine: MachineToPatch,
+  host: Host,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<MachineInspection> {
+  const said = await queryMachine(host, { ports, config });
+  if (!said.system.known) return skipMachine(`which system it runs is not known: ${stripHostPrefix(said.system.why, host)}`);
+  const system = said.system.value;
+  const { guest, product } = machine;
+  const other = findApplianceMismatch(product, detectAppliance(system, valueOrDefault(said.marks, [])));
+  if (other !== undefined) return { kind: 'closed', system, reason: other };
+  const family = nonAptSystems.find((one) => system.family.includes(one.family));
+  if (family === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
+  if (config.upgrade === 'security' && family?.marksSecurityUpdates === false)
+    return skipMachine(`${family.tool} does not say which packages are for security`, 'patch it by hand, or set upgrade: full', system);
+  const { listeners, addresses, settings, available, runsSystemd, marks: _, ...decisive } = said;
+  if (family?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
+    return skipMachine('it does not run systemd, which proxroll needs to upgrade it', noSystemdFix, system);
+  const all = combineQueryResults(
+    family === undefined ? decisive : { ...decisive, ...(await queryNonAptPackages(family, host, { ports, config })) },
+  );
+  const full = findFullFileSystem(all.known ? all.value.room : valueOrDefault(said.room, []), config.limits);
+  if (!all.known && full !== undefined) return { kind: 'closed', system, reason: full };
+  // Somebody else installs packages now: its turn waits for that. Until then apt may report conflicts.
+  const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(said.audit, ''));
+  if (!all.known && isBusy)
+    return skipMachine(describeRunningInstall(valueOrDefault(said.audit, '')), 'wait until that is over, then: proxroll run', system);
+  if (!all.known && family?.tool === 'dnf' && isBlockedBySelinux(host, all.why))
+    return skipMachine('SELinux does not let its guest agent run dnf', useSshFix, system);
+  if (!all.known) return skipMachine(stripHostPrefix(all.why, host), undefined, system);
+  const { pending, kernels } = all.value;
+  const restart = listDueRestartReasons(all.value, guest?.kind);
+  // With `upgrade: security` the chosen packages may come from the next release without the one that carries its version.
+  const offered = [...pending.changes, ...valueOrDefault(available, emptyPackageSet).changes];
+  const reason = full ?? findSkipReason({ ...all.value, offered, audit: isBusy ? '' : all.value.audit, nowMs: ports.clock.now() }, config);
+  if (reason !== undefined) return { kind: 'closed', system, reason, due: summarizePendingUpdates({ pending, restart }) };
+  const listening = valueOrDefault(listeners, []).map((listener) => listener.place);
+  const address = host.ssh?.address;
+  const reached = [...new Set([...(address === undefined ? [] : [address]), ...valueOrDefault(addresses, [])])];
+  const place = { name: machine.name, addresses: reached, servesNames: isDnsServer({ ports: listening }) };
+  return {
+    kind: 'open',
+    system,
+    tool: family?.tool ?? 'apt',
+    pending,
+    restart,
+    kernels,
+    place,
+    ports: listening,
+    proxy: settings.known ? settings.value.proxy : '',
+    isUnattended:
+      settings.known && settings.value.unattended && valueOrDefault(await isUnattendedUpgradesActive({ shell: ports.shell, host }), false),
+    lacksAgent: family === undefined && (await needsGuestAgent(guest, { shell: ports.shell, host }, config)),
+  };
+}
+
+/** Only a VM that `guests.patch` names, with its ssh. */
+async function needsGuestAgent(guest: GuestFacts | undefined, on: HostShell, config: Config): Promise<boolean> {
+  if (guest?.kind !== 'qemu' || !guest.config.known || findGuestConfigByVmid(config, guest.vmid)?.ssh === undefined) return false;
+  return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(on, guestAgentInstalledQuery), true);
+}
+
+interface SkipFacts {
+  readonly pending: PackageSet;
+  /** Everything that its repositories offer, including what the configuration leaves out. */
+  readonly offered: PackageSet['changes'];
+  /** Unfinished packages, if nobody is working on them. */
+  readonly audit: string;
+  readonly hold: readonly HoldFacts[];
+  readonly kernels: readonly string[];
+  readonly room: readonly FileSystemFacts[];
+  readonly nowMs: number;
+}
+
+/** @returns nothing if it may be patched */
+function findSkipReason(
+  { pending, offered, audit, hold, kernels, room, nowMs }: SkipFacts,
+  { allow_removals, limits }: Config,
+): SkipReason | undefined {
+  const held = findActiveHold(hold, nowMs);
+  if (held !== 'none') {
+    const words = formatHoldSummary(held.text);
+    return { why: `held by ${held.path} in it${words === '' ? '' : `: ${words}`}`, lift: 'remove that file' };
+  }
+  if (audit !== '')
+    return { why: `its packages are not fully installed: ${formatDpkgAudit(audit)}`, lift: `in it: ${formatDpkgRepairCommands(audit)}` };
+  const [release] = findReleaseUpgrades({ changes: offered });
+  if (release !== undefined)
+    return {
+      why: `its upgrade would cross to another release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
+      lift: 'set its repositories back to its own release, or upgrade it by hand',
+    };
+  const removed = findUnexpectedRemovals(pending, undefined, allow_removals);
+  if (removed.length > 0)
+    return { why: `its upgrade would remove ${removed.join(', ')}`, lift: 'upgrade it by hand, or name them in allow_removals' };
+  return findFullBootPartition(room, pending, kernels, limits);
+}
+
+function describeRunningInstall(audit: string): string {
+  const names = listAuditedPackages(audit);
+  return `its packages are being changed just now${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
+}
+
+/** @returns why it is skipped if it is another product than the configuration says */
+function findApplianceMismatch(wanted: Appliance | undefined, found: string | undefined): SkipReason | undefined {
+  if (wanted?.name === found) return undefined;
+  if (wanted !== undefined)
+    return {
+      why: `it is ${found ?? 'a plain system'}, and the configuration calls it ${wanted.name}`,
+      lift: 'correct its kind under machines',
+    };
+  const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === found) ?? [];
+  const lift = kind === undefined ? 'take it out of the configuration' : `name it under machines, with kind: ${kind}`;
+  return { why: `it is ${found ?? ''}, which has its own way of updating`, lift };
+}
+
+async function inspectUnsupportedSystem(system: OsRelease, on: HostShell): Promise<MachineInspection> {
+  const left = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it by its own means', system);
+  const counted = countOnlySystems.find(({ family }) => system.family.includes(family));
+  if (counted === undefined) return left;
+  const { waiting } = await runQueries(on, { waiting: counted.query });
+  const reason = { why: `it runs ${system.name}, whose packages are only counted`, lift: `in it: ${counted.upgrade}` };
+  return { kind: 'closed', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
+}
+
+async function isBooting({ message }: ShellError, { through }: Host, { shell }: Pick<Runtime['ports'], 'shell'>): Promise<boolean> {
+  if (through?.kind !== 'qemu' || !/guest agent is not running/.test(message)) return false;
+  const now = await tryQuery({ shell, host: through.node }, guestStatusQuery(through));
+  return now.known && now.value.kind === 'here' && (now.value.uptimeS ?? agentBootGraceS) < agentBootGraceS;
+}
+
+async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
+  const { mark, packages, times, nowMs, uptimeS, ...said } = await runQueries(
+    { shell: ports.shell, host },
+    {
+      system: osReleaseQuery,
+      pending: upgradeSimulationQuery,
+      audit: dpkgAuditQuery,
+      hold: holdFilesQuery(config.hold_paths),
+      room: packageDiskSpaceQuery,
+      mark: rebootRequiredFileQuery,
+      packages: rebootRequiredPackagesQuery,
+      times: kernelAndRebootInstallTimesQuery,
+      kernels: kernelPackagesQuery,
+      nowMs: hostTimeQuery,
+      uptimeS: uptimeQuery,
+      listeners: listeningPortsQuery,
+      addresses: globalIpAddressesQuery,
+      settings: aptSettingsQuery,
+      marks: applianceMarkerFilesQuery,
+      runsSystemd: runsSystemdQuery,
+    },
+  );
+  return {
+    ...said,
+    available: said.pending,
+    pending: await applyUpgradeScope(said.pending, host, { ports, config }),
+    asked: listPackagesRequiringReboot(mark, packages),
+    changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
+  };
+}
+
+/** For systems without apt. */
+async function queryNonAptPackages(other: NonAptSystem, host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
+  const { pending, changed, kernels, room } = await other.readPackages({ shell: ports.shell, host });
+  const wanted = mapQueryResult(pending, (set): PackageSet => {
+    if (config.upgrade === 'full') return set;
+    const chosen = selectSecurityUpdates(set, config.upgrade_also);
+    return { ...set, changes: set.changes.filter(({ name, to }) => chosen.includes(`${name}=${to}`)), chosen };
+  });
+  return { pending: wanted, changed, kernels, room, audit: knownValue(''), asked: knownValue([]) };
+}
+
+/** Applies `upgrade` of the configuration. */
+async function applyUpgradeScope(
+  pending: QueryResult<PackageSet>,
+  host: Host,
+  { ports, config }: Pick<Runtime, 'ports' | 'config'>,
+): Promise<QueryResult<PackageSet>> {
+  if (config.upgrade === 'full' || !pending.known) return pending;
+  const chosen = selectSecurityUpdates(pending.value, config.upgrade_also);
+  if (chosen.length === 0) return knownValue({ ...emptyPackageSet, keptBack: pending.value.keptBack });
+  return (await runQueries({ shell: ports.shell, host }, { set: partialUpgradeSimulationQuery(chosen) })).set;
+}
+
+/** How to make the machine reachable. */
+export function suggestGuestAccessFix(
+  guest: Pick<GuestFacts, 'vmid' | 'node'> | undefined,
+  { message }: Pick<ShellError, 'message'>,
+): string | undefined {
+  if (guest === undefined) return undefined;
+  const { vmid, node } = guest;
+  if (/No QEMU guest agent configured/.test(message))
+    return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in it; then shut it down and start it`;
+  if (/guest agent is not running/.test(message)) return 'in it: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
+  // Source: qga/main.c and qapi of QEMU; Fedora and its relatives forbid it by default.
+  if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; to allow guest-exec is not enough where SELinux is enforcing`;
+  return undefined;
+}
+
+const noSystemdFix = 'replace an application container with one from a newer image; patch any other system by hand';
+
+const useSshFix = 'name its ssh in the configuration: ssh: USER@ADDRESS';
+
+/** SELinux lets the guest agent run neither dnf nor rpm (domain `virt_qemu_ga_t`, fedora-selinux, virt.te). */
+function isBlockedBySelinux({ through, ssh }: Host, why: string): boolean {
+  return through?.kind === 'qemu' && ssh === undefined && /permission denied/i.test(why);
+}

@@ -1,0 +1,59 @@
+/** A machine that is not a node, and how it is reached. */
+import {
+  applyMachineSettings,
+  findMachineConfigByVmid,
+  getMachineSettings,
+  getMachineSshTarget,
+  type MachineId,
+  type MachineSettings,
+  type MachineConfig,
+} from '../../config/machine-settings.ts';
+import type { Config } from '../../config/schema.ts';
+import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { Host } from '../../ports/shell.ts';
+import { getGuestHost } from '../../engine/machines/guest-host.ts';
+
+export interface MachineToPatch {
+  /** In steps and reports. */
+  readonly title: string;
+  /** The name that other machines may use. */
+  readonly name: string;
+  readonly settings: MachineSettings;
+  readonly guest?: GuestFacts;
+  readonly product?: Appliance;
+}
+
+/** Updated as a whole by its maker. */
+export interface Appliance {
+  /** As `detectAppliance` returns it. */
+  readonly name: string;
+}
+
+/** By `kind` in the configuration. */
+export const appliancesByKind: Readonly<Partial<Record<MachineConfig['kind'], Appliance>>> = {
+  pbs: { name: 'Proxmox Backup Server' },
+  omv: { name: 'OpenMediaVault' },
+};
+
+export function guestToMachine(guest: GuestFacts, config: Pick<Config, 'guests' | 'machines'>): MachineToPatch {
+  const title = formatGuestTitle(guest);
+  const product = appliancesByKind[findMachineConfigByVmid(config, guest.vmid)?.[1].kind ?? 'linux'];
+  const settings = getMachineSettings(config, { node: title, guest });
+  return { title, name: guest.name, guest, settings, ...(product === undefined ? {} : { product }) };
+}
+
+export function getMachineId({ title: node, guest }: Pick<MachineToPatch, 'title' | 'guest'>): MachineId {
+  return guest === undefined ? { node } : { node, guest: { kind: guest.kind, vmid: guest.vmid } };
+}
+
+export function getMachineHost(machine: MachineToPatch, seen: Pick<ClusterState, 'nodes' | 'ownNode'>, config: Config): Host {
+  const { title: name, guest } = machine;
+  return guest === undefined
+    ? { name, own: false, ...getMachineSshTarget(config, getMachineId(machine)) }
+    : getGuestHost(guest, seen, config);
+}
+
+export function getEffectiveMachineConfig({ settings }: MachineToPatch, config: Config): Config {
+  return applyMachineSettings(config, settings);
+}

@@ -1,0 +1,155 @@
+/** Systems without apt, and how they are patched. */
+import {
+  apkRefreshArgv,
+  apkSimulationQuery,
+  apkUpgradeArgv,
+  dnfRefreshArgv,
+  dnfSecurityUpgradesQuery,
+  dnfUpgradeArgv,
+  dnfUpgradesQuery,
+  pacmanUpdateCountQuery,
+  rpmInstalledQuery,
+  findRunningKernelRpms,
+  zypperUpdateCountQuery,
+} from './clients/package-managers.ts';
+import { runOrThrow, type HostShell } from '../../clients/core/command.ts';
+import { hostTimeQuery, uptimeQuery } from '../../clients/linux/host.ts';
+import { packageDiskSpaceQuery } from '../../clients/linux/os-facts.ts';
+import { runningKernelQuery } from '../../clients/linux/kernel.ts';
+import { posixDiskSpaceQuery } from './clients/openrc.ts';
+import { runQueries, runQuery, type Query } from '../../clients/core/query.ts';
+import type { FileSystemFacts } from '../../model/cluster/node.ts';
+import type { PackageSet } from '../../model/packages/package-set.ts';
+import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
+import type { Argv } from '../../ports/shell.ts';
+import { classifyAptFailure } from '../../clients/apt/apt-get.ts';
+import { findFailureCause } from '../../clients/core/failure-cause.ts';
+import { removeDetachedJobCommand, detachedJobLogQuery, detachedJobStateQuery, startDetachedJobCommand } from './clients/detached-job.ts';
+import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../debian/systemd-job.ts';
+
+/** Long work in a guest, which runs on without a connection: a systemd unit, or a process if there is no systemd. */
+export interface BackgroundJobRunner {
+  /** No effect while it runs. */
+  start(on: HostShell, name: string, argv: Argv): Promise<void>;
+  state(on: HostShell, name: string): Promise<SystemdJobState>;
+  /** After its end. */
+  drop(on: HostShell, name: string, ended: 'succeeded' | 'failed'): Promise<void>;
+}
+
+const systemdJobRunner: BackgroundJobRunner = { start: startSystemdJob, state: readSystemdJobState, drop: removeSystemdJob };
+
+const detachedJobRunner: BackgroundJobRunner = {
+  start: async (on, name, argv) => {
+    if ((await runQuery(on, detachedJobStateQuery(name))).kind === 'working') return;
+    await runOrThrow(on, removeDetachedJobCommand(name));
+    await runOrThrow(on, startDetachedJobCommand(name, argv));
+  },
+  state: async (on, name) => {
+    const state = await runQuery(on, detachedJobStateQuery(name));
+    if (state.kind !== 'ended') return { kind: state.kind };
+    if (state.exitCode === 0) return { kind: 'succeeded' };
+    const log = await runQuery(on, detachedJobLogQuery(name));
+    return {
+      kind: 'failed',
+      log,
+      cause: findFailureCause(log),
+      failure: classifyAptFailure({ stdout: log, stderr: '' }),
+      killed: state.exitCode > 128,
+    };
+  },
+  drop: async (on, name) => void (await runOrThrow(on, removeDetachedJobCommand(name))),
+};
+
+export interface NonAptSystem {
+  /** From `ID` and `ID_LIKE` of its os-release. */
+  readonly family: string;
+  readonly tool: 'dnf' | 'apk';
+  /** Whether it marks security updates. */
+  readonly marksSecurityUpdates: boolean;
+  readonly jobs: BackgroundJobRunner;
+  /** Whether its jobs are systemd units. */
+  readonly needsSystemd: boolean;
+  readonly refreshArgv: Argv;
+  upgradeArgv(set: PackageSet): Argv;
+  readPackages(on: HostShell): Promise<NonAptPackageState>;
+}
+
+export interface NonAptPackageState {
+  readonly pending: QueryResult<PackageSet>;
+  /** Installed since its last start. */
+  readonly changed: QueryResult<readonly string[]>;
+  /** Packages with the running kernel. */
+  readonly kernels: QueryResult<readonly string[]>;
+  readonly room: QueryResult<readonly FileSystemFacts[]>;
+}
+
+const fedora: NonAptSystem = {
+  family: 'fedora',
+  tool: 'dnf',
+  marksSecurityUpdates: true,
+  jobs: systemdJobRunner,
+  needsSystemd: true,
+  refreshArgv: dnfRefreshArgv(),
+  upgradeArgv: ({ changes }) => dnfUpgradeArgv(changes),
+  readPackages: async (on) => {
+    const { room, ...said } = await runQueries(on, {
+      upgrades: dnfUpgradesQuery,
+      security: dnfSecurityUpgradesQuery,
+      installed: rpmInstalledQuery,
+      nowMs: hostTimeQuery,
+      uptimeS: uptimeQuery,
+      running: runningKernelQuery,
+      room: packageDiskSpaceQuery,
+    });
+    const all = combineQueryResults(said);
+    return {
+      room,
+      pending: mapQueryResult(all, ({ upgrades, security, installed }) => {
+        const versions = new Map(installed.map(({ name, version }) => [name, version]));
+        const isSecurity = new Set(security.map(({ name, to }) => `${name}=${to}`));
+        const changes = upgrades.map(({ name, to, origin }) => {
+          const from = versions.get(name);
+          return {
+            name,
+            ...(from === undefined ? {} : { from }),
+            to,
+            origin: isSecurity.has(`${name}=${to}`) ? `${origin}/security` : origin,
+          };
+        });
+        return { changes, removals: [], keptBack: [] };
+      }),
+      kernels: mapQueryResult(all, ({ installed, running }) => findRunningKernelRpms(installed, running)),
+      changed: mapQueryResult(all, ({ installed, nowMs, uptimeS }) =>
+        installed.filter(({ installedAtS }) => installedAtS > nowMs / 1000 - uptimeS).map(({ name }) => name),
+      ),
+    };
+  },
+};
+
+const alpine: NonAptSystem = {
+  family: 'alpine',
+  tool: 'apk',
+  marksSecurityUpdates: false,
+  jobs: detachedJobRunner,
+  needsSystemd: false,
+  refreshArgv: apkRefreshArgv(),
+  upgradeArgv: apkUpgradeArgv,
+  // apk does not record when packages were installed.
+  readPackages: async (on) => {
+    const { running, ...said } = await runQueries(on, {
+      pending: apkSimulationQuery,
+      room: posixDiskSpaceQuery,
+      running: runningKernelQuery,
+    });
+    // `6.12.8-0-lts` is from linux-lts.
+    return { ...said, changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
+  },
+};
+
+export const nonAptSystems: readonly NonAptSystem[] = [fedora, alpine];
+
+/** Systems whose updates are only counted; their owner installs them. */
+export const countOnlySystems: readonly { readonly family: string; readonly upgrade: string; readonly query: Query<number> }[] = [
+  { family: 'arch', upgrade: 'pacman -Syu', query: pacmanUpdateCountQuery },
+  { family: 'suse', upgrade: 'zypper update', query: zypperUpdateCountQuery },
+];

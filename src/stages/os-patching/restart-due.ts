@@ -1,0 +1,47 @@
+/** Asks a guest or machine whether the packages installed in it need a restart. */
+import type { HostShell } from '../../clients/core/command.ts';
+import { listPackagesChangedSinceBoot } from '../../clients/apt/dpkg.ts';
+import {
+  hostTimeQuery,
+  rebootRequiredFileQuery,
+  rebootRequiredPackagesQuery,
+  listPackagesRequiringReboot,
+  uptimeQuery,
+} from '../../clients/linux/host.ts';
+import { kernelAndRebootInstallTimesQuery, kernelPackagesQuery } from '../../clients/linux/os-facts.ts';
+import { runQueries } from '../../clients/core/query.ts';
+import { knownValue } from '../../model/query-result.ts';
+import type { MachineStep } from '../../model/plan/step.ts';
+import { getHostShell, getSiblingStepId, type RunContext } from '../../engine/run-context.ts';
+import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
+import { locateMachine } from './steps/define-step.ts';
+import { nonAptSystems } from './non-apt-systems.ts';
+import { listDueRestartReasons } from './plan-machine.ts';
+
+/**
+ * @returns the reasons, or an empty list if no restart is due.
+ * @throws UnreadableStateError, ShellError
+ */
+export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {
+  await locateMachine(step, context);
+  const on = getHostShell(context, step.node);
+  const other = nonAptSystems.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
+  const { asked, changed, kernels } =
+    other === undefined ? await readDpkgFacts(on) : { ...(await other.readPackages(on)), asked: knownValue([]) };
+  return listDueRestartReasons(
+    { asked: unwrapOrThrow(asked), changed: unwrapOrThrow(changed), kernels: unwrapOrThrow(kernels) },
+    step.guest?.kind,
+  );
+}
+
+async function readDpkgFacts(on: HostShell) {
+  const { mark, packages, times, nowMs, uptimeS, kernels } = await runQueries(on, {
+    mark: rebootRequiredFileQuery,
+    packages: rebootRequiredPackagesQuery,
+    times: kernelAndRebootInstallTimesQuery,
+    nowMs: hostTimeQuery,
+    uptimeS: uptimeQuery,
+    kernels: kernelPackagesQuery,
+  });
+  return { asked: listPackagesRequiringReboot(mark, packages), changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS), kernels };
+}

@@ -1,0 +1,81 @@
+/** Collects the facts for the rollback gate from the journal, and words its refusals. */
+import { getMachineSettings } from '../../../config/machine-settings.ts';
+import { decideRollback, rollbackWindowMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
+import { formatDuration } from '../../../model/text/format.ts';
+import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { getShortStepKind, type MachineStep } from '../../../model/plan/step.ts';
+import { getSiblingStepId, type RunContext } from '../../../engine/run-context.ts';
+import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
+import { getGuestNodeShell } from '../steps/define-step.ts';
+import { formatDeleteSnapshotCommand, isGuestUnderHa, getTurnSnapshotName } from './snapshot-steps.ts';
+
+/** Counts from the first attempt of the snapshot step, which may have been interrupted after the snapshot was taken. */
+export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number | undefined {
+  const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
+  return taken?.status === 'done' ? context.runtime.ports.clock.now() - (taken.firstAtMs ?? taken.startedAtMs) : undefined;
+}
+
+export function consultRollbackGate(
+  step: MachineStep,
+  context: RunContext,
+  cause: { readonly isCausedByUpgrade: boolean },
+): RollbackDecision {
+  return decideRollback({
+    ...cause,
+    setting: getMachineSettings(context.runtime.config, step).snapshot,
+    isHaManaged: isGuestUnderHa(step, context),
+    isSnapshotOfThisRun: getTurnSnapshotName(step, context) === getRunSnapshotName(context.state().run),
+    snapshotAgeMs: getSnapshotAgeMs(step, context),
+  });
+}
+
+const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
+  'not-enabled': 'its setting is not snapshot: true',
+  'ha-managed': 'the HA manager controls it',
+  'foreign-snapshot': 'its snapshot is from an earlier run',
+  'other-cause': 'the upgrade did not cause the failure',
+  'age-unknown': 'the age of its snapshot is unknown',
+  'too-old': `more than ${formatDuration(rollbackWindowMs)} of its data would be lost`,
+};
+
+/**
+ * Asks the gate again before a step of a planned rollback acts, because the run may have been interrupted since. The cause of the failure
+ * was judged when the rollback was planned.
+ *
+ * @throws PauseError
+ */
+export function assertRollbackAllowed(step: MachineStep, context: RunContext): void {
+  const decision = consultRollbackGate(step, context, { isCausedByUpgrade: true });
+  if (decision.allowed) return;
+  throw new PauseError('check.blocked', {
+    what: `${step.node} is not rolled back automatically`,
+    seen: refusalTexts[decision.reason],
+    next: 'repair it, or roll it back yourself',
+  });
+}
+
+/** Describes the snapshot that a failed guest keeps: its age, and the commands to roll back to it and to delete it. */
+export function describeKeptSnapshot(step: MachineStep, context: RunContext): readonly string[] {
+  const name = getTurnSnapshotName(step, context);
+  if (name === undefined || getShortStepKind(step.kind) === 'drop-snapshot') return [];
+  // The run was resumed, and the guest has gone meanwhile.
+  if (context.hosts.get(step.node).through === undefined) return [];
+  const { on, guest } = getGuestNodeShell(step, context);
+  const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
+  // Otherwise HA would start it during the rollback.
+  const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
+  const back = `on ${on.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
+  return [
+    `its snapshot ${name} is kept (${describeAge(step, name, context)}); back to it, without what was written since: ${back}`,
+    `to delete it: ${formatDeleteSnapshotCommand(guest, name)}`,
+  ];
+}
+
+function describeAge(step: MachineStep, name: string, context: RunContext): string {
+  // Releases up to 0.3.0 reused the snapshot of an earlier run.
+  if (name !== getRunSnapshotName(context.state().run)) return 'from an earlier run';
+  const ageMs = getSnapshotAgeMs(step, context) ?? -1;
+  if (ageMs < 0) return 'age unknown: the clock was set back';
+  return `${formatDuration(ageMs)} old${ageMs > rollbackWindowMs ? ', too old for an automatic rollback' : ''}`;
+}

@@ -1,0 +1,163 @@
+/** Takes a guest that does not run as before back to its snapshot. What was written since is lost, so this is done at once. */
+import { failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
+import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import { isCausedByUpgrade } from '../../../gates/rollback.ts';
+import { getTemporaryChangeId } from '../../../model/run/temporary-change.ts';
+import type { PauseError, PauseCode } from '../../../model/run/pause.ts';
+import { getStepStageName, getShortStepKind, type MachineStep } from '../../../model/plan/step.ts';
+import {
+  getHostShell,
+  getSiblingStepId,
+  createMachineStep,
+  pauseOnTimeout,
+  getStepElapsedMs,
+  type RunContext,
+  type MachineStepHandler,
+} from '../../../engine/run-context.ts';
+import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
+import type { UndoPlan } from '../../../engine/runtime.ts';
+import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';
+import {
+  repairInterruptedSnapshot,
+  defineGuestJobStep,
+  assertGuestJobNotFailed,
+  isGuestStopped,
+  requestGuestShutdown,
+  requestGuestStart,
+  readGuestUptimeS,
+  type GuestJobOnNode,
+} from '../steps/guest-jobs.ts';
+import { buildGuestStoppedChange } from '../steps/restart.ts';
+import { consultRollbackGate, assertRollbackAllowed } from './rollback-facts.ts';
+import { getTurnSnapshotName } from './snapshot-steps.ts';
+
+/** Nothing has changed in it yet. */
+const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
+
+const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
+
+/**
+ * Plans what follows the failure of a guest with a snapshot.
+ *
+ * @returns `undefined` if the guest and its snapshot stay as they are.
+ */
+export function planGuestRollback(
+  step: MachineStep,
+  { code, reason }: Pick<PauseError, 'code' | 'reason'>,
+  context: RunContext,
+  handlers: Readonly<Record<'shut-down' | 'roll-back' | 'start' | 'prove' | 'drop-snapshot', MachineStepHandler>>,
+): UndoPlan | undefined {
+  const { node, guest } = step;
+  if (guest === undefined || getTurnSnapshotName(step, context) === undefined) return undefined;
+  const next = (word: keyof typeof handlers, why: string) => ({
+    ...createMachineStep(getStepStageName(step), node, word, handlers[word], why),
+    guest,
+  });
+  const drop = next('drop-snapshot', 'it is not needed any more');
+  if (upgradeWords.includes(getShortStepKind(step.kind)) && untouchedPauseCodes.includes(code))
+    return { steps: [drop], undone: `nothing was changed in it; next: ${reason.next}` };
+  const statusOf = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
+  const hasUpgradeStarted = upgradeWords.some((word) => statusOf(word) !== 'waiting');
+  const failure = { code, hasUpgradeStarted, isVerified: statusOf('prove') === 'done' };
+  if (!consultRollbackGate(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
+  return {
+    steps: [
+      next('shut-down', 'it goes back to its snapshot'),
+      next('roll-back', 'it does not run as before'),
+      next('start', 'it ran before'),
+      next('prove', 'checking that everything runs as before'),
+      drop,
+    ],
+    undone: `it is back at its snapshot from before, and runs as it did then; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
+  };
+}
+
+const stepTraits = {
+  deadlineKeys: ['guest'],
+  attempts: 'other',
+  usuallyS: 15,
+  work: 'waiting for healthy nodes',
+  restoresNode: true,
+} as const;
+
+/** The rollback removes its log, so it is saved before. */
+async function saveGuestJournal({ node }: MachineStep, context: RunContext): Promise<void> {
+  const journal = await tryQuery(getHostShell(context, node), journalWarningsQuery);
+  const text = journal.known ? journal.value : `${journal.why}\n`;
+  await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName('journal', node), text);
+}
+
+export const shutDownForRollbackHandler = defineGuestJobStep(
+  { ...stepTraits, awaited: 'its shutdown' },
+  {
+    run: async (step, { on, guest, unit }, context) => {
+      await saveGuestJournal(step, context);
+      assertRollbackAllowed(step, context);
+      // If the run ends here, the guest is listed as stopped by us.
+      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, on.host.name) });
+      if (!(await isGuestStopped(on, guest))) await requestGuestShutdown(on, unit, guest);
+    },
+    satisfied: async (_step, { on, guest, job }) => {
+      if (await isGuestStopped(on, guest)) return { yes: true };
+      // Because of its backup, for example: that ends.
+      if (job.kind === 'failed' && failedBeforeReachingGuest(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+      // A kernel that hangs does not shut down. The rollback stops it, and nothing of what runs there is kept.
+      if (job.kind === 'failed') return { yes: true, detail: `it does not: ${job.cause}` };
+      return { yes: false, seen: 'it runs', again: true };
+    },
+    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} does not shut down`, 'look at its console'),
+  },
+);
+
+/** The node may have lost power since the order, and has started the guest afterwards. */
+async function hasStartedSince(step: MachineStep, { on, guest }: GuestJobOnNode, context: RunContext): Promise<boolean> {
+  const upS = await readGuestUptimeS(on, guest);
+  return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
+}
+
+export const rollBackGuestHandler = defineGuestJobStep(
+  { ...stepTraits, awaited: 'its disks to be as before' },
+  {
+    run: async (step, { on, unit, guest }, context) => {
+      assertRollbackAllowed(step, context);
+      // It may still run, and the rollback stops it.
+      const loan = buildGuestStoppedChange(step, on.host.name);
+      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(loan)))
+        await context.record({ type: 'loan.taken', loan });
+      await startSystemdJob(on, unit, rollBackSnapshotArgv(guest, getTurnSnapshotName(step, context) ?? ''));
+    },
+    satisfied: async (step, tool, context) => {
+      assertGuestJobNotFailed(tool, 'rejoin.deadline', {
+        what: `${step.node} could not be taken back to its snapshot`,
+        next: 'see its tasks in Proxmox VE',
+      });
+      const name = getTurnSnapshotName(step, context) ?? '';
+      if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
+      // A second rollback would lose what it has written since. If there was no first one, the next step notices.
+      if (await hasStartedSince(step, tool, context)) return { yes: true, detail: 'it has started since' };
+      return (
+        (await repairInterruptedSnapshot(step, tool, name, 'roll-back', context)) ?? { yes: false, seen: 'it has not begun', again: true }
+      );
+    },
+    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} was not back at its snapshot in time`, 'see its tasks in Proxmox VE'),
+  },
+);
+
+export const startAfterRollbackHandler = defineGuestJobStep(
+  { ...stepTraits, awaited: 'its start' },
+  {
+    run: async (_step, { on, guest, unit }) => {
+      if (await isGuestStopped(on, guest)) await requestGuestStart(on, unit, guest);
+    },
+    satisfied: async (step, tool, context) => {
+      const { on, guest } = tool;
+      assertGuestJobNotFailed(tool, 'rejoin.deadline', { what: `${step.node} does not start`, next: 'see its tasks in Proxmox VE' });
+      if (await isGuestStopped(on, guest)) return { yes: false, seen: 'it is down', again: true };
+      await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, on.host.name) });
+      return { yes: true, detail: `on ${on.host.name}` };
+    },
+    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} has not started`, 'look at its console'),
+  },
+);

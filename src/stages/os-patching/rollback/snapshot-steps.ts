@@ -1,0 +1,122 @@
+/** A snapshot from before the first change, kept until the guest is verified. Snapshots of earlier runs belong to the administrator. */
+import {
+  deleteSnapshotArgv,
+  isProxrollSnapshot,
+  takeSnapshotArgv,
+  getRunSnapshotName,
+  guestSnapshotsQuery,
+} from '../clients/guest-snapshots.ts';
+import { readHaState } from '../../../clients/proxmox/ha-manager.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { getHaServiceId, getGuestCliTool } from '../../../model/guests/guest.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getLocalShell, getSiblingStepId, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { startSystemdJob } from '../../debian/systemd-job.ts';
+import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobOnNode } from '../steps/guest-jobs.ts';
+
+/** The snapshots that any run took of the guest, the oldest first. */
+async function listProxrollSnapshots({ on, guest }: GuestJobOnNode): Promise<readonly string[]> {
+  return (await runQuery(on, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
+}
+
+export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobOnNode['guest'], name: string): string {
+  return `${getGuestCliTool(kind)} delsnapshot ${vmid} ${name}`;
+}
+
+const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the cluster' } as const;
+
+export const takeSnapshotHandler = defineGuestJobStep(
+  { ...stepTraits, deadlineKeys: ['drain'], awaited: 'its snapshot' },
+  {
+    // `seen` may be from while the turn of its node had it out of HA.
+    remember: async ({ guest }, context) => {
+      const { resources } = await readHaState(getLocalShell(context));
+      const sid = guest === undefined ? '' : getHaServiceId(guest);
+      return { managed: resources.some((one) => one.sid === sid && one.requested !== 'ignored') };
+    },
+    run: async (_step, tool, context) => {
+      const name = getRunSnapshotName(context.state().run);
+      if (!(await listProxrollSnapshots(tool)).includes(name))
+        await startSystemdJob(tool.on, tool.unit, takeSnapshotArgv(tool.guest, name));
+    },
+    satisfied: async (step, tool, context) => {
+      const name = getRunSnapshotName(context.state().run);
+      const exists = (await listProxrollSnapshots(tool)).includes(name);
+      assertGuestJobNotFailed(tool, 'protect.failed', {
+        what: `there is no snapshot of ${step.node}, so nothing is changed in it`,
+        next: 'put its disks where snapshots can be made, or take snapshot: true out of the configuration',
+      });
+      const cut = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
+      if (cut !== undefined) return cut;
+      return exists ? { yes: true, detail: name } : { yes: false, seen: 'there is none yet', again: true };
+    },
+    onTimeout: pauseOnTimeout('protect.failed', (node) => `the snapshot of ${node} was not made in time`, 'see its tasks in Proxmox VE'),
+  },
+);
+
+export const deleteSnapshotHandler = defineGuestJobStep(
+  { ...stepTraits, deadlineKeys: ['rejoin'], awaited: 'its snapshot to be removed' },
+  {
+    run: async (_step, tool, context) => {
+      const name = getRunSnapshotName(context.state().run);
+      if ((await listProxrollSnapshots(tool)).includes(name))
+        await startSystemdJob(tool.on, tool.unit, deleteSnapshotArgv(tool.guest, name));
+    },
+    satisfied: async (step, tool, context) => {
+      const { on, guest, job } = tool;
+      const name = getRunSnapshotName(context.state().run);
+      const names = await listProxrollSnapshots(tool);
+      if (!names.includes(name)) {
+        await warnOfEarlierSnapshots(step, tool, names, context);
+        return { yes: true };
+      }
+      const cut = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
+      if (cut !== undefined) return cut;
+      if (job.kind !== 'failed') return { yes: false, seen: `${name} is still there`, again: true };
+      // The guest itself is fine.
+      await context.record({
+        type: 'warned',
+        subject: step.node,
+        what: `its snapshot ${name} could not be removed: ${job.cause}`,
+        next: `remove it: on ${on.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+      });
+      return { yes: true, detail: 'it is still there' };
+    },
+    onTimeout: pauseOnTimeout(
+      'clean-up.failed',
+      (node) => `the snapshot of ${node} was not removed in time`,
+      'see its tasks in Proxmox VE',
+    ),
+  },
+);
+
+/** An earlier run kept these for the administrator, and they may hold the only working state of the guest. */
+async function warnOfEarlierSnapshots(
+  step: MachineStep,
+  { on, guest }: GuestJobOnNode,
+  names: readonly string[],
+  context: RunContext,
+): Promise<void> {
+  for (const name of names)
+    await context.record({
+      type: 'warned',
+      subject: step.node,
+      what: `its snapshot ${name} from an earlier run is still there`,
+      next: `when you no longer need it: on ${on.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+    });
+}
+
+/** Returns the snapshot of this turn. In a journal of 0.3.0 or older it may be that of an earlier run. */
+export function getTurnSnapshotName(step: MachineStep, context: RunContext): string | undefined {
+  const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
+  return taken?.status === 'done' ? taken.detail : undefined;
+}
+
+/** Then `qm` and `pct` only ask the HA manager, which acts when it gets to it. */
+export function isGuestUnderHa(step: MachineStep, context: RunContext): boolean {
+  const { guest } = step;
+  const { guests } = context.getClusterState();
+  const wasManaged = getStepMemo(context.state(), getSiblingStepId(step, 'snapshot'))?.['managed'] === true;
+  return wasManaged || (guests.known && guests.value.some(({ vmid, ha }) => vmid === guest?.vmid && ha !== undefined));
+}

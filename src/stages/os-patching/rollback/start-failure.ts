@@ -1,0 +1,44 @@
+/** Judges why a guest does not start after its upgrade, because a rollback helps only if the cause is inside the guest. */
+import { isStartFailureCausedByHost } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { readClusterResources } from '../../../clients/proxmox/cluster/resource-files.ts';
+import { isStartFailureCausedByUpgrade } from '../../../gates/rollback.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { valueOrDefault } from '../../../model/query-result.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { SystemdJobState } from '../../debian/systemd-job.ts';
+import { getGuestNodeShell } from '../steps/define-step.ts';
+
+/** Nodes publish the state of their storages every ten seconds. */
+const storageStatusLagMs = 15_000;
+
+/** Returns the failure that ends the guest's turn. Only its code `reboot.deadline` can lead to a rollback. */
+export async function classifyGuestStartFailure(
+  step: MachineStep,
+  { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
+  context: RunContext,
+): Promise<PauseError> {
+  const { on, guest } = getGuestNodeShell(step, context);
+  const wereStoragesActive = await areStoragesActive(step, context);
+  await context.runtime.ports.clock.sleep(storageStatusLagMs, context.stop);
+  const isDamaged = isStartFailureCausedByUpgrade({
+    kind: guest.kind,
+    namesHostProblem: isStartFailureCausedByHost(log),
+    areStoragesActive: wereStoragesActive && (await areStoragesActive(step, context)),
+  });
+  return new PauseError(isDamaged ? 'reboot.deadline' : 'reboot.refused', {
+    what: `${step.node} was shut down for its restart and does not start`,
+    seen: cause,
+    next: `see its tasks in Proxmox VE, and start it by hand on ${on.host.name}`,
+  });
+}
+
+/** Whether every storage with a volume of the guest is known to be active on its node. */
+async function areStoragesActive(step: MachineStep, context: RunContext): Promise<boolean> {
+  const { on, guest } = getGuestNodeShell(step, context);
+  const config = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest.vmid)?.config;
+  const resources = await readClusterResources(getLocalShell(context));
+  if (config?.known !== true || !resources.known) return false;
+  const active = resources.value.storages.filter(({ node, available }) => available && node === on.host.name);
+  return config.value.volumes.every((volume) => active.some(({ storage }) => storage === volume.storage));
+}

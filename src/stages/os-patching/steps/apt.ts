@@ -1,0 +1,86 @@
+/** Lists and packages in a guest with apt, as on a node. */
+import { distUpgradeArgv } from '../../../clients/apt/apt-get.ts';
+import { wasDpkgBusyDuringAudit, listAuditedPackages, dpkgAuditQuery, installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
+import { runQuery, runQueries } from '../../../clients/core/query.ts';
+import { downloadUnitName } from '../../../clients/linux/unit-names.ts';
+import { getGuestCleanUpMode } from '../../../config/machine-settings.ts';
+import { stripArchitecture, emptyPackageSet } from '../../../model/packages/package-set.ts';
+import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
+import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
+import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
+import { createAptUpgradeHandler } from '../../debian/upgrade.ts';
+import {
+  removeSystemdJob,
+  readSystemdJobState,
+  waitingForPackageLock,
+  startSystemdJob,
+  jobStillRunningResult,
+} from '../../debian/systemd-job.ts';
+import { defineMachineStep } from './define-step.ts';
+
+// No guests have to be moved away.
+const aptUpgradeHandler = createAptUpgradeHandler();
+const withPackageSet = (step: MachineStep) => ({ ...step, set: step.set ?? emptyPackageSet });
+
+export const refreshMachineListsHandler = defineMachineStep(traitsByStepKind.refresh, createAptRefreshHandler());
+
+/** Downloads first, before anything changes. Retries, because a mirror may be down for a moment. */
+export const downloadMachinePackagesHandler = defineMachineStep(
+  { ...traitsByStepKind.fetch, awaited: 'its packages' },
+  {
+    run: ({ node, set }, _remembered, context) =>
+      startSystemdJob(getHostShell(context, node), downloadUnitName(context.state().run), distUpgradeArgv('download-only', set?.chosen)),
+    probe: async ({ node }, _remembered, context) => {
+      const [on, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
+      const job = await readSystemdJobState(on, unit);
+      if (job.kind === 'working') return jobStillRunningResult(unit, node);
+      if (job.kind === 'absent') {
+        // Waiting for others, such as unattended-upgrades, does not count as a failed attempt.
+        const audit = await runQuery(on, dpkgAuditQuery);
+        if (wasDpkgBusyDuringAudit(audit))
+          return { ...waitingForPackageLock('dpkg', node, `somebody who is at ${listAuditedPackages(audit).join(', ')}`), afterMs: 60_000 };
+        return { yes: false, seen: `${unit} does not run in ${node}`, again: true };
+      }
+      await removeSystemdJob(on, unit, job.kind);
+      if (job.kind === 'succeeded') return { yes: true };
+      if (job.failure.kind === 'locked') return { ...waitingForPackageLock('apt', node, job.failure.by), afterMs: 60_000 };
+      return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+    },
+    onTimeout: pauseOnTimeout(
+      'fetch.failed',
+      (node) => `the packages for ${node} could not be downloaded, and nothing was changed in it`,
+      `in it: apt-get --download-only dist-upgrade, and fix what it reports; then: proxroll run`,
+    ),
+  },
+);
+
+const aptFailureCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete'];
+
+/** apt has failed before dpkg began: no disk space, a lock, a mirror. */
+async function isUntouched({ node, set = emptyPackageSet }: MachineStep, context: RunContext): Promise<boolean> {
+  const { audit, installed } = await runQueries(getHostShell(context, node), { audit: dpkgAuditQuery, installed: installedPackagesQuery });
+  if (!audit.known || !installed.known || audit.value !== '') return false;
+  return set.changes.every(({ name, from }) => installed.value[stripArchitecture(name)] === from);
+}
+
+export const upgradeMachineHandler = defineMachineStep(traitsByStepKind.upgrade, {
+  remember: (step, context) => aptUpgradeHandler.remember(withPackageSet(step), context),
+  run: (step, remembered, context) => aptUpgradeHandler.run(withPackageSet(step), remembered, context),
+  probe: async (step, remembered, context) => {
+    try {
+      return await aptUpgradeHandler.probe(withPackageSet(step), remembered, context);
+    } catch (error) {
+      if (!(error instanceof PauseError) || !aptFailureCodes.includes(error.code) || !(await isUntouched(step, context))) throw error;
+      throw new PauseError('check.blocked', error.reason);
+    }
+  },
+  onTimeout: (step, seen, next) => aptUpgradeHandler.onTimeout(withPackageSet(step), seen, next),
+});
+
+export const cleanUpMachineHandler = defineMachineStep(
+  traitsByStepKind['clean-up'],
+  createPackageCleanUpHandler('machine', (_step: MachineStep, { runtime: site }) => getGuestCleanUpMode(site.config)),
+);

@@ -1,0 +1,51 @@
+/** Reads what depends on a guest or another machine before its own turn restarts it or rolls it back. */
+import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { findMachineConfig } from '../../../config/machine-settings.ts';
+import { providesQuorumVote, type MachineIdentity } from '../../../gates/dependencies.ts';
+import { assessDisruption, type Dependency } from '../../../gates/disruption.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { readQuorumDependency, readStorageDependencies } from '../../pve/discovery/dependencies.ts';
+import { excludeOtherMachinesAddresses } from '../dependents.ts';
+import { readDnsDependency, isDnsServer } from '../verification/service-probes.ts';
+import { locateMachine, getBaselineList } from './define-step.ts';
+
+/** Uses the addresses from the start of the machine's turn, because a broken machine cannot report them. */
+function identifyMachine(step: MachineStep, context: RunContext): MachineIdentity {
+  const { config } = context.runtime;
+  const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
+  const machine = findMachineConfig(config, step);
+  const claimed = [...(getBaselineList(step, 'addresses', context) ?? []), ...(machine?.host === undefined ? [] : [machine.host])];
+  return {
+    name: guest?.name ?? step.node,
+    addresses: excludeOtherMachinesAddresses(claimed, step, config),
+    ...omitUndefined({ vmid: step.guest?.vmid }),
+  };
+}
+
+/** Name servers are left out here: a machine that is rolled back does not work anyway. */
+export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<Dependency>[]> {
+  const machine = identifyMachine(step, context);
+  const votes = step.isVoting === true || providesQuorumVote(machine, context.getClusterState());
+  return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependency(context)] : [])];
+}
+
+/** @param start identifies the boot that the restart is meant to end */
+export async function readRestartDependencies(
+  step: MachineStep,
+  start: string,
+  context: RunContext,
+): Promise<readonly QueryResult<Dependency>[]> {
+  const isNameServer = isDnsServer({ ports: getBaselineList(step, 'ports', context) ?? [] });
+  const dependencies = [
+    ...(await readRollbackDependencies(step, context)),
+    ...(isNameServer ? [await readDnsDependency(getBaselineList(step, 'addresses', context) ?? [], context)] : []),
+  ];
+  if (assessDisruption(dependencies).kind === 'proceed') return dependencies;
+  // Nothing goes down if its node or an earlier attempt has restarted it already.
+  await locateMachine(step, context);
+  return (await runQuery(getHostShell(context, step.node), machineStartIdQuery)) === start ? dependencies : [];
+}

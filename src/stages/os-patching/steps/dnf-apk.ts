@@ -1,0 +1,116 @@
+/**
+ * Lists and packages in a guest without apt. The installed versions decide, not the exit code: if a package's script fails, one release of dnf exits
+ * 0 and the next one does not, and both have installed the package.
+ */
+import { holdFilesQuery } from '../../../clients/linux/host.ts';
+import { runQueries } from '../../../clients/core/query.ts';
+import { refreshUnitName, upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { pluralize } from '../../../model/text/format.ts';
+import { emptyPackageSet, isPackageSubset, diffPackageSets } from '../../../model/packages/package-set.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, pauseOnTimeout, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import { unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
+import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';
+import { buildMachineLogFileName, jobStillRunningResult } from '../../debian/systemd-job.ts';
+import type { NonAptSystem } from '../non-apt-systems.ts';
+import { defineMachineStep } from './define-step.ts';
+
+const databaseLockedPattern = /Unable to lock database|Waiting for process with pid/;
+
+export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSystem): MachineStepHandler {
+  return defineMachineStep(
+    { ...traitsByStepKind.refresh, awaited: refreshArgv.join(' ') },
+    {
+      run: ({ node }, _remembered, context) => jobs.start(getHostShell(context, node), refreshUnitName(context.state().run), refreshArgv),
+      probe: async ({ node }, _remembered, context) => {
+        const [on, unit] = [getHostShell(context, node), refreshUnitName(context.state().run)];
+        const job = await jobs.state(on, unit);
+        if (job.kind === 'absent') return { yes: false, seen: `${tool} does not run in ${node}`, again: true };
+        if (job.kind === 'working') return jobStillRunningResult(unit, node);
+        await jobs.drop(on, unit, job.kind);
+        if (job.kind === 'succeeded') return { yes: true };
+        if (databaseLockedPattern.test(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+        throw new PauseError('refresh.failed', {
+          what: `${refreshArgv.join(' ')} failed in ${node}`,
+          seen: job.cause,
+          next: 'fix its repositories; then: proxroll run',
+        });
+      },
+      onTimeout: pauseOnTimeout(
+        'refresh.failed',
+        (node) => `the package lists of ${node} could not be refreshed`,
+        `in it: ${refreshArgv.join(' ')}`,
+      ),
+    },
+  );
+}
+
+export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHandler {
+  const { tool, jobs } = system;
+  const pendingIn = async ({ node }: MachineStep, context: RunContext) => {
+    return unwrapOrThrow((await system.readPackages(getHostShell(context, node))).pending);
+  };
+  return defineMachineStep(
+    { ...traitsByStepKind.upgrade, awaited: `${tool} upgrade to end` },
+    {
+      remember: async ({ node }, context) => {
+        const { hold } = await runQueries(getHostShell(context, node), { hold: holdFilesQuery(context.runtime.config.hold_paths) });
+        assertMachineNotOnHold(node, hold, context);
+        return {};
+      },
+      run: async (step, _remembered, context) => {
+        const { node, set = emptyPackageSet } = step;
+        const [on, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
+        if ((await jobs.state(on, unit)).kind === 'working') return;
+        const now = await pendingIn(step, context);
+        // If only some packages were chosen, others may stay pending.
+        if (set.chosen === undefined && !isPackageSubset(now, set))
+          throw new PauseError('plan.moved', {
+            what: `${node} would now get other packages than planned`,
+            seen: `new: ${diffPackageSets(set, now).added}`,
+            next: 'proxroll run makes a new plan',
+          });
+        await jobs.start(on, unit, system.upgradeArgv(set));
+      },
+      probe: async (step, _remembered, context) => {
+        const { node, set = emptyPackageSet } = step;
+        const [on, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
+        const job = await jobs.state(on, unit);
+        if (job.kind === 'working') return jobStillRunningResult(unit, node);
+        if (job.kind === 'failed')
+          await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName('upgrade', node), job.log);
+        const now = new Set((await pendingIn(step, context)).changes.map(({ name, to }) => `${name}=${to}`));
+        const left = set.changes.filter(({ name, to }) => now.has(`${name}=${to}`)).map(({ name }) => name);
+        if (job.kind !== 'absent') await jobs.drop(on, unit, job.kind);
+        if (left.length === 0) {
+          if (job.kind === 'failed')
+            await context.record({
+              type: 'warned',
+              subject: node,
+              what: `all is installed, and ${tool} complains: ${job.cause}`,
+              next: `see ${buildMachineLogFileName('upgrade', node)} in the run's folder`,
+            });
+          return { yes: true, detail: pluralize(set.changes.length, 'package') };
+        }
+        if (job.kind === 'absent') return { yes: false, seen: `not installed: ${left.join(', ')}`, again: true };
+        if (job.kind === 'failed' && databaseLockedPattern.test(job.log))
+          return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
+        // Nothing was installed: a mirror, a lock, no disk space.
+        const isUntouched = left.length === set.changes.length;
+        throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
+          what: `${tool} has not installed ${left.join(', ')} in ${node}`,
+          seen: job.kind === 'failed' ? job.cause : 'it says nothing of them',
+          next: `in it: ${tool} upgrade`,
+        });
+      },
+      onTimeout: pauseOnTimeout(
+        'upgrade.deadline',
+        (node) => `the upgrade of ${node} has not ended in time`,
+        'it goes on by itself; then: proxroll run',
+      ),
+    },
+  );
+}

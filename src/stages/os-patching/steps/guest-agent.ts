@@ -1,0 +1,85 @@
+/**
+ * Gives a VM its guest agent: the package, and the device, which comes with its restart. If one of them cannot be had, the VM is patched all the same.
+ * Nothing is undone: without an answer from the agent its node shuts it down as before (`_do_vm_stop` of QemuServer.pm).
+ */
+import { aptInstallArgv } from '../../../clients/apt/apt-get.ts';
+import { CommandFailedError } from '../../../clients/core/command.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
+import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import {
+  removeSystemdJob,
+  readSystemdJobState,
+  retryAfterPackageLock,
+  startSystemdJob,
+  jobStillRunningResult,
+} from '../../debian/systemd-job.ts';
+import {
+  guestAgentPackage,
+  guestAgentInstalledQuery,
+  guestAgentSettingQuery,
+  isGuestAgentEnabled,
+  setGuestAgentOption,
+  withGuestAgentEnabled,
+} from '../clients/guest-agent.ts';
+import { getGuestNodeShell, defineMachineStep } from './define-step.ts';
+
+async function continueWithoutAgent({ node }: MachineStep, why: string, next: string, context: RunContext) {
+  await context.record({ type: 'warned', subject: node, what: `it gets no guest agent: ${why}`, next });
+  return { yes: true, detail: 'none' } as const;
+}
+
+const stepTraits = { ...traitsByStepKind.upgrade, awaited: 'its guest agent', usuallyS: 20 };
+
+export const installGuestAgentHandler = defineMachineStep(stepTraits, {
+  run: async ({ node }, _remembered, context) => {
+    const on = getHostShell(context, node);
+    if (!(await runQuery(on, guestAgentInstalledQuery)))
+      await startSystemdJob(on, upgradeUnitName(context.state().run), aptInstallArgv(guestAgentPackage));
+  },
+  probe: async (step, _remembered, context) => {
+    const [on, unit] = [getHostShell(context, step.node), upgradeUnitName(context.state().run)];
+    const job = await readSystemdJobState(on, unit);
+    if (job.kind === 'working') return jobStillRunningResult(unit, step.node);
+    if (job.kind !== 'absent') await removeSystemdJob(on, unit, job.kind);
+    if (await runQuery(on, guestAgentInstalledQuery)) return { yes: true };
+    if (job.kind !== 'failed') return { yes: false, seen: `${guestAgentPackage} is not installed`, again: true };
+    if (job.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, job.failure.by);
+    return continueWithoutAgent(step, job.cause, `in it: apt install ${guestAgentPackage}`, context);
+  },
+  onTimeout: pauseOnTimeout(
+    'upgrade.deadline',
+    (node) => `${guestAgentPackage} was not installed in ${node} in time`,
+    'see what apt does in it',
+  ),
+});
+
+export const enableGuestAgentHandler = defineMachineStep(
+  { ...stepTraits, usuallyS: 5 },
+  {
+    run: async (step, _remembered, context) => {
+      const { on, guest } = getGuestNodeShell(step, context);
+      const now = await runQuery(on, guestAgentSettingQuery(guest.vmid));
+      if (isGuestAgentEnabled(now) || !(await runQuery(getHostShell(context, step.node), guestAgentInstalledQuery))) return;
+      try {
+        await setGuestAgentOption(on, guest.vmid, withGuestAgentEnabled(now));
+      } catch (error) {
+        if (!(error instanceof CommandFailedError)) throw error;
+        await continueWithoutAgent(
+          step,
+          error.message,
+          `on ${on.host.name}: qm set ${guest.vmid} --agent ${withGuestAgentEnabled(now)}`,
+          context,
+        );
+      }
+    },
+    probe: async (step, _remembered, context) => {
+      const { on, guest } = getGuestNodeShell(step, context);
+      const now = await runQuery(on, guestAgentSettingQuery(guest.vmid));
+      return { yes: true, detail: isGuestAgentEnabled(now) ? `agent: ${now ?? ''}` : 'none' };
+    },
+    onTimeout: pauseOnTimeout('upgrade.deadline', (node) => `the settings of ${node} could not be read in time`, 'look at its node'),
+  },
+);

@@ -1,0 +1,126 @@
+/** What the node of a guest does to it: start, shutdown, snapshots. Each is a unit on the node, which finishes without us. One at a time for each guest. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import { guestStatusQuery, guestShutdownArgv, guestStartArgv } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
+import { guestUnitName } from '../../../clients/linux/unit-names.ts';
+import { PauseError, type PauseCode, type PauseReason } from '../../../model/run/pause.ts';
+import type { StepTraits } from '../../../model/plan/step-traits.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import type { GuestAccess } from '../../../ports/shell.ts';
+import {
+  getLocalShell,
+  type RunContext,
+  type StepHandler,
+  type StepProbeResult,
+  type MachineStepHandler,
+} from '../../../engine/run-context.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
+import { readRollbackDependencies } from './dependencies.ts';
+import { locateMachine, getGuestNodeShell, defineMachineStep } from './define-step.ts';
+import { repairSnapshotArgv, type snapshotRepairScripts } from '../clients/guest-snapshots.ts';
+
+type GuestRef = Omit<GuestAccess, 'node'>;
+
+export interface GuestJobOnNode {
+  readonly on: HostShell;
+  readonly guest: GuestRef;
+  readonly unit: string;
+  /** The result of the last order; told once. */
+  readonly job: SystemdJobState;
+}
+
+interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remember' | 'onTimeout'> {
+  run(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<void>;
+  /** Called only when no order is being carried out. */
+  satisfied(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<StepProbeResult>;
+}
+
+/** A step that the node of a guest carries out. */
+export function defineGuestJobStep(about: StepTraits, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
+  return defineMachineStep(about, {
+    ...others,
+    dependencies: async (step, _remembered, context) => {
+      const dependencies = await readRollbackDependencies(step, context);
+      if (dependencies.length === 0) return [];
+      // A guest that is down already takes nothing more away.
+      await locateMachine(step, context);
+      const { on, guest } = getGuestNodeShell(step, context);
+      return (await isGuestStopped(on, guest)) ? [] : dependencies;
+    },
+    run: async (step, _remembered, context) => run(step, await readGuestJob(step, context), context),
+    probe: async (step, _remembered, context) => {
+      const tool = await readGuestJob(step, context);
+      return tool.job.kind === 'working' ? { yes: false, seen: `${tool.on.host.name} works on it` } : satisfied(step, tool, context);
+    },
+  });
+}
+
+async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobOnNode> {
+  const { on, guest } = getGuestNodeShell(step, context);
+  const unit = guestUnitName(guest.vmid, context.state().run, 0);
+  const job = await readSystemdJobState(on, unit);
+  if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(on, unit, job.kind);
+  return { on, guest, unit, job };
+}
+
+export function assertGuestJobNotFailed({ job }: GuestJobOnNode, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
+  if (job.kind === 'failed') throw new PauseError(code, { what, seen: job.cause, next });
+}
+
+/** The locks after which each repair applies. Only the lock `rollback` proves that the guest has not run since its rollback began. */
+const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, readonly (string | undefined)[]>> = {
+  'remove-and-start': ['snapshot', 'snapshot-delete', 'rollback'],
+  'roll-back': ['rollback'],
+};
+
+/**
+ * A node that loses power while its tool works on a snapshot leaves the guest locked, and a locked guest does not start.
+ * @param name of that snapshot @returns nothing if this has not happened; otherwise it is being repaired
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function repairInterruptedSnapshot(
+  { node }: MachineStep,
+  { on, unit, guest, job }: GuestJobOnNode,
+  name: string,
+  what: keyof typeof snapshotRepairScripts,
+  context: RunContext,
+): Promise<StepProbeResult | undefined> {
+  // The unit is gone after a reboot.
+  if (job.kind !== 'absent') return undefined;
+  const now = await runQuery(on, guestStatusQuery(guest));
+  if (now.kind === 'not-here' || now.status.kind !== 'stopped' || !repairableLocks[what].includes(now.lock)) return undefined;
+  const { name: host } = on.host;
+  // A node without quorum changes nothing.
+  if (!(await runQuery(on, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };
+  const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find(({ id }) => id === `${guest.vmid}`);
+  if (task !== undefined) return { yes: false, seen: `somebody else works on ${node} (${task.type} on ${task.node})` };
+  const why = `${host} lost power while it worked on its snapshot, and left the guest locked (${now.lock ?? ''})`;
+  await context.record({ type: 'warned', subject: node, what: `${why}; no task works on it, so the lock is removed`, next: '' });
+  await startSystemdJob(on, unit, repairSnapshotArgv(guest, name, what));
+  return { yes: false, seen: `${host} repairs the snapshot` };
+}
+
+export const guestShutdownTimeoutS = 180;
+
+/** @returns seconds since its start; nothing if it is down @throws UnreadableStateError during a migration */
+export async function readGuestUptimeS(on: HostShell, guest: GuestRef): Promise<number | undefined> {
+  const now = await runQuery(on, guestStatusQuery(guest));
+  if (now.kind === 'not-here')
+    throw new UnreadableStateError(`${guest.kind === 'qemu' ? 'vm' : 'ct'} ${guest.vmid} is on its way to another node`);
+  return now.status.kind === 'stopped' ? undefined : (now.uptimeS ?? 0);
+}
+
+export async function isGuestStopped(on: HostShell, guest: GuestRef): Promise<boolean> {
+  return (await readGuestUptimeS(on, guest)) === undefined;
+}
+
+export async function requestGuestStart(on: HostShell, unit: string, guest: GuestRef): Promise<void> {
+  await startSystemdJob(on, unit, guestStartArgv(guest));
+}
+
+export async function requestGuestShutdown(on: HostShell, unit: string, guest: GuestRef): Promise<void> {
+  await startSystemdJob(on, unit, guestShutdownArgv(guest, guestShutdownTimeoutS));
+}

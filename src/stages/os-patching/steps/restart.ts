@@ -1,0 +1,167 @@
+/** Restarts a machine. A guest is restarted by its node, because a restart from inside keeps the old QEMU. */
+import { guestRestartArgv, failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
+import { runQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
+import { scheduleReboot as orderReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
+import { guestUnitName, rebootUnitName } from '../../../clients/linux/unit-names.ts';
+import { rollbackWindowMs } from '../../../gates/rollback.ts';
+import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { ShellError } from '../../../ports/shell.ts';
+import { getHostShell, getStepElapsedMs, type RunContext, type StepProbeResult } from '../../../engine/run-context.ts';
+import { queryBeforeChanges, unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
+import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
+import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
+import { readRestartDependencies } from './dependencies.ts';
+import { requestGuestStart, guestShutdownTimeoutS, readGuestUptimeS } from './guest-jobs.ts';
+import { readRestartReasons } from '../restart-due.ts';
+import { getBaselineList, defineMachineStep, getGuestNodeShell } from './define-step.ts';
+import { consultRollbackGate, getSnapshotAgeMs } from '../rollback/rollback-facts.ts';
+import { classifyGuestStartFailure } from '../rollback/start-failure.ts';
+
+function getRestartUnit({ guest }: MachineStep, context: RunContext): string {
+  return guestUnitName(guest?.vmid ?? 0, context.state().run, 0);
+}
+
+/** If the guest does not start again, this tells what to start when the run ends. */
+export function buildGuestStoppedChange({ node: title, guest }: MachineStep, home: string): TemporaryChange {
+  return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
+}
+
+/** The wait for a silent guest ends this long before its snapshot is too old, which leaves time for the shutdown. */
+const rollbackMarginMs = 6 * 60_000;
+/** A guest gets at least this long to boot. */
+const minBootS = 10 * 60;
+
+/**
+ * Reads which start a guest is in. `deadlines.reboot` may outlast the time in which a rollback is allowed, so a guest that can be rolled back
+ * and stays silent fails earlier.
+ *
+ * @throws PauseError, ShellError
+ */
+async function readGuestBootId(step: MachineStep, context: RunContext): Promise<string> {
+  try {
+    return await runQuery(getHostShell(context, step.node), machineStartIdQuery);
+  } catch (error) {
+    const isLastChance = (getSnapshotAgeMs(step, context) ?? 0) >= rollbackWindowMs - rollbackMarginMs;
+    if (!isLastChance || !(error instanceof ShellError) || getUnresponsiveHostName(error) !== step.node) throw error;
+    if (!consultRollbackGate(step, context, { isCausedByUpgrade: true }).allowed) throw error;
+    const { on, guest } = getGuestNodeShell(step, context);
+    if (((await readGuestUptimeS(on, guest)) ?? 0) < minBootS) throw error;
+    throw new PauseError('reboot.deadline', describeNotBack(step.node, error.message));
+  }
+}
+
+function describeNotBack(machine: string, seen: string): PauseReason {
+  return { what: `${machine} has not come back from its restart`, seen, next: 'look at its console' };
+}
+
+/** The restart begins after half a second, so that the order is still answered. */
+async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
+  const unit = rebootUnitName(context.state().run);
+  const { now, stopping, ...order } = await runQueries(getHostShell(context, node), {
+    now: machineStartIdQuery,
+    stopping: isShuttingDownQuery,
+    timer: unitStateQuery(`${unit}.timer`),
+    service: unitStateQuery(unit),
+  });
+  if (unwrapOrThrow(now) !== start) return { yes: true, detail: 'by itself' };
+  const isOrdered =
+    !stopping.known || stopping.value || Object.values(order).some((state) => !state.known || state.value.kind !== 'absent');
+  return { yes: false, seen: notRestarted, ...(isOrdered ? {} : { again: true, afterMs: 10_000 }) };
+}
+
+/** The number of the unit that starts a guest which went down late. Other units for it count from 1. */
+const lateStartUnitNumber = 999;
+const stillRuns = 'it was asked to shut down and still runs';
+const notRestarted = 'it still runs from before';
+
+/**
+ * `qm` and `pct` gave up waiting, so they will not start the guest. It may still shut down, and is then started. @param log of the tool @returns
+ * nothing if it has restarted @throws PauseError if it was never asked to shut down, ignores that, or does not start
+ */
+async function handleShutdownTimeout(
+  step: MachineStep,
+  { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
+  context: RunContext,
+): Promise<StepProbeResult | undefined> {
+  const { on, guest } = getGuestNodeShell(step, context);
+  const unit = guestUnitName(guest.vmid, context.state().run, lateStartUnitNumber);
+  const start = await readSystemdJobState(on, unit);
+  if (start.kind === 'working') return { yes: false, seen: `${on.host.name} starts it` };
+  const upS = await readGuestUptimeS(on, guest);
+  if (upS === undefined) {
+    if (start.kind !== 'absent') await removeSystemdJob(on, unit, start.kind);
+    if (start.kind === 'failed') throw await classifyGuestStartFailure(step, start, context);
+    await requestGuestStart(on, unit, guest);
+    return { yes: false, seen: 'it went down late, and is started' };
+  }
+  if (upS * 1000 < getStepElapsedMs(step, context)) {
+    if (start.kind !== 'absent') await removeSystemdJob(on, unit, start.kind);
+    return undefined;
+  }
+  if (!failedBeforeReachingGuest(log) && !(await isIgnoringShutdown(step, context))) return { yes: false, seen: stillRuns };
+  await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, on.host.name), detail: 'it runs on' });
+  throw new PauseError('reboot.refused', {
+    what: `${step.node} was to be restarted and was not`,
+    seen: cause,
+    next: `see whether it runs, and restart it by hand on ${on.host.name}`,
+  });
+}
+
+/** Whether its system says that it is not shutting down. Without an answer it may be. */
+async function isIgnoringShutdown({ node }: MachineStep, context: RunContext): Promise<boolean> {
+  const stopping = await tryQuery(getHostShell(context, node), isShuttingDownQuery);
+  return stopping.known && !stopping.value;
+}
+
+export const restartMachineHandler = defineMachineStep(
+  {
+    deadlineKeys: ['reboot'],
+    attempts: 'other',
+    silent: true,
+    awaited: 'an answer from a new start',
+    usuallyS: 60,
+    work: 'reboots',
+    restoresNode: true,
+  },
+  {
+    remember: async (step, context) => {
+      const now = await runQuery(getHostShell(context, step.node), machineStartIdQuery);
+      const before = getBaselineList(step, 'start', context)?.[0] ?? now;
+      // Its node may have restarted it since it was patched, or lost power.
+      return { start: before !== now && (await readRestartReasons(step, context)).length === 0 ? before : now };
+    },
+    dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),
+    run: async (step, { start }, context) => {
+      if ((await queryBeforeChanges(runQuery(getHostShell(context, step.node), machineStartIdQuery))) !== start) return;
+      if (step.guest === undefined) return orderReboot(getHostShell(context, step.node), context.state().run);
+      const { on, guest } = getGuestNodeShell(step, context);
+      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, on.host.name) });
+      await startSystemdJob(on, getRestartUnit(step, context), guestRestartArgv(guest, guestShutdownTimeoutS));
+    },
+    probe: async (step, { start }, context) => {
+      if (step.guest === undefined) return probeSelfReboot(step, start, context);
+      const { on } = getGuestNodeShell(step, context);
+      const job = await readSystemdJobState(on, getRestartUnit(step, context));
+      if (job.kind === 'working') return { yes: false, seen: `${on.host.name} restarts it` };
+      const late = job.kind === 'failed' ? await handleShutdownTimeout(step, job, context) : undefined;
+      if (late !== undefined) return late;
+      if ((await readGuestBootId(step, context)) === start)
+        return { yes: false, seen: notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
+      if (job.kind !== 'absent') await removeSystemdJob(on, getRestartUnit(step, context), job.kind);
+      const loan = buildGuestStoppedChange(step, on.host.name);
+      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(loan)))
+        return { yes: true, detail: 'in the turn of its node' };
+      await context.record({ type: 'loan.returned', loan });
+      return { yes: true, detail: `by ${on.host.name}` };
+    },
+    pollMs: 2000,
+    onTimeout: ({ node }, seen) => ({
+      // Nothing is worse than before.
+      code: [stillRuns, notRestarted].includes(seen) ? 'reboot.refused' : 'reboot.deadline',
+      reason: describeNotBack(node, seen),
+    }),
+  },
+);

@@ -1,0 +1,333 @@
+/** Records what runs on a machine before anything changes, and checks afterwards that it runs again. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import {
+  dockerContainersQuery,
+  enabledServicesQuery,
+  filterEnabledServices,
+  listeningPortsQuery,
+  dataMountsQuery,
+  globalIpAddressesQuery,
+  podmanContainersQuery,
+  runningServicesQuery,
+  machineStartIdQuery,
+} from '../../../clients/linux/os-facts.ts';
+import {
+  mountedAtBootQuery,
+  processOwnersQuery,
+  autostartContainersQuery,
+  getContainerServiceName,
+  isSwarmTask,
+  swarmNodeCountQuery,
+  listAutostartedItems,
+  listFailedEnabledUnits,
+  buildAutostartKey,
+  type AutostartFacts,
+} from '../clients/autostart.ts';
+import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
+import { netstatListenersQuery, openrcEnabledServicesQuery, openrcStartedServicesQuery } from '../clients/openrc.ts';
+import { runQuery, runQueryList, runQueries } from '../../../clients/core/query.ts';
+import { failedUnitsQuery } from '../../../clients/linux/systemd.ts';
+import { unattendedUpgradesService } from '../../../clients/apt/unattended-upgrades.ts';
+import { assessDisruption } from '../../../gates/disruption.ts';
+import { pluralize } from '../../../model/text/format.ts';
+import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
+import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import {
+  getHostShell,
+  getSiblingStepId,
+  pauseOnTimeout,
+  type RunContext,
+  type StepProbeResult,
+  type MachineStepHandler,
+} from '../../../engine/run-context.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { getMachineTurnSteps } from '../../../engine/machines/turn-steps.ts';
+import { getStepMemo } from '../../../engine/journal/run-state.ts';
+import { listPassingServiceChecks, getConfiguredServiceChecks, readDnsDependency, isDnsServer } from './service-probes.ts';
+import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
+import { createPerRunState } from '../../../engine/per-run-state.ts';
+
+/** By kind. A list that could not be read is missing, and is not compared. */
+export interface MachineBaseline {
+  readonly [what: string]: readonly string[];
+}
+
+/** Additional checks of some machines. */
+export interface ExtraBaselineChecks {
+  read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
+  /** The message for a missing item, by list. */
+  readonly missing: Readonly<Record<string, (name: string) => string>>;
+}
+
+const noExtraChecks: ExtraBaselineChecks = { read: () => Promise.resolve({}), missing: {} };
+
+const baselineQueries = {
+  running: runningServicesQuery,
+  enabled: enabledServicesQuery,
+  started: openrcStartedServicesQuery,
+  runlevels: openrcEnabledServicesQuery,
+  listeners: listeningPortsQuery,
+  plainListeners: netstatListenersQuery,
+  mounts: dataMountsQuery,
+  docker: dockerContainersQuery,
+  podman: podmanContainersQuery,
+  failed: failedUnitsQuery,
+  addresses: globalIpAddressesQuery,
+  start: machineStartIdQuery,
+};
+
+/** @param atFirst also finds out what the machine starts by itself */
+async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBaselineChecks, atFirst: boolean): Promise<MachineBaseline> {
+  const on = getHostShell(context, step.node);
+  const {
+    listeners: withPrograms,
+    plainListeners,
+    docker,
+    podman,
+    running,
+    enabled: allEnabled,
+    started,
+    runlevels,
+    start,
+    ...seen
+  } = await runQueries(on, baselineQueries);
+  // Every Linux has these files. Without them nothing else was read either, and nothing would be compared afterwards.
+  if (atFirst && !start.known) throw new UnreadableStateError(start.why);
+  const goes = context.runtime.config.unattended_upgrades === 'remove' ? unattendedUpgradesService : undefined;
+  const enabled = mapQueryResult(allEnabled, (all) => all.filter((name) => name !== goes));
+  // For systems without systemd and ss.
+  const services =
+    running.known && enabled.known
+      ? knownValue(filterEnabledServices(running.value, enabled.value))
+      : keepRunlevelServices(started, runlevels);
+  const listeners = withPrograms.known ? withPrograms : plainListeners;
+  const ports = mapQueryResult(listeners, (all) => all.map(({ place }) => place));
+  const programs = mapQueryResult(listeners, (all) => all.map(({ program = '' }) => program));
+  // The command `docker` may be Podman.
+  const names = docker.known && podman.known ? knownValue([...new Set([...docker.value, ...podman.value])].sort()) : docker;
+  const containers = mapQueryResult(names, (all) => [...new Set(all.map(getContainerServiceName))]);
+  const lists = Object.entries({ ...seen, start: mapQueryResult(start, (value) => [value]), services, ports, programs, containers });
+  const answers = await listPassingServiceChecks(
+    step,
+    { addresses: valueOrDefault(seen.addresses, []), ports: valueOrDefault(ports, []) },
+    context,
+  );
+  const found = Object.fromEntries(lists.flatMap(([what, reading]) => (reading.known ? [[what, reading.value]] : [])));
+  const lasting = atFirst
+    ? listAutostartedItems({
+        enabled: valueOrDefault(enabled, []),
+        listeners: valueOrDefault(listeners, []),
+        mounts: valueOrDefault(seen.mounts, []),
+        ...(await readAutostartFacts(
+          on,
+          { docker: valueOrDefault(docker, []), podman: valueOrDefault(podman, []) },
+          valueOrDefault(enabled, []),
+        )),
+      })
+    : listFailedEnabledUnits(valueOrDefault(seen.failed, []), valueOrDefault(enabled, [])).map((name) => buildAutostartKey('failed', name));
+  return { ...found, answers, lasting, ...(await own.read(step, context)) };
+}
+
+/** Services that were started by hand are not expected afterwards. */
+function keepRunlevelServices(
+  started: QueryResult<readonly string[]>,
+  runlevels: QueryResult<readonly string[]>,
+): QueryResult<readonly string[]> {
+  return started.known && runlevels.known ? knownValue(started.value.filter((name) => runlevels.value.includes(name))) : started;
+}
+
+async function readAutostartFacts(
+  on: HostShell,
+  { docker, podman }: Readonly<Record<'docker' | 'podman', readonly string[]>>,
+  enabled: readonly string[],
+): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
+  // Podman has no daemon; this service starts its containers.
+  const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
+  const { owners, mountedAtBoot } = await runQueries(on, { owners: processOwnersQuery, mountedAtBoot: mountedAtBootQuery });
+  const restarted = await runQueryList(on, [
+    ...(docker.length === 0 ? [] : [autostartContainersQuery('docker', docker)]),
+    ...(ofPodman.length === 0 ? [] : [autostartContainersQuery('podman', ofPodman)]),
+  ]);
+  return {
+    owners: valueOrDefault(owners, []),
+    mountedAtBoot: valueOrDefault(mountedAtBoot, []),
+    containers: [...docker, ...podman],
+    restarted: restarted.flatMap((names) => valueOrDefault(names, [])),
+    isSwarmAlone: docker.some(isSwarmTask) && valueOrDefault((await runQueries(on, { nodes: swarmNodeCountQuery })).nodes, 0) === 1,
+  };
+}
+
+/** Returns the steps that record what runs on a machine and compare with it. */
+export function createBaselineHandlers(own = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
+  return {
+    look: createRecordBaselineHandler(own),
+    precheck: compareWithBaseline(own, finishTurnNow),
+    prove: compareWithBaseline(own, failTurn),
+  };
+}
+
+/** @returns the lock of a guest, such as that of its backup @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError */
+async function readGuestLock(step: MachineStep, context: RunContext): Promise<string | undefined> {
+  if (step.guest === undefined) return undefined;
+  const { on, guest } = getGuestNodeShell(step, context);
+  const now = await runQuery(on, guestStatusQuery(guest));
+  if (now.kind === 'not-here') throw new UnreadableStateError(`${step.node} is on its way to another node`);
+  return now.lock;
+}
+
+/** Waits while another task works on the guest. */
+const createRecordBaselineHandler = (own: ExtraBaselineChecks) =>
+  defineMachineStep(
+    { deadlineKeys: ['drain'], attempts: 'other', awaited: 'other work on it to end', usuallyS: 5, work: 'settings of the cluster' },
+    {
+      remember: (step, context) => readBaseline(step, context, own, true),
+      run: () => Promise.resolve(),
+      probe: async (step, before: MachineBaseline, context) => {
+        const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
+        const lock = await readGuestLock(step, context);
+        if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
+        // The upgrade itself may restart its DNS service.
+        const verdict = assessDisruption(isDnsServer({ ports }) ? [await readDnsDependency(addresses, context)] : []);
+        if (verdict.kind !== 'proceed') return { yes: false, seen: verdict.why };
+        const failing = getConfiguredServiceChecks(step, context.runtime).filter(({ text }) => !answers.includes(text));
+        for (const { text } of failing)
+          await context.record({
+            type: 'warned',
+            subject: step.node,
+            what: `${text} does not answer before anything is changed`,
+            next: 'see why',
+          });
+        const also = containers.length === 0 ? '' : `, ${pluralize(containers.length, 'container')}`;
+        return { yes: true, detail: `${pluralize(services.length, 'service')}, ${pluralize(ports.length, 'port')}${also}` };
+      },
+      pollMs: 2000,
+      onTimeout: pauseOnTimeout('check.blocked', (node) => `${node} cannot be patched now`, 'when that is over: proxroll run'),
+    },
+  );
+
+const missingItemMessages: Readonly<Record<string, (name: string, before: MachineBaseline) => string>> = {
+  services: (name) => `service ${name} is missing`,
+  ports: (name, { ports = [], programs = [] }) => {
+    const program = programs[ports.indexOf(name)] ?? '';
+    return `port ${name}${program === '' ? '' : ` (${program})`} is missing`;
+  },
+  mounts: (name) => `mount ${name} is missing`,
+  containers: (name) => `container ${name} is missing`,
+  answers: (name) => `${name} does not answer`,
+};
+
+export interface BaselineDifference {
+  /** What the machine should have started by itself. */
+  readonly regressions: readonly string[];
+  /** What cannot be read any more, and what older packages would not fix, such as a failing disk. */
+  readonly beyondRollback: readonly string[];
+  /** What comes and goes, or was started by hand. */
+  readonly notAutostarted: readonly string[];
+}
+
+const hardwareLists: readonly string[] = ['disks'];
+/** Of these, only those count that the machine starts by itself. */
+const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
+
+/** @returns what is missing, and what has failed since */
+export function diffBaselines(before: MachineBaseline, now: MachineBaseline, own: ExtraBaselineChecks['missing'] = {}): BaselineDifference {
+  const counts = (what: string, name: string): boolean | 'not-undone' => {
+    if (hardwareLists.includes(what)) return 'not-undone';
+    return !autostartOnlyLists.includes(what) || before['lasting']?.includes(buildAutostartKey(what, name)) === true;
+  };
+  const told = { ...missingItemMessages, ...own };
+  const lost = Object.entries(told).flatMap(([what, tell]) =>
+    now[what] === undefined
+      ? []
+      : (before[what] ?? [])
+          .filter((name) => now[what]?.includes(name) === false)
+          .map((name) => ({ counts: counts(what, name), text: tell(name, before) })),
+  );
+  const since = (what: string) => (now[what] ?? []).filter((name) => before[what]?.includes(name) === false);
+  const failed = since('failed').map((name) => {
+    return { counts: now['lasting']?.includes(buildAutostartKey('failed', name)) === true, text: `${name} has failed` };
+  });
+  const unseen = Object.keys(told).flatMap((what) =>
+    before[what] !== undefined && now[what] === undefined ? [`${what} cannot be seen`] : [],
+  );
+  const all = [...lost, ...failed, ...since('troubles').map((text) => ({ counts: true, text }))];
+  return {
+    regressions: all.flatMap(({ counts: is, text }) => (is === true ? [text] : [])),
+    beyondRollback: [...unseen, ...all.flatMap(({ counts: is, text }) => (is === 'not-undone' ? [text] : []))],
+    notAutostarted: all.flatMap(({ counts: is, text }) => (is === false ? [text] : [])),
+  };
+}
+
+/** Since when each step sees the same: a service may fail again at once, and one that has been missing for long will not return. */
+const lastObservations = createPerRunState(() => new Map<string, { readonly worse: string; readonly sinceMs: number }>());
+const stableForMs = 10_000;
+/** Ports and containers may take longer than their service. */
+const giveUpAfterMs = { service: 60_000, other: 3 * 60_000 };
+
+/** Decides what becomes of a machine that stays worse than before. */
+type OnDifference = (step: MachineStep, difference: BaselineDifference, context: RunContext) => Promise<StepProbeResult>;
+
+const failTurn: OnDifference = (step, difference) => {
+  const code = difference.regressions.length === 0 ? 'check.blocked' : 'rejoin.deadline';
+  return Promise.reject(new PauseError(code, describeRegression(step, describeDamage(difference))));
+};
+
+/** The restart that is due may repair the guest, so it gets that restart now instead of waiting for its node. */
+const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
+  await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });
+  return { yes: true, detail: `${describeDamage(difference)}, so it does not wait for its node` };
+};
+
+function describeDamage({ regressions: worse, beyondRollback: notUndone }: BaselineDifference): string {
+  return [...worse, ...notUndone].join('; ');
+}
+
+const compareWithBaseline = (own: ExtraBaselineChecks, onDifference: OnDifference) =>
+  defineMachineStep(
+    {
+      deadlineKeys: ['rejoin'],
+      attempts: 'other',
+      awaited: 'everything to run as before',
+      usuallyS: 15,
+      work: 'waiting for healthy nodes',
+    },
+    {
+      run: () => Promise.resolve(),
+      probe: async (step, _remembered, context) => {
+        const { clock } = context.runtime.ports;
+        const { steps } = context.state();
+        const before = (getStepMemo(context.state(), getSiblingStepId(step, 'look')) ?? {}) as MachineBaseline;
+        const now = await readBaseline(step, context, own, false);
+        const found = diffBaselines(before, now, own.missing);
+        const worse = describeDamage(found);
+        const isDown = (before['services'] ?? []).some((name) => now['services']?.includes(name) === false);
+        const seen = lastObservations(context);
+        // After an undo it is checked again, with the full time.
+        const begun = steps.get(step.id);
+        const key = `${step.id} ${begun?.status === 'in-flight' ? begun.startedAtMs : 0}`;
+        if (seen.get(key)?.worse !== worse) seen.set(key, { worse, sinceMs: clock.elapsed() });
+        const forMs = clock.elapsed() - (seen.get(key)?.sinceMs ?? 0);
+        if (worse === '' && forMs < stableForMs)
+          return { yes: false, seen: 'everything runs again; this is checked once more in a moment' };
+        if (worse === '') {
+          await warnOfNotAutostarted(step, found.notAutostarted, context);
+          return { yes: true };
+        }
+        if (forMs >= (isDown ? giveUpAfterMs.service : giveUpAfterMs.other)) return onDifference(step, found, context);
+        return { yes: false, seen: worse };
+      },
+      pollMs: 2000,
+      onTimeout: (step, seen) => ({ code: 'rejoin.deadline', reason: describeRegression(step, seen) }),
+    },
+  );
+
+async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
+  if (gone.length === 0) return;
+  const what = `not running again, because it does not start by itself: ${gone.join('; ')}`;
+  await context.record({ type: 'warned', subject: node, what, next: 'start it by hand where it is needed' });
+}
+
+function describeRegression({ node }: MachineStep, seen: string): PauseReason {
+  return { what: `${node} is patched, but does not run as before`, seen, next: 'see why in it: journalctl -b -p err' };
+}

@@ -1,0 +1,55 @@
+/** Checks from outside: those of the configuration, and DNS if the machine offers it. */
+import { runQuery } from '../../../clients/core/query.ts';
+import { isDnsServerResponding, nameServersQuery, findServiceCheckFailure } from '../../../clients/linux/service-check.ts';
+import { getMachineSettings } from '../../../config/machine-settings.ts';
+import type { Dependency } from '../../../gates/disruption.ts';
+import { knownValue, type QueryResult } from '../../../model/query-result.ts';
+import { parseServiceCheck, type ServiceCheck } from '../../../model/network/service-check.ts';
+import type { MachineStep } from '../../../model/plan/step.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+
+const dnsTransports = ['udp', 'tcp'] as const;
+const formatDnsProbeName = (over: (typeof dnsTransports)[number]): string => `DNS over ${over.toUpperCase()}`;
+
+export interface MachineEndpoints {
+  readonly addresses: readonly string[];
+  /** `ADDRESS:PORT` */
+  readonly ports: readonly string[];
+}
+
+/** Any DNS server: Pi-hole, AdGuard Home, Unbound, BIND. */
+export function isDnsServer({ ports }: Pick<MachineEndpoints, 'ports'>): boolean {
+  return ports.some((place) => place.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(place));
+}
+
+/** @returns the names of all checks that succeed */
+export async function listPassingServiceChecks(
+  step: MachineStep,
+  reached: MachineEndpoints,
+  { runtime: site }: RunContext,
+): Promise<readonly string[]> {
+  const [own] = reached.addresses;
+  const names = own === undefined || !isDnsServer(reached) ? [] : dnsTransports;
+  const found = await Promise.all([
+    ...getConfiguredServiceChecks(step, site).map(async (check) =>
+      (await findServiceCheckFailure(check, own, site.ports)) === undefined ? [check.text] : [],
+    ),
+    ...names.map(async (over) => ((await isDnsServerResponding(own ?? '', over, site.ports)) ? [formatDnsProbeName(over)] : [])),
+  ]);
+  return found.flat();
+}
+
+export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<RunContext['runtime'], 'config'>): readonly ServiceCheck[] {
+  return getMachineSettings(config, step).checks.flatMap((text) => parseServiceCheck(text) ?? []);
+}
+
+/**
+ * While a DNS server restarts, its clients need another one, and so does apt in every guest.
+ *
+ * @param addresses of the server that is to be patched
+ */
+export async function readDnsDependency(addresses: readonly string[], context: RunContext): Promise<QueryResult<Dependency>> {
+  const others = (await runQuery(getLocalShell(context), nameServersQuery)).filter((address) => !addresses.includes(address));
+  const peers = others.map(async (address) => ({ address, answers: await isDnsServerResponding(address, 'udp', context.runtime.ports) }));
+  return knownValue({ kind: 'dns', peers: await Promise.all(peers) });
+}

@@ -1,0 +1,131 @@
+/** The HA manager is alive and at rest: it must neither move guests on its own nor stand still when it is asked to. */
+import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../../../model/cluster/cluster-state.ts';
+import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
+import { formatDuration } from '../../../../model/text/format.ts';
+import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
+
+/** From then on the HA manager itself calls a status dead. */
+const staleAfterS = 30;
+
+export const checkHa: PreflightCheck = (context) => {
+  const { ha, membership } = context.snapshot;
+  if (membership.kind === 'lone') return [];
+  if (!ha.known) return unknownFinding('cluster', 'the state of the HA manager is unknown', ha.why);
+  if (ha.value.kind === 'unused') return [];
+  const used = ha.value;
+  // Without services to care for, master and LRMs may rest, and their times grow old.
+  const atWork = used.services.some((service) => service.requested !== 'ignored');
+  return [
+    atWork ? checkHaMaster(used) : [],
+    context.snapshot.nodes.flatMap((node) => checkHaNode(node.name, used.nodes[node.name], atWork, context)),
+    used.services.flatMap((service) => checkHaService(service, used, context)),
+  ].flat();
+};
+
+type ActiveHa = HaFacts & { readonly kind: 'used' };
+
+function checkHaMaster(ha: ActiveHa): CheckResult {
+  const next = 'on each node: systemctl status pve-ha-crm; the HA manager needs a master before anything moves';
+  if (ha.master === undefined || ha.master === '')
+    return {
+      severity: 'blocker',
+      subject: 'cluster',
+      what: 'the HA manager has no master',
+      seen: 'there are HA resources, and no node is master',
+      next,
+    };
+  if (ha.masterAgeS === undefined)
+    return unknownFinding('cluster', `it is unknown when the HA master ${ha.master} last reported`, 'its status has no time');
+  if (ha.masterAgeS <= staleAfterS) return [];
+  return {
+    severity: 'blocker',
+    subject: 'cluster',
+    what: `the HA master ${ha.master} does not respond`,
+    seen: `its last status is ${formatDuration(ha.masterAgeS * 1000)} old; the limit is ${staleAfterS} s`,
+    next: `on ${ha.master}: systemctl status pve-ha-crm`,
+  };
+}
+
+function checkHaNode(name: string, node: HaNodeFacts | undefined, atWork: boolean, context: CheckContext): readonly FindingDraft[] {
+  if (node === undefined)
+    return !atWork ? [] : [unknownFinding(name, `the HA manager has no status of ${name}`, 'ha-manager status does not list it')];
+  const said = (what: string, seen: string, next: string): readonly FindingDraft[] => [
+    { severity: 'blocker', subject: name, what, seen, next },
+  ];
+  if (node.maintenanceRequested || node.state === 'maintenance' || node.lrmMode === 'maintenance') {
+    if (context.ownedByRun.maintenance.includes(name)) return [];
+    const next = `when its work is done: ha-manager crm-command node-maintenance disable ${name}`;
+    return said(`${name} is in HA maintenance, and not by this run`, `the manager says ${node.state}, its LRM ${node.lrmMode}`, next);
+  }
+  if (!atWork) return [];
+  if (node.state !== 'online')
+    return said(
+      `the HA manager calls ${name} ${node.state}`,
+      `its LRM is ${node.lrmState}, last heard ${formatDuration(node.lrmAgeS * 1000)} ago`,
+      `wait until ha-manager status calls ${name} online`,
+    );
+  if (node.lrmMode === 'disarm')
+    return said('HA is disarmed', `the LRM of ${name} is in mode disarm`, 'when that is over: ha-manager crm-command arm-ha');
+  if (node.lrmMode !== 'active')
+    return said(
+      `the LRM of ${name} is not active`,
+      `its mode is ${node.lrmMode}`,
+      `wait a minute; then on ${name}: systemctl status pve-ha-lrm`,
+    );
+  if (node.lrmState === 'lost_agent_lock')
+    return said(
+      `the LRM of ${name} has lost its lock, the node may be fenced`,
+      `its state is ${node.lrmState}`,
+      `on ${name}: journalctl -u pve-ha-lrm -u pve-cluster -u corosync`,
+    );
+  if (node.lrmAgeS > staleAfterS)
+    return said(
+      `the LRM of ${name} does not respond`,
+      `its last status is ${formatDuration(node.lrmAgeS * 1000)} old; the limit is ${staleAfterS} s`,
+      `on ${name}: systemctl status pve-ha-lrm`,
+    );
+  return [];
+}
+
+/** Words of the manager for a service that is on its way somewhere or about to be. */
+const transitionalStates = [
+  'queued',
+  'request_start',
+  'request_start_balance',
+  'request_stop',
+  'migrate',
+  'relocate',
+  'freeze',
+  'fence',
+  'recovery',
+];
+const stableStates = ['started', 'stopped', 'ignored', 'disabled'];
+
+function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckContext): CheckResult {
+  const { sid, node, state, target, failback } = service;
+  // The manager remembers it even of one that is to stay where it is.
+  const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
+  if (service.requested === 'ignored') return [];
+  const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, its target ${target}`}; requested is ${service.requested}`;
+  const said = (what: string, next: string): readonly FindingDraft[] => [{ severity: 'blocker', subject: sid, what, seen, next }];
+  if (state === 'error')
+    return said(`the HA manager could not start or move ${sid}`, `find out why in the task list, then: ${formatClearHaErrorHint(sid)}`);
+  if (state === 'fence' || state === 'recovery')
+    return said(`${sid} has lost its node`, 'wait until the HA manager has recovered it; ha-manager status shows how far it is');
+  if (transitionalStates.includes(state) || target !== undefined)
+    return said(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows it as started or stopped');
+  if (!stableStates.includes(state))
+    return {
+      severity: 'unknown',
+      subject: sid,
+      what: `what the HA manager does with ${sid} is unknown`,
+      seen: `it says ${state}, which this proxroll does not know`,
+      next: 'ha-manager status; wait until it is started or stopped',
+    };
+  // A service waits away from home for as long as its home is in maintenance, and goes back right after.
+  const home = maintenanceNode === undefined ? undefined : ha.nodes[maintenanceNode];
+  const homeOpen = home !== undefined && home.state === 'online' && !home.maintenanceRequested;
+  if (maintenanceNode !== undefined && maintenanceNode !== node && homeOpen && !context.ownedByRun.maintenance.includes(maintenanceNode))
+    return said(`${sid} is about to go back to ${maintenanceNode}`, 'wait until ha-manager status shows it there');
+  return [];
+}

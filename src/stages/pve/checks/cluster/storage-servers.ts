@@ -1,0 +1,93 @@
+/** Reports the guests whose disks go away with a node, or with a guest that the node's turn restarts. */
+import { identifyGuest, listStorageConsumers } from '../../../../gates/dependencies.ts';
+import { forecastStorageOutages, type StorageConsumerOutcome, type StorageOutage } from '../../../../gates/storage-outage.ts';
+import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
+import { formatFixes, type Finding, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { valueOrDefault } from '../../../../model/query-result.ts';
+import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { isHaManagedGuest, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
+import { buildPolicyFix } from '../guests/policy-fixes.ts';
+import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
+
+export const checkStorageServers: PreflightCheck = (context) => {
+  const { snapshot, config } = context;
+  const leaving = context.checkedNodes.filter(({ name }) => context.willEvacuate(name));
+  const unlocated = (leaving.length === 0 ? [] : (snapshot.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
+    unknownBecause === undefined
+      ? []
+      : [unknownFinding('cluster', `it is unknown whether storage server ${server} is a node or a guest`, unknownBecause)],
+  );
+  const outages = leaving.flatMap((node) =>
+    forecastStorageOutages(node, snapshot, config).flatMap((outage) => describeOutage(outage, node.name, context)),
+  );
+  return [...unlocated, ...outages];
+};
+
+function describeOutage(outage: StorageOutage, node: string, context: CheckContext): readonly FindingDraft[] {
+  const { provider, moves, storages, consumers } = outage;
+  const withFate = (wanted: StorageConsumerOutcome) => consumers.filter(({ fate }) => fate === wanted).map(({ guest }) => guest);
+  const serves = `${provider === undefined ? node : formatGuestTitle(provider)} serves storage ${formatList(storages)}`;
+  const meanwhile = provider === undefined ? 'while it boots' : moves ? `while it restarts to leave ${node}` : `while ${node} reboots`;
+  const servers = [...new Set(storages.map((storage) => context.snapshot.storageServers?.[storage] ?? ''))];
+  const describe = (guests: readonly GuestFacts[], severity: FindingDraft['severity'], fate: string) => ({
+    severity,
+    subject: node,
+    what: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${meanwhile}`,
+    seen: `its server is ${formatList(servers)}; ${formatShortList(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
+  });
+  const [stalled, accepted] = [withFate('stalled'), withFate('accepted')];
+  // The plan names the guests of the node itself.
+  const stopped = withFate('stopped').filter((guest) => guest.node !== node);
+  const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
+  const findings: readonly (FindingDraft | false)[] = [
+    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would stand still'), next: formatFixes(fixes), fixes },
+    accepted.length > 0 && {
+      ...describe(accepted, 'warning', 'will stand still'),
+      next: 'the policy leave allows that; with the policy shutdown they are shut down first and started afterwards',
+    },
+    stopped.length > 0 && {
+      ...describe(stopped, 'warning', 'will be shut down'),
+      next: 'nothing; they start again when the storage is back',
+    },
+  ];
+  return findings.filter((finding) => finding !== false);
+}
+
+function proposeFixes(
+  { provider, moves }: StorageOutage,
+  stalled: readonly GuestFacts[],
+  node: string,
+  context: CheckContext,
+): readonly SuggestedFix[] {
+  const { snapshot, config } = context;
+  const hasHaGuest = stalled.some((guest) => isHaManagedGuest(guest, snapshot));
+  const canStopAll = !stalled.some((guest) => isHaManagedGuest(guest, snapshot) && guest.node !== node);
+  const toStop = [...(moves && provider !== undefined ? [provider] : []), ...stalled].filter(
+    (guest) => chooseEvacuationMethod(guest, snapshot, config) !== 'shutdown',
+  );
+  const names = formatShortList(toStop.map(formatGuestTitle));
+  return [
+    ...(canStopAll && toStop.length > 0
+      ? [buildPolicyFix(`let proxroll shut down ${names} while ${node} reboots`, 'shutdown', toStop, context)]
+      : []),
+    { how: 'stop those guests before the run, or move their disks to another storage' },
+    ...(hasHaGuest ? [] : [buildPolicyFix('accept that they stand still, and go down with their own node', 'leave', stalled, context)]),
+  ];
+}
+
+/** Adds to the advice about a guest that stopping it takes the disks of other guests away. */
+export function addStorageConsumerWarnings(findings: readonly Finding[], snapshot: ClusterState): readonly Finding[] {
+  if (Object.keys(snapshot.storageServers ?? {}).length === 0) return findings;
+  const guestsByTitle = new Map(valueOrDefault(snapshot.guests, []).map((guest) => [formatGuestTitle(guest), guest]));
+  return findings.map((finding) => {
+    const warnings = (finding.fixes === undefined ? [] : (finding.guests ?? [finding.subject])).flatMap((title) => {
+      const guest = guestsByTitle.get(title);
+      const consumers = guest === undefined ? [] : listStorageConsumers(identifyGuest(guest), snapshot);
+      return consumers.length === 0
+        ? []
+        : [`${title} serves the disks of ${formatShortList(consumers.map(formatGuestTitle))}, which cannot run while it is down`];
+    });
+    return warnings.length === 0 ? finding : { ...finding, seen: [finding.seen, ...warnings].join('; ') };
+  });
+}

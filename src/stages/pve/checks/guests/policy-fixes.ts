@@ -1,0 +1,68 @@
+/** Policies that get guests out of the way of their node, as lines to paste into the configuration. */
+import type { Config } from '../../../../config/schema.ts';
+import { isSetInConfigFile, formatConfigKeyWithLocation } from '../../../../config/source.ts';
+import { formatList } from '../../../../model/text/format.ts';
+import type { SuggestedFix } from '../../../../model/run/finding.ts';
+import { needsEvacuation, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { getGuestPolicy, getGuestPolicyConfigPath, type GuestPolicy } from '../../../../model/guests/evacuation-method.ts';
+import type { ClusterState } from '../../../../model/cluster/cluster-state.ts';
+import { canEvacuateWithPolicy, listFeasiblePolicies } from '../../placement/policy-feasibility.ts';
+import type { CheckContext } from '../check-context.ts';
+
+const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one: string, several: string]>> = {
+  shutdown: ['let proxroll shut it down while its node reboots', 'let proxroll shut them down while their node reboots'],
+  'migrate-with-disks': [
+    'let its disks be copied to another node, which takes longer',
+    'let their disks be copied to another node, which takes longer',
+  ],
+  restart: ['let it be shut down, moved and started on another node', 'let them be shut down, moved and started on another node'],
+  migrate: ['let it be migrated', 'let them be migrated'],
+  leave: ['let it go down with its node', 'let them go down with their node'],
+};
+
+/** @returns one for each of these policies with which all of the guests would no longer keep a run from starting */
+export function suggestPolicyFixes(
+  policies: readonly Exclude<GuestPolicy, 'block'>[],
+  guests: readonly GuestFacts[],
+  { snapshot, config }: Pick<CheckContext, 'snapshot' | 'config'>,
+): readonly SuggestedFix[] {
+  return listFeasiblePolicies(policies, guests, snapshot, config).map((policy) => {
+    const keys = shouldChangeDefault(guests, snapshot, config) ? ['default'] : undefined;
+    const fix = buildPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
+    return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
+  });
+}
+
+/**
+ * Builds the fix that gives these guests a policy.
+ *
+ * @param keys the keys below `guests` to set; by default one for each guest
+ */
+export function buildPolicyFix(
+  how: string,
+  policy: GuestPolicy,
+  guests: readonly GuestFacts[],
+  { config }: Pick<CheckContext, 'config'>,
+  keys: readonly string[] = guests.filter((guest) => !hasOwnPolicy(guest, config)).map(({ vmid }) => `by_vmid.${vmid}`),
+): SuggestedFix {
+  const lines = keys.length === 0 ? {} : { lines: keys.map((key) => `guests.${key}: ${policy}`) };
+  const changed = guests
+    .filter((guest) => hasOwnPolicy(guest, config))
+    .map((guest) => formatConfigKeyWithLocation(config, getGuestPolicyConfigPath(guest, config)));
+  return { how: changed.length === 0 ? how : `${how}: change ${formatList(changed)} to ${policy}`, ...lines };
+}
+
+/** A second line for a key that the file already has would be refused. */
+function hasOwnPolicy(guest: GuestFacts, config: Config): boolean {
+  return getGuestPolicyConfigPath(guest, config)[1] === 'by_vmid';
+}
+
+/** Whether no guest that runs could go on as it does: then one line for all of them, also for those to come, is right. */
+function shouldChangeDefault(guests: readonly GuestFacts[], snapshot: ClusterState, config: Config): boolean {
+  if (guests.length === 1 || !snapshot.guests.known || isSetInConfigFile(config, ['guests', 'default'])) return false;
+  if (guests.some((guest) => getGuestPolicyConfigPath(guest, config)[1] !== 'default')) return false;
+  return snapshot.guests.value.every(
+    (guest) =>
+      !needsEvacuation(guest) || guests.includes(guest) || !canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, snapshot, config),
+  );
+}

@@ -1,0 +1,78 @@
+/** No guest keeps its node from rebooting, by its policy or because there is no other node. */
+import { formatList } from '../../../../model/text/format.ts';
+import type { Config } from '../../../../config/schema.ts';
+import { formatFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../../model/guests/guest.ts';
+import { formatConfigKeyWithLocation } from '../../../../config/source.ts';
+import {
+  findConflictingPolicyTags,
+  getGuestPolicy,
+  getGuestPolicyConfigPath,
+  isHaManagedGuest,
+} from '../../../../model/guests/evacuation-method.ts';
+import { listActiveGuests } from '../../discovery/node-selectors.ts';
+import { listPlannedRebootReasons } from '../../plan/reboot-decision.ts';
+import { suggestPolicyFixes } from './policy-fixes.ts';
+import { getEvacuationSeverity, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
+
+export const checkGuestPolicy: PreflightCheck = (context) => {
+  const { config, snapshot } = context;
+  if (snapshot.membership.kind === 'lone') return checkStandaloneNode(context);
+  return context.checkedNodes.flatMap((node) =>
+    listActiveGuests(snapshot, node.name).flatMap((guest): CheckResult => {
+      const said = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingDraft => {
+        const about = { severity: getEvacuationSeverity(node.name, context), subject: formatGuestTitle(guest) };
+        return { ...about, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatFixes(fixes), fixes };
+      };
+      const tags = findConflictingPolicyTags(guest, config);
+      if (tags.length > 0)
+        return said(
+          `runs on ${node.name}, and its tags have different policies`,
+          formatList(tags.map(({ tag, policy: says }) => `${formatConfigKeyWithLocation(config, ['guests', 'by_tag', tag])} is ${says}`)),
+          suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
+        );
+      const policy = getGuestPolicy(guest, config);
+      if (policy === 'block')
+        return said(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
+          { how: 'stop it' },
+          ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
+          { how: `leave ${node.name} out with excluded_nodes` },
+        ]);
+      if (policy === 'leave' && isHaManagedGuest(guest, snapshot))
+        return said(`on ${node.name} is an HA resource, and the HA manager does not leave it there`, 'its policy is leave', [
+          { how: 'remove it from HA' },
+          ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context),
+        ]);
+      return [];
+    }),
+  );
+};
+
+/** The line that says it, where there is one. */
+function formatPolicySource(guest: GuestFacts, config: Config): string {
+  const path = getGuestPolicyConfigPath(guest, config);
+  const named = formatConfigKeyWithLocation(config, path);
+  return named === path.join('.') ? '' : `, by ${named}`;
+}
+
+/** There is no other node to move a guest to: it is stopped for the reboot where policy allows that, else the reboot waits. */
+function checkStandaloneNode({ config, snapshot, hosts }: CheckContext): readonly FindingDraft[] {
+  if (config.reboot === 'never') return [];
+  return hosts.flatMap(({ node, facts }): CheckResult => {
+    if (facts.pending.known && listPlannedRebootReasons(facts, facts.pending.value, config).length === 0) return [];
+    const staying = listActiveGuests(snapshot, node).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
+    if (staying.length === 0) return [];
+    const fixes = suggestPolicyFixes(['shutdown'], staying, { snapshot, config });
+    const titles = staying.map(formatGuestTitle);
+    return {
+      severity: 'warning',
+      subject: node,
+      what: `the reboot of ${node} would be left to you`,
+      seen: `there is no other node for ${formatList(titles)}`,
+      next: formatFixes(fixes),
+      fixes,
+      ...(titles.length === 1 ? {} : { guests: titles }),
+      leavesReboot: true,
+    };
+  });
+}

@@ -1,0 +1,66 @@
+/** Packages of the node: none is half configured or on hold, and who else installs them. */
+import { pluralize, formatList } from '../../../../model/text/format.ts';
+import { wasDpkgBusyDuringAudit, listAuditedPackages, formatDpkgRepairCommands } from '../../../../clients/apt/dpkg.ts';
+import { unknownFinding, type PreflightCheck, type CheckScope, type FindingDraft } from '../check-context.ts';
+
+/** No package on the node is half configured, and none of Proxmox VE is on hold. */
+export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
+  hosts.flatMap(({ node, facts: { dpkgAudit } }) => {
+    if (!dpkgAudit.known) return unknownFinding(node, `it is unknown whether the packages of ${node} are fully installed`, dpkgAudit.why);
+    if (wasDpkgBusyDuringAudit(dpkgAudit.value)) return describeBusyDpkg(node, dpkgAudit.value, scope);
+    const lines = dpkgAudit.value.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim()]));
+    if (lines.length === 0) return [];
+    return {
+      severity: 'blocker',
+      subject: node,
+      what: `dpkg on ${node} was interrupted`,
+      // Its first lines are a sentence that ends before the names.
+      seen:
+        listAuditedPackages(dpkgAudit.value).length > 0
+          ? `not fully installed: ${formatList(listAuditedPackages(dpkgAudit.value))}`
+          : lines.slice(0, 3).join(' / '),
+      next: `on ${node}: ${formatDpkgRepairCommands(dpkgAudit.value)}`,
+    };
+  });
+
+/** It passes by itself. Before anything is done it only tells; what is pending, and what is whole, is decided when it is over. */
+function describeBusyDpkg(node: string, audit: string, scope: CheckScope): FindingDraft {
+  const waits = scope.when === 'before-node' || scope.refreshed === true;
+  return {
+    severity: waits ? 'blocker' : 'warning',
+    subject: node,
+    what: `another program is changing packages on ${node}`,
+    seen: `dpkg's database is locked, and these are not finished yet: ${formatList(listAuditedPackages(audit)) || 'unnamed packages'}`,
+    next: `wait until that is over; on ${node} look for apt-get, dpkg or unattended-upgrade among its processes`,
+    // Before a node's turn the run waits only briefly, because the other program may be changing what was planned.
+    ...(scope.when === 'start' ? { passes: true } : {}),
+  };
+}
+
+const proxmoxPackagePattern = /^(pve-|proxmox-|libpve-|ceph|corosync|qemu-server$|linux-image-|linux-headers-)/;
+
+export const checkAptHolds: PreflightCheck = ({ hosts }) =>
+  hosts.flatMap(({ node, facts: { aptHolds } }) => {
+    if (!aptHolds.known) return unknownFinding(node, `the packages on hold on ${node} are unknown`, aptHolds.why, 'warning');
+    const held = aptHolds.value.filter((name) => proxmoxPackagePattern.test(name));
+    if (held.length === 0) return [];
+    return {
+      severity: 'warning',
+      subject: node,
+      what: `${pluralize(held.length, 'package')} of Proxmox VE ${held.length === 1 ? 'is' : 'are'} on hold on ${node}`,
+      seen: formatList(held),
+      next: `if that is not meant to be, on ${node}: apt-mark unhold ${held.join(' ')}`,
+    };
+  });
+
+/** Who else installs packages: nodes may then differ, and a lock of dpkg is waited for. */
+export const checkUnattendedUpgrades: PreflightCheck = ({ hosts, config }) =>
+  hosts.flatMap(({ node, facts: { unattended } }) => {
+    if (unattended === undefined || (unattended.known && !unattended.value)) return [];
+    const what = unattended.known
+      ? config.unattended_upgrades === 'remove'
+        ? `unattended-upgrades will be removed from ${node} when it is patched`
+        : `unattended-upgrades installs packages on ${node}, too`
+      : `whether unattended-upgrades installs packages on ${node} is not known`;
+    return { severity: 'info', subject: node, what, seen: unattended.known ? '' : unattended.why, next: '' };
+  });

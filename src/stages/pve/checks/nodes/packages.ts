@@ -1,0 +1,101 @@
+/** What apt would do is an update and nothing else: no release is crossed, nothing goes that a node cannot be without. */
+import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
+import { pluralize, formatList } from '../../../../model/text/format.ts';
+import { findDowngrades, findForbiddenRemovals, findUnexpectedRemovals } from '../../../../model/packages/package-set.ts';
+import { type PreflightCheck, type ReachableNode, type FindingDraft, unknownFinding, type CheckResult } from '../check-context.ts';
+
+export const checkPendingPackages: PreflightCheck = ({ hosts, scope, config }) =>
+  [
+    scope.when === 'start' && scope.refreshed === true ? checkVersionMismatch(hosts) : [],
+    hosts.flatMap((host) => checkPendingChanges(host, config.allow_removals)),
+  ].flat();
+
+function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): CheckResult {
+  const { node, facts } = host;
+  if (!facts.pending.known) return unknownFinding(node, `what apt would install on ${node} is unknown`, facts.pending.why);
+  return [...checkRemovals(host, allowed), ...checkReleaseUpgrades(host), ...checkDowngrades(host)];
+}
+
+/** Told only on fresh lists, as old ones differ by their age. A repository that moved between two refreshes would give the nodes different versions in one run (design 5). */
+function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
+  const versions = new Map<string, Map<string, string[]>>();
+  for (const { node, facts } of hosts)
+    for (const { name, to } of facts.pending.known ? facts.pending.value.changes : []) {
+      const byVersion = versions.get(name) ?? new Map<string, string[]>();
+      versions.set(name, byVersion.set(to, [...(byVersion.get(to) ?? []), node]));
+    }
+  const moved = [...versions].filter(([, byVersion]) => byVersion.size > 1);
+  if (moved.length === 0) return [];
+  const texts = moved.map(
+    ([name, byVersion]) => `${name} ${[...byVersion].map(([version, nodes]) => `${version} on ${formatList(nodes)}`).join(', ')}`,
+  );
+  return {
+    severity: 'blocker',
+    subject: 'cluster',
+    what: `the nodes would get different versions of ${pluralize(moved.length, 'package')}`,
+    seen: texts.slice(0, 5).join('; '),
+    next: 'a repository has moved, or the nodes use different ones: run apt-get update on all of them and compare their repositories',
+  };
+}
+
+function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[]): readonly FindingDraft[] {
+  if (!facts.pending.known || facts.pending.value.removals.length === 0) return [];
+  const set = facts.pending.value;
+  const running = facts.kernel.known ? facts.kernel.value.running : undefined;
+  const forbidden = findForbiddenRemovals(set, running);
+  const surprising = findUnexpectedRemovals(set, running, allowed);
+  const rest = set.removals.filter((name) => !forbidden.includes(name) && !surprising.includes(name));
+  return [
+    ...reportIfAny(forbidden, {
+      severity: 'blocker',
+      subject: node,
+      what: `apt on ${node} would remove packages that the node needs`,
+      seen: `it would remove ${formatList(forbidden)}`,
+      next: `on ${node}: apt-get -s dist-upgrade; compare its repositories with the other nodes and look for held or third-party packages`,
+    }),
+    ...reportIfAny(surprising, {
+      severity: 'blocker',
+      subject: node,
+      what: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} without your permission`,
+      seen: formatList(surprising),
+      next: `see why, on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
+    }),
+    ...reportIfAny(rest, {
+      severity: 'info',
+      subject: node,
+      what: `apt on ${node} will remove ${pluralize(rest.length, 'package')}`,
+      seen: formatList(rest),
+      next: '',
+    }),
+  ];
+}
+
+function reportIfAny(names: readonly string[], finding: FindingDraft): readonly FindingDraft[] {
+  return names.length === 0 ? [] : [finding];
+}
+
+/** apt does that only for a pinned version. */
+function checkDowngrades({ node, facts }: ReachableNode): readonly FindingDraft[] {
+  const older = facts.pending.known ? findDowngrades(facts.pending.value) : [];
+  return reportIfAny(
+    older.map(({ name }) => name),
+    {
+      severity: 'blocker',
+      subject: node,
+      what: `apt on ${node} would downgrade ${pluralize(older.length, 'package')}`,
+      seen: older.map(({ name, from, to }) => `${name} ${from ?? ''} to ${to}`).join('; '),
+      next: `on ${node}: apt-cache policy ${older[0]?.name ?? ''}; remove that pin from /etc/apt/preferences.d, or hold the package`,
+    },
+  );
+}
+
+function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingDraft[] {
+  if (!facts.pending.known) return [];
+  return findReleaseUpgrades(facts.pending.value).map(({ product, name, from, to }) => ({
+    severity: 'blocker',
+    subject: node,
+    what: `apt on ${node} would cross to another release of ${product}`,
+    seen: `${name} ${from} to ${to}`,
+    next: `a new release is no patch: set the repositories of ${node} back to its own release, or upgrade the cluster by hand first`,
+  }));
+}

@@ -1,0 +1,65 @@
+/** Reads which kernel modules DKMS has built, and which modules are loaded. The output was checked against dkms 3.0.10 and 3.2.2. */
+import { commandTimeoutsMs, readOnlyCommand, splitArgv, type HostShell } from '../../../../clients/core/command.ts';
+import type { InstalledVersions } from '../../../../clients/apt/dpkg.ts';
+import { runQueries, nonEmptyLines, matchOrThrow, textQuery, type Query } from '../../../../clients/core/query.ts';
+import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../../model/cluster/boot.ts';
+import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
+
+/** Names end up in commands that the administrator is advised to run, so they may contain no shell syntax. */
+const statusRow = /^(\w[\w.+-]{0,99})\/([\w.+~:-]{1,100})(?:, ([\w.+~-]{1,100}), \w{1,20})?: ([a-z-]{1,20})( \(.*)?$/;
+
+/** dkms 3.0 begins these remarks with `WARNING!`. Its other remark, that it has saved an original module, is harmless. */
+const damagedBuildPattern = /WARNING!|Differences between|modules are missing/;
+
+export const dkmsStatusQuery: Query<readonly DkmsBuild[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.aptSimulate, 'dkms', 'status'),
+  (text, source) =>
+    nonEmptyLines(text).map((line) => {
+      const [name, version, kernel, state, remarks] = matchOrThrow(line, statusRow, 'a module', source);
+      return {
+        name,
+        version,
+        ...(kernel === '' ? {} : { kernel }),
+        installed: state.startsWith('installed') && !damagedBuildPattern.test(remarks),
+      };
+    }),
+);
+
+/** DKMS keeps each build as `NAME/VERSION/KERNEL/ARCHITECTURE/module/MODULE.ko`, which may be compressed. */
+export const dkmsModulesQuery: Query<DkmsFacts['modules']> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /var/lib/dkms -mindepth 6 -maxdepth 6 -path */module/*.ko* -printf %P\\n')),
+  (text, source) =>
+    nonEmptyLines(text).map((line) => {
+      const [dkmsName, module] = matchOrThrow(line, /^([^/]+)\/(?:[^/]+\/){3}module\/([^/]+?)\.ko/, 'a module file', source);
+      return { dkmsName, module };
+    }),
+);
+
+/** A row ends with the module's taint flags, if it has any; `O` means out of tree. */
+export const outOfTreeModulesQuery: Query<readonly string[]> = textQuery(
+  readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/modules'),
+  (text, source) =>
+    nonEmptyLines(text).flatMap((line) => {
+      const [name, taints] = matchOrThrow(line, /^(\S+) \d+ \S+ \S+ \w+ \w+(?: \((\S*)\))?$/, 'a loaded module', source);
+      return taints.includes('O') ? [name] : [];
+    }),
+);
+
+/**
+ * @returns `undefined` if dkms is not installed.
+ * @throws ShellError
+ */
+export async function readDkms(at: HostShell, installed: QueryResult<InstalledVersions>): Promise<QueryResult<DkmsFacts> | undefined> {
+  if (!installed.known) return installed;
+  if (installed.value['dkms'] === undefined) return undefined;
+  const { builds, modules, loaded } = await runQueries(at, {
+    builds: dkmsStatusQuery,
+    modules: dkmsModulesQuery,
+    loaded: outOfTreeModulesQuery,
+  });
+  if (!builds.known) return builds;
+  if (!modules.known) return modules;
+  if (!loaded.known) return loaded;
+  const headers = listKernelsWithHeaders(Object.keys(installed.value));
+  return knownValue({ builds: builds.value, modules: modules.value, loaded: loaded.value, headers });
+}

@@ -1,0 +1,36 @@
+/** The backups on a storage. Source: API2/Storage/Content.pm of pve-storage, and `list_volumes` of its Plugin.pm and PBSPlugin.pm. */
+import { z } from 'zod';
+import { lenientNumber, lenientString, jsonQuery, optionalField } from '../../../clients/core/lenient-json.ts';
+import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
+import type { Query } from '../../../clients/core/query.ts';
+import type { StoredBackup } from '../../../model/guests/backup.ts';
+
+const volumeSchema = z.object({
+  volid: z.string(),
+  subtype: optionalField(z.string()),
+  vmid: optionalField(lenientNumber),
+  ctime: optionalField(lenientNumber),
+  size: optionalField(lenientNumber),
+  verification: optionalField(z.object({ state: optionalField(lenientString) })),
+});
+
+/**
+ * Lists the complete backups on a storage. This mounts the storage or contacts its server.
+ *
+ * @param node the node on which the command runs; `pvesh` would forward a request for another one over ssh.
+ */
+export function storedBackupsQuery(node: string, storage: string): Query<readonly StoredBackup[]> {
+  const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);
+  return jsonQuery({ ...command, argv: [...command.argv, '--content', 'backup'] }, z.array(volumeSchema), (volumes) =>
+    volumes.flatMap(toBackup),
+  );
+}
+
+function toBackup({ volid, subtype: kind, vmid, ctime, size, verification }: z.output<typeof volumeSchema>): readonly StoredBackup[] {
+  if ((kind !== 'qemu' && kind !== 'lxc') || vmid === undefined || ctime === undefined) return [];
+  // A snapshot that Proxmox Backup Server has not finished has no size, which Proxmox VE reports as 1.
+  if ((size !== undefined && size <= 1) || verification?.state === 'failed') return [];
+  // For a renamed archive, `ctime` is the time of the renaming and the VMID is a guess.
+  const isRenamed = volid.includes(':backup/vzdump-') && !/:backup\/vzdump-[a-z]+-\d+-\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d\.[a-z]/.test(volid);
+  return isRenamed ? [] : [{ kind, vmid, atMs: ctime * 1000 }];
+}

@@ -1,0 +1,71 @@
+/** Reads what depends on a machine at this moment, for the disruption gate. */
+import { tryQuery } from '../../../clients/core/query.ts';
+import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
+import { identifyGuest, listServedStorages, listStorageConsumers, type MachineIdentity } from '../../../gates/dependencies.ts';
+import { assessDisruption, type Dependency, type DisruptionVerdict } from '../../../gates/disruption.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { formatGuestTitle, type GuestFacts } from '../../../model/guests/guest.ts';
+import { knownValue, mapQueryResult, type QueryResult } from '../../../model/query-result.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { methodRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { listMovesOfGuest } from '../../../engine/journal/run-state.ts';
+import { readBackupServerTasks } from './backup-servers.ts';
+import { isGuestUp } from './live-guests.ts';
+import { refreshClusterState } from './refresh.ts';
+
+type Dependencies = readonly QueryResult<Dependency>[];
+
+/**
+ * Reads which running guests have their disks on these machines. It costs nothing if the machines serve no storage.
+ *
+ * @param fresh the state of the cluster, if the caller has just read it
+ * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function readStorageDependencies(
+  machines: readonly MachineIdentity[],
+  context: RunContext,
+  fresh?: ClusterState,
+): Promise<Dependencies> {
+  if (machines.every((machine) => listServedStorages(machine, context.getClusterState()).length === 0)) return [];
+  const cluster = fresh ?? (await refreshClusterState(context)).snapshot;
+  const consumers: string[] = [];
+  for (const guest of new Set(machines.flatMap((machine) => listStorageConsumers(machine, cluster)))) {
+    if (chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;
+    // The broadcast state is up to ten seconds old, so a guest that this run has stopped may still be listed as running.
+    if (!wasStoppedByRun(guest, context) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
+  }
+  return [knownValue({ kind: 'storage', consumers })];
+}
+
+function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
+  const state = context.state();
+  return listMovesOfGuest(state, vmid).length > 0 || state.loans.some((loan) => 'vmid' in loan && loan.vmid === vmid);
+}
+
+/** Counts the votes that remain without the quorum device. Each node is asked, because corosync notices a lost node late. */
+export async function readQuorumDependency(context: RunContext): Promise<QueryResult<Dependency>> {
+  const answers = await Promise.all(
+    context
+      .getClusterState()
+      .nodes.map(async ({ name, votes }) => ({ votes, quorum: await tryQuery(getHostShell(context, name), quorumQuery) })),
+  );
+  const quorate = answers.flatMap(({ votes, quorum }) => (quorum.known && quorum.value.quorate ? [{ votes, ...quorum.value }] : []));
+  const requiredVotes = quorate.length === 0 ? undefined : Math.max(...quorate.map(({ threshold }) => threshold));
+  return knownValue({
+    kind: 'quorum',
+    remainingVotes: quorate.reduce((sum, { votes }) => sum + votes, 0),
+    ...omitUndefined({ requiredVotes }),
+  });
+}
+
+/** Asks the disruption gate whether a node's turn may shut this guest down or restart it elsewhere. */
+export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<DisruptionVerdict> {
+  if (!methodRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
+  const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);
+  const backups = serverTasks === undefined ? [] : [serverTasks];
+  return assessDisruption([
+    ...backups.map((tasks) => mapQueryResult(tasks, ({ length }): Dependency => ({ kind: 'backup-server', runningTasks: length }))),
+    ...(await readStorageDependencies([identifyGuest(guest)], context, cluster)),
+  ]);
+}

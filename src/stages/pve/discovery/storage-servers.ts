@@ -1,0 +1,57 @@
+/** Finds out which node or guest is behind the server of a storage. */
+import type { HostShell } from '../../../clients/core/command.ts';
+import { ipAddressesQuery } from '../../../clients/linux/network.ts';
+import { tryQuery } from '../../../clients/core/query.ts';
+import { isIpAddress, listRequiredStorages } from '../../../gates/dependencies.ts';
+import { omitUndefined } from '../../../model/omit-undefined.ts';
+import { knownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
+import type { StorageServerLocation, ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { ipv6NeighboursQuery, arpTableQuery } from '../clients/neighbours.ts';
+import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
+
+/**
+ * A node that uses a storage talks to its server every ten seconds, so the server's network card is in that node's neighbour table. All nodes
+ * are asked, because the server may be on a bridge that only one of them has.
+ *
+ * @param nodes the nodes that answer
+ * @param guestsByMac the VMID of each network card
+ */
+export async function locateStorageServers(
+  { storageServers = {}, guests }: Pick<ClusterState, 'storageServers' | 'guests'>,
+  nodes: readonly HostShell[],
+  guestsByMac: ReadonlyMap<string, number>,
+): Promise<Pick<ClusterState, 'serverLocations'>> {
+  if (Object.keys(storageServers).length === 0) return {};
+  const used = new Set(valueOrDefault(guests, []).flatMap(listRequiredStorages));
+  const servers = [...new Set(Object.entries(storageServers).flatMap(([storage, server]) => (used.has(storage) ? [server] : [])))];
+  if (servers.length === 0) return {};
+  const resolved = await Promise.all(servers.map(async (server) => ({ server, addresses: await resolveAddresses(server, nodes) })));
+  const needsIpv6 = resolved.some(({ addresses }) => valueOrDefault(addresses, []).some((address) => address.includes(':')));
+  const networks = await Promise.all(nodes.map((node) => readNetwork(node, needsIpv6)));
+  const serverLocations = resolved.map(({ server, addresses: reading }): StorageServerLocation => {
+    const addresses: readonly string[] = valueOrDefault(reading, []);
+    const node = networks.find(({ own }) => own.known && own.value.some((address) => addresses.includes(address)))?.name;
+    const tables = networks.flatMap(({ neighbours }) => neighbours);
+    const macs = tables.flatMap((table) => (table.known ? addresses.flatMap((address) => table.value.get(address) ?? []) : []));
+    const [vmid] = macs.flatMap((mac) => guestsByMac.get(mac) ?? []);
+    const failures = [reading, ...networks.map(({ own }) => own), ...tables].flatMap((one) => (one.known ? [] : [one.why]));
+    const isLocated = node !== undefined || macs.length > 0;
+    return { server, addresses, ...omitUndefined({ node, vmid, unknownBecause: isLocated ? undefined : failures[0] }) };
+  });
+  return { serverLocations };
+}
+
+async function resolveAddresses(server: string, nodes: readonly HostShell[]): Promise<QueryResult<readonly string[]>> {
+  const own = nodes.find(({ host }) => host.own);
+  if (isIpAddress(server)) return knownValue([server]);
+  return own === undefined || server.startsWith('-') ? knownValue([]) : tryQuery(own, resolveHostnameQuery(server));
+}
+
+async function readNetwork(node: HostShell, needsIpv6: boolean) {
+  const tables = needsIpv6 ? [arpTableQuery, ipv6NeighboursQuery] : [arpTableQuery];
+  const [own, neighbours] = await Promise.all([
+    tryQuery(node, ipAddressesQuery),
+    Promise.all(tables.map((query) => tryQuery(node, query))),
+  ]);
+  return { name: node.host.name, own, neighbours };
+}

@@ -1,0 +1,48 @@
+/** Pauses between two nodes: no guest is away from home then, and no node in maintenance. */
+import type { Config } from '../../../config/schema.ts';
+import { pluralize } from '../../../model/text/format.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import { buildNodeStepId } from '../../../model/plan/step.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { pauseBetweenTurnsIfRequested } from '../../../engine/lifecycle/control-requests.ts';
+import type { FinishedTurn, RunState } from '../../../engine/journal/run-state.ts';
+
+/** @param node the next one @throws PauseError when a person wants to look first */
+export async function pauseBeforeNodeIfRequested(node: string, context: RunContext): Promise<void> {
+  const state = context.state();
+  if (state.nodesDone.some((done) => done.node === node) || hasTurnStarted(node, state)) return;
+  await pauseBetweenTurnsIfRequested(node, context);
+  const first = findFirstNodeAwaitingReview(state, context.runtime.config.after_first_node);
+  if (first === undefined) return;
+  const kernel = getKernelAfterReboot(first.node, state);
+  throw new PauseError('first-node.done', {
+    what: `${first.node} is patched, and the run waits for you before it goes on with ${node}`,
+    seen: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, and it runs kernel ${kernel}`}`,
+    next: `see whether all is well on ${first.node}, then: proxroll resume`,
+  });
+}
+
+function hasTurnStarted(node: string, { waves }: RunState): boolean {
+  return waves.some(({ wave }) => wave === `before:${node}`);
+}
+
+/** Any pause since then was a chance to look. @returns the node that a person wants to see before the others are patched, if there is one */
+export function findFirstNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): FinishedTurn | undefined {
+  if (wanted === 'go-on') return undefined;
+  const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
+    return stage === undefined && givenUp !== true && (packages > 0 || rebooted);
+  });
+  const [first, ...others] = wanted === 'wait' ? patched : patched.filter(({ node }) => hasNewKernel(node, state));
+  return first === undefined || others.length > 0 || (state.paused?.atMs ?? 0) >= first.atMs ? undefined : first;
+}
+
+function hasNewKernel(node: string, state: RunState): boolean {
+  const kernel = getKernelAfterReboot(node, state);
+  return kernel !== undefined && kernel !== state.waves.find(({ wave }) => wave === `before:${node}`)?.before?.kernel;
+}
+
+/** Nothing where it did not reboot. */
+function getKernelAfterReboot(node: string, { steps }: RunState): string | undefined {
+  const reboot = steps.get(buildNodeStepId(node, 'reboot'));
+  return reboot?.status === 'done' ? reboot.kernel : undefined;
+}

@@ -1,0 +1,93 @@
+/** Steps of several nodes at the same time, before the first node's turn and after the last one's. */
+import type { Config } from '../../../config/schema.ts';
+import type { RunWideWave } from '../../../model/run/event.ts';
+import { isHaRebalanceEnabled } from '../clients/ha-scheduler.ts';
+import { pluralize } from '../../../model/text/format.ts';
+import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
+import { isEmptyPackageSet } from '../../../model/packages/package-set.ts';
+import type { NodePlan } from '../../../model/plan/plan.ts';
+import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
+import { buildNodeStepId, type Step } from '../../../model/plan/step.ts';
+import { findNodeSkipReason } from '../plan/plan.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { executeStep } from '../../../engine/steps/execute-step.ts';
+
+/**
+ * Plans the wave if the journal has none yet, then carries it out, all steps at the same time.
+ * @param anew plans it once more, whatever the journal has
+ */
+export async function runWave(name: RunWideWave, plan: () => readonly Step[], context: RunContext, anew = false): Promise<void> {
+  let steps = anew ? undefined : context.state().waves.find((planned) => planned.wave === name)?.steps;
+  if (steps === undefined) {
+    steps = plan();
+    if (steps.length === 0) return;
+    await context.record({ type: 'steps.planned', wave: name, steps });
+  }
+  await executeStepsConcurrently(steps, context);
+}
+
+/** All of them end before a pause is thrown. */
+export async function executeStepsConcurrently(steps: readonly Step[], context: RunContext): Promise<void> {
+  const results = await Promise.allSettled(steps.map((step) => executeStep(step, context)));
+  const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');
+  if (failed !== undefined) throw failed.reason;
+}
+
+export function planAptRefreshSteps(snapshot: ClusterState, config: Config, only: readonly string[]): readonly Step[] {
+  if (config.upgrade === 'none') return [];
+  return snapshot.nodes
+    .filter((node) => findNodeSkipReason(node, config, only) === undefined)
+    .map(({ name }) => ({
+      id: buildNodeStepId(name, 'refresh'),
+      kind: 'refresh',
+      node: name,
+      why: 'to see what is pending',
+    }));
+}
+
+export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly Step[] {
+  return tracks
+    .filter((track) => !isEmptyPackageSet(track.set))
+    .map(({ node, set }) => ({
+      id: buildNodeStepId(node, 'fetch'),
+      kind: 'fetch',
+      node,
+      why: `${pluralize(set.changes.length, 'package')}, before any node is touched`,
+      ...(set.chosen === undefined ? {} : { chosen: set.chosen }),
+    }));
+}
+
+export function planBalancerOffSteps(snapshot: ClusterState, config: Config): readonly Step[] {
+  const proxlb = snapshot.nodes.filter((node) => node.host.answered && node.host.facts.proxlb.known && node.host.facts.proxlb.value);
+  const managed = snapshot.ha.known && snapshot.ha.value.kind === 'used' && isHaRebalanceEnabled(snapshot.crs);
+  return [
+    ...(config.deactivate_proxlb ? proxlb : []).map(({ name }): Step => {
+      return {
+        id: buildNodeStepId(name, 'balancer-off'),
+        kind: 'balancer-off',
+        node: name,
+        why: 'ProxLB would move guests at the same time',
+      };
+    }),
+    ...(config.deactivate_rebalance && managed ? [buildHaRebalanceOffStep(snapshot.ownNode)] : []),
+  ];
+}
+
+function buildHaRebalanceOffStep(node: string): Step {
+  return {
+    id: 'pve/cluster/balancer-off',
+    kind: 'balancer-off',
+    balancer: 'ha-manager',
+    node,
+    why: 'the HA manager would move guests at the same time',
+  };
+}
+
+export function planBalancerOnSteps(loans: readonly TemporaryChange[]): readonly Step[] {
+  const why = 'undoing a temporary change';
+  return loans.flatMap((loan): readonly Step[] => {
+    if (loan.kind === 'proxlb') return [{ id: buildNodeStepId(loan.node, 'balancer-on'), kind: 'balancer-on', node: loan.node, why }];
+    if (loan.kind !== 'rebalance') return [];
+    return [{ id: 'pve/cluster/balancer-on', kind: 'balancer-on', balancer: 'ha-manager', node: loan.node, why }];
+  });
+}

@@ -1,0 +1,96 @@
+/** Sets Ceph's noout for a host that reboots, so that no data is moved away from it. */
+import { readCephFacts, osdOkToStopQuery, setCephNoout } from '../../../clients/proxmox/ceph.ts';
+import { runQuery } from '../../../clients/core/query.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import type { CephFacts } from '../../../model/cluster/cluster-state.ts';
+import type { UnsetNooutStep, SetNooutStep } from '../../../model/plan/step.ts';
+import { getLocalShell, pauseOnTimeout, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+
+export const setCephNooutHandler: StepHandler<SetNooutStep, { osds: readonly string[]; wasSet: boolean }> = {
+  // A flag that somebody else has set is not removed later.
+  remember: async ({ node }, context) => {
+    const ceph = await readCephStatus(context);
+    return { osds: (ceph.osdsByHost[node] ?? []).map(String), wasSet: ceph.nooutHosts.includes(node) };
+  },
+  run: async ({ node }, { osds, wasSet }, context) => {
+    await assertOsdsSafeToStop(node, osds.map(Number), context);
+    if (wasSet) return;
+    await context.record({ type: 'loan.taken', loan: { kind: 'noout', node } });
+    await setCephNoout(getLocalShell(context), node, 'set');
+  },
+  probe: async ({ node }, _remembered, context) =>
+    (await readCephStatus(context)).nooutHosts.includes(node) ? { yes: true } : { yes: false, seen: `noout is not set for ${node}` },
+  pollMs: 2000,
+  onTimeout: pauseOnTimeout(
+    'protect.failed',
+    (node) => `Ceph was not told that ${node} will be away`,
+    'look at ceph -s, then: proxroll resume',
+  ),
+};
+
+export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
+  run: async ({ node }, _remembered, context) => {
+    if (isNooutSetByRun(node, context)) await setCephNoout(getLocalShell(context), node, 'unset');
+  },
+  probe: async ({ node }, _remembered, context) => {
+    if (!isNooutSetByRun(node, context)) return { yes: true, detail: 'noout was set before us and stays' };
+    if ((await readCephStatus(context)).nooutHosts.includes(node)) return { yes: false, seen: `noout is still set for ${node}` };
+    await context.record({ type: 'loan.returned', loan: { kind: 'noout', node } });
+    return { yes: true };
+  },
+  pollMs: 2000,
+  onTimeout: pauseOnTimeout(
+    'protect.failed',
+    (node) => `noout of ${node} could not be taken back`,
+    (node) => `ceph osd unset-group noout ${node}, then: proxroll resume`,
+  ),
+};
+
+/** A no may pass soon, as after an OSD or the manager was restarted: Proxmox VE asks four times too. */
+const okToStopTimeoutMs = 60_000;
+const okToStopPollIntervalMs = 15_000;
+
+/**
+ * Asked also before a node is emptied: where pools have no copy to spare, guests would leave it for nothing.
+ * @throws PauseError when its OSDs must not stop; as `ask`
+ */
+export async function assertOsdsSafeToStop(node: string, osds: readonly number[], context: RunContext): Promise<void> {
+  const { clock } = context.runtime.ports;
+  const until = clock.elapsed() + okToStopTimeoutMs;
+  for (;;) {
+    const isLate = () => clock.elapsed() >= until || context.stop.aborted;
+    try {
+      const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(osds));
+      if (safety.safe) return;
+      if (isLate()) throw buildUnsafeOsdsPause(node, safety.why);
+    } catch (error) {
+      if (!isTransientError(error) || isLate()) throw error;
+    }
+    await clock.sleep(okToStopPollIntervalMs, context.stop);
+  }
+}
+
+function buildUnsafeOsdsPause(node: string, why: string): PauseError {
+  return new PauseError('protect.failed', {
+    what: `Ceph says that the OSDs of ${node} must not stop now`,
+    seen: why,
+    next: 'ceph -s; wait until all placement groups are active+clean; if they are, a pool has no copy to spare (ceph osd pool ls detail: size must be more than min_size); then: proxroll resume',
+  });
+}
+
+function isNooutSetByRun(node: string, context: RunContext): boolean {
+  return context.state().loans.some((loan) => loan.kind === 'noout' && loan.node === node);
+}
+
+/** @throws UnreadableStateError when SimCeph does not answer, PauseError when it is gone */
+async function readCephStatus(context: RunContext): Promise<Extract<CephFacts, { kind: 'present' }>> {
+  const ceph = await readCephFacts(getLocalShell(context));
+  if (!ceph.known) throw new UnreadableStateError(ceph.why);
+  if (ceph.value.kind === 'present') return ceph.value;
+  throw new PauseError('protect.failed', {
+    what: 'Ceph does not say how it is',
+    seen: 'there is no /etc/pve/ceph.conf any more',
+    next: 'look at ceph -s, then: proxroll resume',
+  });
+}

@@ -1,0 +1,44 @@
+/** All devices of the configured controllers. Changes nothing. */
+import { listUnifiControllers, type UnifiControllerConfig } from '../../config/machine-settings.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { ListedDevice, UnreachableController, NetworkDevice } from '../../model/network/network-device.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { Runtime } from '../../engine/runtime.ts';
+import { discoverUnifiNetwork } from './stage.ts';
+
+export interface UnifiDeviceList {
+  readonly devices: readonly ListedDevice[];
+  readonly silent: readonly UnreachableController[];
+}
+
+/** @param only this controller */
+export async function listUnifiDevices(site: Runtime, seen: ClusterState, only?: string): Promise<UnifiDeviceList> {
+  const devices: ListedDevice[] = [];
+  const silent: UnreachableController[] = [];
+  for (const [controller, said] of listUnifiControllers(site.config)) {
+    if (only !== undefined && controller !== only) continue;
+    const network = await discoverUnifiNetwork(controller, seen, site);
+    if ('why' in network) silent.push({ controller, ...network });
+    else devices.push(...network.devices.map((device) => toListedDevice(controller, device, said, network.devices)));
+  }
+  return { devices, silent };
+}
+
+function toListedDevice(
+  controller: string,
+  device: NetworkDevice,
+  said: UnifiControllerConfig,
+  all: readonly NetworkDevice[],
+): ListedDevice {
+  const { mac, name, model, kind, version, newer, startedAtS, seenAtS, condition } = device;
+  return {
+    controller,
+    mac,
+    name,
+    model,
+    kind,
+    ...omitUndefined({ version, newer, called: said.devices[mac], uplink: all.find((other) => other.mac === device.uplink)?.name }),
+    ...(startedAtS === undefined || seenAtS === undefined ? {} : { upForS: Math.max(0, seenAtS - startedAtS) }),
+    ...(condition.is === 'up' ? {} : { condition: condition.what }),
+  };
+}

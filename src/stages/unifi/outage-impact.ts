@@ -1,0 +1,149 @@
+/** What would be disconnected while a device restarts: nodes from each other, guests from their disks. Pure. */
+import { listRequiredStorages } from '../../gates/dependencies.ts';
+import { isKnownToBeRunning, formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
+import { filterAddressesInNetwork } from '../../model/network/address.ts';
+import { listUplinkChain } from '../../model/network/network-device.ts';
+import type { SkipReason } from '../../model/plan/plan.ts';
+import type { ClusterState } from '../../model/cluster/cluster-state.ts';
+import type { NetworkTopology, NodeCabling } from './topology.ts';
+
+export interface DeviceOutageImpact {
+  /** Nodes without this network meanwhile. */
+  readonly nodes: readonly string[];
+  /** Why the device must not restart. */
+  readonly blocker?: SkipReason;
+  /** The controller's list may be complete later. */
+  readonly isTransient?: true;
+}
+
+type ClusterFacts = Pick<ClusterState, 'membership' | 'ha' | 'guests' | 'storages' | 'storageServers'>;
+
+/** Not connected to a device of this controller, so not affected. */
+const otherNetwork = 'elsewhere';
+/** On the side of the gateway. */
+const gatewaySide = 'outside';
+
+export function assessDeviceOutage(device: string, network: NetworkTopology, seen: ClusterFacts): DeviceOutageImpact {
+  const { nodes, devices, wired } = network;
+  // Nobody is listed on a device that its controller does not hear of.
+  const isAway = devices.find(({ mac }) => mac === device)?.condition.is === 'away';
+  const carries = isAway || wired.some(({ at }) => at === device || listUplinkChain(at, devices).includes(device));
+  if (!carries) return { nodes: [] };
+  if (!nodes.known)
+    return {
+      nodes: [],
+      blocker: { why: `it is not known which nodes are connected to it: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
+    };
+  /** Machines with the same value can still reach each other. */
+  const partOf: GetPartition = (mac) => {
+    const at = wired.find((one) => one.mac === mac)?.at;
+    if (at === undefined) return otherNetwork;
+    if (at === device) return `alone ${mac ?? ''}`;
+    const way = [at, ...listUplinkChain(at, devices)];
+    const place = way.indexOf(device);
+    return place === -1 ? gatewaySide : (way[place - 1] ?? gatewaySide);
+  };
+  const dark = nodes.value.filter((node) => losesNetwork(node, partOf));
+  const against = findQuorumRisk(nodes.value, partOf, seen) ?? findStorageRisk(nodes.value, partOf, network, seen);
+  const unlisted =
+    against === undefined ? findQuorumRisk(nodes.value, isolateUnlistedLinks(partOf, network, nodes.value), seen) : undefined;
+  if (unlisted !== undefined)
+    return { nodes: dark.map(({ name }) => name), blocker: explainUnlistedLinks(nodes.value, network), isTransient: true };
+  return { nodes: dark.map(({ name }) => name), ...(against === undefined ? {} : { blocker: against }) };
+}
+
+type GetPartition = (mac: string | undefined) => string;
+
+/**
+ * A controller may omit a machine although its port is up, and lists it late after its link was down. So a connected link that is not listed may be
+ * on this device. Only if no node is listed, the cluster has another network.
+ */
+function isolateUnlistedLinks(partOf: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeCabling[]): GetPartition {
+  const isListed = (mac: string | undefined) => wired.some((one) => one.mac === mac);
+  if (!nodes.some(({ interfaces }) => interfaces.some(({ mac }) => isListed(mac)))) return partOf;
+  return (mac) => (isListed(mac) ? partOf(mac) : `unlisted ${mac ?? ''}`);
+}
+
+function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkTopology): SkipReason {
+  const unlisted = nodes.filter(({ links }) => links.some((mac) => mac !== undefined && !wired.some((one) => one.mac === mac)));
+  const names = unlisted.map(({ name }) => name).join(', ');
+  return {
+    why: `the cluster might lose its quorum: the controller does not list where a link of ${names} is plugged in`,
+    lift: 'look for it among the client devices there, then: proxroll run --stage unifi; or restart the device by hand',
+  };
+}
+
+/** None of its listed links leads to the gateway. */
+function losesNetwork({ interfaces }: NodeCabling, partOf: GetPartition): boolean {
+  const parts = interfaces.map(({ mac }) => partOf(mac)).filter((part) => part !== otherNetwork);
+  return parts.length > 0 && !parts.includes(gatewaySide);
+}
+
+const secondLinkFix =
+  'give corosync a second link that goes over another switch, and see that it is connected (corosync-cfgtool -s); or restart it by hand';
+
+function findQuorumRisk(nodes: readonly NodeCabling[], partOf: GetPartition, { membership, ha }: ClusterFacts): SkipReason | undefined {
+  if (membership.kind === 'lone') return undefined;
+  const reach = (one: NodeCabling, other: NodeCabling): boolean =>
+    one.links.some((mac, link) => mac !== undefined && other.links[link] !== undefined && partOf(mac) === partOf(other.links[link]));
+  const groups: NodeCabling[][] = [];
+  for (const node of nodes) {
+    const near = groups.filter((group) => group.some((other) => reach(node, other)));
+    const joined = [...near.flat(), node];
+    groups.splice(0, groups.length, ...groups.filter((group) => !near.includes(group)), joined);
+  }
+  if (groups.length < 2) return undefined;
+  const needed = membership.quorum.known ? membership.quorum.value.threshold : Number.POSITIVE_INFINITY;
+  const quorate = groups.find((group) => group.reduce((sum, { votes }) => sum + votes, 0) >= needed);
+  if (quorate === undefined) return { why: 'the nodes would lose each other, and the cluster its quorum', lift: secondLinkFix };
+  const cut = nodes.filter((node) => !quorate.includes(node)).map(({ name }) => name);
+  const fenced = ha.known && ha.value.kind === 'unused' ? [] : cut.filter((name) => !ha.known || hasActiveWatchdog(name, ha.value));
+  if (fenced.length === 0) return undefined;
+  return { why: `${fenced.join(', ')} would lose the cluster and be fenced, with the guests that run there`, lift: secondLinkFix };
+}
+
+/** Its watchdog is active while its LRM is, which lasts for minutes after its last guest has gone. */
+function hasActiveWatchdog(node: string, ha: Extract<ClusterFacts['ha'], { known: true }>['value']): boolean {
+  if (ha.kind === 'unused') return false;
+  return ha.nodes[node]?.lrmState === 'active' || ha.services.some((one) => one.node === node && one.requested !== 'ignored');
+}
+
+/** Many guests report an error if a disk does not answer for minutes. */
+function findStorageRisk(
+  nodes: readonly NodeCabling[],
+  partOf: GetPartition,
+  { wired, cephNetworks }: NetworkTopology,
+  { guests, storages, storageServers = {} }: ClusterFacts,
+): SkipReason | undefined {
+  if (!guests.known) return { why: `it is not known which guests would lose their disks: ${guests.why}`, lift: 'fix that first' };
+  const ofCeph = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
+  const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => partOf(findMacInNetwork(network, node)))).size > 1);
+  const losesServer = (node: NodeCabling, server: string): boolean => {
+    const place = partOf(wired.find(({ ip }) => ip === server)?.mac);
+    const direct = node.interfaces.find(({ networks }) =>
+      networks.some((network) => filterAddressesInNetwork(network, [server])?.length === 1),
+    );
+    if (direct !== undefined) return partOf(direct.mac) !== place;
+    return losesNetwork(node, partOf);
+  };
+  const loses = (guest: GuestFacts): boolean => {
+    const node = nodes.find(({ name }) => name === guest.node);
+    if (node === undefined) return false;
+    return listRequiredStorages(guest).some((storage) => {
+      const server = storageServers[storage];
+      return ofCeph.has(storage) ? isCephCut : server !== undefined && losesServer(node, server);
+    });
+  };
+  const standing = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);
+  if (standing.length === 0) return undefined;
+  const named = standing.length > 5 ? `${standing.slice(0, 5).join(', ')} and ${standing.length - 5} more` : standing.join(', ');
+  return { why: `${named} would lose their disks meanwhile`, lift: 'shut them down and restart it by hand' };
+}
+
+function findMacInNetwork(network: string, { interfaces }: NodeCabling): string | undefined {
+  const own = interfaces.find(({ networks }) => {
+    const addresses = networks.map((one) => one.split('/')[0] ?? '');
+    return (filterAddressesInNetwork(network, addresses) ?? []).length > 0;
+  });
+  return own?.mac;
+}

@@ -1,0 +1,58 @@
+/** A step on a UniFi device. */
+import type { UnifiController } from '../clients/controller.ts';
+import { WebServiceError } from '../../../clients/core/web-service.ts';
+import { fetchUnifiDevices } from '../clients/site-api.ts';
+import type { NetworkDevice } from '../../../model/network/network-device.ts';
+import { PauseError } from '../../../model/run/pause.ts';
+import type { NetworkDeviceRef, MachineStep } from '../../../model/plan/step.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
+import { getControllerSession } from '../topology.ts';
+
+export interface ObservedDevice {
+  readonly controller: UnifiController;
+  readonly id: NetworkDeviceRef;
+  readonly device: NetworkDevice;
+  readonly devices: readonly NetworkDevice[];
+}
+
+export function getDeviceController(
+  { node, device }: MachineStep,
+  { runtime: site }: RunContext,
+): { readonly controller: UnifiController; readonly id: NetworkDeviceRef } {
+  const controller = device === undefined ? undefined : getControllerSession(device.controller, site);
+  if (device !== undefined && controller !== undefined) return { controller, id: device };
+  throw new PauseError('reboot.refused', {
+    what: `the controller of ${node} cannot be asked`,
+    seen: `what opens ${device?.controller ?? 'its controller'} cannot be read`,
+    next: 'proxroll config check',
+  });
+}
+
+export async function observeDevice(step: MachineStep, context: RunContext): Promise<ObservedDevice> {
+  const { controller, id } = getDeviceController(step, context);
+  const devices = await fetchUnifiDevices(controller);
+  const device = devices.find(({ mac }) => mac === id.mac);
+  if (device === undefined) throw new UnreadableStateError(`${id.controller} does not know ${step.node} at the moment`);
+  return { controller, id, device, devices };
+}
+
+/** An error that a person has to fix ends the turn of the device. */
+export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep, act: Promise<T>): Promise<T> {
+  try {
+    return await act;
+  } catch (error) {
+    if (!(error instanceof WebServiceError) || error.kind !== 'refused') throw error;
+    const seen = `${device?.controller ?? 'its controller'}: ${error.message}`;
+    throw new PauseError('reboot.refused', { what: `${node} was not restarted`, seen, next: error.next });
+  }
+}
+
+/** The login has worked before, so errors of a starting controller are temporary. */
+export async function retryLaterOnControllerError<T>(act: Promise<T>): Promise<T> {
+  try {
+    return await act;
+  } catch (error) {
+    throw error instanceof WebServiceError ? new UnreadableStateError(`its controller: ${error.message}`) : error;
+  }
+}

@@ -1,0 +1,75 @@
+/** The calls to Proxmox VE's API that tell what the owner of a ticket may do. */
+import { z } from 'zod';
+import { lenientBoolean, lenientNumber } from '../../clients/core/lenient-json.ts';
+import { HttpRequestError, type Http, type HttpResponse } from '../../ports/http.ts';
+import type { PermissionDump } from './permissions.ts';
+import { formatCookieHeader } from './ticket.ts';
+
+/** `pvedaemon` on this node. Unlike the proxy in front of it, it has no address filter and no certificate. */
+const localApi = 'http://127.0.0.1:85';
+/** Proxmox VE delays its answer to an invalid ticket by 3 s. */
+const timeoutMs = 10_000;
+/** The permission dump has about 1 KB for each guest in a pool. */
+const maxResponseLength = 16 * 1024 * 1024;
+
+const dumpSchema = z.object({ data: z.record(z.string(), z.record(z.string(), lenientBoolean)) });
+const guestsSchema = z.object({ data: z.array(z.object({ vmid: lenientNumber })) });
+
+export class TicketRejectedError extends Error {
+  override readonly name = 'TicketRejectedError';
+}
+
+export class ApiUnavailableError extends Error {
+  override readonly name = 'ApiUnavailableError';
+}
+
+/** Every method throws `TicketRejectedError` or `ApiUnavailableError` if it gets no usable answer. */
+export interface AccessApi {
+  /** Returns the effective privileges on one path, or on all paths that have any. */
+  getPermissions(path?: string): Promise<PermissionDump>;
+  listAuditableGuests(): Promise<ReadonlySet<number>>;
+}
+
+/**
+ * Creates a client that acts as the owner of a ticket.
+ *
+ * @param clientAddress - The browser's address, which Proxmox VE logs with failed logins.
+ */
+export function createAccessApi(http: Http, ticket: string, clientAddress: string, origin: string = localApi): AccessApi {
+  async function send(path: string): Promise<HttpResponse> {
+    try {
+      return await http.send({
+        method: 'GET',
+        url: `${origin}/api2/json${path}`,
+        headers: { cookie: formatCookieHeader(ticket), pveclientip: clientAddress },
+        deadlineMs: timeoutMs,
+        maxBodyLength: maxResponseLength,
+        effect: 'reads',
+      });
+    } catch (error) {
+      throw error instanceof HttpRequestError ? new ApiUnavailableError(error.message) : error;
+    }
+  }
+
+  async function get<T>(path: string, schema: z.ZodType<{ data: T }>): Promise<T> {
+    const { status, body } = await send(path);
+    if (status === 401) throw new TicketRejectedError();
+    if (status !== 200) throw new ApiUnavailableError(`the Proxmox VE API answered with status ${status}`);
+    const parsed = schema.safeParse(parseJson(body));
+    if (!parsed.success) throw new ApiUnavailableError('the Proxmox VE API answered in an unknown format');
+    return parsed.data.data;
+  }
+
+  return {
+    getPermissions: (path) => get(`/access/permissions${path === undefined ? '' : `?path=${encodeURIComponent(path)}`}`, dumpSchema),
+    listAuditableGuests: async () => new Set((await get('/cluster/resources?type=vm', guestsSchema)).map(({ vmid }) => vmid)),
+  };
+}
+
+function parseJson(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,54 @@
+/** Caches verified logins, so that not every request and every update of the live stream reaches Proxmox VE. */
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { Clock } from '../../ports/clock.ts';
+import { createLoginLimit } from './login-limit.ts';
+import type { LoginResult } from './login.ts';
+
+const ttlMs = 30_000;
+/** Proxmox VE does not answer while it is being upgraded. A confirmed account may keep reading for this long; actions are always verified. */
+const outageGraceMs = 10 * 60_000;
+const maxEntries = 200;
+
+interface CacheEntry {
+  readonly atMs: number;
+  readonly login: Promise<LoginResult>;
+  /** The last successful verification. A confirmed ticket is exempt from the limit on unknown tickets. */
+  readonly confirmed?: { readonly atMs: number; readonly login: LoginResult };
+}
+
+type VerifyLogin = (ticket: string, clientAddress: string) => Promise<LoginResult>;
+
+export function cacheLogins(clock: Pick<Clock, 'elapsed'>, verify: VerifyLogin): VerifyLogin {
+  const entries = new Map<string, CacheEntry>();
+  const limit = createLoginLimit();
+
+  return (ticket, clientAddress) => {
+    const entry = entries.get(ticket);
+    if (entry !== undefined && clock.elapsed() - entry.atMs < ttlMs) return entry.login;
+    const confirmed = entry?.confirmed;
+    if (confirmed === undefined) return limit(clientAddress, () => store(ticket, verify(ticket, clientAddress)));
+    const verified = verify(ticket, clientAddress).then((login) =>
+      login.kind === 'silent' && clock.elapsed() - confirmed.atMs < outageGraceMs ? confirmed.login : login,
+    );
+    return store(ticket, verified, confirmed);
+  };
+
+  async function store(ticket: string, pending: Promise<LoginResult>, confirmed?: CacheEntry['confirmed']): Promise<LoginResult> {
+    const atMs = clock.elapsed();
+    entries.delete(ticket);
+    entries.set(ticket, { atMs, login: pending, ...omitUndefined({ confirmed }) });
+    const login = await pending;
+    if (login.kind === 'silent') entries.delete(ticket);
+    // A rejected ticket loses its confirmation, or the next outage would let it in again.
+    else if (login.kind !== 'person') entries.set(ticket, { atMs, login: pending });
+    else if (login !== confirmed?.login) entries.set(ticket, { atMs, login: pending, confirmed: { atMs, login } });
+    while (entries.size > maxEntries) evictOne();
+    return login;
+  }
+
+  /** Unconfirmed tickets go first, so that invalid ones cannot push valid ones out. */
+  function evictOne(): void {
+    const [oldest] = [...entries].find(([, entry]) => entry.confirmed === undefined) ?? [...entries][0] ?? [''];
+    entries.delete(oldest);
+  }
+}

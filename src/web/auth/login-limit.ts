@@ -1,0 +1,21 @@
+/** Limits how many unknown tickets are verified at once. Each invalid ticket occupies Proxmox VE for 3 s. */
+import type { LoginResult } from './login.ts';
+
+const maxConcurrent = 8;
+const maxConcurrentPerAddress = 2;
+
+export type LoginLimit = (clientAddress: string, verify: () => Promise<LoginResult>) => Promise<LoginResult>;
+
+export function createLoginLimit(): LoginLimit {
+  const pending: string[] = [];
+  return async (clientAddress, verify) => {
+    if (pending.length >= maxConcurrent || pending.filter((address) => address === clientAddress).length >= maxConcurrentPerAddress)
+      return { kind: 'silent', why: 'too many logins are being checked' };
+    pending.push(clientAddress);
+    try {
+      return await verify();
+    } finally {
+      pending.splice(pending.indexOf(clientAddress), 1);
+    }
+  };
+}

@@ -1,0 +1,62 @@
+/** Turns a ticket into an account and its permissions. The page has no users of its own: Proxmox VE verifies every login. */
+import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { Http } from '../../ports/http.ts';
+import { ApiUnavailableError, createAccessApi, TicketRejectedError, type AccessApi } from './access-api.ts';
+import { resolvePermissions, type AccountPermissions } from './permissions.ts';
+import { parseTicket } from './ticket.ts';
+
+export interface WebAccount {
+  readonly name: string;
+  readonly permissions: AccountPermissions;
+}
+
+export type LoginResult =
+  | { readonly kind: 'person'; readonly person: WebAccount }
+  /** `half` means that the second factor is missing, and `over` that the ticket has expired. */
+  | { readonly kind: 'none' | 'half' | 'over' | 'refused' }
+  | { readonly kind: 'silent'; readonly why: string };
+
+/** Lists every node and guest, including those that the account may not see. It is only called for a valid ticket. */
+export type ResourceSource = () => Promise<ClusterResources | { readonly unavailable: string }>;
+
+interface LoginPorts {
+  readonly http: Http;
+  readonly clock: Pick<Clock, 'now'>;
+  /** Tests replace the address of the API. */
+  readonly api?: string;
+}
+
+export async function verifyLogin(
+  { http, clock, api }: LoginPorts,
+  ticket: string,
+  clientAddress: string,
+  listResources: ResourceSource,
+): Promise<LoginResult> {
+  const parsed = parseTicket(ticket, clock.now());
+  if (typeof parsed === 'string') return { kind: parsed };
+  const client = createAccessApi(http, ticket, clientAddress, api);
+  try {
+    const permissions = await (parsed.user === 'root@pam' ? loadRootPermissions(client) : loadPermissions(client, listResources));
+    return { kind: 'person', person: { name: parsed.user, permissions } };
+  } catch (error) {
+    if (error instanceof TicketRejectedError) return { kind: 'refused' };
+    if (error instanceof ApiUnavailableError) return { kind: 'silent', why: error.message };
+    throw error;
+  }
+}
+
+/** Proxmox VE applies no ACL to root@pam, so there are no exceptions to look for. */
+async function loadRootPermissions(client: AccessApi): Promise<AccountPermissions> {
+  const { '/': granted = {} } = await client.getPermissions('/');
+  return resolvePermissions({ '/nodes': granted, '/vms': granted }, { nodes: [], guests: [] }, new Set());
+}
+
+async function loadPermissions(client: AccessApi, listResources: ResourceSource): Promise<AccountPermissions> {
+  const dump = { ...(await client.getPermissions()) };
+  const resources = await listResources();
+  if ('unavailable' in resources) throw new ApiUnavailableError(`cannot list the nodes and guests: ${resources.unavailable}`);
+  // A node that is missing from the dump either inherits its privileges or has NoAccess. The calls are sequential because pvedaemon has few workers.
+  for (const path of resources.nodes.map((node) => `/nodes/${node}`)) dump[path] ??= (await client.getPermissions(path))[path] ?? {};
+  return resolvePermissions(dump, resources, await client.listAuditableGuests());
+}

@@ -1,0 +1,179 @@
+/** Decides what an account may see and do on the page, from its privileges in Proxmox VE. Anything that is not granted is denied. */
+import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
+import type { PermissionScope } from './scope.ts';
+import type { PageAction } from '../page-actions.ts';
+
+/** The answer of `GET /access/permissions`: for each path, the privileges that are granted there and whether they propagate. */
+export type PermissionDump = Readonly<Record<string, Readonly<Record<string, boolean>>>>;
+
+type Privileges = readonly string[];
+
+export interface AccountPermissions {
+  readonly nodes: ReadonlyMap<string, Privileges>;
+  readonly guests: ReadonlyMap<number, { readonly node: string; readonly privileges: Privileges }>;
+  /** Privileges that propagate from `/nodes` and that no node's own entry takes away. They also apply to nodes that have been removed. */
+  readonly everyNode: Privileges;
+  /** The same for `/vms` and guests. */
+  readonly everyGuest: Privileges;
+}
+
+/**
+ * Works out the privileges on each node and guest.
+ *
+ * Proxmox VE's dump lists a guest if it has an ACL entry or is in a pool, but omits every path without privileges. A guest that is missing
+ * from the dump therefore either inherits from `/vms` or has `NoAccess`, and only the list of auditable guests tells the two apart.
+ *
+ * @param dump - Must include every node on which the account has a privilege.
+ * @param auditableGuests - The guests that `GET /cluster/resources` shows to the account.
+ */
+export function resolvePermissions(
+  dump: PermissionDump,
+  resources: ClusterResources,
+  auditableGuests: ReadonlySet<number>,
+): AccountPermissions {
+  const inherited = getPropagated(dump['/vms']);
+  const nodes = new Map(resources.nodes.map((node) => [node, Object.keys(dump[`/nodes/${node}`] ?? {})]));
+  const guests = new Map(
+    resources.guests.map(({ vmid, node }) => {
+      const own = dump[`/vms/${vmid}`];
+      const privileges = own === undefined ? inherited : Object.keys(own);
+      return [vmid, { node, privileges: auditableGuests.has(vmid) ? privileges : [] }];
+    }),
+  );
+  const onGuests = [...guests.values()].map(({ privileges }) => privileges);
+  return {
+    nodes,
+    guests,
+    everyNode: intersect(getPropagated(dump['/nodes']), [...nodes.values()]),
+    everyGuest: intersect(inherited, onGuests),
+  };
+}
+
+function getPropagated(granted: PermissionDump[string] = {}): Privileges {
+  return Object.keys(granted).filter((privilege) => granted[privilege]);
+}
+
+function intersect(first: Privileges, others: readonly Privileges[]): Privileges {
+  return first.filter((privilege) => others.every((other) => other.includes(privilege)));
+}
+
+function getNodePrivileges({ nodes, everyNode }: AccountPermissions, node: string): Privileges {
+  return nodes.get(node) ?? everyNode;
+}
+
+function getGuestPrivileges({ guests, everyGuest }: AccountPermissions, vmid: number): Privileges {
+  return guests.get(vmid)?.privileges ?? everyGuest;
+}
+
+export function mayAuditNode(permissions: AccountPermissions, node: string): boolean {
+  return getNodePrivileges(permissions, node).includes('Sys.Audit');
+}
+
+export function mayAuditGuest(permissions: AccountPermissions, vmid: number): boolean {
+  return getGuestPrivileges(permissions, vmid).includes('VM.Audit');
+}
+
+/** Logs, findings and error messages can name any machine in any wording, so only `full` visibility includes them. */
+export type Visibility = 'full' | 'partial' | 'none';
+
+export function getVisibility(permissions: AccountPermissions): Visibility {
+  if (permissions.everyNode.includes('Sys.Audit') && permissions.everyGuest.includes('VM.Audit')) return 'full';
+  const seesNode = [...permissions.nodes.keys()].some((node) => mayAuditNode(permissions, node));
+  const seesGuest = [...permissions.guests.keys()].some((vmid) => mayAuditGuest(permissions, vmid));
+  return seesNode || seesGuest ? 'partial' : 'none';
+}
+
+/** Whether the account could audit something before that it may not audit now. */
+export function hasLostVisibility(before: AccountPermissions, now: AccountPermissions): boolean {
+  return (
+    (getVisibility(before) === 'full' && getVisibility(now) !== 'full') ||
+    [...before.nodes.keys()].some((node) => mayAuditNode(before, node) && !mayAuditNode(now, node)) ||
+    [...before.guests.keys()].some((vmid) => mayAuditGuest(before, vmid) && !mayAuditGuest(now, vmid))
+  );
+}
+
+interface Requirement {
+  readonly node: Privileges;
+  /** On guests that may be migrated, shut down or started. */
+  readonly guest: Privileges;
+  /** Whether the action lets proxroll run commands inside guests, and roll them back. */
+  readonly patchesGuests: boolean;
+}
+
+const manageNode = ['Sys.Audit', 'Sys.PowerMgmt', 'Sys.Modify'];
+const view: Requirement = { node: ['Sys.Audit'], guest: ['VM.Audit'], patchesGuests: false };
+const pause: Requirement = { node: ['Sys.Audit', 'Sys.PowerMgmt'], guest: ['VM.Audit', 'VM.PowerMgmt'], patchesGuests: false };
+const manage: Requirement = { node: manageNode, guest: ['VM.Audit'], patchesGuests: false };
+const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Migrate'], patchesGuests: true };
+
+const requirements: Readonly<Record<PageAction['wish'], Requirement>> = {
+  // The page needs this list to find out what the account may see, and never shows it.
+  resources: { node: [], guest: [], patchesGuests: false },
+  facts: view,
+  pause,
+  look: manage,
+  'what-if': manage,
+  hold: manage,
+  unhold: manage,
+  withdraw: manage,
+  start: execute,
+  approve: execute,
+  resume: execute,
+  cancel: execute,
+};
+
+/** What Proxmox VE itself asks for to run a command as root in a guest, and to take or roll back a snapshot. */
+const patchPrivileges = { lxc: ['VM.Snapshot', 'VM.Console'], qemu: ['VM.Snapshot', 'VM.GuestAgent.Unrestricted'] } as const;
+
+export interface MissingPrivileges {
+  /** An ACL path, or a description that does not reveal a node or guest that the account may not audit. */
+  readonly on: string;
+  readonly privileges: Privileges;
+}
+
+/**
+ * Decides whether the account may perform an action.
+ *
+ * @returns An empty list if it may.
+ */
+export function findMissingPrivileges(
+  permissions: AccountPermissions,
+  action: PageAction['wish'],
+  scope: PermissionScope,
+): readonly MissingPrivileges[] {
+  const { node: onNode, guest: onGuest, patchesGuests } = requirements[action];
+  const missing = new Map<string, Privileges>();
+  const check = (on: string, held: Privileges, needed: Privileges): void => {
+    const lacking = needed.filter((privilege) => !hasPrivilege(held, privilege));
+    if (lacking.length > 0) missing.set(on, [...new Set([...(missing.get(on) ?? []), ...lacking])]);
+  };
+  const checkGuest = (vmid: number, needed: Privileges): void =>
+    check(mayAuditGuest(permissions, vmid) ? `/vms/${vmid}` : 'other guests', getGuestPrivileges(permissions, vmid), needed);
+
+  if (scope === 'cluster') {
+    check('every node (/nodes, propagated)', permissions.everyNode, onNode);
+    const needed = patchesGuests ? [...onGuest, ...patchPrivileges.lxc, ...patchPrivileges.qemu] : onGuest;
+    check('every guest (/vms, propagated)', permissions.everyGuest, needed);
+  } else {
+    for (const node of scope.nodes)
+      check(mayAuditNode(permissions, node) ? `/nodes/${node}` : 'other nodes', getNodePrivileges(permissions, node), onNode);
+    for (const vmid of scope.guests) checkGuest(vmid, onGuest);
+    // Whether a node reboots is decided again after its upgrade, so all its guests count, whatever the plan says about them.
+    for (const [vmid, { node }] of permissions.guests) if (scope.nodes.includes(node)) checkGuest(vmid, onGuest);
+    for (const { vmid, kind } of scope.patchedGuests) checkGuest(vmid, patchesGuests ? [...onGuest, ...patchPrivileges[kind]] : onGuest);
+  }
+  return [...missing].map(([on, privileges]) => ({ on, privileges }));
+}
+
+/** Proxmox VE 8 has no privileges for the guest agent; there `VM.Monitor` allows all its commands. */
+function hasPrivilege(held: Privileges, privilege: string): boolean {
+  return held.includes(privilege) || (privilege === 'VM.GuestAgent.Unrestricted' && held.includes('VM.Monitor'));
+}
+
+const maxListed = 3;
+
+/** For example: `Sys.Modify on /nodes/pve2; VM.PowerMgmt, VM.Migrate on /vms/101`. */
+export function formatMissingPrivileges(missing: readonly MissingPrivileges[]): string {
+  const listed = missing.slice(0, maxListed).map(({ on, privileges }) => `${privileges.join(', ')} on ${on}`);
+  return [...listed, ...(missing.length > maxListed ? [`and ${missing.length - maxListed} more`] : [])].join('; ');
+}

@@ -1,0 +1,28 @@
+/** Caches the list of nodes and guests, which costs a root process each time it is read. */
+import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
+import type { Clock } from '../../ports/clock.ts';
+import type { ResourceSource } from './login.ts';
+import type { PageActionResult, PageActionRequest } from '../page-actions.ts';
+
+const ttlMs = 60_000;
+
+export function cacheClusterResources(
+  clock: Pick<Clock, 'elapsed'>,
+  ask: (request: PageActionRequest) => Promise<PageActionResult>,
+): (ticket: string, clientAddress: string) => ReturnType<ResourceSource> {
+  let cached: { readonly atMs: number; readonly resources: ClusterResources } | undefined;
+  let pending: ReturnType<ResourceSource> | undefined;
+
+  async function load(ticket: string, from: string): ReturnType<ResourceSource> {
+    const atMs = clock.elapsed();
+    const answer = await ask({ ticket, from, wish: { wish: 'resources' } });
+    if (!('resources' in answer)) return { unavailable: 'refused' in answer ? `${answer.refused}; ${answer.next}` : 'unexpected answer' };
+    cached = { atMs, resources: answer.resources };
+    return answer.resources;
+  }
+
+  return (ticket, clientAddress) => {
+    if (cached !== undefined && clock.elapsed() - cached.atMs < ttlMs) return Promise.resolve(cached.resources);
+    return (pending ??= load(ticket, clientAddress).finally(() => (pending = undefined)));
+  };
+}

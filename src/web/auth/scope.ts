@@ -1,0 +1,47 @@
+/** Works out which nodes and guests a plan or a run affects. */
+import type { GuestKind } from '../../model/guests/guest.ts';
+import type { MachinePlan, Plan } from '../../model/plan/plan.ts';
+import { shouldReplanWithNewPackages, type RunState } from '../../engine/journal/run-state.ts';
+
+interface PatchedGuest {
+  readonly kind: GuestKind;
+  readonly vmid: number;
+}
+
+/** `cluster` stands for every node and guest, and is used whenever the effect cannot be narrowed down. */
+export type PermissionScope =
+  | 'cluster'
+  | {
+      readonly nodes: readonly string[];
+      /** Guests that are migrated, shut down or started. */
+      readonly guests: readonly number[];
+      readonly patchedGuests: readonly PatchedGuest[];
+    };
+
+export function getPlanScope(plan: Plan | undefined): PermissionScope {
+  if (plan === undefined) return 'cluster';
+  const { tracks, machines = [] } = plan;
+  const patchedGuests = machines.flatMap((machine) => findPatchedGuest(machine) ?? []);
+  // Backup servers, network devices and certificates have no ACL path in Proxmox VE, and the whole cluster may depend on them.
+  if (patchedGuests.length < machines.length) return 'cluster';
+  // An empty scope would need no privilege at all.
+  if (tracks.length === 0 && machines.length === 0) return 'cluster';
+  const moved = tracks.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]);
+  const stopped = machines.flatMap(({ steps }) => steps.flatMap(({ dependants = [] }) => dependants));
+  return { nodes: tracks.map(({ node }) => node), guests: [...moved, ...stopped].map(({ vmid }) => vmid), patchedGuests };
+}
+
+/** Adds the guests that the run has touched beyond its plan, such as those that made room for others. */
+export function getRunScope(state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'loans' | 'guests'> | undefined): PermissionScope {
+  // A run that has waited for the next maintenance window makes a new plan when it resumes.
+  if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
+  const planned = getPlanScope(state.plan);
+  if (planned === 'cluster') return planned;
+  const touched = [...state.guests, ...state.loans].flatMap((item) => ('vmid' in item ? item.vmid : []));
+  return { ...planned, guests: [...planned.guests, ...touched, ...(state.paused?.guestsDown ?? [])] };
+}
+
+/** Returns the guest that a machine of the plan is, if it is one. */
+export function findPatchedGuest({ steps }: MachinePlan): PatchedGuest | undefined {
+  return steps.find(({ guest }) => guest !== undefined)?.guest;
+}

@@ -1,0 +1,283 @@
+/** The first view. In this order: is anything down, can it wait, what happened, and what is there to do? */
+import { isIncomplete } from '../../gates/recovery.ts';
+import { pluralize } from '../../model/text/format.ts';
+import { listFinalGuestProblems } from '../../model/guests/final-guest-state.ts';
+import { countSecurityUpdates } from '../../model/packages/package-set.ts';
+import { describePauseWaitsFor } from '../../model/run/pause.ts';
+import { isEmptyPlan } from '../../model/plan/plan.ts';
+import { buildNodeStepId } from '../../model/plan/step.ts';
+import { formatDateTime, formatTimeOfDay, formatWeekdayTime } from '../../report/terminal/time-format.ts';
+import { formatGuestDowntimes } from '../../report/run-report/guest-downtime.ts';
+import { summarizeTemporaryChangeFacts } from '../../notifications/message-facts.ts';
+import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { capitalizeSentence, formatTruncatedList } from '../../report/terminal/text-layout.ts';
+import { formatPlanSummary } from '../../report/plan/plan.ts';
+import {
+  formatExpectedEnd,
+  formatMigrationProgress,
+  computeRunProgress,
+  formatCurrentActivity,
+  type RunProgress,
+} from '../../report/status/progress.ts';
+import { listGuestsDown, formatRunHeadline, formatRunOutcome, formatQuorumStatus } from '../../report/status/results.ts';
+import { formatInterruptedHeadline } from '../../report/status/status.ts';
+import { formatRunLogLines } from '../../logging/run-log.ts';
+import { isRunOver, type RecordedPause, type RunState } from '../../engine/journal/run-state.ts';
+import { createButton, renderButtons, createCancelButton, type PageViewer } from './buttons.ts';
+import type { PageViewData, DisplayedRun } from '../page-data.ts';
+import { renderMachineList } from './machine-list.ts';
+import { renderPlanRequestNotice, groupBlockingFindings } from './plan.ts';
+
+/** Each part is sent anew when it has changed. */
+export type HomePageSections = Readonly<Record<'now' | 'machines' | 'events', SafeHtml>>;
+
+export function renderHomeSections(seen: PageViewData, person: PageViewer): HomePageSections {
+  const { run, planned, damaged } = seen.facts;
+  if (damaged !== undefined)
+    return {
+      now: markup`${renderBadge('bad', 'damaged')}<h1>The journal of run ${damaged.run} cannot be used</h1>
+        <p>${damaged.why}</p>
+        <p class="do">See which temporary changes are left, and what to do: <code>proxroll status</code></p>`,
+      machines: emptyHtml,
+      events: emptyHtml,
+    };
+  const isNews = run !== undefined && (!isRunOver(run.state) || planned === undefined || planned.plan.takenAtMs < run.state.lastAtMs);
+  if (!isNews) return { now: renderIdleState(seen, person), machines: emptyHtml, events: emptyHtml };
+  const still = renderedSectionsCache.get(run.newest) ?? { machines: renderMachineList(run.state), events: renderEvents(run) };
+  renderedSectionsCache.set(run.newest, still);
+  return { now: renderRun(run, seen, person), ...still };
+}
+
+/** What changes only with the journal, by its newest entries: the same for all who watch, each second. */
+const renderedSectionsCache = new WeakMap<DisplayedRun['newest'], Pick<HomePageSections, 'machines' | 'events'>>();
+
+type Tone = 'good' | 'live' | 'warn' | 'bad';
+
+/** Told to those who hear the page when it changes, and not each second. */
+function renderBadge(tone: Tone, word: string, place = ''): SafeHtml {
+  return markup`<p class="eyebrow" role="status"><span class="outcome ${tone}">${word}</span>${place}</p>`;
+}
+
+type SummaryItem = readonly [question: string, answer: string, why?: string];
+
+function renderSummary(...all: readonly SummaryItem[]): SafeHtml {
+  return markup`<dl class="answers">
+    ${all.map(([question, answer, why = '']) => markup`<div><dt>${question}</dt><dd>${answer}${why === '' ? emptyHtml : markup` <small>${why}</small>`}</dd></div>`)}
+  </dl>`;
+}
+
+function renderRun(shown: DisplayedRun, seen: PageViewData, person: PageViewer): SafeHtml {
+  const { state } = shown;
+  if (isRunOver(state)) return renderEndedRun(state, seen, person);
+  if (state.phase === 'paused' && state.paused !== undefined) return renderPausedRun(state, state.paused, person);
+  return seen.isCarried ? renderActiveRun(shown, seen, person) : renderInterruptedRun(state, seen, person);
+}
+
+/** So many names are read at a glance. */
+const maxListedNames = 3;
+
+function summarizeDowntime(state: RunState): SummaryItem {
+  const nodes = [...state.steps.values()].flatMap(({ status, step }) => {
+    if (status !== 'in-flight') return [];
+    if (step.kind === 'rejoin' && state.phase === 'paused') return [`${step.node}, or not healthy yet`];
+    return step.kind === 'reboot' ? [step.node] : [];
+  });
+  const guests = listGuestsDown(state);
+  const all = [...nodes, ...guests];
+  if (all.length === 0) return ['Down now', 'nothing'];
+  if (all.length <= maxListedNames) return ['Down now', all.join(', ')];
+  return ['Down now', [...nodes, pluralize(guests.length, 'guest')].join(', '), formatTruncatedList(guests)];
+}
+
+function summarizeUrgency({ code, votes }: RecordedPause, down: readonly string[]): SummaryItem {
+  const question = 'Can it wait?';
+  if (describePauseWaitsFor(code) !== 'you') return [question, 'yes', `it waits for ${describePauseWaitsFor(code)}`];
+  const quorum = votes === undefined ? 'nothing happens until you decide' : `quorum: ${formatQuorumStatus(votes)}`;
+  const isLost = votes !== undefined && votes.present < votes.needed;
+  return [question, isLost || down.length > 0 ? 'no' : 'yes', quorum];
+}
+
+function renderPausedRun(state: RunState, why: RecordedPause, person: PageViewer): SafeHtml {
+  const { run, cluster } = state;
+  const { what, seen, next, atMs, by, code } = why;
+  const isYours = describePauseWaitsFor(code) === 'you';
+  return markup`${isYours ? renderBadge('bad', 'needs you', cluster) : renderBadge('warn', 'paused', cluster)}
+    ${renderSummary(summarizeDowntime(state), summarizeUrgency(why, listGuestsDown(state)))}
+    <h1>${toSentence(what, state)}</h1>
+    <p>${toSentence(seen, state)}</p>
+    <p class="do">${toSentence(next, state)}</p>
+    ${renderButtons(person, createButton('resume', 'Resume', { run, pausedAtMs: String(atMs) }, isYours ? { isMain: true } : {}), createCancelButton(state))}
+    <p class="soft">Paused since ${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}. ${capitalizeSentence(formatMachinesDone(state))}.</p>`;
+}
+
+/** How far it has come, whatever it does now. */
+function formatMachinesDone(state: RunState): string {
+  return formatRunOutcome({ ...state, phase: 'running' });
+}
+
+function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, person: PageViewer): SafeHtml {
+  const { run, cluster, node, lastAtMs } = state;
+  const reboot = state.steps.get(buildNodeStepId(node, 'reboot'));
+  // It is continued by a unit of its own, a moment after the page is there again.
+  if (reboot?.status === 'in-flight' && nowMs - reboot.startedAtMs < rebootGraceMs)
+    return markup`${renderBadge('live', 'running', cluster)}
+      ${renderSummary(['Down now', 'nothing'], ['Can it wait?', 'yes', 'it continues by itself'])}
+      <h1>${node} is back from its reboot</h1>
+      <p>The run continues in a moment.</p>`;
+  return markup`${renderBadge('bad', 'interrupted', cluster)}
+    ${renderSummary(summarizeDowntime(state), ['Can it wait?', listGuestsDown(state).length === 0 ? 'yes' : 'no', 'nothing works on the run now'])}
+    <h1>The run was ${formatInterruptedHeadline(state)}</h1>
+    <p>${capitalizeSentence(formatMachinesDone(state))}. It continues where it stopped.</p>
+    ${renderButtons(person, createButton('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isMain: true }), createCancelButton(state))}`;
+}
+
+const rebootGraceMs = 15 * 60_000;
+
+function renderActiveRun(shown: DisplayedRun, seen: PageViewData, person: PageViewer): SafeHtml {
+  const { state } = shown;
+  const { nowMs } = seen;
+  const rows = buildMachineStatusRows(state);
+  const progress = getCachedProgress(shown, rows, nowMs);
+  const { run, cluster } = state;
+  const working = rows.find(({ status }) => status === 'working');
+  const asked = findPendingControlRequest(seen, state);
+  const after = working?.node ?? 'this step';
+  return markup`${renderBadge('live', 'running', cluster)}
+    ${renderSummary(summarizeDowntime(state), ['Can it wait?', 'yes', 'it works by itself'])}
+    <h1>${capitalizeSentence(formatRunOutcome(state))}</h1>
+    <progress max="${Math.max(1, progress.steps)}" value="${progress.stepsDone}" aria-label="Steps done"></progress>
+    <p>${toSentence(formatCurrentActivity(state, nowMs), state)}</p>
+    <p class="soft">${rows.length === 0 ? emptyHtml : [formatExpectedEnd(progress), ...formatMigrationProgress(progress)].map((text) => markup`${capitalizeSentence(text)}. `)}</p>
+    ${asked === undefined ? emptyHtml : markup`<p class="note warn">${asked.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${asked.by === undefined ? '' : `, as ${asked.by} has asked`}.</p>`}
+    ${renderOwnRebootNotice(state, rows)}${renderOtherNodeLinks(seen)}
+    ${asked?.wish === 'cancel' ? emptyHtml : renderButtons(person, ...(asked === undefined ? [createButton('pause', `Pause after ${after}`, { run })] : []), createCancelButton(state))}`;
+}
+
+/** Nothing if the run has been resumed since. */
+function findPendingControlRequest({ root }: PageViewData, { beganAtMs, resumedAtMs = beganAtMs }: RunState) {
+  return root?.asked !== undefined && root.asked.atMs >= resumedAtMs ? root.asked : undefined;
+}
+
+/** Between two events the expected end hardly moves, and to work it out takes longer than all the rest. */
+const progressTtlMs = 10_000;
+const progressCache = new WeakMap<DisplayedRun['newest'], { readonly atMs: number; readonly progress: RunProgress }>();
+
+function getCachedProgress({ state, earlier, newest }: DisplayedRun, rows: readonly MachineStatusRow[], nowMs: number): RunProgress {
+  const last = progressCache.get(newest);
+  if (last !== undefined && nowMs - last.atMs < progressTtlMs) return last.progress;
+  const progress = computeRunProgress(state, rows, nowMs, earlier);
+  progressCache.set(newest, { atMs: nowMs, progress });
+  return progress;
+}
+
+/** Said once its own node is next. */
+function renderOwnRebootNotice({ node, steps }: RunState, rows: readonly MachineStatusRow[]): SafeHtml {
+  const next = rows.find(({ done }) => done === undefined);
+  const reboot = next?.node === node ? next.steps.find(({ kind }) => kind === 'reboot') : undefined;
+  if (reboot === undefined || steps.get(reboot.id)?.status === 'done') return emptyHtml;
+  return markup`<p class="note warn" data-leaves="${node}">This page runs on ${node}. It goes away while ${node} reboots, and comes back by itself.</p>`;
+}
+
+/** Shown by the script while this node does not answer. */
+function renderOtherNodeLinks({ root }: PageViewData): SafeHtml {
+  const others = root?.others ?? [];
+  if (others.length === 0) return emptyHtml;
+  const links = others
+    .slice(0, 4)
+    .map(({ name, address }) => markup` <a href="https://${address.includes(':') ? `[${address}]` : address}:8006/">${name}</a>`);
+  return markup`<p class="elsewhere">Meanwhile, Proxmox VE on the other nodes:${links}</p>`;
+}
+
+function renderEndedRun(state: RunState, seen: PageViewData, person: PageViewer): SafeHtml {
+  const { run, phase, cluster, lastAtMs, warnings, after, loans } = state;
+  const hasFailed = isIncomplete(state);
+  const todo = [
+    ...warnings.map(({ subject, what, next }) => `${subject}: ${what}${next === '' ? '' : `; next: ${next}`}`),
+    ...(after === undefined ? [] : listFinalGuestProblems(after, loans)),
+    ...summarizeTemporaryChangeFacts(state).map(([, text]) => text),
+  ];
+  return markup`${phase === 'finished' && !hasFailed ? renderBadge('good', 'finished', cluster) : renderBadge('bad', phase === 'finished' ? 'finished' : 'cancelled', cluster)}
+    ${renderSummary(summarizeDowntime(state), ['To do', todo.length === 0 ? 'nothing' : `${todo.length}, see below`])}
+    <h1>${toSentence(formatRunHeadline(state), state)}</h1>
+    ${todo.length === 0 ? emptyHtml : markup`<ul class="do">${todo.map((text) => markup`<li>${text}</li>`)}</ul>`}
+    ${formatGuestDowntimes(state).map((text) => markup`<p>${capitalizeSentence(text)}.</p>`)}
+    <p class="soft">Ended ${formatDateTime(lastAtMs)}. <a href="/runs/${run}">Its report</a></p>
+    ${renderSchedule(seen)}
+    ${renderButtons(person, createButton('look', 'Look for updates', {}), createHoldButton(seen))}`;
+}
+
+/** Between runs. */
+function renderIdleState(seen: PageViewData, person: PageViewer): SafeHtml {
+  const {
+    facts: { planned, run },
+  } = seen;
+  const last = run?.state;
+  const before = run === undefined ? [] : [...run.earlier, run.state];
+  const story =
+    last === undefined
+      ? emptyHtml
+      : markup`<p class="soft">Last run: <a href="/runs/${last.run}">${formatDateTime(last.lastAtMs)}, ${formatRunHeadline(last)}</a></p>`;
+  if (planned === undefined)
+    return markup`${renderBadge('good', 'no run yet')}
+      <h1>Nothing has been patched from here yet</h1>
+      <p>proxroll looks at the cluster and shows what a run would do. That changes nothing.</p>
+      ${renderSchedule(seen)}${renderButtons(person, createButton('look', 'Look for updates', {}, { isMain: true }), createHoldButton(seen))}`;
+  const reasons = groupBlockingFindings(planned.findings);
+  const { plan } = planned;
+  const isReady = reasons.length === 0;
+  const [tone, word] = isEmptyPlan(plan)
+    ? (['good', 'up to date'] as const)
+    : isReady
+      ? (['good', 'ready'] as const)
+      : (['warn', 'not ready'] as const);
+  const security = [...plan.tracks, ...(plan.machines ?? [])].reduce(
+    (sum, { set }) => sum + (set === undefined ? 0 : countSecurityUpdates(set)),
+    0,
+  );
+  return markup`${renderBadge(tone, word, last?.cluster)}
+    ${renderSummary(
+      ['Security updates', security === 0 ? 'none' : String(security)],
+      ['Can a run start?', ...(isReady ? (['yes'] as const) : (['no', pluralize(reasons.length, 'reason')] as const))],
+    )}
+    <h1>${capitalizeSentence(formatPlanSummary(plan, before))}</h1>
+    ${renderSchedule(seen)}
+    <p class="buttons"><a class="button main" href="/plan">See the plan</a></p>
+    ${renderButtons(person, createButton('look', 'Look again', {}), createHoldButton(seen))}
+    <p class="soft">Seen ${formatDateTime(plan.takenAtMs)}.</p>${story}`;
+}
+
+function createHoldButton({ root }: PageViewData) {
+  if ((root?.holds ?? []).length > 0) return createButton('unhold', 'End the hold', {});
+  return createButton(
+    'hold',
+    'Put on hold',
+    {},
+    { asks: 'The timer starts no run until you end the hold. A run that works already goes on.' },
+  );
+}
+
+function renderSchedule(seen: PageViewData): SafeHtml {
+  const { holds = [], nextRunAtMs } = seen.root ?? {};
+  return markup`${renderPlanRequestNotice(seen)}${holds.map((text) => markup`<p class="note warn">${capitalizeSentence(text)}</p>`)}${
+    nextRunAtMs === undefined ? emptyHtml : markup`<p>Next run: ${formatWeekdayTime(nextRunAtMs)}</p>`
+  }`;
+}
+
+/** Names of machines keep their letters. */
+function toSentence(text: string, { plan }: RunState): string {
+  return capitalizeSentence(
+    text,
+    [...(plan?.tracks ?? []), ...(plan?.machines ?? [])].map(({ node }) => node),
+  );
+}
+
+function renderEvents({ newest, state }: DisplayedRun): SafeHtml {
+  const lines = newest
+    .flatMap(({ event, at }) => formatRunLogLines(event, state).map(({ level, text }) => ({ level, text, at })))
+    .reverse();
+  return markup`<h2>Events</h2>
+    <ol class="events">
+      ${lines.map(({ level, text, at }) => markup`<li class="${level}"><time>${formatTimeOfDay(at)}</time>${text}</li>`)}
+    </ol>`;
+}

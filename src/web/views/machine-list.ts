@@ -1,0 +1,56 @@
+/** The machines of a run: a line each, and only those at work with their steps. */
+import { formatDuration } from '../../model/text/format.ts';
+import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { capitalizeSentence, formatTruncatedList } from '../../report/terminal/text-layout.ts';
+import { chooseMachineNoun, getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
+import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
+
+/** More of a kind that follow each other are folded away. */
+const maxUnfolded = { underWay: 3, over: 8 };
+
+export function renderMachineList(state: RunState): SafeHtml {
+  const rows = buildMachineStatusRows(state);
+  if (rows.length === 0) return emptyHtml;
+  const shown = isRunOver(state) ? maxUnfolded.over : maxUnfolded.underWay;
+  return markup`<h2>${capitalizeSentence(chooseMachineNoun(rows))}s</h2>
+    <ol class="machines">
+      ${groupSimilarRows(rows).map((group) => (group.length > shown ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
+    </ol>
+    ${isRunOver(state) ? emptyHtml : markup`<p class="soft"><a href="/runs/${state.run}">The report so far</a></p>`}`;
+}
+
+/** Neighbours that are done, or still wait. */
+function groupSimilarRows(rows: readonly MachineStatusRow[]): readonly (readonly MachineStatusRow[])[] {
+  const groups: MachineStatusRow[][] = [];
+  for (const row of rows) {
+    const last = groups.at(-1);
+    const isPlain = row.status === 'waiting' || (row.status === 'done' && row.done?.left.length === 0);
+    if (isPlain && last?.[0]?.status === row.status) last.push(row);
+    else groups.push([row]);
+  }
+  return groups;
+}
+
+function renderFoldedGroup(group: readonly MachineStatusRow[], state: RunState): SafeHtml {
+  const [first] = group;
+  if (first === undefined) return emptyHtml;
+  return markup`<li class="fold ${first.status}"><details class="fold" id="fold-${first.node}"><summary>${group.length} ${first.status}: ${formatTruncatedList(group.map(({ node }) => node))}</summary>
+    <ol class="machines">${group.map((row) => renderMachine(row, state))}</ol></details></li>`;
+}
+
+function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
+  const isLive = row.status === 'working' || row.status === 'paused';
+  const text = isLive ? getMachineResult(row, state).what : formatMachineResult(getMachineResult(row, state), row.tookMs);
+  return markup`<li class="${row.status}"><b>${row.node}</b>${text}${isLive ? renderSteps(row, state) : emptyHtml}</li>`;
+}
+
+function renderSteps({ steps, step: current }: MachineStatusRow, state: RunState): SafeHtml {
+  const lines = steps.map((step) => {
+    const known = state.steps.get(step.id);
+    const took = known?.status === 'done' && known.tookMs !== undefined ? formatDuration(known.tookMs) : '';
+    const isNow = step.id === current?.id;
+    return markup`<li class="${known?.status === 'done' ? 'done' : isNow ? 'working now' : 'waiting'}">${formatStepName(step.kind)} <span class="soft">${took}</span></li>`;
+  });
+  return markup`<ol class="steps">${lines}</ol>`;
+}

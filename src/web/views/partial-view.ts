@@ -1,0 +1,182 @@
+/**
+ * The views for an account that may audit only part of the cluster.
+ *
+ * Logs, findings, reasons and error messages can name any machine in any wording, so they cannot be filtered reliably. These views leave them
+ * out, and are built only from names, counts and states that belong to a node or guest that the account may audit.
+ */
+import { pluralize } from '../../model/text/format.ts';
+import { isBlockingFinding } from '../../model/run/finding.ts';
+import { countSecurityUpdates, type PackageSet } from '../../model/packages/package-set.ts';
+import { describePauseWaitsFor } from '../../model/run/pause.ts';
+import { isEmptyPlan, type Plan } from '../../model/plan/plan.ts';
+import { needsTargetNode, type EvacuationMethod } from '../../model/guests/evacuation-method.ts';
+import { formatDateTime } from '../../report/terminal/time-format.ts';
+import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
+import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
+import { listGuestsDown, formatStepName } from '../../report/status/results.ts';
+import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
+import { createButton, renderButtons, createCancelButton, createStartButton, type PageViewer } from './buttons.ts';
+import type { StoredPageData, PageViewData } from '../page-data.ts';
+import type { HomePageSections } from './home.ts';
+import { mayAuditGuest, mayAuditNode, type AccountPermissions } from '../auth/permissions.ts';
+import { isPlanOutdated, renderPlanRequestNotice } from './plan.ts';
+import { findPatchedGuest } from '../auth/scope.ts';
+
+const notice = markup`<p class="note warn">You see only the nodes and guests that you may audit. Logs, warnings and reasons are hidden: they need
+  Sys.Audit on every node and VM.Audit on every guest.</p>`;
+
+export function renderPartialHome(seen: PageViewData, viewer: PageViewer): HomePageSections {
+  const { run, damaged } = seen.facts;
+  if (run === undefined) {
+    const title = damaged === undefined ? 'There has been no run yet' : 'The journal of the last run is damaged';
+    return { now: markup`<h1>${title}</h1>${notice}`, machines: emptyHtml, events: emptyHtml };
+  }
+  const { state } = run;
+  const isInterrupted = state.phase === 'running' && !seen.isCarried;
+  return {
+    now: markup`<h1>${isInterrupted ? 'The run was interrupted' : describeRunPhase(state)}</h1>
+      ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`,
+    machines: renderRunMachines(state, viewer.permissions),
+    events: emptyHtml,
+  };
+}
+
+export function renderPartialReport(state: RunState, { permissions }: PageViewer): SafeHtml {
+  return markup`<h1>${describeRunPhase(state)}</h1>${renderRunTimes(state)}${notice}${renderRunMachines(state, permissions)}`;
+}
+
+export function renderPartialPlan(seen: PageViewData, viewer: PageViewer): SafeHtml {
+  const { run, planned } = seen.facts;
+  if (run !== undefined && !isRunOver(run.state))
+    return markup`<h1>The plan of the current run</h1>
+      <p><a href="/">To the run</a></p>
+      ${notice}${run.state.plan === undefined ? emptyHtml : renderPlanMachines(run.state.plan, viewer.permissions)}`;
+  if (planned === undefined) return markup`<h1>There is no plan</h1><p>None has been made since the last run.</p>${notice}`;
+  // The root process has already removed the details from its answers to this account, but not from those to other accounts.
+  const ownRequest = seen.look?.by === viewer.name && seen.look.isRedacted ? renderPlanRequestNotice(seen) : emptyHtml;
+  return markup`<h1>The plan of ${formatDateTime(planned.plan.takenAtMs)}</h1>
+    ${notice}${ownRequest}${renderPlanButtons(planned, seen.nowMs, viewer)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
+}
+
+/** "Ended" makes no claim about the result, because the machines that failed may be hidden. */
+export function describeRunPhase({ phase, paused }: RunState): string {
+  if (phase === 'paused')
+    return `The run is paused${paused === undefined || describePauseWaitsFor(paused.code) === 'you' ? '' : ' until the next window'}`;
+  return { running: 'A run is in progress', finished: 'The run has ended', abandoned: 'The run was cancelled' }[phase];
+}
+
+function renderRunTimes({ beganAtMs, lastAtMs, phase, paused }: RunState): SafeHtml {
+  const reason = phase === 'paused' && paused !== undefined ? markup` Pause code: <code>${paused.code}</code>.` : emptyHtml;
+  return markup`<p class="soft">Started ${formatDateTime(beganAtMs)}, last event ${formatDateTime(lastAtMs)}.${reason}</p>`;
+}
+
+function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: PageViewer): SafeHtml {
+  const { run, phase, paused, lastAtMs } = state;
+  if (isRunOver(state)) return emptyHtml;
+  if (phase === 'running' && !isInterrupted)
+    return renderButtons(viewer, createButton('pause', 'Pause', { run }), createCancelButton(state));
+  const pausedAtMs = String(phase === 'paused' ? (paused?.atMs ?? lastAtMs) : lastAtMs);
+  const asks = 'Resuming accepts what the run has paused for, and you cannot see the details. If in doubt, ask an administrator.';
+  return renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs }, { asks }), createCancelButton(state));
+}
+
+function renderPlanButtons(
+  { plan, digest, findings }: NonNullable<StoredPageData['planned']>,
+  nowMs: number,
+  viewer: PageViewer,
+): SafeHtml {
+  if (isEmptyPlan(plan)) return emptyHtml;
+  const approve = createButton('approve', 'Approve for the timer', { plan: digest });
+  if (findings.some(isBlockingFinding)) return markup`<p>A run cannot start now.</p>${renderButtons(viewer, approve)}`;
+  return renderButtons(viewer, ...(isPlanOutdated(plan, nowMs) ? [] : [createStartButton(digest)]), approve);
+}
+
+interface Line {
+  readonly name: string;
+  readonly text: string;
+  readonly status?: MachineStatusRow['status'];
+}
+
+function renderList(title: string, lines: readonly Line[]): SafeHtml {
+  if (lines.length === 0) return emptyHtml;
+  return markup`<h2>${title}</h2>
+    <ol class="machines">${lines.map(({ name, text, status = '' }) => markup`<li class="${status}"><b>${name}</b>${text}</li>`)}</ol>`;
+}
+
+function renderPlanMachines({ tracks, machines = [] }: Plan, permissions: AccountPermissions): SafeHtml {
+  const nodes = tracks
+    .filter(({ node }) => mayAuditNode(permissions, node))
+    .map(({ node, set, rebootReasons }) => ({ name: node, text: `${countPackages(set)}${rebootReasons.length > 0 ? ', reboot' : ''}` }));
+  const moved = tracks
+    .flatMap(({ guests, out = [] }) => [
+      ...guests.map(({ vmid, title, way }) => ({ vmid, name: title, text: describeEvacuation(way) })),
+      ...out
+        .filter(({ vmid }) => !guests.some((guest) => guest.vmid === vmid))
+        .map(({ vmid, title }) => ({ vmid, name: title, text: 'is migrated to make room' })),
+    ])
+    .filter(({ vmid }) => mayAuditGuest(permissions, vmid));
+  const patched = machines.flatMap((machine) => {
+    const guest = findPatchedGuest(machine);
+    if (guest === undefined || !mayAuditGuest(permissions, guest.vmid)) return [];
+    return { name: machine.node, text: machine.set === undefined ? 'is updated' : countPackages(machine.set) };
+  });
+  const stopped = machines
+    .flatMap(({ steps }) => steps.flatMap(({ dependants = [] }) => dependants))
+    .filter(({ vmid }) => mayAuditGuest(permissions, vmid))
+    .map(({ title }) => ({ name: title, text: 'is shut down while its storage is updated' }));
+  return markup`${renderList('Nodes', nodes)}${renderList('Guests', removeDuplicates([...moved, ...patched, ...stopped]))}`;
+}
+
+function removeDuplicates(lines: readonly Line[]): readonly Line[] {
+  return [...new Map(lines.map((line) => [`${line.name}\n${line.text}`, line])).values()];
+}
+
+function countPackages(set: PackageSet): string {
+  const security = countSecurityUpdates(set);
+  return `${pluralize(set.changes.length, 'package')}${security === 0 ? '' : ` (${security} security)`}`;
+}
+
+function describeEvacuation(way: EvacuationMethod): string {
+  if (way === 'block') return 'prevents the reboot of its node';
+  if (way === 'restart-migration' || way === 'restart-elsewhere') return 'is restarted on another node';
+  return needsTargetNode(way) ? 'is migrated' : 'is down while its node reboots';
+}
+
+function renderRunMachines(state: RunState, permissions: AccountPermissions): SafeHtml {
+  const rows = buildMachineStatusRows(state);
+  const toLine = (row: MachineStatusRow): Line => ({ name: row.node, text: describeRow(row, state), status: row.status });
+  const plannedNodes = new Set(state.plan?.tracks.map(({ node }) => node));
+  // Before there is a plan, a row may be any kind of machine, and must not be mistaken for a node that has been removed.
+  const nodes = rows.filter(({ node }) => (plannedNodes.has(node) || permissions.nodes.has(node)) && mayAuditNode(permissions, node));
+  const auditable = new Set(
+    state.plan?.machines?.flatMap((machine) => {
+      const guest = findPatchedGuest(machine);
+      return guest !== undefined && mayAuditGuest(permissions, guest.vmid) ? machine.node : [];
+    }),
+  );
+  const patched = rows.filter(({ node }) => auditable.has(node));
+  return markup`${renderList('Nodes', nodes.map(toLine))}${renderList('Guests', [...listMovedGuests(state, permissions), ...patched.map(toLine)])}`;
+}
+
+function describeRow({ status, step, done }: MachineStatusRow, state: RunState): string {
+  if (done?.failed === true) return 'failed';
+  if (done !== undefined) {
+    const result = `${pluralize(done.packages, 'package')} installed${done.rebooted ? ', restarted' : ''}`;
+    return done.left.length === 0 ? result : `${result}; something is left to do`;
+  }
+  if (status === 'waiting') return isRunOver(state) ? 'not started' : 'waiting';
+  return `${status === 'left' ? 'stopped' : status}${step === undefined ? '' : ` at ${formatStepName(step.kind)}`}`;
+}
+
+function listMovedGuests(state: RunState, permissions: AccountPermissions): readonly Line[] {
+  const touched = [...state.guests, ...state.loans].flatMap((item) => ('vmid' in item ? [[item.vmid, item.title] as const] : []));
+  return [...new Map(touched)]
+    .filter(([vmid]) => mayAuditGuest(permissions, vmid))
+    .map(([vmid, name]): Line => {
+      const loans = state.loans.filter((loan) => 'vmid' in loan && loan.vmid === vmid);
+      if (listGuestsDown({ ...state, loans }).length > 0) return { name, text: 'is down', status: 'left' };
+      if (state.guests.some((trip) => trip.vmid === vmid && trip.end === 'under-way'))
+        return { name, text: 'is being moved, stopped or started', status: 'working' };
+      return { name, text: loans.length > 0 ? 'has not been put back yet' : 'was moved or restarted' };
+    });
+}

@@ -1,0 +1,264 @@
+/** The scripts run in real shells, in an environment as bare as that of a guest; what `pct` and `qm` make of them is as recorded. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import type { Server } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { createGuestShell } from '../../../src/adapters/shell/guest-shell.ts';
+import { createLocalShell } from '../../../src/adapters/shell/local-shell.ts';
+import { createSystemClock, createSystemRandom } from '../../../src/adapters/process/system-clock.ts';
+import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';
+import { heldPackagesQuery } from '../../../src/clients/apt/apt-get.ts';
+import { dpkgAuditQuery } from '../../../src/clients/apt/dpkg.ts';
+import { osCodenameQuery } from '../../../src/clients/linux/host.ts';
+import { runQueries } from '../../../src/clients/core/query.ts';
+import { ShellError, type CommandResult, type Argv, type ShellCommand, type Host } from '../../../src/ports/shell.ts';
+import { serveAgent } from '../../guest-agent-server.ts';
+import { answerOf, recording } from '../../recorded.ts';
+
+const node: Host = { name: 'pve2', own: false };
+const container: Host = { name: 'ct 110 (dns1)', own: false, through: { node, kind: 'lxc', vmid: 110 } };
+const vm: Host = { name: 'vm 105 (web)', own: false, through: { node, kind: 'qemu', vmid: 105 } };
+const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 20_000, effect: 'reads' });
+const local = createLocalShell({ clock: createSystemClock() });
+
+const clock = createSystemClock();
+const folder = mkdtempSync(join(tmpdir(), 'proxroll-guests-'));
+let agentAnswers = true;
+let leftByAgent = '';
+let agent: Server | undefined;
+before(async () => {
+  const run = ([program = '', ...rest]: readonly string[], stdin?: string) =>
+    local.run(
+      { name: 'in it', own: true },
+      { ...reads(program, ...rest), deadlineMs: 120_000, maxOutputBytes: 10_000_000, ...(stdin === undefined ? {} : { stdin }) },
+    );
+  agent = await serveAgent(join(folder, '105.qga'), { run, answers: () => agentAnswers, left: () => leftByAgent });
+});
+after(() => {
+  agent?.close();
+  rmSync(folder, { recursive: true });
+});
+
+/** A container of its own for each that is entered: `lxc-attach` here runs what it is given. */
+const programs = join(folder, 'programs');
+mkdirSync(programs);
+const attach = `#!/bin/sh
+[ "$2" = 111 ] && echo asked >>${folder}/frozen && exec sleep 50
+[ "$1 $2 $3" = "-n 110 --" ] || exit 1
+shift 3
+exec "$@"
+`;
+writeFileSync(join(programs, 'lxc-attach'), attach, { mode: 0o755 });
+// So that nobody has to wait for what hangs.
+writeFileSync(join(programs, 'timeout'), '#!/bin/sh\nshift 3\nexec /usr/bin/timeout -s KILL 0.3 "$@"\n', { mode: 0o755 });
+
+type Tool = (host: Host, command: ShellCommand) => Promise<CommandResult>;
+
+/** What a node of today does with what it is asked. */
+const short: Tool = (host, { argv, ...command }) => {
+  assert.equal(host, node);
+  const words = argv.map((word) => word.replace('/var/run/qemu-server', folder));
+  const found = argv[0] === 'sh' ? ['env', `PATH=${programs}:/usr/bin:/bin`, ...words] : words;
+  return local.run({ name: 'here', own: true }, { ...command, argv: found as unknown as Argv });
+};
+
+/** A node where only the tools of Proxmox VE help: runs what stands behind `--` here, and answers as they do. */
+const long: Tool = async (host, { argv, ...command }) => {
+  assert.equal(host, node);
+  if (argv[0] !== 'pct' && argv[0] !== 'qm') return { exitCode: 127, stdout: '', stderr: `${argv[0]}: not found\n`, tookMs: 1 };
+  const at = argv.indexOf('--');
+  const tool = argv.slice(0, at).join(' ');
+  const inner = await local.run({ name: 'here', own: true }, { ...command, argv: argv.slice(at + 1) as unknown as Argv });
+  if (tool === 'pct exec 110') return inner;
+  assert.match(tool, /^qm guest exec 105 --timeout \d+( --pass-stdin 1)?$/);
+  assert.equal(tool.endsWith('--pass-stdin 1'), command.stdin !== undefined);
+  const { exitCode, stdout, stderr } = inner;
+  // It takes each byte for a character, and writes that in two where it is none of ASCII.
+  const [out, err] = [stdout, stderr].map((text) => Buffer.from(text).toString('latin1'));
+  const parts = { ...(stdout === '' ? {} : { 'out-data': out }), ...(stderr === '' ? {} : { 'err-data': err }) };
+  return { ...inner, exitCode: 0, stderr: '', stdout: JSON.stringify({ exited: 1, exitcode: exitCode, ...parts }) };
+};
+
+const shell = createGuestShell(short, createSystemRandom(), clock);
+
+for (const [guest, onNode, kind] of [
+  [container, short, 'a container'],
+  [vm, short, 'a VM'],
+  [container, long, 'a container that only pct enters'],
+  [vm, long, 'a VM that only qm reaches'],
+] as const) {
+  const shell = createGuestShell(onNode, createSystemRandom(), clock);
+
+  test(`a command in ${kind} must find our environment alone, its input, and have its own answer`, async () => {
+    process.env['LEAKED'] = 'of the node';
+    const script = 'echo "$LEAKED|$LC_ALL|$PATH"; cat; echo ö >&2; exit 3';
+    const answer = await shell.run(guest, { ...reads('sh', '-c', script), stdin: "it's in\n" });
+    assert.deepEqual(
+      [answer.exitCode, answer.stdout, answer.stderr],
+      [3, "|C|/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin\nit's in\n", 'ö\n'],
+    );
+  });
+
+  test(`a batch in ${kind} must be one call on the node, and one that is missing must not stop the others`, async () => {
+    let calls = 0;
+    const counted = createGuestShell((host, command) => (calls++, onNode(host, command)), createSystemRandom(), clock);
+    // Which way works is found out once.
+    await counted.run(guest, reads('true'));
+    calls = 0;
+    const answers = await counted.runAll(guest, [
+      reads('echo', '$HOME ö'),
+      reads('no-such-program'),
+      reads('sh', '-c', 'echo no >&2; exit 4'),
+    ]);
+    assert.deepEqual(
+      answers.map(({ exitCode, stdout }) => [exitCode, stdout]),
+      [
+        [0, '$HOME ö\n'],
+        [127, ''],
+        [4, ''],
+      ],
+    );
+    assert.equal(answers[2]?.stderr, 'no\n');
+    assert.equal(calls, 1);
+  });
+}
+
+test('a VM that prints without an end must be left by its node, not be carried through it, and answer the next question', async () => {
+  let heard = 0;
+  const counted = createGuestShell(
+    async (host, command) => {
+      const answer = await short(host, command);
+      heard = Math.max(heard, answer.stdout.length);
+      return answer;
+    },
+    createSystemRandom(),
+    clock,
+  );
+  const flood = counted.runAll(vm, [reads('sh', '-c', 'yes | head -c 9000000')]);
+  await assert.rejects(flood, { kind: 'no-answer', detail: 'printed more than the guest agent keeps' });
+  assert.ok(heard < 1000, `${heard} characters`);
+  try {
+    leftByAgent = 'x'.repeat(15_000_000);
+    assert.equal((await counted.run(vm, reads('echo', 'here'))).stdout, 'here\n');
+  } finally {
+    leftByAgent = '';
+  }
+});
+
+test('on the own node a container must be entered from a unit of its own: the sandbox of the service lets nobody in', async () => {
+  const asked: string[] = [];
+  const own = createGuestShell(
+    (_host, { argv }) => {
+      asked.push(argv.join(' '));
+      return Promise.resolve({ exitCode: 1, stdout: '', stderr: '', tookMs: 1 });
+    },
+    createSystemRandom(),
+    clock,
+  );
+  const through = { node: { name: 'pve1', own: true }, kind: 'lxc', vmid: 110 } as const;
+  await assert.rejects(own.run({ ...container, through }, reads('dpkg-query', '-f=${Package}')));
+  // The long way is tried where the short one does not lead in.
+  assert.equal(asked.length, 2);
+  for (const words of asked) {
+    assert.match(
+      words,
+      /^systemd-run --pipe --wait --quiet --collect --property=RuntimeMaxSec=\d+ -- (sh -c [^]* 110|pct exec 110 --) env -i \/bin\/sh -c /,
+    );
+    // With one dollar systemd would put its own value there, and dpkg-query answer with empty lines.
+    assert.match(words, /-f=\$\$\{Package\}/);
+  }
+});
+
+test('the questions about packages must be answered by the real apt and dpkg of a guest as they are by those of a node', async () => {
+  for (const host of [container, vm]) {
+    const { pending, audit, release, held } = await runQueries(
+      { shell, host },
+      { pending: upgradeSimulationQuery, audit: dpkgAuditQuery, release: osCodenameQuery, held: heldPackagesQuery },
+    );
+    assert.ok(pending.known, pending.known ? '' : pending.why);
+    assert.ok(audit.known && held.known && release.known);
+  }
+});
+
+const refused = async (guest: Host, answer: CommandResult): Promise<ShellError> => {
+  const silent = createGuestShell(() => Promise.resolve(answer), createSystemRandom(), clock);
+  for (const ask of [() => silent.run(guest, reads('true')), () => silent.runAll(guest, [reads('true')])]) {
+    const error = await ask().then(
+      () => assert.fail('it answered'),
+      (reason: unknown) => reason,
+    );
+    if (ask.toString().includes('runAll')) return error as ShellError;
+    assert.ok(error instanceof ShellError);
+  }
+  return assert.fail();
+};
+
+test('a guest that cannot be got into must be unreachable, named by itself, with the reason of the node', async () => {
+  const { kind, message } = await refused(vm, answerOf(recording('pve-9.2-guests', 'qm-guest-exec-agent-stopped')));
+  assert.deepEqual([kind, message], ['unreachable', 'vm 105 (web): true: QEMU guest agent is not running']);
+  const down = { exitCode: 255, stdout: '', stderr: "container '110' not running!\n", tookMs: 1 };
+  assert.match((await refused(container, down)).message, /^ct 110 \(dns1\): true: container '110' not running!$/);
+});
+
+test('of a guest that answers with noise, a few plain words must be quoted', async () => {
+  const noise = { exitCode: 0, stdout: '\u001b[2J\u0007 noise\n'.repeat(300_000), stderr: '', tookMs: 1 };
+  const { detail } = await refused(container, noise);
+  assert.ok(detail.length <= 400, `${detail.length} characters`);
+  assert.match(detail, /^something else than a shell answers: \[2J +noise [^\p{Cc}]*…$/u);
+});
+
+test('a program that outlives its time must be no answer, for it may have done its work', async () => {
+  assert.equal((await refused(vm, answerOf(recording('pve-9.2-guests', 'qm-guest-exec-timeout')))).kind, 'no-answer');
+});
+
+const failureOf = (call: Promise<unknown>): Promise<ShellError> =>
+  call.then(
+    () => assert.fail('it answered'),
+    (error: unknown) => {
+      assert.ok(error instanceof ShellError, String(error));
+      return error;
+    },
+  );
+
+test('a container that hangs must be no answer long before its deadline, and not be asked again and again', async () => {
+  const frozen: Host = { ...container, name: 'ct 111 (frozen)', through: { node, kind: 'lxc', vmid: 111 } };
+  for (let time = 0; time < 3; time++) {
+    const { kind, message } = await failureOf(shell.runAll(frozen, [reads('true'), reads('true')]));
+    assert.equal(kind, 'no-answer');
+    assert.match(message, time === 0 ? /no shell starts in it within 20 s/ : /gave no answer a moment ago/);
+  }
+  assert.equal(readFileSync(join(folder, 'frozen'), 'utf8'), 'asked\n');
+});
+
+test('an agent that does not answer must not be given anything to do, and be called so without asking qm', async () => {
+  agentAnswers = false;
+  const { kind, message } = await failureOf(shell.run(vm, reads('true')));
+  agentAnswers = true;
+  assert.deepEqual([kind, message], ['unreachable', 'vm 105 (web): true: QEMU guest agent is not running']);
+});
+
+test('one command that prints too much must not take the answers of the others with it', async () => {
+  for (const guest of [container, vm]) {
+    const answers = await shell.runAll(guest, [
+      reads('echo', 'before'),
+      reads('head', '-c', '5000000', '/dev/zero'),
+      reads('echo', 'after'),
+    ]);
+    assert.deepEqual(
+      answers.map(({ stdout }) => stdout),
+      ['before\n', '', 'after\n'],
+    );
+    assert.match(answers[1]?.failure ?? '', /printed more than 4194304 bytes/);
+  }
+});
+
+test('where sudo does not allow the short way, the tools of Proxmox VE must be asked', async () => {
+  const strict: Tool = (host, command) =>
+    command.argv[0] === 'qm' || command.argv[0] === 'pct'
+      ? long(host, command)
+      : Promise.reject(new ShellError('login', host.name, command.argv, 'sudo does not let ops run it'));
+  const asked = createGuestShell(strict, createSystemRandom(), clock);
+  for (const guest of [container, vm]) assert.equal((await asked.run(guest, reads('echo', 'in'))).stdout, 'in\n');
+});

@@ -1,0 +1,94 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { test } from 'node:test';
+import { BatchOutputParser, type UntimedCommandResult } from '../../../src/adapters/shell/marked-output.ts';
+import { buildBatchScript, findSudoRefusal } from '../../../src/adapters/shell/remote-script.ts';
+import type { Argv, ShellCommand } from '../../../src/ports/shell.ts';
+
+const MARK = 'proxroll-00';
+const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 1000, effect: 'reads' });
+const three = [reads('a'), reads('b'), reads('c')].map((command) => ({ ...command, maxOutputBytes: 1000 }));
+
+/** All answers in these bytes, given in pieces of one length. */
+function answers(
+  stdout: string,
+  stderr: string,
+  piece: number,
+  output = new BatchOutputParser(MARK, three),
+): readonly UntimedCommandResult[] {
+  const found: UntimedCommandResult[] = [];
+  const push = (stream: 'stdout' | 'stderr', bytes: Buffer): void => {
+    for (let at = 0; at < bytes.length; at += piece) found.push(...output.push(stream, bytes.subarray(at, at + piece)));
+  };
+  push('stdout', Buffer.from(stdout));
+  push('stderr', Buffer.from(stderr));
+  return found;
+}
+
+test('answers are the same wherever the network cuts them', () => {
+  const stdout = `Welcome\n${MARK} 0\n€\n${MARK} 0\n${MARK} 3\n${MARK.slice(0, 5)}${MARK} 127\n`;
+  const stderr = `${MARK} 0\n${MARK} 0\n\n\n${MARK} 3\nno newline${MARK} 127\n`;
+  const expected: readonly UntimedCommandResult[] = [
+    { exitCode: 0, stdout: '€\n', stderr: '' },
+    { exitCode: 3, stdout: '', stderr: '\n\n' },
+    { exitCode: 127, stdout: MARK.slice(0, 5), stderr: 'no newline' },
+  ];
+  for (let piece = 1; piece <= stdout.length; piece += 1) assert.deepEqual(answers(stdout, stderr, piece), expected, `pieces of ${piece}`);
+});
+
+test('an answer of which one output is not whole yet is not told', () => {
+  assert.deepEqual(answers(`${MARK} 0\nfour${MARK} 0\n`, `${MARK} 0\n`, 100), []);
+  assert.deepEqual(answers(`${MARK} 0\nfour${MARK}`, `${MARK} 0\n${MARK} 0\n`, 100), []);
+});
+
+test('output of exactly the allowed length is an answer, and one byte more is none and takes no memory', () => {
+  for (const piece of [1, 7, 5000]) {
+    const output = new BatchOutputParser(MARK, three);
+    const text = `${MARK} 0\n${'x'.repeat(1000)}${MARK} 0\n${'y'.repeat(1001)}${MARK} 0\n`;
+    assert.deepEqual(
+      answers(text, `${MARK} 0\n${MARK} 0\n${MARK} 0\n`, piece, output).map(({ stdout }) => stdout.length),
+      [1000],
+    );
+    assert.ok(output.tooLong);
+  }
+});
+
+test('a command that shows the processes of its host must not show what answers are told apart by', () => {
+  const script = buildBatchScript([reads('ps', '-ww', '-e', '-o', 'args'), reads('echo', 'last')], 'none');
+  const { stdout, stderr } = spawnSync('sh', ['-c', script], { input: `${MARK}\n`, encoding: 'utf8' });
+  const [processes, last] = answers(stdout, stderr, 1000, new BatchOutputParser(MARK, [reads('ps'), reads('echo')]));
+  assert.match(processes?.stdout ?? '', /ps -ww -e -o args[^]*echo last/);
+  assert.doesNotMatch(processes?.stdout ?? '', new RegExp(MARK));
+  assert.equal(last?.stdout, 'last\n');
+});
+
+test('a command that outlives its deadline is ended where it runs, although nobody is there any more', () => {
+  const command = { ...reads('sh', '-c', 'sleep 40 & sleep 40; echo late'), deadlineMs: -4000 };
+  const { stdout, stderr } = spawnSync('sh', ['-c', buildBatchScript([command, reads('echo', 'next')], 'none')], {
+    input: `${MARK}\n`,
+    encoding: 'utf8',
+    timeout: 20_000,
+  });
+  const [late, next] = answers(stdout, stderr, 1000);
+  assert.deepEqual([late?.exitCode, late?.failure, next?.stdout], [137, 'was ended by SIGKILL', 'next\n']);
+});
+
+for (const line of [
+  'sudo: a password is required',
+  'sudo: interactive authentication is required',
+  'sudo: a terminal is required to read the password; either use the -S option',
+  'sudo: sorry, you must have a tty to run sudo',
+  'sudo: required, but not installed',
+  'Sorry, user ops is not allowed to execute ‘/usr/bin/cat /x’ as root on pve2.',
+  'Sorry, user ops may not run sudo on pve2.',
+  'ops is not in the sudoers file.',
+])
+  test(`"${line.slice(0, 45)}" is a refusal of sudo`, () => {
+    assert.equal(findSudoRefusal(1, `sudo: unable to resolve host pve2: Name or service not known\n${line}\n`), line);
+    assert.equal(findSudoRefusal(0, line), undefined);
+  });
+
+for (const line of ['cat: /x: No such file or directory', 'sudo: unable to resolve host pve2: Name or service not known', ''])
+  test(`"${line.slice(0, 45)}" is an answer of the command`, () => {
+    assert.equal(findSudoRefusal(1, line), undefined);
+  });

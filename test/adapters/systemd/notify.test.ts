@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { createSystemClock } from '../../../src/adapters/process/system-clock.ts';
+import { createSystemdNotifier } from '../../../src/adapters/systemd/notify.ts';
+import { createSystemdStatusReporter } from '../../../src/adapters/systemd/status.ts';
+import { startWatchdogPings } from '../../../src/adapters/systemd/watchdog.ts';
+import { descendants } from '../ssh/sshd.ts';
+
+const clock = createSystemClock();
+const folder = mkdtempSync(join(tmpdir(), 'proxroll-notify-'));
+after(() => rmSync(folder, { recursive: true }));
+
+test('without a socket nobody is told', () => {
+  createSystemdStatusReporter({ socket: undefined, onFailure: (error) => assert.fail(error) })('x');
+});
+
+const skip = existsSync('/usr/bin/systemd-notify') ? false : 'systemd-notify is not installed';
+
+/** Waits for something in the world outside, as what happens there has no promise. */
+async function until(what: () => boolean): Promise<void> {
+  const end = clock.elapsed() + 10_000;
+  while (!what()) {
+    assert.ok(clock.elapsed() < end, `never came true: ${what.toString()}`);
+    await clock.sleep(5);
+  }
+}
+
+test('reports only the first message that cannot be sent, and never throws', { skip }, async () => {
+  const failures: Error[] = [];
+  const notify = createSystemdNotifier({ socket: join(folder, 'nobody-listens'), onFailure: (error) => failures.push(error) });
+  await notify('--status=one');
+  assert.equal(failures.length, 1);
+  await notify('--status=two');
+  assert.equal(failures.length, 1);
+});
+
+/** What systemd would hear at this socket. Node has no datagram sockets of this family; perl is on every Debian. */
+async function listening(socket: string): Promise<{ readonly heard: () => string; readonly end: () => Promise<unknown> }> {
+  const listener = `socket(S, PF_UNIX, SOCK_DGRAM, 0); bind(S, sockaddr_un($ARGV[0])) or die; $| = 1; while (1) { recv(S, $b, 4096, 0); print "$b\\n"; }`;
+  const perl = spawn('perl', ['-MSocket', '-e', listener, socket], { stdio: ['ignore', 'pipe', 'inherit'] });
+  let heard = '';
+  perl.stdout.on('data', (chunk: Buffer) => (heard += chunk.toString()));
+  await until(() => existsSync(socket));
+  const end = (): Promise<unknown> => {
+    const gone = once(perl, 'exit');
+    perl.kill();
+    // Whoever counts processes next must not count it.
+    return gone;
+  };
+  return { heard: () => heard, end };
+}
+
+test('systemd is told again and again that the process lives', { skip }, async () => {
+  const socket = join(folder, 'watchdog');
+  const before = descendants(process.pid).length;
+  const { heard, end } = await listening(socket);
+  const stop = startWatchdogPings({ socket, onFailure: (error) => assert.fail(error) }, 500);
+  await until(() => heard().split('WATCHDOG=1\n').length > 3);
+  stop();
+  // A ping starts its process asynchronously, so wait until one more message has gone the whole way.
+  await createSystemdNotifier({ socket, onFailure: (error) => assert.fail(error) })('WATCHDOG=1');
+  await until(() => descendants(process.pid).length === before + 1);
+  await end();
+});
+
+test('systemd is told the status as one line, and of a burst at least the last', { skip }, async () => {
+  const socket = join(folder, 'notify');
+  const before = descendants(process.pid).length;
+  const { heard, end } = await listening(socket);
+  const tell = createSystemdStatusReporter({ socket, onFailure: (error) => assert.fail(error) });
+  tell('pve2: drain\nsecond line');
+  for (let n = 0; n < 20; n += 1) tell(`step ${n}`);
+  await until(() => heard().includes('step 19'));
+  // systemd-notify follows its message by one that waits for the reader (sd_notify_barrier(3)): perl has to hear that too.
+  await until(() => descendants(process.pid).length === before + 1);
+  await end();
+  assert.ok(heard().startsWith('STATUS=pve2: drain / second line\n'), heard());
+  assert.ok(heard().split('STATUS=').length <= 4, heard());
+});

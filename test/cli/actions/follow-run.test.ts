@@ -1,0 +1,101 @@
+/** What becomes of whoever follows a run while systemd, the service or the whole node goes away under it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { FollowResult } from '../../../src/cli/interfaces.ts';
+import { followRun } from '../../../src/cli/actions/follow-run.ts';
+import type { CommandResult, ShellCommand, Shell } from '../../../src/ports/shell.ts';
+import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts';
+import { writeResumeMarker } from '../../../src/engine/journal/stored-runs.ts';
+import { SimDisk } from '../../../sim/runtime/store.ts';
+import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+
+const run = '20261122-0400-3fa9';
+const says = (stdout: string): CommandResult => ({ exitCode: 0, stdout, stderr: '', tookMs: 1 });
+const complains = (stderr: string): CommandResult => ({ exitCode: 1, stdout: '', stderr, tookMs: 1 });
+const service = (state: string, more = '') => says(`ActiveState=${state}\nExecMainStatus=0\nInvocationID=1\n${more}`);
+const closed = complains('Failed to get properties: Connection closed');
+
+/** pve2 carries the run, and is about to reboot. */
+const atOwnReboot = untilReboot.map(([seconds, event]): TimedEvent => [
+  seconds,
+  event.type === 'run.began' ? { ...event, node: 'pve2', bootId: 'b2' } : event,
+]);
+
+interface Setting {
+  readonly told: readonly TimedEvent[];
+  /** systemd's answer about the service at each second, and from then on the last one. */
+  readonly states: readonly CommandResult[];
+  /** When the order to reboot has been given. */
+  readonly orderedAtMs?: number;
+  /** Written into the journal at the end of that second. */
+  readonly later?: readonly [second: number, line: string];
+}
+
+async function follows({
+  told,
+  states,
+  orderedAtMs = Infinity,
+  later,
+}: Setting): Promise<{ readonly end: FollowResult; readonly atMs: number }> {
+  const clock = new VirtualClock();
+  const store = new SimDisk(clock).open();
+  const answer = ({ argv }: ShellCommand): CommandResult => {
+    const isOrdered = clock.elapsed() >= orderedAtMs;
+    if (argv.includes('is-system-running')) return says('running\n');
+    if (argv.some((word) => word.endsWith('.timer')))
+      return says(isOrdered ? 'LoadState=loaded\nActiveState=active\nSubState=waiting\n' : 'LoadState=not-found\nActiveState=inactive\n');
+    return states[Math.min(Math.floor(clock.elapsed() / 1000), states.length - 1)] ?? closed;
+  };
+  const shell: Shell = {
+    run: (_host, command) => Promise.resolve(answer(command)),
+    runAll: (_host, commands) => Promise.resolve(commands.map(answer)),
+    disconnect: () => Promise.resolve(),
+  };
+  const following = async () => {
+    const [[, began], ...rest] = told as readonly [TimedEvent, ...TimedEvent[]];
+    assert.ok(began.type === 'run.began');
+    const journal = await Journal.begin(store, clock, began);
+    for (const [, event] of rest) await journal.record(event);
+    await writeResumeMarker(store, run);
+    if (later !== undefined) clock.after(later[0] * 1000, () => void store.append(getJournalPath(run), later[1]));
+    return followRun({ shell, host: { name: 'pve2', own: true } }, { store, clock }, '0.1.0', () => undefined, [
+      new AbortController().signal,
+    ]);
+  };
+  return { end: await clock.drive(following(), 3_600_000), atMs: clock.elapsed() };
+}
+
+test('the end of following must come within the half second between the order to reboot and the end of all sessions', async () => {
+  const { end, atMs } = await follows({ told: atOwnReboot, states: [service('active')], orderedAtMs: 7300 });
+  assert.equal(end.kind, 'ended');
+  assert.ok(atMs >= 7300 && atMs < 7700, `after ${atMs} ms`);
+});
+
+test('a systemd that goes down with its node must be no error', async () => {
+  const { end } = await follows({ told: atOwnReboot, states: [service('active'), service('active'), closed] });
+  assert.equal(end.kind, 'ended');
+});
+
+test('a systemd that is being replaced must be asked again, and its complaint told only when that lasts', async () => {
+  const { end } = await follows({ told: untilPaused, states: [service('active'), closed, closed, closed, service('inactive')] });
+  assert.ok(end.kind === 'ended' && end.state.phase === 'paused');
+  await assert.rejects(follows({ told: untilReboot, states: [service('active'), closed] }), /Connection closed/);
+});
+
+test('a service that is started again must be followed on, and one that stays away not', async () => {
+  const restarts = [service('active'), service('inactive', 'Job=812\n'), service('failed'), service('active'), closed];
+  await assert.rejects(follows({ told: untilReboot, states: restarts }), /Connection closed/);
+  const { end, atMs } = await follows({ told: untilReboot, states: [service('active'), service('failed')] });
+  assert.ok(end.kind === 'ended' && end.state.phase === 'running');
+  assert.ok(atMs > 10_000);
+});
+
+test('who follows must be told to do so anew once another release writes the journal', async () => {
+  const resumed: TimedEvent = [210, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.9.0' }];
+  const told = [...untilReboot, resumed];
+  await assert.rejects(
+    follows({ told, states: [service('active')], later: [3, '{"v":2,"seq":99,"at":1,"event":{"type":"new"}}\n'] }),
+    /proxroll was replaced by release 0\.9\.0 meanwhile, and the run goes on with that; watch it again: proxroll status --follow/,
+  );
+});

@@ -1,0 +1,247 @@
+/** What a person asks for on the page must be done as the command line does it, in their name, and only with their rights in Proxmox VE. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
+import type { RootOnlyFacts, PageAction, PageActionResult } from '../../../src/web/page-actions.ts';
+import { clusterHoldPath } from '../../../src/model/cluster/hold.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { administrator, auditor, noAccess, type Acl } from '../../web/fake-proxmox-login.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+import { runFakeCli, unusedPageHooks } from '../fake-environment.ts';
+
+const make = (config = '{}', more: { readonly pace?: number } = {}) =>
+  SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config, ...more });
+
+async function lookedAt(service: SimulatedProgram): Promise<string> {
+  assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The plan is new' });
+  const names = await service.disk.open().list('plans');
+  return /-([0-9a-f]{12})\.json$/.exec(names.at(-1) ?? '')?.[1] ?? '';
+}
+
+async function runOf(service: SimulatedProgram) {
+  const { out } = await service.calls(['status', '--json']);
+  return JSON.parse(out) as { run: string; phase: string; paused?: { atMs: number } };
+}
+
+const refusal = (answer: PageActionResult) => ('refused' in answer ? answer.refused : `not refused: ${JSON.stringify(answer)}`);
+
+const run = '20261122-0400-3fa9';
+const plan = '0123456789ab';
+const all: readonly PageAction[] = [
+  { wish: 'resources' },
+  { wish: 'facts' },
+  { wish: 'look' },
+  { wish: 'pause', run },
+  { wish: 'resume', run, pausedAtMs: 1 },
+  { wish: 'cancel', run },
+  { wish: 'hold' },
+  { wish: 'unhold' },
+  { wish: 'start', plan },
+  { wish: 'approve', plan },
+  { wish: 'withdraw' },
+  { wish: 'what-if', node: 'pve2' },
+];
+
+for (const wish of all)
+  test(`${wish.wish}: touches nothing without a confirmed login`, async () => {
+    const ask = async (login: Awaited<ReturnType<typeof unusedPageHooks.login>>) => {
+      const readLine = () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish }));
+      // An action of any kind fails the call.
+      const { out, exit } = await runFakeCli(['page', 'act'], {
+        entrance: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
+      });
+      assert.equal(exit, 0);
+      return JSON.parse(out) as PageActionResult;
+    };
+    for (const kind of ['none', 'half', 'over', 'refused'] as const)
+      assert.equal(refusal(await ask({ kind })), 'Proxmox VE does not confirm your login');
+    assert.match(refusal(await ask({ kind: 'silent', why: 'no answer' })), /does not say whether you may/);
+  });
+
+const without = (privilege: string): Acl => ({
+  '/': Object.fromEntries(Object.entries(administrator).filter(([name]) => name !== privilege)),
+});
+const managing = 'look pause resume cancel hold unhold start approve withdraw what-if';
+
+for (const [title, acl, denied] of [
+  ['no privileges', {}, `facts ${managing}`],
+  ['only the privileges to audit', { '/': auditor }, managing],
+  ['Sys.Modify but no Sys.PowerMgmt', without('Sys.PowerMgmt'), managing],
+  ['Sys.PowerMgmt that does not propagate', { '/': administrator, '/nodes': { ...administrator, 'Sys.PowerMgmt': 0 } }, managing],
+  ['Sys.PowerMgmt but no Sys.Modify', without('Sys.Modify'), 'look resume cancel hold unhold start approve withdraw what-if'],
+  ['no privileges on guests', { '/nodes': administrator }, `facts ${managing}`],
+] as const)
+  test(`refuses an account with ${title} in the root process, and changes nothing`, async () => {
+    const service = await make();
+    const digest = await lookedAt(service);
+    service.commands.length = 0;
+    const refused: string[] = [];
+    for (const wish of all) {
+      const answer = await service.wishes('plan' in wish ? { ...wish, plan: digest } : wish, acl, 'eve@pve');
+      if (refusal(answer) === 'eve@pve may not do that') refused.push(wish.wish);
+    }
+    assert.equal(refused.join(' '), denied);
+    assert.deepEqual(
+      service.commands.filter(({ command }) => command.effect !== 'reads'),
+      [],
+    );
+    assert.equal(await service.disk.open().read('approved.json'), undefined);
+  });
+
+test('checks the privileges on the nodes and guests that a plan or run affects, and on no others', async () => {
+  const guests = { 101: { kind: 'qemu', on: 'pve2' }, 102: { kind: 'qemu', on: 'pve1' } } as const;
+  const world = { ...(presetWorlds['three-nodes'] ?? { nodes: {} }), guests };
+  const service = await SimulatedProgram.make({ world, ownNode: 'pve1', config: 'after_first_node: wait\nexcluded_nodes: [pve1]\n' });
+  const plan = await lookedAt(service);
+  const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
+  const assertRefused = async (wish: PageAction) => {
+    for (const [acl, seen] of [
+      [{ '/nodes/pve2': noAccess }, 'it needs Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
+      [{ '/vms/101': noAccess }, 'it needs VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
+      [{ '/vms/101': auditor }, 'it needs VM.PowerMgmt, VM.Migrate on /vms/101'],
+    ] as const)
+      assert.deepEqual(await service.wishes(wish, { ...allowed, ...acl }), {
+        refused: 'anna@pam may not do that',
+        seen,
+        next: 'ask an administrator',
+      });
+  };
+  await assertRefused({ wish: 'approve', plan });
+  await assertRefused({ wish: 'start', plan });
+  assert.equal(service.log, '');
+  assert.equal(refusal(await service.wishes({ wish: 'start', plan: '0123456789ab' }, allowed)), 'anna@pam may not do that');
+  assert.deepEqual(await service.wishes({ wish: 'start', plan }, allowed), { said: 'The run starts' });
+  await service.ends();
+  const { run, paused } = await runOf(service);
+  const resume = { wish: 'resume', run, pausedAtMs: paused?.atMs ?? 0 } as const;
+  await assertRefused(resume);
+  await assertRefused({ wish: 'cancel', run });
+  assert.deepEqual(await service.wishes({ ...resume, pausedAtMs: 1 }, allowed), {
+    refused: 'proxroll has refused the request',
+    seen: 'the reason may name nodes or guests that you may not audit',
+    next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
+  });
+  assert.deepEqual(await service.wishes(resume, allowed), { said: 'The run continues' });
+  await service.ends();
+});
+
+test('passes the digest of the started plan on to the service', async () => {
+  const service = await make('after_first_node: wait\n');
+  const plan = await lookedAt(service);
+  await service.wishes({ wish: 'start', plan });
+  assert.equal(await service.disk.open().read('request.env'), `PROXROLL_ARGS=--plan ${plan}\n`);
+  await service.ends();
+});
+
+test('a line that is no wish must be refused before anybody is asked', async () => {
+  const page = {
+    ...unusedPageHooks,
+    readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}'),
+  };
+  assert.match((await runFakeCli(['page', 'act'], { entrance: { page } })).out, /nothing that the page can ask for/);
+});
+
+test('a plan must be looked at, started and carried out in the name of who pressed', async () => {
+  const service = await make('after_first_node: wait\nexcluded_nodes: [pve1]\n');
+  const plan = await lookedAt(service);
+  assert.deepEqual(await service.wishes({ wish: 'start', plan }), { said: 'The run starts' });
+  await service.ends();
+  assert.match(service.log, /began on pve1 .* by anna@pam$/m);
+  const { run, phase, paused } = await runOf(service);
+  assert.equal(phase, 'paused');
+  const pausedAtMs = paused?.atMs ?? 0;
+  assert.equal(refusal(await service.wishes({ wish: 'start', plan })), `nothing was started: run ${run} is paused`);
+  assert.equal(refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })), 'the run has paused again since then');
+  assert.equal(refusal(await service.wishes({ wish: 'pause', run })), 'nothing carries the run now');
+  assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, { '/': administrator }, 'bob@pve'), {
+    said: 'The run continues',
+  });
+  // It may be over by then.
+  assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs })), /The run goes on already|is over/);
+  await service.ends();
+  assert.match(service.log, /run resumed by bob@pve: /);
+  assert.doesNotMatch(service.log, /resumed by anna/);
+  for (const wish of [{ wish: 'resume', run, pausedAtMs } as const, { wish: 'pause', run } as const, { wish: 'cancel', run } as const])
+    assert.equal(refusal(await service.wishes(wish)), `run ${run} is over`);
+});
+
+test('a plan that is not what would be done now must start nothing', async () => {
+  const service = await make();
+  const plan = await lookedAt(service);
+  await service.calls(['hold', 'pve3']);
+  const answer = await service.wishes({ wish: 'start', plan });
+  assert.equal(refusal(answer), `plan ${plan} is not what would be done now, so nothing was started`);
+  assert.equal('next' in answer && answer.next, 'look at the new plan, then start that');
+  assert.equal(service.log, '');
+});
+
+test('outside of the windows a plan for later must be fresh, and not start now', async () => {
+  const service = await make('windows: [wed 04:00-08:00]\n');
+  const plan = await lookedAt(service);
+  assert.ok(service.commands.some(({ command }) => command.argv.join(' ').includes('apt-get') && command.argv.includes('update')));
+  const answer = await service.wishes({ wish: 'start', plan });
+  assert.match(refusal(answer), /^nothing was started: .*window/);
+  assert.equal(service.log, '');
+});
+
+test('a run must be paused between two nodes, and ended, by a tap', async () => {
+  // A tap takes real time, in which the run must not come to its end.
+  const service = await make('{}', { pace: 200 });
+  assert.deepEqual(await service.wishes({ wish: 'start', plan: await lookedAt(service) }), { said: 'The run starts' });
+  // It has begun as soon as its journal is there. Modules are loaded meanwhile, which takes real time.
+  let run: string | undefined;
+  for (const endMs = Date.now() + 30_000; run === undefined && Date.now() < endMs;) {
+    await service.clock.drive(service.clock.sleep(100), 1000);
+    await setImmediate();
+    [run] = await service.disk.open().list('runs');
+  }
+  assert.ok(run);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /pauses once the present node is finished/);
+  await service.ends();
+  assert.match(service.log, /asked to pause/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'cancel', run })), /is being cancelled/);
+  await service.ends();
+  assert.equal(refusal(await service.wishes({ wish: 'cancel', run })), `run ${run} is over`);
+  assert.match((await service.calls(['history', run])).out, /by anna@pam/);
+});
+
+test('an approved plan must be told with its name and the next start, and only one that was made here can be approved', async () => {
+  const service = await make('timer: approved-plans\n');
+  const plan = await lookedAt(service);
+  assert.match(refusal(await service.wishes({ wish: 'approve', plan: '0123456789ab' })), /nothing was approved: there is no plan/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /the timer is off/);
+  service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
+  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The timer carries out this plan at \d.*, and no other/);
+  const facts = async (): Promise<Partial<RootOnlyFacts>> => {
+    const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
+    return 'facts' in answer ? answer.facts : {};
+  };
+  const { approved, nextRunAtMs } = await facts();
+  assert.deepEqual({ approved, nextRunAtMs }, { approved: { digest: plan, by: 'anna@pam' }, nextRunAtMs: service.nextStartMs });
+  await service.wishes({ wish: 'withdraw' });
+  assert.equal((await facts()).approved, undefined);
+});
+
+test('a hold must be put and ended in a name, told with those of nodes, and one written by hand must stay', async () => {
+  const service = await make();
+  await service.wishes({ wish: 'hold' });
+  await service.calls(['hold', 'pve2', '--reason', 'new disk']);
+  const answer = await service.wishes({ wish: 'facts' });
+  assert.match('facts' in answer ? answer.facts.holds.join('\n') : '', /cluster.*by anna@pam[^]*pve2.*new disk/);
+  assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The timer starts runs again' });
+  service.world.node('pve1').files.set(clusterHoldPath, 'moving house\n');
+  for (const wish of ['hold', 'unhold'] as const)
+    assert.match(refusal(await service.wishes({ wish })), /written by hand, and it was left as it is/);
+});
+
+test('what would happen if a node did not come back must be rehearsed without touching it', async () => {
+  const service = await make();
+  const before = service.world.node('pve2').bootId;
+  const answer = await service.wishes({ wish: 'what-if', node: 'pve2' });
+  assert.match(
+    'said' in answer ? answer.said : refusal(answer),
+    /would pause after about .*\[reboot\.deadline\]: pve2 .*\nseen: .*\nnext: .*pve2/,
+  );
+  assert.equal(service.world.node('pve2').bootId, before);
+  assert.match(refusal(await service.wishes({ wish: 'what-if', node: 'pve9' })), /cannot be rehearsed/);
+});

@@ -1,0 +1,109 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createNotificationListener, type RunListener } from '../../../src/cli/actions/run-listeners.ts';
+import type { NodeFacts } from '../../../src/model/cluster/node.ts';
+import { knownValue } from '../../../src/model/query-result.ts';
+import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
+import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
+import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { node, snapshot } from '../../builders.ts';
+import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+
+const pausedThen: readonly TimedEvent[] = [
+  ...untilReboot.filter(([seconds]) => seconds <= 20),
+  [
+    600,
+    { type: 'run.paused', code: 'drain.deadline', what: 'pve2 could not be emptied in time', seen: 'still there: ct 200', next: 'look' },
+  ],
+  [608, { type: 'loan.returned', loan: { kind: 'ha-maintenance', node: 'pve2' } }],
+];
+
+function alone(addresses: readonly string[]): NodeFacts {
+  const { address: _, ...rest } = node('pve1', { facts: { addressesOfName: knownValue(addresses) } });
+  return rest;
+}
+
+function telling(
+  webAddress = 'auto',
+  hasPage = false,
+): { readonly clock: VirtualClock; readonly outward: RunListener; readonly told: NotificationMessage[] } {
+  const clock = new VirtualClock();
+  const told: NotificationMessage[] = [];
+  const done = () => Promise.resolve();
+  const notifier = { notify: (message: NotificationMessage) => void told.push(message), flush: done, close: done };
+  return { clock, outward: createNotificationListener(notifier, clock, 'pve1', webAddress, hasPage), told };
+}
+
+function hears(outward: RunListener, events: readonly TimedEvent[]): RunState {
+  let state: RunState | undefined;
+  for (const entry of toJournalEntries(events)) outward.onEvent(entry, (state = applyJournalEntry(state, entry)));
+  assert.ok(state !== undefined);
+  return state;
+}
+
+const pauses = (told: readonly NotificationMessage[]) => told.filter(({ kind }) => kind === 'paused').map(formatPlainTextBody);
+
+test('the message about a pause must not call on loan what goes back as the run pauses', () => {
+  const { outward, told } = telling();
+  const state = hears(outward, pausedThen);
+  outward.onEnd({ kind: 'paused', state });
+  const [text = '', ...more] = pauses(told);
+  assert.deepEqual(more, []);
+  assert.match(text, /temporary change: vm 101 \(db\)/);
+  assert.doesNotMatch(text, /HA maintenance/);
+});
+
+const linked: readonly [where: string, webAddress: string, nodes: readonly NodeFacts[], origin: string][] = [
+  ['to the address of the own node', 'auto', [node('pve1', { address: '192.0.2.11' })], 'https://192.0.2.11:8006'],
+  ['to what the name of a lone node means', 'auto', [alone(['127.0.1.1', '192.0.2.12'])], 'https://192.0.2.12:8006'],
+  ['to its name where nothing else is known', 'auto', [alone(['127.0.1.1'])], 'https://pve1:8006'],
+  ['where the configuration says', 'https://pve.example.org', [node('pve1', { address: '192.0.2.11' })], 'https://pve.example.org'],
+];
+for (const [where, webAddress, nodes, origin] of linked)
+  test(`links of messages must lead ${where}`, () => {
+    const { outward, told } = telling(webAddress);
+    outward.onClusterState(snapshot({ ownNode: 'pve1', nodes }));
+    const state = hears(outward, pausedThen);
+    outward.onEnd({ kind: 'paused', state });
+    assert.deepEqual(told.at(-1)?.links, [
+      { label: 'What to do', url: `${origin}/pve-docs/proxroll.html#drain.deadline` },
+      { label: 'Shell of pve1', url: `${origin}/#v1:0:=node%2Fpve1:4:=jsconsole` },
+    ]);
+  });
+
+test('a message must lead to the page first, where it is on, at the host name of Proxmox VE', () => {
+  const { outward, told } = telling('https://pve.example.org:8006', true);
+  hears(outward, pausedThen);
+  assert.deepEqual(told[0]?.links?.[0], { label: 'See the run', url: 'https://pve.example.org:8016/' });
+});
+
+test('a pause must be told within a minute, also while something does not go back', async () => {
+  const { clock, outward, told } = telling();
+  const state = hears(outward, pausedThen.slice(0, -1));
+  await clock.pass(60_000);
+  assert.match(pauses(told).join(), /temporary change: pve2 is in HA maintenance/);
+  outward.onEnd({ kind: 'paused', state });
+  assert.equal(pauses(told).length, 1);
+});
+
+test('whoever is told of starts that fail must hear that the timer met a run that waits, and why it waits', () => {
+  const { outward, told } = telling();
+  outward.onOperatorNeeded(toRunState(untilPaused));
+  const [message] = told;
+  assert.equal(message?.kind, 'blocked');
+  assert.equal(formatNotificationSubject(message), 'not started: the last run is paused (homelab)');
+  assert.match(
+    formatPlainTextBody(message),
+    /since .*pve2 has not rejoined the cluster[^]*next: look at the console of pve2, then: proxroll resume/,
+  );
+});
+
+test('a pause must be told also where the service ends with an error after it', () => {
+  const { outward, told } = telling();
+  hears(outward, pausedThen.slice(0, -1));
+  outward.onError(new Error('no space left on device'));
+  assert.deepEqual(
+    told.map(({ kind }) => kind),
+    ['started', 'paused', 'failed'],
+  );
+});

@@ -1,0 +1,105 @@
+/** What apt is doing on a machine is shown while it does it: in the live view, and to whoever asks for the status. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterMetrics } from '../../src/model/metrics.ts';
+import { refreshRunMetrics } from '../../src/metrics/export.ts';
+import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
+import { buildRunStatusJson, formatRunStatus } from '../../src/report/status/status.ts';
+import { readLatestAndUnfinishedRuns } from '../../src/engine/journal/stored-runs.ts';
+import type { ShellHooks } from '../../sim/runtime/shell.ts';
+import { presetWorlds } from '../../sim/world/presets.ts';
+import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
+
+/** @returns the status at the moment when `form` was first on the screen, and the one at the end */
+async function watched(setting: Pick<SimulatedProgramOptions, 'world' | 'config'>, form: RegExp): Promise<readonly [string, string]> {
+  const service = await SimulatedProgram.make({ ...setting, ownNode: 'pve1' });
+  const statusNow = async () => {
+    const [run] = await readLatestAndUnfinishedRuns(service.disk.open());
+    assert.ok(run?.readable);
+    return `${formatRunStatus(run.state, service.clock.now(), { width: 200, colour: false })}${JSON.stringify(buildRunStatusJson(run.state, service.clock.now()))}`;
+  };
+  let status: Promise<string> | undefined;
+  const screen = {
+    isTerminal: true,
+    colour: false,
+    columns: () => 200,
+    rows: () => 40,
+    onResize: () => () => undefined,
+    write: (text: string) => {
+      if (form.test(text)) status ??= statusNow();
+    },
+  };
+  const person = { out: screen, err: screen, prompt: () => Promise.resolve(undefined), onInterrupt: () => () => undefined };
+  await service.calls(['run', '--yes'], person);
+  return [(await status) ?? 'it was never on the screen', await statusNow()];
+}
+
+const world = presetWorlds['three-nodes'] ?? { nodes: {} };
+
+test('live view and status must tell the package that apt is at, and how many there are', async () => {
+  const form = /pve\d: upgrading, \d+ of 11, (unpacking|setting up) [a-z][a-z0-9.+-]+ \(\d+:\d\d\)/;
+  const [then, atEnd] = await watched({ world, config: '# nothing yet\n' }, form);
+  assert.match(then, form);
+  assert.match(then, /"doing":\[\{"machine":"pve\d","of":11,"action":"[a-z ]+","name":"[^"]+","count":\d+,"sinceMs":[\d.]+\}\]/);
+  assert.doesNotMatch(atEnd, /upgrading, /);
+});
+
+test('the log of an upgrade must be in the folder of its run while it grows, each line once, and whole at the end', async () => {
+  const service = await SimulatedProgram.make({ world, config: '{}\n', ownNode: 'pve1' });
+  const grown: string[] = [];
+  const running = service.runs();
+  void (async () => {
+    for (;;) {
+      await service.clock.sleep(5000);
+      const [run] = await readLatestAndUnfinishedRuns(service.disk.open());
+      if (run?.readable === true) grown.push((await service.disk.open().read(`runs/${run.run}/upgrade-pve3.log`)) ?? '');
+    }
+  })();
+  await running;
+  const whole = grown.at(-1) ?? '';
+  const parts = [...new Set(grown)].filter((text) => text !== '' && text !== whole);
+  assert.ok(parts.length > 1, `${parts.length}`);
+  for (const part of parts) assert.ok(whole.startsWith(part.trimEnd()), part);
+});
+
+test('a package whose script hangs must be named while it does, on other machines too', async () => {
+  const nas = {
+    name: 'nas',
+    product: 'omv',
+    pending: [{ name: 'openmediavault', from: '8.5.6-1', to: '8.5.7-1' }],
+    services: ['smbd.service'],
+    hanging: ['openmediavault'],
+  } as const;
+  const form = /nas: setting up openmediavault, nothing new for 10 min; its script may hang, see there: journalctl -u proxroll-upgrade-/;
+  const config = 'machines: { nas: { kind: omv, host: 192.0.2.5 } }\n';
+  const [then] = await watched({ world: { nodes: { pve1: {} }, machines: { '192.0.2.5': nas } }, config }, form);
+  assert.match(then, form);
+});
+
+test('monitoring must get how far apt has come on which machine, and nothing of it once the run is over', async () => {
+  const aptIn = (text: string) => text.match(/^proxroll_apt_\w+\{.*$/gm) ?? [];
+  const apt = [{ stage: 'pve', machine: 'pve1', action: 'unpacking', count: 1, of: 2, sinceMs: 0 }] as const;
+  const lastRun = { beganAtMs: 0, tookMs: 0, result: 'running', movedBytes: 0, guestsInterrupted: 0, loans: [], apt } as const;
+  const old: ClusterMetrics = { version: '1', cluster: 'prod', nodes: [], lastRun };
+  const scrapes: Promise<string>[] = [];
+  /** A scrape whenever apt's progress is read. */
+  const scrape: ShellHooks = {
+    before: ({ commands }) => {
+      if (commands.some(({ argv }) => argv[0] === 'awk'))
+        scrapes.push(refreshRunMetrics(old, service.disk.open(), true).then(formatPrometheusMetrics));
+      return undefined;
+    },
+  };
+  const service = await SimulatedProgram.make({ world, config: '{}', ownNode: 'pve1', hooks: [scrape] });
+  await service.runs();
+  const written = service.figures.map(({ text }) => aptIn(text));
+  const labels = String.raw`\{stage="pve",machine="pve3",action="(downloading|unpacking|setting up)",cluster="prod"\}`;
+  for (const told of [written.flat(), (await Promise.all(scrapes)).flatMap(aptIn)]) {
+    assert.match(told.join('\n'), new RegExp(String.raw`^proxroll_apt_packages${labels} 11$`, 'm'));
+    assert.match(told.join('\n'), new RegExp(String.raw`^proxroll_apt_packages_done${labels} \d+$`, 'm'));
+    assert.match(told.join('\n'), new RegExp(String.raw`^proxroll_apt_package_since_timestamp_seconds${labels} [\d.]+$`, 'm'));
+  }
+  assert.deepEqual(written.at(-1), []);
+  const after = await refreshRunMetrics(old, service.disk.open(), false);
+  assert.deepEqual(aptIn(await formatPrometheusMetrics(after)), []);
+});

@@ -1,0 +1,96 @@
+/** The journal names the person who starts, pauses, resumes or cancels a run; log, history and report show the name. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { identifyInvokingUser, wasStartedByTimer } from '../../src/adapters/process/caller.ts';
+import { presetWorlds } from '../../sim/world/presets.ts';
+import { SimulatedProgram } from './simulated-program.ts';
+
+const reader = (files: Readonly<Record<string, string>>) => (file: string) => {
+  const text = files[file];
+  return text === undefined ? Promise.reject(new Error('no such file')) : Promise.resolve(text);
+};
+const passwd = 'root:x:0:0:root:/root:/bin/bash\nalice:x:1000:1000::/home/alice:/bin/bash\n';
+
+test('a caller must be the user behind sudo, else the one who logged in, with where from', async () => {
+  const as = (uid: string) => reader({ '/proc/self/loginuid': uid, '/etc/passwd': passwd });
+  assert.equal(await identifyInvokingUser({ SUDO_USER: 'bob' }, as('1000')), 'bob');
+  assert.equal(await identifyInvokingUser({}, as('1000')), 'alice');
+  assert.equal(await identifyInvokingUser({ SSH_CONNECTION: '192.0.2.7 50000 192.0.2.1 22' }, as('0')), 'root from 192.0.2.7');
+  assert.equal(await identifyInvokingUser({}, as('2001')), 'user 2001');
+});
+
+test('a service must have no caller', async () => {
+  assert.equal(await identifyInvokingUser({}, reader({ '/proc/self/loginuid': '4294967295', '/etc/passwd': passwd })), undefined);
+  assert.equal(await identifyInvokingUser({}, reader({})), undefined);
+});
+
+test('a start by a person must not pass for one by the timer, although systemd still names that', async () => {
+  const by = (triggeredUs: number, endedUs: number) =>
+    wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, (unit) => Promise.resolve(unit === 'proxroll.timer' ? triggeredUs : endedUs));
+  assert.equal(await wasStartedByTimer({}), false);
+  assert.equal(await by(5_000_000, 0), true);
+  assert.equal(await by(5_000_000, 60_000_000), false);
+  assert.equal(await by(90_000_000, 60_000_000), true);
+  assert.equal(await wasStartedByTimer({ TRIGGER_UNIT: 'proxroll.timer' }, () => Promise.reject(new Error('no bus'))), true);
+});
+
+test('each wish must have its person, and the next one must not inherit it', async () => {
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: 'after_first_node: wait\n',
+  });
+  service.caller = 'alice';
+  await service.calls(['run', '--yes']);
+  assert.match(service.log, /began on pve1 .* by alice$/m);
+  service.caller = 'bob';
+  await service.calls(['resume']);
+  assert.match(service.log, /run resumed by bob: /);
+  assert.doesNotMatch(service.log, /resumed by alice/);
+  const [, run = ''] = /run (\S+) began/.exec(service.log) ?? [];
+  assert.match((await service.calls(['history', run])).out, /by alice[^]*resumed by bob/);
+  assert.match((await service.calls(['report', run])).out.replaceAll(/\s+/g, ' '), /began \S+ \S+ by alice/);
+});
+
+test('the timer must be named as what it is', async () => {
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: 'after_first_node: wait\n',
+  });
+  service.startedByTimer = true;
+  await service.runs();
+  assert.match(service.log, /began on pve1 .* by the timer$/m);
+  service.caller = 'carol';
+  await service.calls(['abandon']);
+  assert.match((await service.calls(['history', 'latest'])).out, /run cancelled by carol: /);
+});
+
+test('a hold must say who wants it, with or without a reason', async () => {
+  const service = await SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config: '{}' });
+  service.caller = 'alice';
+  await service.calls(['hold', 'pve2']);
+  await service.calls(['hold', 'pve3', '--reason', 'new disk']);
+  const { out } = await service.calls(['check']);
+  assert.match(out, /pve2[^]*reason: by alice/);
+  assert.match(out, /pve3[^]*reason: new disk, by alice/);
+});
+
+test('a start that systemd refused must leave no name for the next one', async () => {
+  const refused = { exitCode: 1, stdout: '', stderr: 'Failed to start proxroll.service\n' };
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: 'after_first_node: wait\n',
+    hooks: [
+      {
+        before: ({ commands: [{ argv } = { argv: [] }] }) =>
+          argv.join(' ') === 'systemctl start proxroll.service' ? { do: 'answer', answers: [refused] } : undefined,
+      },
+    ],
+  });
+  service.caller = 'alice';
+  assert.match((await service.calls(['run', '--yes'])).err, /systemd did not start proxroll\.service/);
+  await service.runs();
+  assert.doesNotMatch(service.log, /by alice/);
+});

@@ -1,0 +1,116 @@
+/** With `timer: approved-plans` the timer carries out what a person has approved, and nothing else. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Exit } from '../../../src/cli/exit-codes.ts';
+import { publishPackages } from '../../../sim/packages/apt.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+async function cluster(config = ''): Promise<SimulatedProgram> {
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: `timer: approved-plans\n${config}`,
+  });
+  service.startedByTimer = true;
+  service.caller = 'alice';
+  return service;
+}
+const isPatched = ({ world }: SimulatedProgram) => world.node('pve3').apt.pending.length === 0;
+const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
+const anotherPackage = { name: 'nano', from: '8.4-1', to: '8.4-2' };
+
+async function approved(service: SimulatedProgram): Promise<void> {
+  const { out } = await service.calls(['plan']);
+  const [, digest = ''] = /--plan (\w+)/.exec(out) ?? [];
+  const { out: said, exit } = await service.calls(['approve', digest]);
+  assert.match(said, new RegExp(`^Plan ${digest} is approved`));
+  assert.equal(exit, Exit.ok);
+}
+
+test('without an approval the timer must start nothing, and say how to approve', async () => {
+  const service = await cluster();
+  assert.equal(await service.runs(), Exit.blocked);
+  assert.equal(isPatched(service), false);
+  assert.match(inOneLine(service.log), /no plan is approved for the timer.*proxroll plan; then: proxroll approve [0-9a-f]{12}/);
+});
+
+test('an approved plan must be carried out once', async () => {
+  const service = await cluster();
+  await approved(service);
+  await service.runs();
+  assert.equal(isPatched(service), true);
+  assert.equal([...service.disk.files.keys()].includes('approved.json'), false);
+});
+
+test('what was added since must be named, and wait', async () => {
+  const service = await cluster();
+  await approved(service);
+  publishPackages(service.world.node('pve3'), [anotherPackage]);
+  assert.equal(await service.runs(), Exit.blocked);
+  assert.equal(isPatched(service), false);
+  assert.match(inOneLine(service.log), /not as it was when plan \w+ was approved.*new: pve3: nano from 8\.4-1 to 8\.4-2/);
+  await approved(service);
+  await service.runs();
+  assert.equal(isPatched(service), true);
+});
+
+test('moved_packages: go-on accepts other packages', async () => {
+  const service = await cluster('moved_packages: go-on\n');
+  await approved(service);
+  publishPackages(service.world.node('pve3'), [anotherPackage]);
+  await service.runs();
+  assert.equal(isPatched(service), true);
+});
+
+test('moved_packages: go-on refuses a reboot that was not approved', async () => {
+  const service = await cluster('moved_packages: go-on\n');
+  const { apt } = service.world.node('pve3');
+  const pending = apt.pending.splice(0);
+  publishPackages(service.world.node('pve3'), [anotherPackage]);
+  await approved(service);
+  apt.unseen.push(...pending);
+  assert.equal(await service.runs(), Exit.blocked);
+  assert.equal(isPatched(service), false);
+  assert.match(inOneLine(service.log), /not as it was when plan \w+ was approved.*gone: pve3: steps: /);
+});
+
+test('an approval must count for one run, wherever the first one was killed as it took it', async () => {
+  for (let place = 1; place <= 12; place++) {
+    const service = await cluster('moved_packages: go-on\n');
+    await approved(service);
+    const pending = new Map(
+      service.world.nodes.map(({ apt }) => [apt, apt.pending.map((one) => ({ ...one, from: one.to, to: `${one.to}.1` }))]),
+    );
+    service.killedAtWrite = service.disk.writes + place;
+    await service.runs();
+    assert.equal(isPatched(service), true, `write ${place}`);
+    // The next week has a plan like it.
+    for (const { apt } of service.world.nodes) apt.unseen.push(...(pending.get(apt) ?? []));
+    assert.equal(await service.runs(), Exit.blocked, `write ${place}`);
+  }
+});
+
+test('a plan must be approved from fresh package lists outside of the windows too', async () => {
+  const service = await cluster('windows: [mon 04:00-08:00]\n');
+  const refreshed = () => service.commands.some(({ command: { argv } }) => argv.includes('update'));
+  const { err } = await service.calls(['approve', '--yes']);
+  assert.equal(refreshed(), true);
+  assert.doesNotMatch(err, /no maintenance window/);
+  await service.clock.drive(service.clock.sleep(24 * 3_600_000), 25 * 3_600_000);
+  await service.runs();
+  assert.equal(isPatched(service), true);
+});
+
+test('an approval that was taken back must not count', async () => {
+  const service = await cluster();
+  await approved(service);
+  await service.calls(['approve', '--withdraw']);
+  assert.equal(await service.runs(), Exit.blocked);
+});
+
+test('a plan that was never shown must not be approved', async () => {
+  const { exit, err } = await (await cluster()).calls(['approve', '0123456789ab']);
+  assert.equal(exit, Exit.usage);
+  assert.match(err, /there is no plan 0123456789ab on this node/);
+});

@@ -1,0 +1,77 @@
+/** Cancelling is the service's work: it goes on without whoever asked for it, and a second wish joins the first. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SimDisk } from '../../../sim/runtime/store.ts';
+import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { readCancelRequest, sendControlRequest } from '../../../src/engine/lifecycle/control-requests.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+async function pausedRun(): Promise<SimulatedProgram> {
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: 'after_first_node: wait\n',
+  });
+  service.caller = 'alice';
+  await service.calls(['run', '--yes']);
+  return service;
+}
+
+test('a paused run must be cancelled by the service, and told with who asked for it', async () => {
+  const service = await pausedRun();
+  service.caller = 'bob';
+  const { exit, out } = await service.calls(['cancel']);
+  assert.equal(exit, 0);
+  assert.match(out, /: cancelled, /);
+  assert.match(service.log, /run cancelled by bob: all temporary changes are undone/);
+  assert.equal((await service.calls(['cancel'])).err, 'There is no unfinished run.\n');
+});
+
+test('whoever does not watch must be answered at once, and the service does the rest', async () => {
+  const service = await pausedRun();
+  assert.match((await service.calls(['cancel', '--no-follow'])).out, /^The run is being cancelled/);
+  await service.ends();
+  assert.match(service.log, /run cancelled by alice/);
+});
+
+test('a wish to cancel must outlast a later one to pause, with the name of who had it first', async () => {
+  const clock = new VirtualClock();
+  const store = new SimDisk(clock).open();
+  const work = async () => {
+    assert.equal(await sendControlRequest(store, 'cancel', 'alice'), true);
+    assert.equal(await sendControlRequest(store, 'pause', 'bob'), false);
+    assert.equal(await sendControlRequest(store, 'cancel', 'bob'), true);
+    assert.deepEqual(await readCancelRequest(store), { by: 'alice' });
+  };
+  await clock.drive(work());
+});
+
+test('a wish to cancel must be carried on after a reboot, from the moment when the service is asked for it', async () => {
+  const marks: boolean[] = [];
+  const service: SimulatedProgram = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: 'after_first_node: wait\n',
+    hooks: [
+      {
+        before: ({ commands: [{ argv } = { argv: [] }] }) => {
+          // `proxroll-resume.service` looks for it after a boot.
+          if (argv.join(' ') === 'systemctl start proxroll.service') marks.push(service.disk.files.has('unfinished'));
+          return undefined;
+        },
+      },
+    ],
+  });
+  await service.calls(['run', '--yes']);
+  await service.calls(['cancel']);
+  assert.deepEqual(marks, [false, true]);
+  assert.equal(service.disk.files.has('unfinished'), false);
+});
+
+test('the next run must not be cancelled for the one before', async () => {
+  const service = await pausedRun();
+  await service.calls(['cancel']);
+  await service.calls(['run', '--yes']);
+  assert.match(service.log, /run cancelled[^]*run \S+ began on pve1[^]*run paused/);
+});

@@ -1,0 +1,89 @@
+/** What `config check` finds of machines that the configuration names: on a node exactly, elsewhere as far as it can. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { loadConfig } from '../../../src/config/load.ts';
+import { runFakeCli } from '../fake-environment.ts';
+
+const configFile = '/etc/proxroll/config.yaml';
+const named = `excluded_nodes: [pve9]
+guests:
+  by_vmid: { 101: migrate, 199: shutdown }
+  patch: { 110: dns1, 111: web, 112: db }
+  patch_tags: [auto, nightli]
+machines:
+  nas: { kind: omv, host: 192.0.2.5 }
+  backup: { kind: pbs, vmid: 198, name: pbs }
+certificates:
+  web:
+    names: [web.home.arpa]
+    ca: authority
+    files: { on: 110, certificate: /etc/web.crt, key: /etc/web.key, reload: nginx }
+exporters:
+  node: { on: [nass, nas, pve1, 110] }
+`;
+const cluster = {
+  '/etc/pve/.members': JSON.stringify({
+    nodename: 'pve1',
+    cluster: { name: 'home', version: 3, quorate: 1 },
+    nodelist: { pve1: { id: 1, online: 1, ip: '192.0.2.11' }, pve2: { id: 2, online: 0 } },
+  }),
+  '/etc/pve/.vmlist': JSON.stringify({
+    ids: { 101: { node: 'pve1', type: 'qemu' }, 110: { node: 'pve2', type: 'lxc' }, 111: { node: 'pve1', type: 'qemu' } },
+  }),
+  '/etc/pve/nodes/pve1/qemu-server/101.conf': 'name: web\ntags: nightly;db\n\n[before]\nname: old\n',
+  '/etc/pve/nodes/pve2/lxc/110.conf': 'hostname: dns1\n',
+  '/etc/pve/nodes/pve1/qemu-server/111.conf': 'name: mail\n',
+};
+
+async function checked(text: string, files: Readonly<Record<string, string>>) {
+  const all: Readonly<Record<string, string>> = { ...files, [configFile]: text };
+  const nothing = { host: 'pve1', receivers: [], logins: {}, problems: [], redact: String };
+  const { exit, out } = await runFakeCli(['config', 'check'], {
+    entrance: {
+      readConfig: () => Promise.resolve(loadConfig(text, configFile)),
+      readText: (file) => (all[file] === undefined ? Promise.reject(new Error('ENOENT')) : Promise.resolve(all[file])),
+      loadReceivers: () =>
+        Promise.resolve({ ...nothing, deliver: () => Promise.reject(new Error('nobody')), probe: () => Promise.resolve(undefined) }),
+    },
+  });
+  return { exit, lines: out.trimEnd().split('\n') };
+}
+
+test('on a node each name that nobody has must be a problem with its line', async () => {
+  const { exit, lines } = await checked(named, cluster);
+  assert.deepEqual(
+    lines.map((line) => line.replace(`${configFile}:`, '')),
+    [
+      '1:18: excluded_nodes: no node is called pve9: did you mean pve1?',
+      '3:28: guests.by_vmid.199: no guest has the vmid 199',
+      '4:23: guests.patch.111: guest 111 is called mail, not web; web is 101',
+      '4:33: guests.patch.112: no guest has the vmid 112',
+      '8:24: machines.backup.vmid: no guest has the vmid 198',
+      '12:5: certificates.web.ca: no node, and nothing under machines, is called authority: the nodes are pve1, pve2',
+      '15:11: exporters.node.on: no node, and nothing under machines, is called nass: did you mean nas?',
+      '5:16: guests.patch_tags: no guest has the tag auto',
+      '5:22: guests.patch_tags: no guest has the tag nightli: did you mean nightly?',
+    ],
+  );
+  assert.equal(exit, 2);
+});
+
+test('a tag that no guest has may be right, and must be told all the same', async () => {
+  const { exit, lines } = await checked('guests: { patch_tags: [auto] }\n', cluster);
+  assert.equal(exit, 0);
+  assert.deepEqual(lines.slice(-1), [`${configFile}:1:24: guests.patch_tags: no guest has the tag auto`]);
+});
+
+test('elsewhere than on a node it must be said that nodes and guests were not checked', async () => {
+  const { exit, lines } = await checked(named, {});
+  assert.equal(exit, 0);
+  assert.equal(lines[0], 'The configuration is valid:');
+  assert.equal(lines.at(-1), `${configFile} names nodes, guests or tags: run this on a node, as root, to check that they exist`);
+});
+
+test('a node that has not heard of its cluster must take no name for a wrong one', async () => {
+  const lone = { ...cluster, '/etc/pve/.members': '{"nodename": "pve1"}' };
+  const { exit } = await checked('excluded_nodes: [pve2]\n', { ...lone, '/etc/pve/corosync.conf': 'totem {}' });
+  assert.equal(exit, 0);
+  assert.equal((await checked('excluded_nodes: [pve2]\n', lone)).exit, 2);
+});

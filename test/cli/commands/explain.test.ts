@@ -1,0 +1,30 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { getExplanationsByCode } from '../../../src/cli/commands/explain.ts';
+import { Exit } from '../../../src/cli/exit-codes.ts';
+import { pauseCodes } from '../../../src/model/run/pause.ts';
+import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
+import { runFakeCli } from '../fake-environment.ts';
+
+test('every code of a check, a pause and an exit must be explained, and none may mean two things', async () => {
+  // The approval is asked for by the timer, before the checks.
+  const codes = ['approval', ...preflightChecks.map(([word]) => word), ...pauseCodes, ...Object.values(Exit).map(String)];
+  assert.deepEqual([...getExplanationsByCode().keys()].sort(), codes.sort());
+});
+
+test('explain must say what a code means and how to fix it', async () => {
+  const { exit, out } = await runFakeCli(['explain', 'root-space']);
+  assert.equal(exit, 0);
+  assert.match(out, /^The root file system is fuller than limits\.root_used_percent\.[^]*\n\nfix: Free space/);
+});
+
+test('explain without a code must list all of them', async () => {
+  const { out } = await runFakeCli(['explain']);
+  for (const code of getExplanationsByCode().keys()) assert.match(out, new RegExp(`^${code} `, 'm'));
+});
+
+test('explain must name the code that was meant', async () => {
+  const { exit, err } = await runFakeCli(['explain', 'rootspace']);
+  assert.equal(exit, Exit.usage);
+  assert.match(err, /there is no code rootspace\n.*proxroll explain root-space/);
+});

@@ -1,0 +1,60 @@
+/** A file on the node that carries proxroll keeps the timer from starting anything, whoever wrote it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Exit } from '../../../src/cli/exit-codes.ts';
+import { readClusterHold } from '../../../src/engine/safety/cluster-hold.ts';
+import type { Shell } from '../../../src/ports/shell.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+const path = '/etc/proxroll/maintenance';
+const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
+
+async function cluster(): Promise<SimulatedProgram> {
+  const service = await SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config: '{}' });
+  service.startedByTimer = true;
+  return service;
+}
+const isPatched = ({ world }: SimulatedProgram) => world.node('pve2').apt.pending.length === 0;
+
+test('what a person wrote by hand must hold, and be told with its reason, its end and how to lift it', async () => {
+  const service = await cluster();
+  service.world.node('pve1').files.set(path, 'new switches\nuntil: 2099-01-01\n');
+  assert.equal(await service.runs(['run', '--service']), Exit.ok);
+  assert.equal(isPatched(service), false);
+  for (const command of ['check', 'plan', 'status']) {
+    const { exit, out } = await service.calls([command]);
+    assert.match(inOneLine(out), /the cluster is on hold.*new switches, until: 2099-01-01.*proxroll unhold --cluster/, command);
+    assert.equal(exit, Exit.ok, command);
+  }
+});
+
+test('hold --cluster must do the same, until unhold --cluster', async () => {
+  const service = await cluster();
+  assert.equal((await service.calls(['hold', '--cluster', '--reason', 'new switches'])).exit, Exit.ok);
+  await service.runs(['run', '--service']);
+  assert.equal(isPatched(service), false);
+  assert.equal((await service.calls(['unhold', '--cluster'])).exit, Exit.ok);
+  await service.runs(['run', '--service']);
+  assert.equal(isPatched(service), true);
+});
+
+test('a person may start a run all the same', async () => {
+  const service = await cluster();
+  service.world.node('pve1').files.set(path, '');
+  service.startedByTimer = false;
+  await service.runs(['run', '--service']);
+  assert.equal(isPatched(service), true);
+});
+
+test('a file that cannot be read must hold as well', async () => {
+  const { clock } = await cluster();
+  const stderr = `head: error reading '${path}': Is a directory\n`;
+  const shell: Shell = {
+    run: () => Promise.resolve({ exitCode: 1, stdout: `==> ${path} <==\n`, stderr, tookMs: 1 }),
+    runAll: () => Promise.reject(new Error('not asked')),
+    disconnect: () => Promise.resolve(),
+  };
+  const hold = await readClusterHold({ shell, host: { name: 'pve1', own: true } }, clock);
+  assert.match(hold?.text ?? '', /^it cannot be read: .*Is a directory/);
+});

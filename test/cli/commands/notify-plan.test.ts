@@ -1,0 +1,147 @@
+/** A day before the timer starts a run, people get its plan: once, and only where there is something to know. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Exit } from '../../../src/cli/exit-codes.ts';
+import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
+import { publishPackages } from '../../../sim/packages/apt.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+const hourMs = 3_600_000;
+
+interface Told {
+  readonly service: SimulatedProgram;
+  /** What was told since the last call. */
+  readonly look: () => Promise<{ readonly said: string; readonly messages: readonly NotificationMessage[] }>;
+}
+
+async function cluster(config = '', startsInHours = 24): Promise<Told> {
+  const told: NotificationMessage[] = [];
+  const service = await SimulatedProgram.make({
+    world: presetWorlds['three-nodes'] ?? { nodes: {} },
+    ownNode: 'pve1',
+    config: `receivers: { us: { kind: mail, to: [root] } }\n${config}`,
+    mail: { send: () => Promise.resolve(), probe: () => Promise.resolve() },
+  });
+  service.caller = 'alice';
+  service.nextStartMs = service.clock.now() + startsInHours * hourMs;
+  service.onTold = (_, message) => void told.push(message);
+  return {
+    service,
+    look: async () => {
+      const { exit, out, err } = await service.calls(['notify', 'plan']);
+      assert.equal(exit, Exit.ok, err);
+      return { said: out, messages: told.splice(0) };
+    },
+  };
+}
+
+const text = ([message]: readonly NotificationMessage[]) =>
+  message === undefined ? '' : `${formatNotificationSubject(message)}\n${formatPlainTextBody(message)}`;
+const lines = ([message]: readonly NotificationMessage[]) => message?.facts.length ?? 0;
+
+test('the plan must be told a day before its run, in a few lines, and once for each date', async () => {
+  const { service, look } = await cluster();
+  const { messages } = await look();
+  assert.equal(
+    text(messages),
+    `planned for Mon 04:00: 3 nodes (prod)
+nodes: pve3, pve2, pve1
+reboots: pve3, pve2, pve1
+guests down: none
+to skip it: proxroll hold --cluster --until 2026-03-03`,
+  );
+  assert.deepEqual((await look()).messages, []);
+  service.nextStartMs = (service.nextStartMs ?? 0) + 20 * 60_000;
+  assert.deepEqual((await look()).messages, [], 'another random delay is the same date');
+  await service.clock.drive(service.clock.sleep(25 * hourMs), 26 * hourMs);
+  service.nextStartMs += 24 * hourMs;
+  assert.match(text((await look()).messages), /^planned for Tue 04:20/);
+});
+
+const silent: readonly [why: string, config: string, change: (service: SimulatedProgram) => unknown, said: RegExp][] = [
+  ['the timer is off', '', (service) => (service.nextStartMs = undefined), /is off/],
+  ['it is more than a day away', '', (service) => (service.nextStartMs = service.clock.now() + 25 * hourMs), /told a day before/],
+  ['the configuration says so', 'announce_runs: false', () => undefined, /announce_runs/],
+  ['the cluster is on hold', '', (service) => service.calls(['hold', '--cluster', '--until', '2026-03-03']), /on hold/],
+  ['nothing is to be done', '', (service) => service.runs(), /nothing to do/],
+];
+for (const [why, config, change, said] of silent)
+  test(`nobody must be told when ${why}`, async () => {
+    const { service, look } = await cluster(config, 23);
+    await change(service);
+    const { said: answer, messages } = await look();
+    assert.match(answer, said);
+    assert.deepEqual(
+      messages.filter(({ kind }) => kind === 'planned'),
+      [],
+    );
+  });
+
+test('a hold that ends before the run must not keep its plan from being told', async () => {
+  const { service, look } = await cluster();
+  await service.calls(['hold', '--cluster', '--until', '2026-03-02']);
+  assert.equal((await look()).messages.length, 1);
+});
+
+test('with timer: approved-plans the command in the message must approve the very plan, and then a few words must do', async () => {
+  const { service, look } = await cluster('timer: approved-plans\n');
+  const { messages } = await look();
+  assert.match(text(messages), /^to approve before Mon 04:00: 3 nodes/);
+  assert.equal(lines(messages), 5);
+  const [, digest = ''] = /^to approve it: proxroll approve (\w+)$/m.exec(text(messages)) ?? [];
+  assert.equal((await service.calls(['approve', digest])).exit, Exit.ok);
+  service.nextStartMs = (service.nextStartMs ?? 0) + 24 * hourMs;
+  await service.clock.drive(service.clock.sleep(24 * hourMs), 25 * hourMs);
+  assert.equal(
+    text((await look()).messages),
+    `approved for Tue 04:00: 3 nodes (prod)
+This plan was approved by alice on 2026-03-01 04:00.
+
+to skip it: proxroll hold --cluster --until 2026-03-04`,
+  );
+  service.startedByTimer = true;
+  await service.runs();
+  assert.equal(service.world.node('pve3').apt.pending.length, 0);
+});
+
+test('what has changed since the approval must be the news', async () => {
+  const { service, look } = await cluster('timer: approved-plans\n');
+  const { out } = await service.calls(['plan']);
+  await service.calls(['approve', /--plan (\w+)/.exec(out)?.[1] ?? '']);
+  publishPackages(service.world.node('pve3'), [{ name: 'nano', from: '8.4-1', to: '8.4-2' }]);
+  const { messages } = await look();
+  assert.match(
+    text(messages),
+    /^changed, to approve again before Mon 04:00.*\n.*approved by alice on .*new: pve3: nano from 8\.4-1 to 8\.4-2/,
+  );
+  assert.equal(messages[0]?.severity, 'warning');
+});
+
+test('what keeps the run from starting must be told, and a window that is closed only now must not', async () => {
+  const open = await cluster('windows: [mon 04:00-08:00]\n');
+  assert.match(text((await open.look()).messages), /^planned for Mon/);
+  const closed = await cluster('windows: [tue 04:00-08:00]\n');
+  const { messages } = await closed.look();
+  assert.match(text(messages), /^will not start on Mon 04:00: no maintenance window is open when the timer starts it/);
+  assert.equal(lines(messages), 5);
+});
+
+test('a run that waits for somebody must be told as what is in the way, with how to continue it', async () => {
+  const { service, look } = await cluster('after_first_node: wait\n');
+  await service.runs();
+  const { messages } = await look();
+  const [message] = messages.filter(({ kind }) => kind === 'planned');
+  assert.match(message?.outcome ?? '', /^will not start on Mon 04:00: run \S+ is paused$/);
+  assert.match(message?.facts[0]?.value ?? '', /proxroll resume.*proxroll cancel/);
+});
+
+test('a run that the timer continues needs no other approval', async () => {
+  const { service, look } = await cluster('timer: approved-plans\nafter_first_node: wait\nwindows: [sun 04:00-04:32, mon 04:00-08:00]\n');
+  await service.runs();
+  await service.clock.drive(service.clock.sleep(hourMs), 2 * hourMs);
+  await service.runs();
+  assert.match((await service.calls(['status'])).out, /no maintenance window is open/);
+  const [message] = (await look()).messages.filter(({ kind }) => kind === 'planned');
+  assert.match(message?.outcome ?? '', /^planned for Mon 04:00: /);
+});

@@ -1,0 +1,72 @@
+/** What a person decides on is made from fresh package lists, and what was approved is what is done. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Exit } from '../../../src/cli/exit-codes.ts';
+import { publishPackages } from '../../../sim/packages/apt.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { SimulatedProgram } from '../simulated-program.ts';
+
+const nginx = { name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1', origin: 'Debian-Security:13/stable-security' };
+const redis = { name: 'redis', from: '8.0.2-1', to: '8.0.2-2' };
+const valkey = { name: 'valkey', from: '8.1.1-1', to: '8.1.1-2' };
+
+/** Its lists are older than the second package. */
+async function cluster(): Promise<SimulatedProgram> {
+  const inside = { pending: [nginx], services: ['nginx.service'] };
+  const service = await SimulatedProgram.make({
+    world: { ...(presetWorlds['three-nodes'] ?? { nodes: {} }), guests: { 110: { on: 'pve2', kind: 'lxc', name: 'web', inside } } },
+    ownNode: 'pve1',
+    config: 'guests: {patch: {110: web}}',
+  });
+  publishPackages(insideOf(service), [redis]);
+  return service;
+}
+
+function insideOf({ world }: SimulatedProgram) {
+  const { inside } = world.guest(110);
+  assert.ok(inside !== undefined);
+  return inside;
+}
+
+const digestIn = (text: string) => / --plan ([0-9a-f]{12})/.exec(text)?.[1] ?? '';
+const inOneLine = (text: string) => text.replaceAll(/\s+/g, ' ');
+
+test('the command that plan prints must do all that is pending, also what old lists do not know', async () => {
+  const service = await cluster();
+  const { out, err } = await service.calls(['plan']);
+  assert.equal(err, 'Refreshing the package lists of 4 machines …\n');
+  assert.match(out, /ct 110 \(web\)[^]*2 packages/);
+  assert.equal(await service.runs(['run', '--service', '--plan', digestIn(out)]), Exit.ok);
+  assert.deepEqual(insideOf(service).apt.pending, []);
+});
+
+test('a plan that is out of date must be refused before anything is started, with what is new and the command for it', async () => {
+  const service = await cluster();
+  const shown = digestIn((await service.calls(['plan', '--stage', 'guests'])).out);
+  publishPackages(insideOf(service), [valkey]);
+  const refused = await service.calls(['run', '--stage', 'guests', '--plan', shown]);
+  assert.equal(refused.exit, Exit.blocked);
+  assert.match(inOneLine(refused.err), /nothing was started seen: .*new: ct 110 \(web\): valkey from 8\.1\.1-1 to 8\.1\.1-2/);
+  assert.match(inOneLine(refused.err), /shown above; to do that: proxroll run --stage guests --plan [0-9a-f]{12} $/);
+  const json = await service.calls(['run', '--stage', 'guests', '--plan', shown, '--json']);
+  assert.deepEqual([json.exit, (JSON.parse(json.out) as { digest: string }).digest], [Exit.blocked, digestIn(inOneLine(refused.err))]);
+  assert.equal(await service.runs(['run', '--service', '--stage', 'guests', '--plan', digestIn(inOneLine(refused.err))]), Exit.ok);
+  assert.deepEqual(insideOf(service).apt.pending, []);
+});
+
+test('a guest whose lists cannot be refreshed must be named with what apt complains about, and keep no approved run from its end', async () => {
+  const service = await cluster();
+  insideOf(service).apt.listsLockedBy = { pid: 812, program: 'apt-get' };
+  const { exit, out } = await service.calls(['plan']);
+  assert.equal(exit, Exit.ok);
+  assert.match(inOneLine(out), /ct 110 \(web\) could not be refreshed.*It is held by process 812/);
+  assert.equal(await service.runs(['run', '--service', '--plan', digestIn(out)]), Exit.ok);
+});
+
+test('a node whose lists cannot be refreshed must keep a run from starting, as it would pause there', async () => {
+  const service = await cluster();
+  service.world.node('pve3').apt.brokenRepositories.set('http://download.proxmox.com/debian/pve', 'Could not resolve the host');
+  const { exit, out } = await service.calls(['plan']);
+  assert.equal(exit, Exit.blocked);
+  assert.match(inOneLine(out), /blocker the package lists of pve3 could not be refreshed/);
+});

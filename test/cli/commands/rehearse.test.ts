@@ -1,0 +1,209 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { PlanResult } from '../../../src/cli/interfaces.ts';
+import { formatRehearsalProgress, RehearsalProgressPrinter } from '../../../src/cli/commands/rehearse.ts';
+import { configSchema } from '../../../src/config/schema.ts';
+import type { RehearsalProgress } from '../../../src/model/run/rehearsal.ts';
+import { planSimulatedCluster } from '../../../sim/rehearsal/compare-plans.ts';
+import { threeNodeWorld, presetWorlds } from '../../../sim/world/presets.ts';
+import type { WorldSpec } from '../../../sim/world/spec.ts';
+import { runFakeCli, type FakeCliOptions } from '../fake-environment.ts';
+
+function cluster(world: WorldSpec): FakeCliOptions {
+  return {
+    columns: 100,
+    actions: { observe: (): Promise<PlanResult> => planSimulatedCluster({ world, ownNode: 'pve1' }, configSchema.parse({})) },
+  };
+}
+
+const scenario =
+  'intent: A node that never returns must pause the run\nworld: three-nodes\ndo:\n  - { when: pve2 is asked to reboot, node: pve2, does: never-returns }\nexpect: { run: paused, pause: reboot.deadline }\n';
+
+const finishing =
+  'intent: A killed run must finish\nworld: three-nodes\ndo:\n  - { when: WHEN, kill: agent, restart-after: 10s }\nexpect: { run: finished }\n';
+
+function file(text: string): FakeCliOptions {
+  return { columns: 100, entrance: { readText: () => Promise.resolve(text) } };
+}
+
+test('a rehearsal must look at the cluster once, and end with how a run would end', async () => {
+  const { out, err, exit, asked } = await runFakeCli(['rehearse'], cluster(threeNodeWorld));
+  assert.match(out, /^rehearsal on the twin of prod, as it was seen at /);
+  assert.match(out, /\n {22}while pve3 is away: 2 votes are left, 2 needed; least free memory 46 GiB on pve2\n/);
+  assert.match(out, /\nA run would finish after about \d+ min \d+ s\.\n$/);
+  assert.deepEqual({ err, exit, asked }, { err: '', exit: 0, asked: ['observe'] });
+});
+
+const exits: readonly (readonly [argv: string, setting: FakeCliOptions, exit: number])[] = [
+  ['rehearse --fail pve2\u00a0never-returns', cluster(threeNodeWorld), 4],
+  ['rehearse --fail pve1\u00a0never-returns', cluster(threeNodeWorld), 4],
+  // Two nodes cannot do without each other.
+  ['rehearse', cluster(presetWorlds['two-nodes'] ?? threeNodeWorld), 3],
+  // A guest with a device of its node cannot leave.
+  ['rehearse', cluster({ ...threeNodeWorld, guests: { 101: { on: 'pve2', config: { hostpci0: '0000:01:00.0' } } } }), 3],
+  ['rehearse', cluster({ ...threeNodeWorld, nodes: { pve1: {}, pve2: {}, pve3: {} } }), 0],
+  ['rehearse --scenario x.yaml', file(scenario), 4],
+  ['rehearse --scenario x.yaml --seed 3', file(scenario), 4],
+  ['rehearse --scenario x.yaml', file(scenario.replace('run: paused, pause: reboot.deadline', 'run: finished')), 1],
+  ['rehearse --scenario x.yaml', file(scenario.replace('three-nodes', 'nowhere')), 2],
+  ['rehearse --scenario x.yaml', file(`${scenario}config: { foo: 1 }\n`), 2],
+  // What was to go wrong has not, so a run that finishes proves nothing.
+  ['rehearse --scenario x.yaml', file(finishing.replace('WHEN', 'guest 102 was not moved')), 1],
+  ['rehearse --scenario x.yaml', file(finishing.replace('WHEN', '+5h after start')), 1],
+  ['rehearse --scenario x.yaml', file(finishing.replace('WHEN', 'pve2 goes down')), 0],
+  ['rehearse --fail pve2\u00a0explodes', cluster(threeNodeWorld), 2],
+  ['rehearse --fail pve2\u00a0down --every-single-fault', cluster(threeNodeWorld), 2],
+  ['rehearse --scenario x.yaml --save y.yaml', file(scenario), 2],
+];
+for (const [argv, setting, exit] of exits)
+  test(`'proxroll ${argv.replaceAll('\u00a0', ' ')}' must exit ${exit}`, async () => {
+    const called = await runFakeCli(
+      argv.split(' ').map((word) => word.replaceAll('\u00a0', ' ')),
+      setting,
+    );
+    assert.equal(called.exit, exit, called.out + called.err);
+  });
+
+test('a scenario must be rehearsed without a cluster', async () => {
+  const { out, asked } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], { ...file(scenario), actions: {} });
+  assert.match(out, /^rehearsal of a scenario on prod\n\nT\+00:00:0\d {2}proxroll {2}run /);
+  assert.deepEqual(asked, []);
+});
+
+test('a scenario with an unknown word must be refused with file and line', async () => {
+  const { err } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(`${scenario}wrold: x\n`));
+  assert.match(err, /x\.yaml is no scenario/);
+  assert.match(err, /x\.yaml:6: unknown word: wrold/);
+});
+
+test('a scenario that was copied with its Markdown fence must be refused for that alone', async () => {
+  const { err } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(`\`\`\`yaml\n${scenario}\`\`\`\n`));
+  assert.match(err.replaceAll(/\s+/g, ' '), /seen: x\.yaml:1: a Markdown fence \(```\) is not part of the file: [^;]* next:/);
+});
+
+test('the configuration in a scenario must be read as its own file is', async () => {
+  const { out } = await runFakeCli(
+    ['rehearse', '--scenario', 'x.yaml'],
+    file(`${scenario}config: { excluded_nodes: pve3, return_guests: no }\n`),
+  );
+  assert.match(out, /not planned: pve3 \(excluded by excluded_nodes\)/);
+});
+
+test('every single fault of a scenario must end with a command that names its file', async () => {
+  const { out } = await runFakeCli(
+    ['rehearse', '--scenario', 'x.yaml', '--every-single-fault'],
+    file('intent: It must finish\nworld: lone-node\nconfig: { guests: { default: shutdown } }\nexpect: { run: finished }\n'),
+  );
+  assert.match(out, /^One of them from beginning to end: proxroll rehearse --scenario x\.yaml --fail/m);
+});
+
+test('a file that is no scenario at all must be refused in a few lines', async () => {
+  const { err } = await runFakeCli(['rehearse', '--scenario', 'x.md'], file(`${'a: b: c\n'.repeat(30)}`));
+  assert.match(err, /x\.md is no scenario/);
+  assert.match(err, /;\s+and\s+\d+\s+more/);
+  assert.ok(err.split('\n').length < 12, err);
+});
+
+test('a scenario file that is not there must be refused by its name', async () => {
+  const missing = Object.assign(new Error('ENOENT'), { code: 'ENOENT' });
+  const { err, exit } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], { entrance: { readText: () => Promise.reject(missing) } });
+  assert.match(err, /^proxroll: x\.yaml does not exist\n/);
+  assert.equal(exit, 2);
+});
+
+test('a saved rehearsal must be a file that can be rehearsed again', async () => {
+  const files = new Map<string, string>();
+  const saving: FakeCliOptions = {
+    ...cluster(threeNodeWorld),
+    entrance: {
+      readText: (name) => {
+        const text = files.get(name);
+        return text === undefined ? Promise.reject(Object.assign(new Error('no such file'), { code: 'ENOENT' })) : Promise.resolve(text);
+      },
+      writeText: (name, text) => {
+        files.set(name, text);
+        return Promise.resolve();
+      },
+    },
+  };
+  const { err } = await runFakeCli(['rehearse', '--fail', 'pve2 boots-old-kernel', '--save', 'kept.yaml'], saving);
+  assert.equal(err, 'Saved; replay it with: proxroll rehearse --scenario kept.yaml\n');
+  const { exit, out } = await runFakeCli(['rehearse', '--scenario', 'kept.yaml'], file(files.get('kept.yaml') ?? ''));
+  assert.equal(exit, 4, out);
+  assert.match(out, /\[reboot\.old-kernel\]/);
+  assert.equal((await runFakeCli(['rehearse', '--save', 'kept.yaml'], saving)).exit, 0);
+});
+
+test('a rehearsal that cannot be saved must have been told, and name the file', async () => {
+  const missing = Object.assign(new Error('ENOENT: no such file or directory'), { code: 'ENOENT', path: '/no/y.yaml' });
+  const { actions = {} } = cluster(threeNodeWorld);
+  const { out, err, exit } = await runFakeCli(['rehearse', '--save', '/no/y.yaml'], {
+    actions,
+    entrance: { readText: () => Promise.reject(missing), writeText: () => Promise.reject(missing) },
+  });
+  assert.match(out, /A run would finish after/);
+  assert.match(err, /^proxroll: \/no\/y\.yaml was not written: there is no such folder\n/m);
+  assert.equal(exit, 2);
+});
+
+test('a rehearsal must not be saved over a file that is none, and say so before it looks at anything', async () => {
+  const { err, exit, asked } = await runFakeCli(['rehearse', '--save', 'config.yaml'], {
+    ...cluster(threeNodeWorld),
+    ...file('drain: always\n'),
+  });
+  assert.match(err, /^proxroll: config\.yaml is there already, and no rehearsal\n/);
+  assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
+});
+
+test('a rehearsal as JSON must tell the end, the margins and what is not in the twin', async () => {
+  const { out, exit } = await runFakeCli(['rehearse', '--json', '--fail', 'pve2 never-returns'], cluster(threeNodeWorld));
+  const json = JSON.parse(out) as { end: { code: string }; margins: { node: string }[]; missing: string[] };
+  assert.deepEqual([json.end.code, json.margins.map((margin) => margin.node), exit], ['reboot.deadline', ['pve3', 'pve2'], 4]);
+  assert.ok(json.missing.length > 0);
+});
+
+test('whoever waits long must be told how far a rehearsal is and how long it will take, and an answer that comes soon stands alone', async () => {
+  const slowly = (stepMs: number): FakeCliOptions => {
+    let elapsedMs = 0;
+    const clock = { now: () => 1_770_000_000_000, elapsed: () => (elapsedMs += stepMs), sleep: () => Promise.resolve() };
+    return { ...cluster(threeNodeWorld), entrance: { clock } };
+  };
+  assert.equal((await runFakeCli(['rehearse'], slowly(1))).err, '');
+  const { err } = await runFakeCli(['rehearse', '--every-single-fault'], slowly(1000));
+  const lines = err.trimEnd().split('\n');
+  assert.ok(lines.length > 3, err);
+  for (const line of lines) assert.match(line, /^\d+ of (3 nodes rehearsed|\d+ single faults tried)(, about (\d+ min)?( ?\d+ s)? left)?$/);
+  assert.match(err, /^1 of 3 nodes rehearsed, about .* left$/m);
+  assert.match(err, /^\d+ of \d+ single faults tried, about .* left$/m);
+});
+
+test('the time that planning a large cluster takes must not be reckoned for each of its nodes', () => {
+  let [nowMs, told] = [0, ''];
+  const clock = { now: () => 0, elapsed: () => nowMs, sleep: () => Promise.resolve() };
+  const err = {
+    isTerminal: false,
+    colour: false,
+    write: (text: string) => void (told += text),
+    columns: () => 80,
+    rows: () => 24,
+    onResize: () => () => undefined,
+  };
+  const progress = new RehearsalProgressPrinter(err, clock);
+  for (const [atMs, share] of [
+    [0, 0],
+    [20_000, 0.001],
+    [21_000, 0.011],
+  ] as const) {
+    nowMs = atMs;
+    progress.update({ of: 'nodes', done: 0, all: 32, share });
+  }
+  assert.equal(told, '0 of 32 nodes rehearsed, about 1 min 39 s left\n');
+});
+
+const parts: readonly (readonly [part: RehearsalProgress, tookMs: number, text: string])[] = [
+  [{ of: 'nodes', done: 0, all: 32, share: 0.01 }, 1000, '0 of 32 nodes rehearsed, about 1 min 39 s left'],
+  [{ of: 'nodes', done: 32, all: 32, share: 1 }, 90_000, '32 of 32 nodes rehearsed'],
+  [{ of: 'faults', done: 20, all: 80, share: 0.25 }, 10_000, '20 of 80 single faults tried, about 30 s left'],
+];
+for (const [part, tookMs, text] of parts)
+  test(`progress must say '${text}'`, () => assert.equal(formatRehearsalProgress(part, tookMs), text));

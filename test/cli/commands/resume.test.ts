@@ -1,0 +1,10 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { pausedService } from '../../paused-service.ts';
+
+// Kernel errors are compared without their numbers.
+test('resume must name the kernel errors that it accepts', async () => {
+  const service = await pausedService();
+  const { err } = await service.calls(['resume']);
+  assert.match(err, /^This accepts the kernel error: .*ata3\.#: failed command: READ FPDMA QUEUED$/m);
+});

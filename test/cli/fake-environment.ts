@@ -1,0 +1,90 @@
+/** A program without a cluster: actions as the test says, two terminals that remember. */
+import type { CliActions, CliEnvironment } from '../../src/cli/interfaces.ts';
+import type { ExitCode } from '../../src/cli/exit-codes.ts';
+import { runCli } from '../../src/cli/program.ts';
+import { configSchema } from '../../src/config/schema.ts';
+import { at } from '../report/run-fixtures.ts';
+import { FakeTerminal } from '../report/fake-terminal.ts';
+
+export interface FakeCliResult {
+  readonly exit: ExitCode;
+  readonly out: string;
+  readonly err: string;
+  /** Names of the actions that were used, with what they were asked. */
+  readonly asked: readonly string[];
+}
+
+export interface FakeCliOptions {
+  readonly actions?: Partial<CliActions>;
+  readonly entrance?: Partial<CliEnvironment>;
+  readonly interactive?: boolean;
+  readonly answer?: string;
+  readonly columns?: number;
+}
+
+const none = () => Promise.reject(new Error('no page in this test'));
+export const unusedPageHooks: CliEnvironment['page'] = { serve: none, readLine: none, login: none };
+
+/** Runs one command line. An action that the test did not give fails it: nothing may be touched beyond what is expected. */
+export async function runFakeCli(
+  argv: readonly string[],
+  { actions = {}, entrance = {}, interactive = false, answer, columns = 80 }: FakeCliOptions = {},
+): Promise<FakeCliResult> {
+  const out = new FakeTerminal({ columns, isTerminal: false });
+  const err = new FakeTerminal({ columns, isTerminal: false });
+  const asked: string[] = [];
+  const exit = await runCli(argv, {
+    version: '1.2.3',
+    out,
+    err,
+    interactive,
+    startedByTimer: false,
+    clock: { now: () => at(1600), elapsed: () => 0, sleep: untilAborted },
+    prompt: (question) => {
+      asked.push(question);
+      return Promise.resolve(answer);
+    },
+    onInterrupt: () => () => undefined,
+    readConfig: () => Promise.resolve({ config: configSchema.parse({}) }),
+    loadReceivers: () => Promise.reject(new Error('no receivers in this test')),
+    machineKeys: () => Promise.reject(new Error('no keys in this test')),
+    readText: () => Promise.reject(new Error('no file in this test')),
+    writeText: () => Promise.reject(new Error('no file in this test')),
+    appendText: () => Promise.reject(new Error('no file in this test')),
+    writeBytes: () => Promise.reject(new Error('no file in this test')),
+    demo: () => Promise.reject(new Error('no demo in this test')),
+    page: unusedPageHooks,
+    connect: () => Promise.resolve(remembering(actions, asked)),
+    ...entrance,
+  });
+  return { exit, out: out.written, err: err.written, asked };
+}
+
+/** Time stands still. */
+function untilAborted(_ms: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal === undefined || signal.aborted) resolve();
+    else signal.addEventListener('abort', () => resolve(), { once: true });
+  });
+}
+
+function remembering(actions: Partial<CliActions>, asked: string[]): CliActions {
+  return new Proxy(actions, {
+    get(target, name) {
+      const action = target[name as keyof CliActions] as ((...args: readonly unknown[]) => unknown) | undefined;
+      if (name === 'then') return undefined;
+      // Every process that carried a run ends with it.
+      if (name === 'flushListeners') return () => Promise.resolve();
+      if (name === 'isCancelled') return () => Promise.resolve(false);
+      // Who follows may want to know what is usual; without an answer nothing is known.
+      if (name === 'readEarlierRuns' && action === undefined) return () => Promise.resolve([]);
+      if (action === undefined) throw new Error(`the command used ${String(name)}, which this test does not expect`);
+      return (...args: readonly unknown[]) => {
+        asked.push(
+          [String(name), ...args.filter((arg) => Array.isArray(Object.values(arg ?? {})[0])).map((arg) => JSON.stringify(arg))].join(' '),
+        );
+        return action(...args);
+      };
+    },
+  }) as CliActions;
+}

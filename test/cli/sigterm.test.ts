@@ -1,0 +1,37 @@
+/** The program as a process of its own, on a node whose commands hang. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { ofProcess } from '../adapters/ssh/sshd.ts';
+
+const main = fileURLToPath(new URL('../../src/main.ts', import.meta.url));
+const folder = mkdtempSync(join(tmpdir(), 'proxroll-end-'));
+after(() => rmSync(folder, { recursive: true }));
+
+test(
+  'SIGTERM must end a command that only reads, and what it asked the node',
+  { skip: process.getuid?.() === 0 ? false : 'only root can put other programs in the place of those of the node', timeout: 15 * 60_000 },
+  async () => {
+    const begun = join(folder, 'begun');
+    writeFileSync(join(folder, 'pveversion'), '#!/bin/sh\necho pve-manager/9.0.1/0123456789abcdef\n', { mode: 0o755 });
+    writeFileSync(join(folder, 'cat'), `#!/bin/sh\necho $$ >>${begun}\nexec sleep 900\n`, { mode: 0o755 });
+    const inPlace = 'mount --bind "$1" /usr/local/sbin && shift && exec "$@"';
+    const argv = ['-m', 'sh', '-c', inPlace, 'sh', folder, process.execPath, '--import', 'tsx', main, 'check'];
+    const program = spawn('unshare', argv, { stdio: 'ignore' });
+    const ended = once(program, 'exit');
+    while (!existsSync(begun) || readFileSync(begun, 'utf8') === '') {
+      assert.equal(program.exitCode, null, 'it ended before it asked anything');
+      await delay(20);
+    }
+    program.kill('SIGTERM');
+    assert.deepEqual(await ended, [143, null]);
+    const asked = readFileSync(begun, 'utf8').trim().split('\n').map(Number);
+    while (asked.some((pid) => ofProcess(pid, 'comm') === 'sleep')) await delay(20);
+  },
+);

@@ -1,0 +1,362 @@
+/**
+ * The whole program on a simulated cluster, put together as `main.ts` does: the service with its log, its receivers and its figures, and the
+ * commands of an operator. What is printed, written, sent and started is kept, to be looked at.
+ */
+import { createClusterShell } from '../../src/adapters/shell/cluster-shell.ts';
+import { createBugLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
+import { createLogger } from '../../src/logging/logger.ts';
+import { createTerminalOutput } from '../../src/adapters/process/terminal.ts';
+import type { CliActions, CliEnvironment, GlobalOptions } from '../../src/cli/interfaces.ts';
+import type { ExitCode } from '../../src/cli/exit-codes.ts';
+import { createMetricsListener } from '../../src/metrics/export.ts';
+import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
+import { runCli } from '../../src/cli/program.ts';
+import { createCliActions } from '../../src/cli/actions/cli-actions.ts';
+import { formatSecretProblem, buildLoadedReceivers } from '../../src/cli/actions/loaded-receivers.ts';
+import { tryRenderHtmlReport } from '../../src/cli/actions/report-files.ts';
+import { loadConfig } from '../../src/config/load.ts';
+import { parsePageActionResult, type PageAction, type PageActionResult } from '../../src/web/page-actions.ts';
+import { readSecrets, findInlineSecrets, type ResolvedSecrets, type SecretSourceAccess } from '../../src/config/secrets.ts';
+import type { Config } from '../../src/config/schema.ts';
+import { omitUndefined } from '../../src/model/omit-undefined.ts';
+import { formatNotificationSubject, type NotificationMessage } from '../../src/model/notifications/message.ts';
+import { createRedactor } from '../../src/model/text/redact.ts';
+import type { NotificationReceiver } from '../../src/model/notifications/receiver.ts';
+import type { Mailer } from '../../src/ports/mail.ts';
+import type { Ports } from '../../src/ports/ports.ts';
+import type { ShellCommand } from '../../src/ports/shell.ts';
+import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
+import { createNotifier } from '../../src/notifications/notifier.ts';
+import { findUnfinishedRun } from '../../src/engine/journal/stored-runs.ts';
+import type { Runtime, Stages } from '../../src/engine/runtime.ts';
+import { SimAgent } from '../../sim/runtime/agent.ts';
+import { SimHttp, type SimHttpService } from '../../sim/runtime/http.ts';
+import { buildSimulatedLogins } from '../../sim/services/unifi-controller.ts';
+import { createSimHttpRouter, createSimNet } from '../../sim/runtime/net.ts';
+import { SeededRandom } from '../../sim/runtime/random.ts';
+import { createSimShell, type ShellHooks } from '../../sim/runtime/shell.ts';
+import type { WorldSpec } from '../../sim/world/spec.ts';
+import { SimDisk } from '../../sim/runtime/store.ts';
+import { SimulationStuckError, VirtualClock } from '../../sim/runtime/virtual-clock.ts';
+import { World } from '../../sim/world/world.ts';
+import { allStages } from '../../src/stages/index.ts';
+import { administrator, type Acl } from '../web/fake-proxmox-login.ts';
+import { unusedPageHooks } from './fake-environment.ts';
+import { createFakePageLogin } from './page-login.ts';
+
+export const configFile = '/etc/proxroll/config.yaml';
+
+export interface SimulatedProgramOptions {
+  readonly world: WorldSpec;
+  readonly ownNode: string;
+  /** Text of the config file. */
+  readonly config: string;
+  readonly places?: SecretSourceAccess;
+  /** What answers on the net, by origin. */
+  readonly services?: Readonly<Record<string, SimHttpService>>;
+  readonly mail?: Mailer;
+  readonly hooks?: readonly ShellHooks[];
+  readonly debug?: boolean;
+  /** The product's own unless given. */
+  readonly stages?: Stages;
+  /** As of `VirtualClock`. */
+  readonly pace?: number;
+}
+
+/** What one call of the program printed. */
+export interface CommandOutput {
+  readonly exit: ExitCode;
+  readonly out: string;
+  readonly err: string;
+}
+
+const noMail: Mailer = {
+  send: () => Promise.reject(new Error('there is no mail in this test')),
+  probe: () => Promise.reject(new Error('there is no mail in this test')),
+};
+
+/** A person at a terminal, who is asked. */
+export type InteractiveTerminal = Pick<CliEnvironment, 'out' | 'err' | 'prompt' | 'onInterrupt'>;
+
+export class SimulatedProgram {
+  readonly clock: VirtualClock;
+  readonly world: World;
+  readonly disk: SimDisk;
+  readonly http: SimHttp;
+  /** The service's journal. */
+  log = '';
+  /** What was written for node_exporter, one after the other, and when. */
+  readonly figures: { readonly atMs: number; readonly text: string }[] = [];
+  /** Every command on every host. */
+  readonly commands: { readonly host: string; readonly command: ShellCommand }[] = [];
+  /** Files of operators, by name. */
+  readonly written = new Map<string, string | Uint8Array>();
+  /** What `systemctl status` shows. */
+  readonly status: string[] = [];
+  /** Every message that was to be told, and how it went. */
+  onTold: (receiver: string, message: NotificationMessage) => void = () => undefined;
+  /** Planted by a test that wants to see leaks found: it reads its secrets and forgets that they are any. */
+  forgetful = false;
+  /** Who types commands on the own node. */
+  caller: string | undefined;
+  /** Whether the service is started by its timer from now on. */
+  startedByTimer = false;
+  /** The service is killed at that write to the state folder, counted from 1, and started again. */
+  killedAtWrite: number | undefined;
+  /** When the timer starts it next; nothing while it is off. */
+  nextStartMs: number | undefined;
+  readonly #setting: SimulatedProgramOptions;
+  readonly #read: ResolvedSecrets;
+  /** Text of the config file, with what was added. */
+  #config: string;
+  #carried: SimAgent<ExitCode> | undefined;
+
+  private constructor(setting: SimulatedProgramOptions, read: ResolvedSecrets) {
+    process.env['TZ'] = 'UTC';
+    this.#setting = setting;
+    this.#read = read;
+    this.#config = setting.config;
+    this.clock = new VirtualClock(setting.pace === undefined ? {} : { pace: setting.pace });
+    this.world = new World(setting.world, this.clock, new SeededRandom(1));
+    this.disk = new SimDisk(this.clock);
+    this.http = new SimHttp(this.world.timers, setting.services ?? {}, createSimHttpRouter(this.world, setting.ownNode));
+  }
+
+  static async make(setting: SimulatedProgramOptions): Promise<SimulatedProgram> {
+    const loaded = loadConfig(setting.config, configFile);
+    const config = 'config' in loaded ? loaded.config : undefined;
+    const none: ResolvedSecrets = { receivers: [], logins: {}, secrets: [], problems: [] };
+    const places = setting.places ?? {
+      env: () => undefined,
+      credentialsFolder: undefined,
+      run: () => Promise.reject(new Error('no programs here')),
+      read: () => Promise.reject(new Error('no file')),
+    };
+    return new SimulatedProgram(setting, config === undefined ? none : await readSecrets(config, places));
+  }
+
+  get receivers(): readonly NotificationReceiver[] {
+    return this.#read.receivers;
+  }
+
+  /** What is wrong with the receivers. */
+  get problems(): ResolvedSecrets['problems'] {
+    return this.#read.problems;
+  }
+
+  get config(): string {
+    return this.#config;
+  }
+
+  /** `systemctl start proxroll`, and all that comes of it: until the run is over, or waits for a person. */
+  async runs(argv?: readonly string[]): Promise<ExitCode> {
+    const agent = this.#start(argv);
+    try {
+      return await this.#driven(agent.done);
+    } finally {
+      agent.retire();
+    }
+  }
+
+  /** Starts the service and returns at once, so that commands can be typed while it works. */
+  startsInBackground(): void {
+    this.#carried = this.#start();
+  }
+
+  /** Waits for the service that a command has started. */
+  async ends(): Promise<ExitCode | undefined> {
+    return this.#carried === undefined ? undefined : this.#driven(this.#carried.done);
+  }
+
+  #start(argv: readonly string[] = ['run', '--service']): SimAgent<ExitCode> {
+    const hooks = [this.#counting(), ...(this.#setting.hooks ?? [])];
+    const agent = new SimAgent<ExitCode>({
+      world: this.world,
+      clock: this.clock,
+      ownNode: this.#setting.ownNode,
+      disk: this.disk,
+      http: this.http,
+      hooks,
+      main: async (ports) => {
+        const exit = await this.#program(this.#setting.debug === true ? ['--debug', ...argv] : argv, ports, {
+          caller: this.startedByTimer ? 'the timer' : undefined,
+          out: (text) => (this.log += text),
+          err: (text) => (this.log += text),
+        });
+        // It has ordered the reboot of its own node.
+        return (await findUnfinishedRun(ports.store))?.phase === 'running' ? new Promise<never>(() => undefined) : exit;
+      },
+    });
+    this.disk.onWrite = (count) => {
+      if (count !== this.killedAtWrite) return;
+      agent.kill();
+      agent.startAfter(5000);
+    };
+    agent.start();
+    return agent;
+  }
+
+  /** What an operator types on the own node. */
+  async calls(argv: readonly string[], person?: InteractiveTerminal, page = unusedPageHooks): Promise<CommandOutput> {
+    let [out, err] = ['', ''];
+    const { world, clock } = this;
+    const hooks = [this.#counting(), ...(this.#setting.hooks ?? []), this.#systemd()];
+    const shell = createSimShell(world, { ownNode: this.#setting.ownNode, hooks });
+    const ports: Ports = { shell, http: this.http, net: createSimNet(world), store: this.disk.open(), clock, random: world.random };
+    const to = { out: (text: string) => (out += text), err: (text: string) => (err += text), caller: this.caller };
+    const exit = await this.#driven(this.#program(argv, ports, to, person, page));
+    return { exit, out, err };
+  }
+
+  /** What a person with this ACL in Proxmox VE asks for on the page, as its unit hears it. */
+  async wishes(wish: PageAction, acl: Acl = { '/': administrator }, name = 'anna@pam'): Promise<PageActionResult> {
+    const page: CliEnvironment['page'] = {
+      ...unusedPageHooks,
+      readLine: () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish })),
+      login: createFakePageLogin(name, acl),
+    };
+    const { out } = await this.calls(['page', 'act'], undefined, page);
+    return parsePageActionResult(out);
+  }
+
+  /** The unit that carries a run and its timer, for those who start it and look after it. */
+  #systemd(): ShellHooks {
+    const answer = (stdout: string) => ({ do: 'answer', answers: [{ exitCode: 0, stdout, stderr: '' }] }) as const;
+    return {
+      before: ({ commands: [{ argv } = { argv: [] }] }) => {
+        if (argv.join(' ') === 'systemctl start proxroll.service') {
+          this.#carried = this.#start();
+          return answer('');
+        }
+        if (argv[0] === 'busctl' && this.nextStartMs !== undefined) return answer(`t ${this.nextStartMs * 1000}\n`);
+        if (argv.slice(0, 3).join(' ') !== 'systemctl show proxroll.service' || this.#carried === undefined) return undefined;
+        return answer(`ActiveState=${this.#carried.alive ? 'active' : 'inactive'}\nExecMainStatus=0\nInvocationID=1\n`);
+      },
+    };
+  }
+
+  /** Commands load what they need when they need it, which takes real time while none passes in the world. */
+  async #driven<T>(work: Promise<T>): Promise<T> {
+    let stuck = { since: Date.now(), at: -1 };
+    for (;;) {
+      try {
+        return await this.clock.drive(work, 48 * 3_600_000);
+      } catch (error) {
+        if (this.clock.now() !== stuck.at) stuck = { since: Date.now(), at: this.clock.now() };
+        if (!(error instanceof SimulationStuckError) || Date.now() > stuck.since + 20_000) throw error;
+        await new Promise((resolve) => setTimeout(resolve, 2));
+      }
+    }
+  }
+
+  #counting(): ShellHooks {
+    return {
+      before: ({ host, commands }) => {
+        this.commands.push(...commands.map((command) => ({ host, command })));
+        return undefined;
+      },
+    };
+  }
+
+  #program(
+    argv: readonly string[],
+    ports: Ports,
+    to: { readonly out: (text: string) => void; readonly err: (text: string) => void; readonly caller?: string | undefined },
+    person?: InteractiveTerminal,
+    page = unusedPageHooks,
+  ): Promise<ExitCode> {
+    const { clock } = ports;
+    let secretsOut = createRedactor([]);
+    const telling = () => {
+      const post = { http: ports.http, mail: this.#setting.mail ?? noMail };
+      const made = buildLoadedReceivers({ ...this.#read, secrets: this.forgetful ? [] : this.#read.secrets }, post, this.#setting.ownNode);
+      secretsOut = made.redact;
+      return made;
+    };
+    const connect = (globals: GlobalOptions, config: Config): CliActions => {
+      const { receivers, logins, redact, deliver, host, problems } = telling();
+      const log = createLogger({ clock, level: globals.debug ? 'debug' : 'info', journal: true, write: to.err, redact });
+      const { shell: local } = ports;
+      const site: Runtime = {
+        ports: { ...ports, shell: createClusterShell({ local, ssh: local, guests: local, clock, onCommand: createCommandLogger(log) }) },
+        config,
+        logins: buildSimulatedLogins(config, logins),
+        version: '0.1.0',
+        onBug: createBugLogger(log),
+        stages: this.#setting.stages ?? allStages,
+        buildRebootAlert: (state, peer, waitedMs) => buildNodeDownCurlConfig(receivers, state, peer, waitedMs),
+      };
+      for (const problem of problems) log.warn(formatSecretProblem(problem));
+      const notifies = createNotifier({
+        receivers,
+        clock,
+        deliver: (receiver, message) => {
+          this.onTold(receiver.name, message);
+          return deliver(receiver, message, (run) => tryRenderHtmlReport(ports.store, run, redact));
+        },
+        onUndelivered: ({ receiver, message, attempts, why }) =>
+          log.warn(
+            { receiver: receiver.name, attempts, why: redact(why), message: formatNotificationSubject(message) },
+            'a receiver was not told',
+          ),
+      });
+      const write = (text: string) => Promise.resolve(this.figures.push({ atMs: clock.now(), text }) > 0);
+      return createCliActions(site, {
+        globals,
+        ...omitUndefined({ caller: globals.caller ?? to.caller }),
+        redact,
+        getStopSignal: () => new AbortController().signal,
+        setServiceStatus: (text) => void this.status.push(redact(text)),
+        listener: combineRunListeners([
+          createMetricsListener(site, { write, onError: (err) => log.warn({ err }, 'no figures') }),
+          createNotificationListener(notifies, clock, host, site.config.web_address),
+        ]),
+        writeTextfile: (text) => write(text).then(() => 'proxroll.prom'),
+        serveMetrics: () => Promise.reject(new Error('nobody scrapes here')),
+      });
+    };
+    const entrance: CliEnvironment = {
+      version: '0.1.0',
+      clock,
+      out: createTerminalOutput(
+        stream(to.out),
+        (text) => secretsOut(text),
+        () => undefined,
+      ),
+      err: createTerminalOutput(
+        stream(to.err),
+        (text) => secretsOut(text),
+        () => undefined,
+      ),
+      interactive: person !== undefined,
+      startedByTimer: this.startedByTimer,
+      prompt: () => Promise.resolve(undefined),
+      onInterrupt: () => () => undefined,
+      readConfig: () => {
+        const loaded = loadConfig(this.#config, configFile);
+        secretsOut = createRedactor('config' in loaded && !this.forgetful ? findInlineSecrets(loaded.config) : []);
+        return Promise.resolve(loaded);
+      },
+      loadReceivers: () => Promise.resolve(telling()),
+      page,
+      machineKeys: () => Promise.reject(new Error('no keys here')),
+      connect: (globals, config) => Promise.resolve(connect(globals, config)),
+      readText: () => Promise.resolve(this.#config),
+      appendText: (_file, text) => Promise.resolve(void (this.#config += text)),
+      writeText: (file, text) => Promise.resolve(void this.written.set(file, secretsOut(text))),
+      writeBytes: (file, bytes) => Promise.resolve(void this.written.set(file, bytes)),
+      demo: () => Promise.reject(new Error('no demo here')),
+      ...person,
+    };
+    return runCli(argv, entrance);
+  }
+}
+
+function stream(write: (text: string) => void): NodeJS.WriteStream {
+  return {
+    on: () => undefined,
+    off: () => undefined,
+    columns: 100,
+    write: (text: string) => (write(text), true),
+  } as unknown as NodeJS.WriteStream;
+}

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HostShell } from '../../../src/clients/core/command.ts';
+import { readPackageState } from '../../../src/clients/apt/package-state.ts';
+import { createSimShell } from '../../../sim/runtime/shell.ts';
+import { SimDisk } from '../../../sim/runtime/store.ts';
+import type { World } from '../../../sim/world/world.ts';
+import { threeNodeWorld } from '../../../sim/world/presets.ts';
+import { configSchema } from '../../../src/config/schema.ts';
+import { observeHost } from '../../../src/stages/pve/discovery/observe-host.ts';
+import { createTestWorld } from '../../sim/test-world.ts';
+
+/** What is pending on pve2 before and after `change`, and how often apt was asked for it. */
+async function twice(
+  change: (world: World) => void,
+  host = 'pve2',
+): Promise<{ readonly names: readonly string[][]; readonly asked: number }> {
+  const { world, clock } = createTestWorld(threeNodeWorld);
+  let asked = 0;
+  const count = {
+    before: ({ commands }: { readonly commands: readonly { readonly argv: readonly string[] }[] }): undefined => {
+      asked += commands.filter(({ argv }) => argv[0] === 'apt-get' && argv[1] === '-s').length;
+    },
+  };
+  const shell = createSimShell(world, { ownNode: 'pve1', hooks: [count] });
+  const on = (name: string): HostShell => ({ shell, host: { name, own: false } });
+  const names: string[][] = [];
+  const look = async (name: string): Promise<void> => {
+    const { pending } = await readPackageState(on(name));
+    names.push(pending.known ? pending.value.changes.map((one) => one.name) : [pending.why]);
+  };
+  await clock.drive(look('pve2'));
+  change(world);
+  await clock.drive(look(host));
+  return { names, asked };
+}
+
+test('apt must not be asked again while nothing that it reads has changed', async () => {
+  const { names, asked } = await twice(() => undefined);
+  assert.equal(asked, 1);
+  assert.deepEqual(names[1], names[0]);
+});
+
+test('a hold and a package that was installed must be seen at once', async () => {
+  const held = await twice((world) => world.node('pve2').apt.held.push('libc6'));
+  assert.equal(held.asked, 2);
+  assert.ok(held.names[0]?.includes('libc6') === true && held.names[1]?.includes('libc6') === false);
+  const installed = await twice((world) => void world.node('pve2').apt.pending.shift());
+  assert.equal(installed.asked, 2);
+  assert.equal(installed.names[1]?.length, (installed.names[0]?.length ?? 0) - 1);
+});
+
+test('what one node has said must not be taken for the word of another', async () =>
+  assert.equal((await twice(() => undefined, 'pve3')).asked, 2));
+
+test('what else was asked together with packages must not be taken for what it was before', async () => {
+  const { world, clock } = createTestWorld(threeNodeWorld);
+  const host: HostShell = { shell: createSimShell(world, { ownNode: 'pve1' }), host: { name: 'pve2', own: false } };
+  const look = () => clock.drive(observeHost(host, configSchema.parse({}), { clock, store: new SimDisk(clock).open() }));
+  const before = await look();
+  world.nodeWentDown('pve2');
+  world.nodeCameUp('pve2');
+  await clock.pass(60_000);
+  const after = await look();
+  assert.ok(before.answered && after.answered);
+  assert.notDeepEqual(after.facts.bootId, before.facts.bootId);
+  assert.deepEqual(after.facts.pending, before.facts.pending);
+  assert.deepEqual(Object.keys(after.facts).sort(), Object.keys(before.facts).sort());
+});

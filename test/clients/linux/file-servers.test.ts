@@ -1,0 +1,140 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import {
+  btrfsMountsQuery,
+  btrfsDeviceErrorsQuery,
+  mdArraysQuery,
+  btrfsMissingBytesQuery,
+  btrfsScrubRunningQuery,
+  smartDisksQuery,
+  smartHealthQuery,
+} from '../../../src/stages/machines/clients/disks.ts';
+import { CommandFailedError, UnparsableOutputError } from '../../../src/clients/core/command.ts';
+import { predictedInterfaceNamesQuery } from '../../../src/clients/linux/network.ts';
+import {
+  nfsClientsQuery,
+  nfsBytesWrittenQuery,
+  legacySambaWritersQuery,
+  sambaWritersQuery,
+} from '../../../src/stages/machines/clients/file-shares.ts';
+import { omvPendingModulesQuery } from '../../../src/stages/machines/clients/openmediavault.ts';
+import { answerOf, recording } from '../../recorded.ts';
+import { assertUnparsable, parsed } from '../command-results.ts';
+import { assertProperty } from '../../property.ts';
+
+const said = (name: string) => answerOf(recording('appliances', name));
+const writers = (name: string) =>
+  (sambaWritersQuery.parse(said(name), 'nas') ?? assert.fail('it is too old')).map(({ client, file }) => `${client}: ${file}`);
+
+test('whoever has a file open for writing must be named with it, and nobody else', () => {
+  assert.deepEqual(writers('smb-status-writing'), ['alice at 127.0.0.1: /srv/data/report.odt']);
+  assert.equal(writers('smb-status-appending').length, 1);
+  // The other one reads.
+  assert.equal(writers('smb-status-two-clients').length, 1);
+  for (const idle of ['reading', 'directory', 'started', 'never-started', 'after-stop'])
+    assert.deepEqual(writers(`smb-status-${idle}`), [], idle);
+});
+
+test('who may not see who writes must not hear that nobody does', () => {
+  assert.throws(() => writers('smb-status-nonroot'), CommandFailedError);
+  assert.deepEqual(sambaWritersQuery.parse({ exitCode: 127, stdout: '', stderr: 'sh: smbstatus: not found', tookMs: 0 }, 'nas'), []);
+});
+
+test('of a Samba that knows no JSON the tables must be read', () => {
+  const refused = { exitCode: 1, stdout: '', stderr: '\nInvalid option -j: unknown option\n\n', tookMs: 0 };
+  const [sessions, files] = ['connected', 'reading'].map((name) => said(`smb-status-${name}-text`).stdout);
+  assert.equal(sambaWritersQuery.parse(refused, 'nas'), undefined);
+  const tables = (text: string) => legacySambaWritersQuery.parse({ ...refused, exitCode: 0, stdout: text }, 'nas');
+  assert.equal(sambaWritersQuery.parse({ ...refused, exitCode: 0, stdout: sessions ?? '' }, 'nas'), undefined);
+  const open = `${sessions ?? ''}${files?.replace('1581', '1568') ?? ''}`;
+  assert.deepEqual(tables(open), []);
+  assert.deepEqual(tables(open.replace('0x120089    RDONLY', '0x12019f    RDWR  ').replace('film.mkv', 'my  last film.mkv')), [
+    { client: 'alice at 127.0.0.1', address: '127.0.0.1', file: '/srv/data/my  last film.mkv' },
+  ]);
+  assert.throws(() => tables('Terminated\n'), UnparsableOutputError);
+});
+
+const arrays: readonly (readonly [name: string, ...told: string[]])[] = [
+  ['clean', 'md0 whole'],
+  ['check', 'md0 whole, check (4.7%)'],
+  ['resync', 'md0 whole, resync (6.3%)'],
+  ['degraded', 'md0'],
+  ['inactive', 'md0'],
+  ['two-arrays', 'md1 whole', 'md0'],
+];
+for (const [name, ...told] of arrays)
+  test(`an array must be read as it is: ${name}`, () => {
+    const found = mdArraysQuery.parse(said(`md-${name}-mdstat`), 'nas');
+    assert.deepEqual(
+      found.map((array) => `${array.name}${array.isComplete ? ' whole' : ''}${array.work === undefined ? '' : `, ${array.work}`}`),
+      told,
+    );
+  });
+
+test('an array that is rebuilt must not be whole, and no driver must mean no array', () => {
+  const [array] = mdArraysQuery.parse(said('md-recovery-mdstat'), 'nas');
+  assert.equal(array?.isComplete, false);
+  assert.match(array.work ?? '', /^recovery/);
+  assert.deepEqual(mdArraysQuery.parse(said('md-mdstat-no-module'), 'nas'), []);
+  assert.deepEqual(mdArraysQuery.parse(said('md-mdstat-no-array'), 'nas'), []);
+});
+
+for (const release of ['btrfs62', 'btrfs614'])
+  test(`a scrub must be seen from its first second on (${release})`, () => {
+    const runs = (name: string) => btrfsScrubRunningQuery('/srv').parse(said(`${release}-scrub-status-${name}`), 'nas');
+    assert.deepEqual(['running', 'first-seconds', 'finished'].map(runs), [true, true, false]);
+    const errors = (name: string) =>
+      Object.values(btrfsDeviceErrorsQuery('/srv').parse(said(`${release}-${name}-device-stats-json`), 'nas'));
+    assert.deepEqual(errors('good'), [0, 0]);
+    assert.ok(errors('corrupt').some((count) => count > 0));
+  });
+
+test('a missing device must be seen', () => {
+  const missing = (name: string) => btrfsMissingBytesQuery('/srv').parse(said(name), 'nas');
+  assert.deepEqual([missing('btrfs614-good-usage'), missing('btrfs62-good-usage')], [0, 0]);
+  assert.ok(missing('btrfs614-missing-usage') > 0);
+});
+
+test('each file system of btrfs must be asked once, however its place is written', () => {
+  const mounts = [
+    '/dev/sda1 / ext4 rw 0 0',
+    '/dev/sdb /srv/a\\040b btrfs rw,subvol=/ 0 0',
+    '/dev/sdb /srv/sub btrfs rw,subvol=/sub 0 0',
+    '',
+  ];
+  assert.deepEqual(parsed(btrfsMountsQuery, mounts.join('\n')), ['/srv/a b']);
+});
+
+test('what clients have written over NFS must be counted, and a server without figures must not be taken for an idle one', () => {
+  const stats = 'rc 0 12 340\nfh 0 0 0 0 0\nio 4096 81920\nth 8 0\n';
+  assert.equal(parsed(nfsBytesWrittenQuery, stats), 81_920);
+  const command = nfsBytesWrittenQuery.command.argv.join(' ');
+  assertUnparsable(() => parsed(nfsBytesWrittenQuery, 'rc 0 0 0\n'), { command, field: /io/ });
+  const lines = '0      0         192.0.2.5:2049     192.0.2.7:890\n0      0  [::ffff:192.0.2.5]:2049  [::ffff:192.0.2.7]:891\n';
+  assert.deepEqual(parsed(nfsClientsQuery, lines), ['192.0.2.7']);
+});
+
+test('settings that wait, names that fit an interface and disks must be read as they come', () => {
+  assert.deepEqual(omvPendingModulesQuery.parse(said('omv-dirty-file'), 'nas'), ['avahi', 'samba']);
+  assert.deepEqual(predictedInterfaceNamesQuery('eth0').parse(said('udevadm-net-id'), 'nas'), ['enx02fc00000001', 'enp0s3']);
+  assert.deepEqual(smartDisksQuery.parse(said('smartctl-scan'), 'nas'), []);
+  assert.equal(smartHealthQuery('/dev/vda').parse(said('smartctl-health-virtual'), 'nas'), undefined);
+});
+
+/** Users, shares and files have any name that a file system takes. */
+test('any name of a file and a user must come through whole', () => {
+  const letter = fc.constantFrom('a', 'Ä', ' ', '"', '\\', '\n', '漢', '%', '}', '/', '\u0007');
+  assertProperty(
+    fc.property(fc.string({ unit: letter, minLength: 1, maxLength: 12 }), fc.boolean(), (name, canWrite) => {
+      const opens = { '7/1': { server_id: { pid: '7' }, access_mask: { WRITE_DATA: canWrite, APPEND_DATA: true } } };
+      const status = {
+        sessions: { '1': { server_id: { pid: '7' }, username: name, remote_machine: '192.0.2.7' } },
+        open_files: { [name]: { service_path: '/srv', filename: name, opens } },
+      };
+      assert.deepEqual(parsed(sambaWritersQuery, JSON.stringify(status)), [
+        { client: `${name} at 192.0.2.7`, address: '192.0.2.7', file: `/srv/${name}` },
+      ]);
+    }),
+  );
+});

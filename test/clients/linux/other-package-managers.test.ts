@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import {
+  apkSimulationQuery,
+  dnfSecurityUpgradesQuery,
+  dnfUpgradesQuery,
+  pacmanUpdateCountQuery,
+  rpmInstalledQuery,
+  findRunningKernelRpms,
+  zypperUpdateCountQuery,
+} from '../../../src/stages/os-patching/clients/package-managers.ts';
+import { CommandFailedError } from '../../../src/clients/core/command.ts';
+import { netstatListenersQuery, posixDiskSpaceQuery } from '../../../src/stages/os-patching/clients/openrc.ts';
+import { answerOf, recording } from '../../recorded.ts';
+import { parsed } from '../command-results.ts';
+import { assertProperty } from '../../property.ts';
+
+const said = (name: string) => answerOf(recording('guests', name));
+
+for (const tool of ['dnf', 'dnf5']) {
+  test(`what waits must be read from ${tool}, with what is for security`, () => {
+    const names = dnfUpgradesQuery.parse(said(`${tool}-upgrades`), 'x').map(({ name, to }) => `${name} ${to}`);
+    assert.deepEqual(names, [
+      'broken 0:1.1-1',
+      'glibc 0:2.40-9.fc41',
+      'kernel-core 0:6.11.5-300.fc41',
+      'nginx 1:1.26.3-1.fc41',
+      'openssl-libs 0:3.2.2-9.fc41',
+    ]);
+    assert.deepEqual(
+      dnfSecurityUpgradesQuery.parse(said(`${tool}-upgrades-security`), 'x').map(({ name }) => name),
+      ['openssl-libs'],
+    );
+    assert.throws(() => dnfUpgradesQuery.parse(said(`${tool}-upgrades-unreachable`), 'x'), CommandFailedError);
+  });
+
+  test(`what is installed must be read from rpm beside ${tool}`, () => {
+    const installed = rpmInstalledQuery.parse(said(`rpm-${tool}`), 'x');
+    assert.ok(
+      installed.some(({ name, version, installedAtS }) => name === 'nginx' && version === '1:1.26.3-1.fc41' && installedAtS > 1.7e9),
+    );
+  });
+}
+
+test('the packages of the running kernel must be found by its version, whatever they are called', () => {
+  const version = '0:5.15.0-312.187.5.el9uek';
+  const installed = ['kernel-uek', 'kernel-uek-core', 'kernel-tools', 'kernel-headers', 'perf'].map((name) => ({ name, version }));
+  const others = [{ name: 'kernel-core', version: '0:5.14.0-570.el9' }];
+  assert.deepEqual(findRunningKernelRpms([...installed, ...others], '5.15.0-312.187.5.el9uek.x86_64'), ['kernel-uek', 'kernel-uek-core']);
+  assert.deepEqual(findRunningKernelRpms(installed, '6.17.2-1-pve'), []);
+});
+
+for (const tool of ['apk2', 'apk3']) {
+  test(`what ${tool} would do must be read, also after the script of a package has failed`, () => {
+    assert.deepEqual(apkSimulationQuery.parse(said(`${tool}-simulate`), 'x'), {
+      changes: [
+        { name: 'broken', from: '1.0-r0', to: '1.1-r0', origin: 'apk' },
+        { name: 'busybox', from: '1.36.1-r28', to: '1.36.1-r29', origin: 'apk' },
+        { name: 'musl', from: '1.2.5-r0', to: '1.2.5-r1', origin: 'apk' },
+        { name: 'pcre2', to: '10.43-r0', origin: 'apk' },
+        { name: 'nginx', from: '1.26.2-r0', to: '1.26.3-r0', origin: 'apk' },
+      ],
+      removals: [],
+      keptBack: [],
+    });
+    for (const name of ['simulate-nothing', 'simulate-after-failure'])
+      assert.deepEqual(apkSimulationQuery.parse(said(`${tool}-${name}`), 'x').changes, []);
+  });
+
+  test(`lists that ${tool} does not have must not be taken for nothing to do`, () => {
+    assert.throws(() => apkSimulationQuery.parse(said(`${tool}-simulate-unreachable`), 'x'), CommandFailedError);
+  });
+}
+
+test('an answer of apk that was cut must not be taken for the whole, wherever that was', () => {
+  const { stdout } = said('apk3-simulate');
+  assertProperty(
+    fc.property(fc.nat(stdout.lastIndexOf('OK: ') - 1), (length) => {
+      assert.throws(() => parsed(apkSimulationQuery, stdout.slice(0, length)));
+    }),
+  );
+});
+
+test('what waits must be counted where nobody here upgrades it, without what is held back', () => {
+  assert.equal(pacmanUpdateCountQuery.parse(said('pacman-updates'), 'x'), 2);
+  assert.equal(pacmanUpdateCountQuery.parse(said('pacman-updates-none'), 'x'), 0);
+  assert.throws(() => pacmanUpdateCountQuery.parse(said('pacman-updates-no-lists'), 'x'), CommandFailedError);
+  assert.equal(zypperUpdateCountQuery.parse(said('zypper-updates'), 'x'), 2);
+  assert.equal(zypperUpdateCountQuery.parse(said('zypper-updates-none'), 'x'), 0);
+  assert.throws(() => parsed(zypperUpdateCountQuery, 'Retrieving repository\n'), /a package/);
+});
+
+test('BusyBox must be understood', () => {
+  const heads =
+    'Active Internet connections (only servers)\nProto Recv-Q Send-Q Local Address           Foreign Address         State       \n';
+  const row = 'tcp        0      0 :::22                   :::*                    LISTEN      \n';
+  assert.deepEqual(parsed(netstatListenersQuery, `${heads}${row}${row}`), [{ place: ':::22' }]);
+  assert.deepEqual(parsed(netstatListenersQuery, heads), []);
+  assert.throws(() => parsed(netstatListenersQuery, `${heads}tcp what\n`), /a port/);
+  const df =
+    'Filesystem           1024-blocks    Used Available Capacity Mounted on\n/dev/loop0             1015700   53488    893300   6% /\n';
+  const [root, boot] = [
+    { mountPoint: '/', totalBytes: 1_015_700 * 1024, freeBytes: 893_300 * 1024 },
+    { mountPoint: '/boot', totalBytes: 94_808 * 1024, freeBytes: 61_000 * 1024 },
+  ];
+  assert.deepEqual(parsed(posixDiskSpaceQuery, df), [root]);
+  const row2 = '/dev/vda1                94808   27000     61000  31% /boot\n';
+  const missing = { exitCode: 1, stderr: "df: /boot/efi: can't find mount point\n" };
+  assert.deepEqual(parsed(posixDiskSpaceQuery, `${df}${row2}${row2}`, missing), [root, boot]);
+  assert.throws(() => parsed(posixDiskSpaceQuery, 'Filesystem\n'), /a row/);
+});

@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { rebootPackageInstallTimesQuery, keptConffilesQuery, packageNeedsReboot } from '../../../src/clients/apt/dpkg.ts';
+import { runningProgramsQuery, staleProcessesQuery, vmProcessesQuery } from '../../../src/clients/linux/processes.ts';
+import { knownValue } from '../../../src/model/query-result.ts';
+import { node, snapshot } from '../../builders.ts';
+import { runCheck } from '../../stages/pve/checks/check-table.ts';
+import { assertUnparsable, parsed } from '../command-results.ts';
+
+const stale =
+  '/proc/1234 /usr/bin/qemu-system-x86_64 (deleted)\n/proc/77 /usr/bin/ceph-osd (deleted)\n/proc/78 /usr/bin/ceph-osd (deleted)\n';
+
+test('processes that run from replaced programs are told, also when another one ended meanwhile', () => {
+  const rows = [
+    { pid: 1234, program: '/usr/bin/qemu-system-x86_64' },
+    { pid: 77, program: '/usr/bin/ceph-osd' },
+    { pid: 78, program: '/usr/bin/ceph-osd' },
+  ];
+  assert.deepEqual(parsed(staleProcessesQuery, stale), rows);
+  const ended = { exitCode: 1, stdout: stale, stderr: "find: '/proc/99': No such file or directory\n", tookMs: 1 };
+  assert.deepEqual(staleProcessesQuery.parse(ended, 'pve1'), rows);
+  assertUnparsable(() => parsed(staleProcessesQuery, 'hello\n'), { command: staleProcessesQuery.command.argv.join(' '), field: /process/ });
+});
+
+test('every program that runs is told once, also where it was replaced, and processes of the kernel have none', () => {
+  const stdout = '/usr/bin/node\n/usr/sbin/cron\n/usr/bin/node (deleted)\n';
+  const stderr = "find: '/proc/2/exe': No such file or directory\n";
+  assert.deepEqual(runningProgramsQuery.parse({ exitCode: 1, stdout, stderr, tookMs: 1 }, 'web'), ['/usr/bin/node', '/usr/sbin/cron']);
+  assert.throws(() => runningProgramsQuery.parse({ exitCode: 1, stdout: '', stderr, tookMs: 1 }, 'web'));
+});
+
+test('the process of every VM is told by its pid file, and none where no VM ever ran', () => {
+  assert.deepEqual(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n'), {
+    '101': 1234,
+    '102': 4321,
+  });
+  const none = { exitCode: 2, stdout: '', stderr: 'grep: /run/qemu-server: No such file or directory\n', tookMs: 1 };
+  assert.deepEqual(vmProcessesQuery.parse(none, 'pve1'), {});
+});
+
+test('what lies beside the pid file of a VM is no VM', () => {
+  const beside = [
+    '/run/qemu-server/101.swtpm.pid:1200',
+    '/run/qemu-server/qsd-101.pid:1201',
+    '/run/qemu-server/qsd-vm-102-efi-enroll.pid:1202',
+    '/run/qemu-server/virtiofsd/vm101-fs0.pid:1203',
+    '/run/qemu-server/vzdumptmp4711/102.pid:1204',
+  ];
+  assert.deepEqual(parsed(vmProcessesQuery, [...beside, '/run/qemu-server/101.pid:1234', ''].join('\n')), { '101': 1234 });
+  assert.deepEqual(parsed(vmProcessesQuery, [...beside, ''].join('\n')), {});
+  for (const line of ['/run/qemu-server/101.pid:none', '/run/qemu-server/101.pid:', '/run/qemu-server: 1234'])
+    assertUnparsable(() => parsed(vmProcessesQuery, `${line}\n`), { command: vmProcessesQuery.command.argv.join(' '), field: /pid file/ });
+});
+
+test('a VM on an older QEMU is one finding, daemons on older programs another', () => {
+  const facts = {
+    staleProcesses: knownValue(parsed(staleProcessesQuery, stale)),
+    vmProcesses: knownValue(parsed(vmProcessesQuery, '/run/qemu-server/101.pid:1234\n/run/qemu-server/102.pid:4321\n')),
+  };
+  const found = runCheck('replaced-programs', { snapshot: snapshot({ nodes: [node('pve1'), node('pve2', { facts }), node('pve3')] }) });
+  assert.deepEqual(
+    found.map(({ severity, what, seen }) => [severity, what, seen]),
+    [
+      ['info', '1 VM on pve2 runs an older QEMU than is installed', 'vm 101; a migration to another node is enough'],
+      [
+        'info',
+        '2 processes on pve2 run from programs that were replaced',
+        'ceph-osd (2); a restart of each, or a reboot, brings the new ones',
+      ],
+    ],
+  );
+});
+
+test('where there is no other node, no VM must be told to move to one', () => {
+  const facts = { staleProcesses: knownValue(parsed(staleProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
+  const lone = { kind: 'lone' } as const;
+  const [qemu] = runCheck('replaced-programs', { snapshot: snapshot({ membership: lone, nodes: [node('pve1', { facts })] }) });
+  assert.equal(qemu?.seen, 'vm 101; it gets the new one when it is stopped and started');
+});
+
+test('the times of installation are told without architecture', () => {
+  assert.deepEqual(parsed(rebootPackageInstallTimesQuery, 'libc6:amd64.list 1763735000.1230000000\nsystemd.list 1763000000.0\n'), {
+    libc6: 1763735000.123,
+    systemd: 1763000000,
+  });
+  assertUnparsable(() => parsed(rebootPackageInstallTimesQuery, 'hello\n'), {
+    command: rebootPackageInstallTimesQuery.command.argv.join(' '),
+    field: /list of files/,
+  });
+});
+test('microcode, firmware, libc and systemd take a boot to be in use, a shell does not', () =>
+  assert.deepEqual(
+    ['intel-microcode', 'firmware-linux-free', 'libc6', 'systemd', 'bash', 'libc6-dev', 'systemd-timesyncd'].map(packageNeedsReboot),
+    [...[true, true, true, true], ...[false, false, false]],
+  ));
+
+test('configuration files that were put aside are told with the time of their writing', () => {
+  const text = '/etc/ssh/sshd_config.ucf-dist 1763735000.1230000000\n/etc/default/pve firewall.dpkg-dist 1763735001.0\n';
+  assert.equal(parsed(keptConffilesQuery, text).length, 2);
+  assertUnparsable(() => parsed(keptConffilesQuery, 'hello\n'), { command: keptConffilesQuery.command.argv.join(' '), field: /file/ });
+});

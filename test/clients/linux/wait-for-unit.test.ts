@@ -1,0 +1,36 @@
+/** The wait for a unit is a script, so a real shell runs it here, with a `systemctl` that names a process of this test. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import { waitForUnitQuery } from '../../../src/clients/linux/systemd.ts';
+import { parsed } from '../command-results.ts';
+
+function waitedFor(mainPid: string, t: TestContext): 'ended' | 'at-work' | 'unknown' {
+  const folder = mkdtempSync(join(tmpdir(), 'proxroll-unit-end-'));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const systemctl = join(folder, 'systemctl');
+  writeFileSync(systemctl, `#!/bin/sh\n[ "$*" = 'show u --property=MainPID --value' ] && echo ${mainPid}\n`);
+  chmodSync(systemctl, 0o755);
+  const query = waitForUnitQuery('u');
+  const [program, ...args] = query.command.argv;
+  const { status, stdout } = spawnSync(program, args, { env: { PATH: `${folder}:${process.env['PATH'] ?? ''}` }, encoding: 'utf8' });
+  return parsed(query, stdout, { exitCode: status ?? -1 });
+}
+
+test('the end of a unit must be told when its program is gone, and not before', (t) => {
+  // A child of ours would stay as a zombie, which systemd does not let happen.
+  const pid = Number(spawnSync('sh', ['-c', 'sleep 0.5 >/dev/null 2>&1 & echo $!'], { encoding: 'utf8' }).stdout);
+  assert.equal(waitedFor(String(pid), t), 'ended');
+  assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' });
+});
+
+test('a unit without a program must not be waited for, nor one that nobody may ask about', (t) => {
+  assert.equal(waitedFor('0', t), 'unknown');
+  assert.equal(waitedFor('', t), 'unknown');
+});
+
+test('a unit that is still at work after a minute must not count as ended', () =>
+  assert.equal(parsed(waitForUnitQuery('u'), '', { exitCode: 124 }), 'at-work'));

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { parseQmGuestExec } from '../../../../src/clients/proxmox/guests/guest-agent.ts';
+import { answerOf, recording, recordings } from '../../../recorded.ts';
+
+const said = (name: string) => parseQmGuestExec(answerOf(recording('pve-9.2-guests', `qm-guest-exec-${name}`)));
+
+test("a program's own exit code and both its outputs must be told, whatever qm ended with", () => {
+  assert.deepEqual(said('exit3'), { kind: 'ended', answer: { exitCode: 3, stdout: 'out\n', stderr: 'err\n', tookMs: 0 } });
+});
+
+test('a program that is still at work must not count as ended, although qm ends with 0', () => {
+  for (const name of ['timeout', 'async', 'long-async']) assert.deepEqual(said(name), { kind: 'goes-on' }, name);
+});
+
+for (const [name, why] of [
+  ['stopped', 'VM 105 is not running'],
+  ['no-option', 'No QEMU guest agent configured'],
+  ['agent-stopped', 'QEMU guest agent is not running'],
+  ['other-node', "Configuration file 'nodes/pve3/qemu-server/100.conf' does not exist"],
+  ['missing-program', 'Agent error: Failed to execute child process “/usr/bin/nosuch” (No such file or directory)'],
+] as const)
+  test(`nothing was run where qm says: ${why}`, () => assert.deepEqual(said(name), { kind: 'refused', why }));
+
+test('output that the agent has cut must not be taken for all of it', () => {
+  const text = recording('pve-9.2-guests', 'qm-guest-exec-success').stdout.replace('"out-truncated" : 0', '"out-truncated" : 1');
+  assert.deepEqual(parseQmGuestExec({ exitCode: 0, stdout: text, stderr: '', tookMs: 0 }), { kind: 'cut' });
+});
+
+test('every recording must be understood', () => {
+  const all = recordings('pve-9.2-guests').filter(({ command }) => /qm guest exec /.test(command));
+  assert.ok(all.length >= 14);
+  for (const one of all) assert.ok(parseQmGuestExec(answerOf(one)), one.name);
+});

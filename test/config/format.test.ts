@@ -1,0 +1,91 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { loadConfig } from '../../src/config/load.ts';
+import { configSchema, type Config } from '../../src/config/schema.ts';
+import { listChangedSettings, formatConfigAsYaml, summarizeConfig } from '../../src/config/format.ts';
+import { formatChangedSettings } from '../../src/logging/run-log.ts';
+
+const cases: readonly (readonly [obligation: string, config: object, settings: readonly string[]])[] = [
+  ['nothing must be named where all have their defaults', {}, []],
+  ['a default that was written down must not be named', { reboot: 'when-needed', guests: { default: 'migrate' } }, []],
+  ['a key of a group must be named with its group', { limits: { failed_nodes: 1 } }, ['limits.failed_nodes: 1']],
+  ['a mapping must be named with what is in it', { guests: { by_vmid: { '108': 'shutdown' } } }, ['guests.by_vmid: {"108": shutdown}']],
+  ['a list must be named as it is', { windows: ['sat 04:00-08:00'] }, ['windows: [sat 04:00-08:00]']],
+  ['that nobody is told must be said', { receivers: {} }, ['receivers: none']],
+  [
+    'of receivers nothing but names and kinds may be told',
+    {
+      receivers: {
+        chat: { kind: 'webhook', url: 'https://chat.example/hook/do-not-show-me', headers: { authorization: 'Bearer do-not-show-me' } },
+        office: { kind: 'mail', to: ['do-not-show-me@example.org'] },
+      },
+    },
+    ['receivers: chat (webhook), office (mail)'],
+  ],
+];
+for (const [obligation, config, settings] of cases)
+  test(obligation, () => assert.deepEqual(listChangedSettings(configSchema.parse(config)), settings));
+
+test('a long config must stay a few lines, and say where the rest is', () => {
+  const by_vmid = Object.fromEntries(Array.from({ length: 300 }, (_, index) => [String(1000 + index), 'shutdown']));
+  const excluded_nodes = Array.from({ length: 40 }, (_, index) => `pve${index}`);
+  const limits = { failed_nodes: 1, moves_at_once: 4, moves_to_one: 4, root_used_percent: 80, memory_reserve_percent: 5 };
+  const deadlines = { drain: 600, guest: 60, upgrade: 240, reboot: 60, run: 720 };
+  const settings = listChangedSettings(configSchema.parse({ guests: { by_vmid }, excluded_nodes, limits, deadlines, reboot: 'always' }));
+  assert.ok(settings.every((setting) => setting.length < 120));
+  const text = formatChangedSettings(settings);
+  assert.ok(text.length < 450, text);
+  assert.match(text, /; and \d+ more, see: proxroll config show$/);
+});
+
+function configOf(text: string): Config {
+  const loaded = loadConfig(text, '/c.yaml');
+  return 'config' in loaded ? loaded.config : assert.fail(JSON.stringify(loaded.problems));
+}
+
+const household = `windows: [Sunday 3am-7am]
+time_zone: Europe/Berlin
+guests:
+  default: shutdown
+  by_vmid: { 101: migrate }
+  by_tag: { db: block }
+  patch: { 110: dns1, 120: { name: web, snapshot: true } }
+  patch_tags: [auto]
+machines:
+  nas: { kind: omv, host: 192.0.2.5 }
+  network: { kind: unifi, host: 192.0.2.1, key: /etc/key, devices: { '74:ac:b9:00:00:01': attic } }
+exporters: { node: [nas, 110, pve1] }
+receivers: { phone: { kind: ntfy, topic: my-house } }
+drain: always
+`;
+
+for (const which of ['changed', 'all'] as const)
+  test(`what config show prints (${which}) must be readable again, with every value the same`, () => {
+    const config = configOf(household);
+    assert.deepEqual(configOf(formatConfigAsYaml(config, which)), config);
+  });
+
+test('config show must print what was changed, with its default, and everything only when asked', () => {
+  const config = configOf('drain: always\nlimits: { failed_nodes: 1 }\nguests: { by_vmid: { 101: block } }\n');
+  assert.match(
+    formatConfigAsYaml(config, 'changed'),
+    /^guests:\n {2}by_vmid: {2}# default: \{\}\n {4}"101": block\ndrain: always {2}# default: auto\nlimits:\n {2}failed_nodes: 1 {2}# default: 0\n# The other \d+ settings have their defaults/,
+  );
+  assert.match(formatConfigAsYaml(config, 'all'), /^reboot: when-needed {2}# default$/m);
+  assert.match(formatConfigAsYaml(configSchema.parse({}), 'changed'), /^# All \d+ settings have their defaults/);
+});
+
+test('config check must say in few lines what it has understood', () => {
+  assert.deepEqual(summarizeConfig(configOf(household)), [
+    'When: Sun 03:00-07:00, Europe/Berlin',
+    'Guests of a node that reboots: shutdown, 101: migrate, tag db: block',
+    '2 guests are patched: 110 (dns1), 120 (web)',
+    'Guests with one of these tags are patched: auto',
+    '1 machine is patched: nas (omv)',
+    '1 UniFi device is updated: attic',
+    'Exporter node on: nas, 110, pve1',
+    'Messages to: phone (ntfy)',
+    'Other changed settings: drain: always',
+  ]);
+  assert.deepEqual(summarizeConfig(configSchema.parse({})), []);
+});

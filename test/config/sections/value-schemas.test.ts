@@ -1,0 +1,55 @@
+/** What people write and means one thing is taken; what names nothing is a problem, said with what stands there and the form that is right. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
+import { listSshMachines } from '../../../src/config/machine-settings.ts';
+
+function meaning(text: string): unknown {
+  const loaded = loadConfig(text, '/c.yaml');
+  return 'config' in loaded ? loaded.config : loaded.problems.map(formatConfigProblem);
+}
+
+/** Each pair means the same. */
+const same: readonly [what: string, written: readonly string[], plain: string][] = [
+  [
+    'the hardware address of a device',
+    ['74-AC-B9-00-00-01', '74acb9000001', '74ac.b900.0001', '74:AC:B9:00:00:01'].map(
+      (mac) => `machines: { net: { kind: unifi, host: 192.0.2.1, key: { env: K }, devices: { '${mac}': attic } } }\n`,
+    ),
+    `machines: { net: { kind: unifi, host: 192.0.2.1, key: { env: K }, devices: { '74:ac:b9:00:00:01': attic } } }\n`,
+  ],
+  [
+    'an IPv6 address',
+    [`machines: { nas: { kind: omv, host: '[2001:db8::5]' } }\n`],
+    `machines: { nas: { kind: omv, host: '2001:db8::5' } }\n`,
+  ],
+  [
+    'a mail address',
+    [`receivers: { me: { kind: mail, to: ['Somebody <me@example.org>', '"Some, Body" <me@example.org>', <me@example.org>] } }\n`],
+    `receivers: { me: { kind: mail, to: [me@example.org, me@example.org, me@example.org] } }\n`,
+  ],
+];
+for (const [what, written, plain] of same)
+  for (const text of written)
+    test(`${what} must mean the same in each form: ${text.trim()}`, () => {
+      const wanted = meaning(plain);
+      assert.ok(!Array.isArray(wanted), String(wanted));
+      assert.deepEqual(meaning(text), wanted);
+    });
+
+test('another port of ssh must be used, whether it is a key of its own or stands behind the address', () => {
+  const text = `guests: { patch: { 110: { name: a, ssh: 'admin@192.0.2.10:2222' }, 111: { name: b, ssh: 'root@[2001:db8::5]:2222' } } }
+machines: { nas: { kind: omv, host: 192.0.2.5, port: 2022 }, box: { kind: linux, host: 192.0.2.5 } }
+`;
+  const loaded = loadConfig(text, '/c.yaml');
+  assert.ok('config' in loaded, JSON.stringify(loaded));
+  assert.deepEqual(
+    listSshMachines(loaded.config).map(({ user, address, port }) => [user, address, port]),
+    [
+      ['admin', '192.0.2.10', 2222],
+      ['root', '2001:db8::5', 2222],
+      ['root', '192.0.2.5', 2022],
+      ['root', '192.0.2.5', undefined],
+    ],
+  );
+});

@@ -1,0 +1,152 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Journal, getJournalPath } from '../../../src/engine/journal/journal.ts';
+import {
+  removeStaleResumeMarker,
+  findUnfinishedRun,
+  deleteOldRuns,
+  listRuns,
+  writeResumeMarker,
+  readEarlierRuns,
+  readLatestAndUnfinishedRuns,
+  saveRunFile,
+} from '../../../src/engine/journal/stored-runs.ts';
+import type { StateStore } from '../../../src/ports/store.ts';
+import { SimDisk } from '../../../sim/runtime/store.ts';
+import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+
+async function onDisk(work: (disk: SimDisk, clock: VirtualClock) => Promise<void>): Promise<SimDisk> {
+  const clock = new VirtualClock();
+  const disk = new SimDisk(clock);
+  await clock.drive(work(disk, clock));
+  return disk;
+}
+
+async function begin(disk: SimDisk, clock: VirtualClock, run: string, over: boolean): Promise<void> {
+  const journal = await Journal.begin(disk.open(), clock, {
+    type: 'run.began',
+    run,
+    node: 'pve1',
+    bootId: 'b',
+    version: '0',
+    cluster: 'c',
+    only: [],
+  });
+  if (over) await journal.record({ type: 'run.finished', patched: [], left: [] });
+  await clock.sleep(1000);
+}
+
+test('runs of one minute must be listed in the order they began, whatever their names end with', async () => {
+  const names = ['20260301-0400-ffff', '20260301-0400-0000', '20260301-0400-aaaa', '20260301-0359-9999'];
+  await onDisk(async (disk, clock) => {
+    for (const run of names) await begin(disk, clock, run, true);
+    assert.deepEqual(await listRuns(disk.open()), ['20260301-0359-9999', '20260301-0400-ffff', '20260301-0400-0000', '20260301-0400-aaaa']);
+  });
+});
+
+test('a run that is not over must be found, even behind a later one that is', async () => {
+  await onDisk(async (disk, clock) => {
+    await begin(disk, clock, '20260301-0400-bbbb', false);
+    await begin(disk, clock, '20260301-0400-aaaa', true);
+    assert.equal((await findUnfinishedRun(disk.open()))?.run, '20260301-0400-bbbb');
+  });
+});
+
+test('a run whose first line was torn never began and must not be listed', async () => {
+  await onDisk(async (disk) => {
+    disk.files.set(getJournalPath('20260301-0400-cccc'), '{"v":1,"se');
+    assert.deepEqual(await listRuns(disk.open()), []);
+    assert.equal(await findUnfinishedRun(disk.open()), undefined);
+  });
+});
+
+test('only runs that are over must be forgotten, the oldest first', async () => {
+  await onDisk(async (disk, clock) => {
+    await begin(disk, clock, '20260301-0400-aaaa', false);
+    await begin(disk, clock, '20260301-0401-aaaa', true);
+    await begin(disk, clock, '20260301-0402-aaaa', true);
+    await deleteOldRuns(disk.open(), { keep: 1, beforeMs: 0 });
+    assert.deepEqual(await listRuns(disk.open()), ['20260301-0400-aaaa', '20260301-0402-aaaa']);
+  });
+});
+
+test('runs must be forgotten by their age too, but never the newest', async () => {
+  await onDisk(async (disk, clock) => {
+    await begin(disk, clock, '20260301-0400-aaaa', true);
+    const secondAtMs = clock.now();
+    await begin(disk, clock, '20260301-0401-aaaa', true);
+    await begin(disk, clock, '20260301-0402-aaaa', true);
+    await deleteOldRuns(disk.open(), { keep: 100, beforeMs: secondAtMs });
+    assert.deepEqual(await listRuns(disk.open()), ['20260301-0401-aaaa', '20260301-0402-aaaa']);
+    await deleteOldRuns(disk.open(), { keep: 100, beforeMs: clock.now() + 86_400_000 });
+    assert.deepEqual(await listRuns(disk.open()), ['20260301-0402-aaaa']);
+  });
+});
+
+test('what tells what is usual must be the runs before, not the run itself nor later ones', async () => {
+  await onDisk(async (disk, clock) => {
+    for (const minute of [0, 1, 2]) await begin(disk, clock, `20260301-040${minute}-aaaa`, true);
+    const earlier = async (run: string) => (await readEarlierRuns(disk.open(), run)).map((state) => state.run);
+    assert.deepEqual(await earlier('20260301-0401-aaaa'), ['20260301-0400-aaaa']);
+    assert.deepEqual(await earlier('20260301-0400-aaaa'), []);
+  });
+});
+
+for (const [over, kept] of [
+  [true, false],
+  [false, true],
+] as const)
+  test(`a marker of a run that ${over ? 'has ended is no consent to another, and goes' : 'goes on must stay'}`, async () => {
+    const disk = await onDisk(async (disk, clock) => {
+      await begin(disk, clock, '20260301-0400-aaaa', over);
+      await writeResumeMarker(disk.open(), '20260301-0400-aaaa');
+      assert.equal((await removeStaleResumeMarker(disk.open()))?.run, over ? '20260301-0400-aaaa' : undefined);
+    });
+    assert.equal(disk.files.has('unfinished'), kept);
+  });
+
+test('of years of runs only those that need somebody must be read, and the newest', async () => {
+  await onDisk(async (disk, clock) => {
+    const names = Array.from({ length: 30 }, (_, at) => `202603${`${at + 1}`.padStart(2, '0')}-0400-aaaa`);
+    for (const run of names) await begin(disk, clock, run, run !== names[3]);
+    const damage = (run = '') => disk.files.set(getJournalPath(run), `${disk.files.get(getJournalPath(run)) ?? ''}{"torn":\n`);
+    damage(names[1]);
+    damage(names[20]);
+    const store = disk.open();
+    const whole: string[] = [];
+    const read = (path: string) => {
+      whole.push(path);
+      return store.read(path);
+    };
+    const standing = await readLatestAndUnfinishedRuns({ ...bound(store), read });
+    assert.deepEqual(
+      standing.map(({ run, readable }) => [run, readable]),
+      [
+        [names[3], true],
+        [names[20], false],
+        [names[29], true],
+      ],
+    );
+    assert.equal(whole.filter((path) => path.endsWith('.jsonl')).length, 4);
+  });
+});
+
+function bound(store: StateStore): StateStore {
+  return {
+    append: (...args) => store.append(...args),
+    read: (path) => store.read(path),
+    readPart: (...args) => store.readPart(...args),
+    write: (...args) => store.write(...args),
+    list: (path) => store.list(path),
+    remove: (path) => store.remove(path),
+    lock: (name) => store.lock(name),
+  };
+}
+
+test('a log for which there is no room must end nothing while the journal still has some', async () => {
+  await onDisk(async (disk) => {
+    disk.freeBytes = 200;
+    assert.equal(await saveRunFile(disk.open(), '20260301-0400-aaaa', 'upgrade-pve2.log', 'x'.repeat(1000)), false);
+    assert.equal(await saveRunFile(disk.open(), '20260301-0400-aaaa', 'upgrade-pve3.log', 'all is well\n'), true);
+  });
+});

@@ -1,0 +1,75 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { configSchema } from '../../../src/config/schema.ts';
+import { discoverCluster } from '../../../src/stages/pve/discovery/discover.ts';
+import { keepClusterLockAlive, acquireClusterLock } from '../../../src/engine/lifecycle/cluster-lock.ts';
+import type { Runtime } from '../../../src/engine/runtime.ts';
+import { SeededRandom } from '../../../sim/runtime/random.ts';
+import { createSimShell } from '../../../sim/runtime/shell.ts';
+import { allStages } from '../../../src/stages/index.ts';
+import { SimDisk } from '../../../sim/runtime/store.ts';
+import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
+import { World } from '../../../sim/world/world.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+
+const minuteMs = 60_000;
+
+/** Three nodes, of which each may ask for the lock. */
+function cluster() {
+  const clock = new VirtualClock();
+  const world = new World(presetWorlds['three-nodes'] ?? { nodes: {} }, clock, new SeededRandom(0));
+  const siteOf = (node: string): Runtime => {
+    const ports = { shell: createSimShell(world, { ownNode: node }), clock, random: world.random, store: new SimDisk(clock).open() };
+    return { ports: ports as never, config: configSchema.parse({}), version: '0.1.0', stages: allStages };
+  };
+  const take = async (node: string, run: string) => {
+    const site = siteOf(node);
+    const wait = { timeoutMs: 0, stop: new AbortController().signal, next: '', onLongWait: () => Promise.resolve() };
+    return acquireClusterLock(site, await discoverCluster(site), run, wait);
+  };
+  return { clock, world, take };
+}
+
+/** As after a crash of the holder and a person who has removed its name. */
+function forgetHolder(world: World): void {
+  world.pmxcfs.made.delete('priv/proxroll-holder.json');
+}
+
+for (const [obligation, jumpMs] of [
+  ['a clock that goes back by a day', -1440 * minuteMs],
+  ['a clock that goes back by seconds', -7000],
+  ['a clock that goes ahead', 1440 * minuteMs],
+] as const)
+  test(`a holder must keep its lock over ${obligation}, and lose it two minutes after its last word`, async () => {
+    const { clock, world, take } = cluster();
+    await clock.drive(
+      (async () => {
+        const taken = await take('pve1', 'first');
+        assert.ok(taken.kind === 'taken');
+        world.node('pve1').clockOffsetMs += jumpMs;
+        const over = new AbortController();
+        const kept = keepClusterLockAlive(taken.lock, clock, over.signal, (holder) => assert.fail(`lost to ${holder}`));
+        await clock.sleep(10 * minuteMs);
+        over.abort();
+        await kept;
+        forgetHolder(world);
+        assert.equal((await take('pve2', 'second')).kind, 'busy');
+        await clock.sleep(2 * minuteMs);
+        assert.equal((await take('pve3', 'third')).kind, 'taken');
+      })(),
+    );
+  });
+
+test('a node that comes back with a clock of yesterday must take up the lock that it had', async () => {
+  const { clock, world, take } = cluster();
+  await clock.drive(
+    (async () => {
+      assert.equal((await take('pve1', 'first')).kind, 'taken');
+      world.node('pve1').clockOffsetMs -= 1440 * minuteMs;
+      assert.equal((await take('pve1', 'first')).kind, 'taken');
+      forgetHolder(world);
+      assert.equal((await take('pve1', 'first')).kind, 'taken');
+      assert.equal((await take('pve2', 'second')).kind, 'busy');
+    })(),
+  );
+});

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import type { MachinePlan, NodePlan } from '../../../src/model/plan/plan.ts';
+import type { MachineStep } from '../../../src/model/plan/step.ts';
+import type { EvacuationMethod } from '../../../src/model/guests/evacuation-method.ts';
+import { chooseEarlyTurn, scheduleGuestsAroundNodes, selectGuestsPatchedBeforeNodes } from '../../../src/engine/machines/before-nodes.ts';
+import type { PlannedMachine } from '../../../src/engine/runtime.ts';
+
+const restarting = 'look upgrade restart prove';
+const underHa = 'look upgrade prove';
+
+/** @param updates such as `libc6=2`. */
+function container(vmid: number, updates: readonly string[], words = restarting, more: Partial<PlannedMachine> = {}): PlannedMachine {
+  const node = `ct ${vmid}`;
+  const step = (word: string): MachineStep => {
+    return { id: `guests/${node}/${word}`, kind: `guests:${word}`, node, why: '', awaited: '', guest: { kind: 'lxc', vmid } };
+  };
+  const changes = updates.map((update) => {
+    const [name = '', to = ''] = update.split('=');
+    return { name, to, origin: 'Debian' };
+  });
+  const set = { changes, removals: [], keptBack: [] };
+  return { stage: 'guests', node, steps: words.split(' ').map(step), precheck: step('precheck'), gets: [], restart: 'due', set, ...more };
+}
+
+function schedule(machines: readonly PlannedMachine[], way: EvacuationMethod = 'shutdown'): readonly MachinePlan[] {
+  const guests = [120, 121, 122].map((vmid) => ({ vmid, title: `ct ${vmid}`, way }));
+  const set = { changes: [], removals: [], keptBack: [] };
+  const track: NodePlan = { node: 'pve1', steps: [], set, rebootReasons: [], drained: true, guests };
+  return scheduleGuestsAroundNodes(machines, { tracks: [track] });
+}
+
+const [first, second] = [container(120, ['libc6=2']), container(121, ['libc6=2'])];
+const nothingYet = { verified: [], failed: [] };
+
+test('gives a whole turn to a guest whose update another guest gets too', () => {
+  assert.equal(chooseEarlyTurn(first, [first, second], nothingYet), 'whole');
+});
+
+test('splits the turn once the update is verified', () => {
+  assert.equal(chooseEarlyTurn(second, [first, second], { verified: [first], failed: [] }), 'split');
+});
+
+test('gives a whole turn to the next guest when the first one failed', () => {
+  assert.equal(chooseEarlyTurn(second, [first, second], { verified: [], failed: [first] }), 'whole');
+});
+
+test('splits the turn of a guest whose update no other guest gets', () => {
+  assert.equal(chooseEarlyTurn(first, [first, container(121, ['libc6=3', 'dbus=2'])], nothingYet), 'split');
+});
+
+test('verifies a shared package that the first guest did not get', () => {
+  const [one, other] = [container(121, ['libc6=2', 'containerd=2']), container(122, ['containerd=2'])];
+  assert.equal(chooseEarlyTurn(one, [first, one, other], { verified: [first], failed: [] }), 'whole');
+});
+
+test('splits the turn of an HA container, unless its update has only failed so far', () => {
+  const ha = container(122, ['libc6=2'], underHa);
+  const early = [first, second, ha];
+  assert.equal(chooseEarlyTurn(ha, early, nothingYet), 'split');
+  assert.equal(chooseEarlyTurn(ha, early, { verified: [], failed: [first] }), 'postponed');
+  assert.equal(chooseEarlyTurn(ha, early, { verified: [second], failed: [first] }), 'split');
+});
+
+test('never splits a turn that an earlier release planned', () => {
+  const { precheck: _, ...old } = first;
+  assert.equal(chooseEarlyTurn(old, [old], nothingYet), 'whole');
+});
+
+test('puts HA containers after the guests that can verify their update', () => {
+  const tracks = schedule([container(120, ['libc6=2'], underHa), second, container(130, ['libc6=2'])]);
+  assert.deepEqual(
+    selectGuestsPatchedBeforeNodes(tracks).map(({ node }) => node),
+    ['ct 121', 'ct 120'],
+  );
+});
+
+test('names the guest that restarts twice for the others', () => {
+  assert.deepEqual(
+    schedule([{ ...first, note: 'it gets the agent' }, second, container(122, ['libc6=2'], underHa)]).map(({ note }) => note),
+    [
+      'it gets the agent; restarts twice: before the nodes, to verify its update before other guests get it, and with its node',
+      'patched before the nodes, whose turn restarts it anyway',
+      'patched before the nodes; only the HA manager restarts it, so its restart is verified after the nodes',
+    ],
+  );
+});
+
+const withSnapshot = 'look snapshot upgrade restart prove';
+const exceptions: readonly (readonly [because: string, machine: PlannedMachine, way: EvacuationMethod])[] = [
+  ['others need it', container(120, [], restarting, { alone: true }), 'shutdown'],
+  ['a rollback has to follow its snapshot promptly', container(120, [], withSnapshot, { mayRollBack: true }), 'shutdown'],
+  ['a snapshot may keep it from moving', container(120, [], withSnapshot), 'restart-migration'],
+  ['it is offline for its clients until it has restarted', container(120, [], 'look close upgrade restart open prove'), 'shutdown'],
+];
+for (const [because, machine, way] of exceptions)
+  test(`patches a guest after the nodes, and says so, when ${because}`, () => {
+    const [track] = schedule([machine], way);
+    assert.equal(track?.beforeNodes, undefined);
+    assert.equal(track?.note, `restarts twice, with its node and after its upgrade, because ${because}`);
+  });
+
+test('splits the turn of a guest whose snapshot is only kept', () => {
+  assert.equal(schedule([container(120, [], withSnapshot)])[0]?.beforeNodes, true);
+});
+
+test('leaves the plan digest as it is, whichever guests restart twice', () => {
+  const digestOf = (machines: readonly MachinePlan[]) => computePlanDigest({ takenAtMs: 0, tracks: [], machines, left: [] });
+  const machines = [first, second, container(122, [], withSnapshot, { mayRollBack: true })];
+  assert.equal(digestOf(schedule(machines)), digestOf(machines));
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parseScenario } from '../../../sim/scenario/scenario.ts';
+import { play } from '../../journal-fixtures.ts';
+
+const run = '20260301-0400-0a84';
+
+/** Resumes a journal of 0.3.0 in which vm 121 has its snapshot and its upgrade, in a world where that upgrade breaks the VM. */
+async function resumeWithBrokenGuest(name: string) {
+  const read = (suffix: string) => readFileSync(new URL(`../journals/0.3.0/${name}.${suffix}`, import.meta.url), 'utf8');
+  const yaml = read('yaml').replace('to: 6.12.57-1 }] }', 'to: 6.12.57-1 }], loses-services: [cron.service] }');
+  const { rehearsal } = await play(parseScenario(yaml, name), { life: 2, run, text: read('jsonl') });
+  assert.equal(rehearsal.ending.kind, 'finished');
+  return { log: rehearsal.log.join('\n'), snapshots: rehearsal.world.guest(121).snapshots };
+}
+
+test('keeps the data and the snapshot of a guest whose turn 0.3.0 paused for hours', async () => {
+  const { log, snapshots } = await resumeWithBrokenGuest('paused-for-hours-in-the-turn-of-a-node-with-patched-guests');
+  assert.doesNotMatch(log, /roll-back/);
+  assert.match(log, /vm 121 \(sql\): failed: .*\(8 h \d+ min old, too old for an automatic rollback\).*qm rollback 121 proxroll-/);
+  assert.deepEqual(snapshots, ['proxroll-20260301-0400-0a84']);
+});
+
+test('verifies and rolls back such a guest before the nodes when the pause was short and no node has begun', async () => {
+  const { log, snapshots } = await resumeWithBrokenGuest('paused-between-the-upgrade-and-the-restart-of-a-guest');
+  assert.match(log, /vm 121 \(sql\)\/roll-back: done[^]*pve2, before its upgrade/);
+  assert.deepEqual(snapshots, []);
+});

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { configSchema } from '../../src/config/schema.ts';
+import type { RunEvent } from '../../src/model/run/event.ts';
+import { createRunContext, HostRegistry, type RunContext } from '../../src/engine/run-context.ts';
+import { Journal } from '../../src/engine/journal/journal.ts';
+import { SimHttp } from '../../sim/runtime/http.ts';
+import { createSimNet } from '../../sim/runtime/net.ts';
+import { createSimShell } from '../../sim/runtime/shell.ts';
+import { SimDisk } from '../../sim/runtime/store.ts';
+import { threeNodeWorld } from '../../sim/world/presets.ts';
+import { allStages } from '../../src/stages/index.ts';
+import { createTestWorld } from '../sim/test-world.ts';
+
+const arrived: RunEvent = { type: 'guest.arrived', vmid: 101, title: 'vm 101', on: 'pve1', tookMs: 1 };
+const leaving: RunEvent = {
+  type: 'guest.leaving',
+  vmid: 101,
+  kind: 'qemu',
+  title: 'vm 101',
+  from: 'pve1',
+  to: 'pve2',
+  how: 'live-migration',
+};
+
+/** How many looks were made for one that is asked for after `act`, which follows a look that was begun ahead. */
+async function looksAfter(act: (context: RunContext, sleep: (ms: number) => Promise<void>) => Promise<void>): Promise<number> {
+  const { world, clock } = createTestWorld(threeNodeWorld);
+  const store = new SimDisk(clock).open();
+  const ports = {
+    shell: createSimShell(world, { ownNode: 'pve1' }),
+    http: new SimHttp(clock),
+    net: createSimNet(world),
+    clock,
+    random: world.random,
+    store,
+  };
+  const site = { ports, config: configSchema.parse({}), version: 'test', stages: allStages };
+  let looks = 0;
+  const look = () => (looks++, allStages.nodes.discover(site));
+  const run = async (): Promise<void> => {
+    const first = await look();
+    const began = {
+      type: 'run.began',
+      run: '20260301-0400-0a84',
+      node: 'pve1',
+      bootId: 'b1',
+      version: 'test',
+      cluster: 'prod',
+      only: [],
+    } as const;
+    const journal = await Journal.begin(store, clock, began);
+    const context = createRunContext(site, journal, new HostRegistry('pve1'), new AbortController().signal, first, look);
+    context.prefetchClusterState();
+    await act(context, (ms) => clock.sleep(ms));
+    assert.equal(await context.refreshClusterState(), context.getClusterState());
+  };
+  await clock.drive(run());
+  return looks - 1;
+}
+
+test('a look that was begun ahead must serve whoever asks next, also after the end of a move was noted', async () => {
+  assert.equal(await looksAfter(() => Promise.resolve()), 1);
+  assert.equal(await looksAfter((context) => context.record(arrived)), 1);
+});
+
+test('a look that was begun ahead must not serve once the run has begun something, nor for long', async () => {
+  assert.equal(await looksAfter((context) => context.record(leaving)), 2);
+  assert.equal(await looksAfter((_context, sleep) => sleep(6000)), 2);
+});
+
+test('a look that was begun ahead must serve once', async () =>
+  assert.equal(await looksAfter((context) => context.refreshClusterState().then(() => undefined)), 2));

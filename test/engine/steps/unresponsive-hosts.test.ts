@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CommandFailedError } from '../../../src/clients/core/command.ts';
+import type { RunEvent } from '../../../src/model/run/event.ts';
+import { ShellError, type ShellErrorKind } from '../../../src/ports/shell.ts';
+import { UnreadableStateError } from '../../../src/engine/steps/transient-errors.ts';
+import {
+  reachableAgainMessage,
+  createUnresponsiveHostWarning,
+  getUnresponsiveHostName,
+  createUnresponsiveHostPause,
+  withdrawWarning,
+} from '../../../src/engine/steps/unresponsive-hosts.ts';
+import { toRunState, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+
+const failure = (kind: ShellErrorKind) => new ShellError(kind, 'pve2', ['true'], kind);
+const answer = { exitCode: 1, stdout: '', stderr: 'no', tookMs: 1 };
+
+const cases: readonly [error: Error, what: RegExp, next: RegExp][] = [
+  [failure('unreachable'), /^pve2 does not answer any more, in the middle of x$/, /^look at the console of pve2, then: proxroll resume$/],
+  [failure('no-answer'), /^pve2 does not answer any more, /, /^look at the console of pve2, /],
+  [failure('login'), /^pve2 refuses the login over ssh, /, /journalctl -u ssh/],
+  [failure('host-key'), /^pve2 answers with a host key that the cluster does not know, /, /^find out who answers there; /],
+  [new CommandFailedError('pve2', ['true'], answer), /^a command failed on pve2, /, /^run it by hand on pve2 /],
+  [new UnreadableStateError('pve2: nothing'), /^pve2 gives no useful answer any more, /, /^look at pve2, then: proxroll resume$/],
+];
+for (const [error, what, next] of cases)
+  test(`a pause must say in which way a node gives no answer: ${error instanceof ShellError ? error.kind : error.name}`, () => {
+    const { code, reason } = createUnresponsiveHostPause('pve2', error, ', in the middle of x');
+    assert.equal(code, 'host.silent');
+    assert.match(reason.what, what);
+    assert.match(reason.next, next);
+    assert.equal(reason.seen, error.message);
+  });
+
+test('a node that gives no answer must be named within a minute, and not for a moment', () => {
+  const dark = failure('unreachable');
+  assert.equal(createUnresponsiveHostWarning(dark, 20_000, 600_000, ', in the middle of x'), undefined);
+  assert.deepEqual(createUnresponsiveHostWarning(dark, 45_000, 600_000, ', in the middle of x'), {
+    type: 'warned',
+    subject: 'pve2',
+    what: 'pve2 does not answer any more, in the middle of x',
+    next: 'look at the console of pve2; the run waits up to 10 min more, then it pauses',
+  });
+  assert.equal(createUnresponsiveHostWarning(new UnreadableStateError('pve2: nothing'), 600_000, 600_000, ''), undefined);
+});
+
+test('where a guest was not reached its node must be named, and the guest where it does not answer itself', () => {
+  const through = new ShellError('unreachable', 'vm 120 (shop)', ['true'], 'on pve2: no route', { cause: failure('unreachable') });
+  assert.equal(getUnresponsiveHostName(through), 'pve2');
+  assert.equal(createUnresponsiveHostWarning(through, 45_000, 600_000, '')?.subject, 'pve2');
+  assert.equal(
+    getUnresponsiveHostName(new ShellError('unreachable', 'vm 120 (shop)', ['true'], 'its agent is not running')),
+    'vm 120 (shop)',
+  );
+  assert.equal(getUnresponsiveHostName(new UnreadableStateError('nobody can say')), undefined);
+});
+
+test('a warning must be gone from the report once the node answers again, and no other with it', async () => {
+  const dark = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
+  assert.ok(dark);
+  const said: RunEvent[] = [dark, { ...dark, what: 'another thing' }];
+  await withdrawWarning(dark, reachableAgainMessage, { record: (event) => Promise.resolve(void said.push(event)) });
+  const { warnings } = toRunState([...untilReboot, ...said.map((event): TimedEvent => [800, event])]);
+  assert.deepEqual(
+    warnings.map(({ what }) => what),
+    ['another thing'],
+  );
+});

@@ -1,0 +1,201 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterMetrics } from '../../src/model/metrics.ts';
+import { formatPrometheusMetrics } from '../../src/metrics/prometheus-format.ts';
+import { configSchema } from '../../src/config/schema.ts';
+import { allStages } from '../../src/stages/index.ts';
+import {
+  forecastNextRun,
+  buildMetrics,
+  recordFixPublicationTime,
+  addRunToHistory,
+  addClusterStateToHistory,
+  type MetricsHistory,
+} from '../../src/metrics/collect.ts';
+import { knownValue, unknownValue } from '../../src/model/query-result.ts';
+import { node, snapshot } from '../builders.ts';
+import { missing, ran } from '../monitoring/programs.ts';
+import { at, packages, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+
+const empty: MetricsHistory = { nodes: {} };
+
+async function linesOf(figures: ClusterMetrics): Promise<readonly string[]> {
+  return (await formatPrometheusMetrics(figures)).split('\n').filter((line) => line !== '' && !line.startsWith('#'));
+}
+
+const seen = snapshot({
+  takenAtMs: at(500),
+  nodes: [
+    node('pve1', { facts: { rebootRequired: knownValue(['linux-image']), pending: knownValue(packages) } }),
+    node('pve2', { facts: { hold: knownValue({ path: '/etc/proxroll/hold', text: 'x' }) } }),
+    node('pve3', { host: { answered: false, code: 'unreachable', why: 'no route' } }),
+  ],
+});
+
+test('a finished run must be told with its result, what it moved and whom it interrupted', async () => {
+  const lines = await linesOf(
+    buildMetrics(addRunToHistory(empty, toRunState(untilFinished)), { version: '1', lastRun: toRunState(untilFinished), carried: false }),
+  );
+  for (const line of [
+    `proxroll_last_success_timestamp_seconds{cluster="homelab"} ${at(403) / 1000}`,
+    'proxroll_last_run_duration_seconds{cluster="homelab"} 403',
+    'proxroll_last_run_result{result="finished",cluster="homelab"} 1',
+    'proxroll_last_run_result{result="failed",cluster="homelab"} 0',
+    'proxroll_run_in_progress{cluster="homelab"} 0',
+    `proxroll_last_run_guest_memory_moved_bytes{cluster="homelab"} ${16.5 * 1024 ** 3}`,
+    'proxroll_last_run_guests_interrupted{cluster="homelab"} 1',
+    'proxroll_loans_outstanding{kind="ha-maintenance",cluster="homelab"} 0',
+    `proxroll_node_last_patched_timestamp_seconds{node="pve2",cluster="homelab"} ${at(400) / 1000}`,
+  ])
+    assert.ok(lines.includes(line), `${line}\n${lines.join('\n')}`);
+});
+
+test('a run that waits must be told with since when and what is on loan, and be no success', async () => {
+  const lines = await linesOf(
+    buildMetrics(addRunToHistory(empty, toRunState(untilPaused)), { version: '1', lastRun: toRunState(untilPaused), carried: false }),
+  );
+  assert.ok(lines.includes('proxroll_run_paused{cluster="homelab"} 1'));
+  assert.ok(lines.includes(`proxroll_run_paused_timestamp_seconds{cluster="homelab"} ${at(1520) / 1000}`));
+  assert.ok(lines.includes('proxroll_loans_outstanding{kind="guest-moved",cluster="homelab"} 1'));
+  assert.ok(lines.includes(`proxroll_loan_oldest_timestamp_seconds{cluster="homelab"} ${at(10) / 1000}`));
+  assert.ok(!lines.some((line) => line.startsWith('proxroll_last_success')));
+});
+
+test('a run in which a machine failed must be neither finished nor a success', async () => {
+  const failed: TimedEvent = [
+    402,
+    { type: 'node.done', node: 'nas', stage: 'machines', packages: 0, rebooted: false, failed: true, left: [] },
+  ];
+  const state = toRunState([...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)]);
+  const lines = await linesOf(buildMetrics(addRunToHistory(empty, state), { version: '1', lastRun: state, carried: false }));
+  assert.ok(lines.includes('proxroll_last_run_result{result="incomplete",cluster="homelab"} 1'));
+  assert.ok(lines.includes('proxroll_last_run_result{result="finished",cluster="homelab"} 0'));
+  assert.ok(!lines.some((line) => line.startsWith('proxroll_last_success')));
+});
+
+test('a run that had to skip a node must be no success', () => {
+  const skipped: TimedEvent = [
+    402,
+    { type: 'node.done', node: 'pve3', packages: 0, rebooted: false, givenUp: true, left: ['vm 101 stays'] },
+  ];
+  const state = toRunState([...untilFinished.slice(0, -1), skipped, ...untilFinished.slice(-1)]);
+  assert.equal(addRunToHistory(empty, state).lastSuccessMs, undefined);
+});
+
+const due = snapshot({
+  takenAtMs: at(500),
+  nodes: [
+    node('pve1', { facts: { rebootRequired: knownValue(['linux-image']) } }),
+    node('pve2', { facts: { rebootRequired: knownValue(['linux-image']), hold: knownValue({ path: '/etc/proxroll/hold', text: 'x' }) } }),
+    node('pve3', { facts: {} }),
+  ],
+});
+const unplanned: readonly [which: string, config: object, isScheduled: boolean, left: readonly string[]][] = [
+  ['on a node that is on hold', {}, true, ['pve2']],
+  ['on a node that is excluded', { excluded_nodes: ['pve1'] }, true, ['pve1', 'pve2']],
+  ['where nodes are never rebooted', { reboot: 'never' }, true, ['pve1', 'pve2']],
+  ['where no timer starts runs', {}, false, ['pve1', 'pve2']],
+];
+for (const [which, config, isScheduled, left] of unplanned)
+  test(`a reboot that is due and that no run will do must be told: ${which}`, async () => {
+    const coming = forecastNextRun(
+      { stages: allStages, config: configSchema.parse({ guests: { default: 'shutdown' }, ...config }) },
+      due,
+      isScheduled,
+    );
+    const lines = await linesOf(buildMetrics(empty, { version: '1', snapshot: due, carried: false, coming }));
+    const told = lines.flatMap((line) => /^proxroll_reboot_unplanned\{stage="pve",machine="(\w+)",.*\} 1$/.exec(line)?.[1] ?? []);
+    assert.deepEqual(told, left);
+  });
+
+test('the restart of another machine must be told likewise: skipped, or without a timer', async () => {
+  const machines = [
+    { machine: 'ct 110 (dns1)', stage: 'guests', restartDue: true, restartLeft: true, packages: 0 },
+    { machine: 'ct 111 (shop)', stage: 'guests', restartDue: true, restartLeft: false, packages: 0 },
+    { machine: 'ct 112 (wiki)', stage: 'guests', restartDue: false, restartLeft: true, packages: 0 },
+  ];
+  const left = async (isScheduled: boolean) =>
+    (await linesOf(buildMetrics(empty, { version: '1', machines, carried: false, coming: { isScheduled, reboots: [] } }))).flatMap(
+      (line) => /^proxroll_reboot_unplanned\{.*machine="ct (\d+) .*\} 1$/.exec(line)?.[1] ?? [],
+    );
+  assert.deepEqual([await left(true), await left(false)], [['110'], ['110', '111']]);
+});
+
+const carriers: readonly [carried: boolean, failedRun: string | undefined, result: string][] = [
+  [true, undefined, 'running'],
+  [false, undefined, 'failed'],
+  [true, '20261122-0400-3fa9', 'failed'],
+];
+for (const [carried, failedRun, result] of carriers)
+  test(`a run under way that is ${carried ? '' : 'not '}carried${failedRun === undefined ? '' : ' and has failed'} must be ${result}`, () => {
+    const remembered = { ...empty, ...(failedRun === undefined ? {} : { failedRun }) };
+    assert.equal(buildMetrics(remembered, { version: '1', lastRun: toRunState(untilReboot), carried }).lastRun?.result, result);
+  });
+
+test('what each node waits for must be told, and nothing of a node that does not answer', async () => {
+  const lines = await linesOf(buildMetrics(addClusterStateToHistory(empty, seen), { version: '1', snapshot: seen, carried: false }));
+  const of = (node: string): readonly string[] =>
+    lines.flatMap((line) => (line.includes(`node="${node}"`) ? [line.replace(/node="\w+",|,?cluster="\w+"/g, '')] : []));
+  assert.deepEqual(of('pve1'), [
+    'proxroll_node_answers{} 1',
+    'proxroll_node_reboot_due{reason="kernel"} 0',
+    'proxroll_node_reboot_due{reason="system"} 1',
+    `proxroll_node_reboot_due_since_timestamp_seconds{} ${at(500) / 1000}`,
+    'proxroll_node_packages_pending{} 2',
+    'proxroll_node_security_packages_pending{} 1',
+    `proxroll_node_security_pending_since_timestamp_seconds{} ${at(500) / 1000}`,
+    'proxroll_node_hold{} 0',
+  ]);
+  assert.ok(of('pve2').includes('proxroll_node_hold{} 1'));
+  assert.deepEqual(of('pve3'), ['proxroll_node_answers{} 0']);
+});
+
+test('since when something has been so must last over looks, over silence, and end with it', () => {
+  const due = addClusterStateToHistory(empty, seen);
+  const silent = snapshot({
+    takenAtMs: at(600),
+    nodes: [node('pve1', { facts: { rebootRequired: unknownValue('no answer'), pending: unknownValue('no answer') } })],
+  });
+  const again = addClusterStateToHistory(addClusterStateToHistory(due, silent), { ...seen, takenAtMs: at(700) });
+  assert.equal(again.nodes['pve1']?.rebootDueSinceMs, at(500));
+  const well = snapshot({ takenAtMs: at(800), nodes: [node('pve1', { facts: {} })] });
+  assert.equal(addClusterStateToHistory(again, well).nodes['pve1']?.rebootDueSinceMs, undefined);
+});
+
+test('exposure must run from the publication of the oldest fix until the node ran with it, and wait for a reboot that was left', () => {
+  const published = recordFixPublicationTime(recordFixPublicationTime(empty, 'pve2', at(-3600)), 'pve1', at(-3600));
+  const after = addRunToHistory(published, toRunState(untilFinished));
+  assert.equal(after.nodes['pve2']?.exposureMs, 4_000_000);
+  assert.equal(after.nodes['pve1']?.exposureMs, undefined);
+  // The same journal read again, by another process, changes nothing.
+  assert.deepEqual(addRunToHistory(after, toRunState(untilFinished)), after);
+});
+
+test('an older run that is read again must not undo a newer one', () => {
+  const newer: MetricsHistory = { lastSuccessMs: at(9999), nodes: { pve2: { patchedAtMs: at(9999), exposureMs: 5 } } };
+  const { lastSuccessMs, nodes } = addRunToHistory(newer, toRunState(untilFinished));
+  assert.deepEqual([lastSuccessMs, nodes['pve2']], [at(9999), { patchedAtMs: at(9999), exposureMs: 5 }]);
+});
+
+test('a site without any run must be told too', async () => {
+  const text = await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: seen, carried: false }));
+  assert.match(text, /^proxroll_run_in_progress\{.*\} 0$/m);
+  assert.doesNotMatch(text, /proxroll_last_run|NaN|undefined/);
+});
+
+test('names of nodes and clusters must be escaped', async () => {
+  const odd = { ...seen, membership: { kind: 'cluster', name: 'a"b\\c', quorum: unknownValue('') } } as const;
+  assert.match(await formatPrometheusMetrics(buildMetrics(empty, { version: '1', snapshot: odd, carried: false })), /cluster="a\\"b\\\\c"/);
+});
+
+test('promtool must have nothing against the figures', { skip: missing('promtool') }, async () => {
+  const remembered = addRunToHistory(
+    addClusterStateToHistory(recordFixPublicationTime({ ...empty, refusedAtMs: at(1) }, 'pve2', at(-9)), seen),
+    toRunState(untilPaused),
+  );
+  const text = await formatPrometheusMetrics(
+    buildMetrics(remembered, { version: '1', snapshot: seen, lastRun: toRunState(untilPaused), carried: false }),
+  );
+  assert.ok(text.endsWith('\n') && !text.includes('\r'));
+  assert.deepEqual(ran('promtool', ['check', 'metrics'], text), { exit: 0, out: '' });
+});

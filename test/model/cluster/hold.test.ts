@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findActiveHold, formatHoldFile, formatHoldSummary, isProxrollHoldFile, isHoldActive } from '../../../src/model/cluster/hold.ts';
+
+const nowMs = Date.parse('2026-03-01T04:00:00Z');
+const over = { path: '/etc/proxroll/hold', text: 'until: 2026-02-01T06:00Z\nreason: new disk' };
+const site = { path: '/srv/maintenance', text: '' };
+
+test('a hold whose time is over holds no more, and hides no other file that does', () => {
+  assert.equal(findActiveHold([], nowMs), 'none');
+  assert.equal(findActiveHold([over], nowMs), 'none');
+  assert.equal(findActiveHold([over, site], nowMs), site);
+  assert.equal(findActiveHold([site, over], nowMs), site);
+});
+
+test('the end of a hold must be understood as people write it, and one that is none must hold on', () => {
+  const ended = ['until: 2026-02-01 06:00', 'Until: 2026-02-01', 'reason: disk\r\nuntil:2026-02-01T06:00:00Z\r\n'];
+  const holding = ['until: 2026-03-01 23:59', 'until: 2026-02-30', 'until: yesterday', 'until:', 'until then', ''];
+  assert.deepEqual(
+    [...ended, ...holding].filter((text) => isHoldActive(text, nowMs)),
+    holding,
+  );
+});
+
+test('what a hold says must stand in one line', () => {
+  assert.equal(formatHoldSummary('until: 2027-02-01\r\n\r\nreason: new disk\n'), 'until: 2027-02-01, reason: new disk');
+  assert.equal(formatHoldSummary(' \n'), '');
+  assert.equal(formatHoldSummary('new disk\nuntil: saturday'), 'new disk, until: saturday (which is no date, so it has no end)');
+});
+
+test('what proxroll hold has written must be told from what a person wrote', () => {
+  for (const own of [
+    formatHoldFile({ reason: 'new disk' }),
+    formatHoldFile({ reason: '' }),
+    formatHoldFile({ reason: 'new\ndisk: sda', untilMs: nowMs }),
+  ])
+    assert.ok(isProxrollHoldFile(own), own);
+  for (const other of ['', 'do not touch', 'reason: new disk\nask Ada first', '# mine\nreason: new disk'])
+    assert.ok(!isProxrollHoldFile(other), other);
+});

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gib } from '../../../src/model/text/format.ts';
+import { findDiskCapacityObstacles, type DiskCapacityOptions } from '../../../src/model/guests/disks.ts';
+import { knownValue } from '../../../src/model/query-result.ts';
+import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
+import { guest, node, snapshot, storage, volume } from '../../builders.ts';
+
+const copied = { way: 'disk-migration' } as const;
+const free = (amount: number): Partial<StorageFacts> => ({ room: { totalBytes: 400 * gib, freeBytes: amount * gib } });
+
+const cases: readonly [obligation: string, there: StorageFacts, options: DiskCapacityOptions, against: readonly string[]][] = [
+  ['a disk goes where there is room and a reserve', storage('pve2', 'thin', free(130)), copied, []],
+  [
+    'a disk does not go where it would use up the reserve',
+    storage('pve2', 'thin', free(129)),
+    copied,
+    ['its disks need 90 GiB on storage thin, and 129 GiB are free there (40 GiB are kept free)'],
+  ],
+  ['a guest that goes home needs no reserve', storage('pve2', 'thin', free(90)), { ...copied, nearlyFull: 'allow' }, []],
+  [
+    'what is being copied there counts',
+    storage('pve2', 'thin', free(200)),
+    { ...copied, copying: { 'pve2/thin': 80 * gib } },
+    ['its disks need 90 GiB on storage thin, and 200 GiB are free there (40 GiB are kept free, 80 GiB are being copied there)'],
+  ],
+  [
+    'space that nobody tells of is not taken for free',
+    (({ room: _room, ...silent }) => silent)(storage('pve2', 'thin')),
+    copied,
+    ['the free space of storage thin there is unknown (pve2 does not broadcast it)'],
+  ],
+  [
+    'the HA manager copies disks too',
+    storage('pve2', 'thin', free(0)),
+    { way: 'ha-manager' },
+    ['its disks need 90 GiB on storage thin, and 0 B are free there (40 GiB are kept free)'],
+  ],
+  ['where nothing is copied no room is asked for', storage('pve2', 'thin', free(0)), { way: 'live-migration' }, []],
+];
+
+const configFacts = { volumes: [volume('scsi0', 'thin', { bytes: 90 * gib })] };
+for (const [obligation, there, options, against] of cases)
+  test(obligation, () => {
+    const seen = snapshot({ nodes: [node('pve1'), node('pve2')], storages: knownValue([storage('pve1', 'thin'), there]) });
+    assert.deepEqual(findDiskCapacityObstacles(guest(100, { configFacts }), 'pve2', seen, options), against);
+  });
+
+test('a replica that is there already needs no room again', () => {
+  const seen = snapshot({
+    nodes: [node('pve1'), node('pve2')],
+    storages: knownValue([storage('pve1', 'thin'), storage('pve2', 'thin', free(0))]),
+  });
+  const replicas = knownValue([{ target: 'pve2', lastSyncS: knownValue(1) }]);
+  assert.deepEqual(findDiskCapacityObstacles(guest(100, { configFacts, replicas }), 'pve2', seen, { way: 'ha-manager' }), []);
+});

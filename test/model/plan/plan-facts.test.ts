@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describePlanDifferences, differsInPackagesOnly, diffPlans, computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import type { MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
+import { machineStep, machineTrack, nodeStep, nodeTrack, packagesOf, planOf } from '../../plan-builders.ts';
+
+const GiB = 1024 ** 3;
+const db = { vmid: 102, title: 'vm 102 (db)', way: 'live-migration', memoryBytes: 8 * GiB } as const;
+const kernel = { name: 'proxmox-kernel-6.17', to: '6.17.4-2', origin: 'Proxmox' };
+
+const fullPlan = planOf({
+  tracks: [
+    nodeTrack({
+      steps: [nodeStep('drain'), nodeStep('upgrade'), nodeStep('reboot', { by: 'quick' })],
+      set: packagesOf({ changes: [...packagesOf().changes, kernel], removals: ['libold1'], keptBack: ['zfsutils-linux'] }),
+      rebootReasons: ['a new kernel'],
+      drained: true,
+      guests: [db, { vmid: 103, title: 'ct 103 (ca)', way: 'shutdown' }],
+    }),
+    nodeTrack({ node: 'pve1', steps: [nodeStep('upgrade'), nodeStep('reboot')] }),
+  ],
+  machines: [
+    machineTrack({ steps: [machineStep('guests:upgrade'), machineStep('guests:restart')], set: packagesOf({ removals: ['libold2'] }) }),
+    machineTrack({ node: 'web', steps: [machineStep('certificates:issue')], gets: ['a new certificate'] }),
+  ],
+  left: [{ subject: 'pve3', why: 'it does not answer' }],
+});
+const emptyPlan = planOf({ tracks: [] });
+const describe = (before: Plan, after: Plan) => diffPlans(before, after).map(({ change, about, what }) => `${change}: ${about}: ${what}`);
+
+test('computes the digests that 0.3.0 computed, so that stored approvals still match', () => {
+  assert.deepEqual([emptyPlan, planOf(), fullPlan].map(computePlanDigest), ['67dc26fb6874', '6997dc66aed2', 'e60bafbfadff']);
+});
+
+test('lists every fact of a plan, machine by machine', () => {
+  assert.deepEqual(describe(emptyPlan, fullPlan), [
+    'gone: order: ',
+    'new: order: pve2, pve1, ct 201 (dns), web',
+    'new: pve2: steps: drain, upgrade, reboot',
+    'new: pve2: nano from 8.4-1 to 8.4-2',
+    'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
+    'new: pve2: removes libold1',
+    'new: pve2: keeps back zfsutils-linux',
+    'new: pve2: reboots: a new kernel',
+    'new: pve2: reboots as a quick boot',
+    'new: pve2: is emptied before its packages change',
+    'new: pve2: vm 102 (db): live-migration, 8 GiB',
+    'new: pve2: ct 103 (ca): shutdown',
+    'new: pve1: steps: upgrade, reboot',
+    'new: pve1: nano from 8.4-1 to 8.4-2',
+    'new: pve1: is patched with its guests on it',
+    'new: ct 201 (dns): steps: upgrade, restart',
+    'new: ct 201 (dns): gets 1 package',
+    'new: ct 201 (dns): nano from 8.4-1 to 8.4-2',
+    'new: ct 201 (dns): removes libold2',
+    'new: web: steps: issue',
+    'new: web: gets a new certificate',
+    'new: pve3: not planned: it does not answer',
+  ]);
+});
+
+test('lists what is gone before what is new, for each machine, and nothing that both plans have', () => {
+  const before = planOf({ tracks: [nodeTrack(), nodeTrack({ node: 'pve1' })] });
+  const set = packagesOf({ changes: [kernel] });
+  assert.deepEqual(describe(before, planOf({ tracks: [nodeTrack({ set }), nodeTrack({ node: 'pve1', set })] })), [
+    'gone: pve2: nano from 8.4-1 to 8.4-2',
+    'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
+    'gone: pve1: nano from 8.4-1 to 8.4-2',
+    'new: pve1: installs proxmox-kernel-6.17 6.17.4-2',
+  ]);
+});
+
+const variant = (node: Partial<NodePlan> = {}, machine: Partial<MachinePlan> = {}, more: Partial<Plan> = {}): Plan =>
+  planOf({
+    tracks: [nodeTrack({ guests: [db], ...node })],
+    machines: [machineTrack({ set: packagesOf(), ...machine })],
+    left: [{ subject: 'pve3', why: 'it does not answer' }],
+    ...more,
+  });
+
+const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
+  ['the time of the plan', variant({}, {}, { takenAtMs: 1 }), 'nothing'],
+  ['the reason why a machine is skipped', variant({}, {}, { left: [{ subject: 'pve3', why: 'timeout' }] }), 'nothing'],
+  ['the target of a guest', variant({ out: [{ vmid: 102, title: 'vm 102 (db)', from: 'pve2', to: 'pve1', bytes: 1 }] }), 'nothing'],
+  ['a package of a node', variant({ set: packagesOf({ changes: [kernel] }) }), 'packages only'],
+  ['a removal on a node', variant({ set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
+  ['a package that is kept back', variant({ set: packagesOf({ keptBack: ['libc6'] }) }), 'packages only'],
+  ['the reason for a reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
+  ['a package of a guest', variant({}, { set: packagesOf({ changes: [kernel] }), gets: ['2 packages'] }), 'packages only'],
+  ['a removal in a guest', variant({}, { set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
+  ['a reboot of a node', variant({ steps: [nodeStep('upgrade'), nodeStep('reboot')] }), 'more than packages'],
+  ['a restart of a guest', variant({}, { steps: [machineStep('guests:upgrade'), machineStep('guests:restart')] }), 'more than packages'],
+  ['a drain', variant({ drained: true }), 'more than packages'],
+  ['a shutdown instead of a migration', variant({ guests: [{ ...db, way: 'shutdown' }] }), 'more than packages'],
+  ['one byte of memory', variant({ guests: [{ ...db, memoryBytes: 8 * GiB + 1 }] }), 'more than packages'],
+  ['another node', variant({ node: 'pve1' }), 'more than packages'],
+  ['another guest', variant({}, { node: 'ct 202 (mail)' }), 'more than packages'],
+  ['a machine that is no longer skipped', variant({}, {}, { left: [] }), 'more than packages'],
+];
+for (const [change, plan, result] of variants)
+  test(`counts ${change} as a difference in ${result}`, () => {
+    assert.equal(computePlanDigest(plan) === computePlanDigest(variant()), result === 'nothing');
+    assert.equal(differsInPackagesOnly(variant(), plan), result !== 'more than packages');
+  });
+
+test('treats a plan without machines like one with an empty list of them', () => {
+  assert.equal(differsInPackagesOnly(planOf(), planOf({ machines: [] })), true);
+});
+
+test('describes up to five differences and counts the rest', () => {
+  const removing = (names: string) => planOf({ tracks: [nodeTrack({ set: packagesOf({ removals: names.split(' ') }) })] });
+  const five = 'new: pve2: removes a; new: pve2: removes b; new: pve2: removes c; new: pve2: removes d; new: pve2: removes e';
+  assert.equal(describePlanDifferences('6997dc66aed2', planOf(), removing('a')), 'new: pve2: removes a');
+  assert.equal(describePlanDifferences('6997dc66aed2', planOf(), removing('a b c d e')), five);
+  assert.equal(describePlanDifferences('6997dc66aed2', planOf(), removing('a b c d e f')), `${five}; and 1 more`);
+});
+
+test('says so when the earlier plan is not kept', () => {
+  assert.equal(
+    describePlanDifferences('0123456789ab', undefined, planOf()),
+    'plan 0123456789ab was not made on this node, or is not kept any more; now it is 6997dc66aed2',
+  );
+});

@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { getBootedKernel, getGuestStayReason, wasNodeGivenUp } from '../../../src/model/run/event.ts';
+
+const kernels: readonly [step: string, detail: string | undefined, kernel: string | undefined][] = [
+  ['pve/pve2/reboot', 'kernel 6.17.4-2-pve', '6.17.4-2-pve'],
+  ['pve/pve2/reboot', 'kernel 6.14.11-4-pve, which somebody has pinned since; 6.17.4-2-pve is not in use', '6.14.11-4-pve'],
+  ['pve/pve2/reboot', undefined, undefined],
+  ['pve/pve2/upgrade', 'kernel modules', undefined],
+];
+for (const [step, detail, kernel] of kernels)
+  test(`a journal of 0.1.0 must tell the kernel after ${step}: ${detail ?? 'nothing'}`, () =>
+    assert.equal(getBootedKernel({ type: 'step.done', step, how: 'ran', tookMs: 1, ...(detail === undefined ? {} : { detail }) }), kernel));
+
+const warnings: readonly [what: string, stays: string | undefined][] = [
+  ['stays on pve3: pve1: it is on hold', 'pve1: it is on hold'],
+  ['stays stopped on pve1: it is locked (backup)', 'it is locked (backup)'],
+  ['stays away from pve1: the HA manager keeps it', 'the HA manager keeps it'],
+  ['3 configuration files kept as they were', undefined],
+];
+for (const [what, stays] of warnings)
+  test(`a journal of 0.1.0 must tell why a guest stays: ${what}`, () =>
+    assert.equal(getGuestStayReason({ type: 'warned', subject: 'vm 101 (web)', what, next: '' }), stays));
+
+test('a journal of 0.1.0 must tell which nodes were given up', () => {
+  const done = { type: 'node.done', node: 'pve2', packages: 0, rebooted: false } as const;
+  assert.equal(wasNodeGivenUp({ ...done, left: ['given up: vm 101 cannot leave'] }), true);
+  assert.equal(wasNodeGivenUp({ ...done, left: ['a reboot is due'] }), false);
+});

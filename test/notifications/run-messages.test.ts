@@ -1,0 +1,255 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { buildDiscordRequest } from '../../src/clients/notifications/discord.ts';
+import { buildNtfyRequest } from '../../src/clients/notifications/ntfy.ts';
+import { configSchema } from '../../src/config/schema.ts';
+import { formatPlainTextBody, formatNotificationSubject } from '../../src/model/notifications/message.ts';
+import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
+import { buildRunBlockedMessage, buildNodeDownMessage } from '../../src/notifications/run-messages.ts';
+import { buildEmail } from '../../src/notifications/email.ts';
+import { createSimDiscord, createSimNtfy } from '../../sim/services/notification-receivers.ts';
+import { buildMessages } from './message-fixtures.ts';
+import { at, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+
+function heard(told: readonly TimedEvent[]): readonly string[] {
+  return buildMessages(told).map((message) => `${message.severity} ${message.kind} | ${formatNotificationSubject(message)}`);
+}
+
+test('a run must be told at its start, before each reboot and at its end, and nothing between', () => {
+  assert.deepEqual(heard(untilFinished), [
+    'info started | started: 2 nodes (homelab)',
+    'info reboot | pve2 is about to reboot (homelab)',
+    'warning finished | 2 nodes patched, 1 warning (homelab)',
+  ]);
+});
+
+test('without any configuration root must be told of each reboot and of the end, first of what failed, and not of the start', () => {
+  const receivers = Object.values(configSchema.parse({}).receivers);
+  const left = ['apt-get dist-upgrade failed'];
+  const failed: TimedEvent = [
+    402,
+    { type: 'node.done', node: 'ct 111 (shop)', stage: 'guests', packages: 0, rebooted: false, failed: true, left },
+  ];
+  const machines = [{ stage: 'guests', node: 'ct 111 (shop)', steps: [], gets: ['3 packages'] }];
+  const told = [...untilFinished.slice(0, -1), failed, ...untilFinished.slice(-1)].map(([seconds, event]): TimedEvent => [
+    seconds,
+    event.type === 'plan.made' ? { ...event, plan: { ...event.plan, machines } } : event,
+  ]);
+  const mails = buildMessages(told).filter((message) => receivers.some((receiver) => receiverAcceptsMessage(receiver, message)));
+  assert.deepEqual(mails.map(formatNotificationSubject), [
+    'pve2 is about to reboot (homelab)',
+    'ct 111 (shop) failed, 2 nodes patched, 1 warning (homelab)',
+  ]);
+});
+
+test('the end must name the machines that were skipped in its subject', () => {
+  const told = untilFinished.map(([seconds, event]): TimedEvent => {
+    if (event.type !== 'plan.made') return [seconds, event];
+    return [seconds, { ...event, plan: { ...event.plan, left: [{ subject: 'nas', why: 'cannot connect: no route to host' }] } }];
+  });
+  assert.equal(heard(told).at(-1), 'warning finished | 2 nodes patched, nas skipped, 1 warning (homelab)');
+});
+
+const condition = {
+  bootId: 'b2',
+  release: '9.1.2',
+  pools: 'healthy',
+  root: '62 GiB of 94 GiB free',
+  storages: 'local: 60 GiB of 94 GiB free',
+};
+const baseline = {
+  bootId: 'b2',
+  failedUnits: [],
+  activeServices: [],
+  storages: [],
+  kernel: '6.14.5-pve',
+  pveVersion: 'pve-manager/9.0.10/abc',
+};
+
+/** With what a release of today remembers of the node. @param guests that left it besides */
+const beforeReboot = (guests = 0): readonly TimedEvent[] =>
+  untilReboot.flatMap(([seconds, event]): TimedEvent[] => {
+    if (event.type === 'steps.planned' && event.wave === 'before:pve2') return [[seconds, { ...event, before: baseline }]];
+    if (event.type !== 'step.started' || event.step !== 'pve/pve2/reboot') return [[seconds, event]];
+    const away = Array.from({ length: guests }, (_, index): TimedEvent => {
+      const title = `vm ${1000 + index} (a-guest-with-a-long-name-${index})`;
+      return [
+        seconds,
+        { type: 'loan.taken', loan: { kind: 'guest-moved', vmid: 1000 + index, guest: 'qemu', title, home: 'pve2', to: 'pve3' } },
+      ];
+    });
+    const stopped: TimedEvent = [
+      seconds,
+      { type: 'loan.taken', loan: { kind: 'guest-stopped', vmid: 108, guest: 'qemu', title: 'vm 108 (license)', home: 'pve2' } },
+    ];
+    return [...away, stopped, [seconds, { ...event, remembered: condition }]];
+  });
+
+test('the message before a reboot must say what a person wants to know while the node still answers', () => {
+  const reboot = buildMessages(beforeReboot()).at(-1);
+  assert.deepEqual(
+    reboot?.facts.map(({ name, value }) => `${name}: ${value}`),
+    [
+      'why: kernel 6.14.8-pve is installed, 6.14.5-pve is running',
+      'Proxmox VE: 9.0.10 → 9.1.2',
+      'kernel: 6.14.5-pve → 6.14.8-pve',
+      'ZFS pools: healthy',
+      'storages: local: 60 GiB of 94 GiB free',
+      'root file system: 62 GiB of 94 GiB free',
+      'packages: 2 installed, 1 of them security: proxmox-kernel-6.14.8-pve 6.14.8-1, openssl 3.5.1-1+deb13u1',
+      'guest: vm 101 (db) is away from pve2, on pve3',
+      'guest: vm 108 (license) is stopped on pve2',
+    ],
+  );
+});
+
+test('it must go out with what is known where the journal is one of an early release', () => {
+  const reboot = buildMessages(untilReboot).at(-1);
+  assert.equal(reboot?.kind, 'reboot');
+  assert.deepEqual(
+    reboot.facts.map(({ name }) => name),
+    ['why', 'kernel', 'packages', 'guest'],
+  );
+});
+
+test('with hundreds of guests it must fit on a phone and into a channel, whole, and the mail must name each', () => {
+  const reboot = buildMessages(beforeReboot(300)).at(-1);
+  assert.ok(reboot !== undefined);
+  const base = { name: 'x', severity: 'info', about: [] } as const;
+  const ntfy = createSimNtfy();
+  assert.equal(ntfy.answer(buildNtfyRequest({ ...base, kind: 'ntfy', server: 'https://n.example', topic: 't' }, reboot), 0).status, 200);
+  const discord = createSimDiscord('/api/webhooks/1/T');
+  assert.equal(
+    discord.answer(buildDiscordRequest({ ...base, kind: 'discord', url: 'https://d.example/api/webhooks/1/T' }, reboot), 0).status,
+    200,
+  );
+  for (const text of [ntfy.kept[0]?.text ?? '', JSON.stringify(discord.kept[0]?.body)]) {
+    assert.match(text, /301 guests on pve3/);
+    assert.match(text, /not running meanwhile.*vm 108 \(license\)/);
+    assert.doesNotMatch(text, /…/);
+  }
+  assert.ok((ntfy.kept[0]?.text.length ?? 0) < 600);
+  const { text, html } = buildEmail({ to: ['root'] }, reboot);
+  for (const letter of [text, html]) assert.ok(letter.includes('vm 1299 (a-guest-with-a-long-name-299) is away from pve2, on pve3'));
+});
+
+test('a reboot that was held back must be told again when it comes after all', () => {
+  const held: TimedEvent = [201, { type: 'run.paused', code: 'check.blocked', step: 'pve/pve2/reboot', what: 'held', seen: '', next: '' }];
+  const late: TimedEvent = [
+    201,
+    { type: 'run.paused', code: 'reboot.deadline', step: 'pve/pve2/reboot', what: 'not back', seen: '', next: '' },
+  ];
+  const resumed: TimedEvent = [900, { type: 'run.resumed', node: 'pve1', bootId: 'b1', version: '0.1.0' }];
+  assert.deepEqual(
+    buildMessages([...untilReboot, held, resumed]).map(({ kind }) => kind),
+    ['started', 'reboot', 'paused', 'reboot'],
+  );
+  assert.deepEqual(
+    buildMessages([...untilReboot, late, resumed]).map(({ kind }) => kind),
+    ['started', 'reboot', 'paused'],
+  );
+});
+
+test('a pause must say where, what was seen, what is next and what is on loan', () => {
+  const paused = buildMessages(untilPaused).at(-1);
+  assert.ok(paused !== undefined);
+  assert.equal(paused.severity, 'error');
+  assert.equal(
+    `${formatNotificationSubject(paused)}\n\n${formatPlainTextBody(paused)}`,
+    `paused: pve2 has not rejoined the cluster (homelab)
+
+The run is paused and waits for you. What it means: proxroll explain rejoin.deadline
+
+seen: 2 of 3 members present after 20 min
+next: look at the console of pve2, then: proxroll resume
+pve2: paused at rejoin, 4 of 7 steps done, packages installed, rebooted
+pve1: waiting
+temporary change: pve2 is in HA maintenance; by hand: ha-manager crm-command node-maintenance disable pve2
+temporary change: vm 101 (db) is away from pve2, on pve3; by hand: on pve3: qm migrate 101 pve2 --online 1
+
+run 20261122-0400-3fa9`,
+  );
+});
+
+test('the end must say what each machine got, what was left and what was noticed', () => {
+  const finished = buildMessages(untilFinished).at(-1);
+  assert.deepEqual(
+    finished?.facts.map(({ name, value }) => `${name}: ${value}`),
+    [
+      'pve2: done, 2 packages, rebooted, 6 min 30 s',
+      'pve1: done, 2 packages, not rebooted; remaining: a reboot is due and was left, because reboot is set to never',
+      'remaining: pve3: nothing pending, no reboot due',
+      'warning: pve1: postfix.service has failed since the upgrade; next: journalctl -u postfix on pve1',
+    ],
+  );
+});
+
+test('the start must say which packages and which reboots are foreseen, and what is left out', () => {
+  const [started] = buildMessages(untilFinished);
+  assert.deepEqual(started?.facts[0], {
+    name: 'pve2',
+    value: '2 packages, 1 of them security; reboot: kernel 6.14.8-pve will be installed, 6.14.5-pve is running',
+  });
+  assert.deepEqual(started?.facts.at(-1), { name: 'not planned: pve3', value: 'nothing pending, no reboot due' });
+});
+
+test('a pause that a person asked for must not ring anybody out of bed', () => {
+  const last = untilPaused.at(-1);
+  assert.ok(last !== undefined && last[1].type === 'run.paused');
+  const asked: TimedEvent = [last[0], { ...last[1], code: 'asked' }];
+  assert.equal(buildMessages([...untilPaused.slice(0, -1), asked]).at(-1)?.severity, 'info');
+});
+
+test('a plan without anything to do must be told at its end only', () => {
+  const empty: readonly TimedEvent[] = [
+    ...untilFinished.slice(0, 1),
+    [1, { type: 'plan.made', plan: { takenAtMs: 0, tracks: [], left: [] } }],
+    [2, { type: 'run.finished', patched: [], left: [] }],
+  ];
+  assert.deepEqual(heard(empty), ['info finished | nothing to do (homelab)']);
+});
+
+test('what keeps a run from starting must be told with every reason', () => {
+  const finding = { check: 'quorum', subject: 'cluster', what: 'no quorum', seen: '1 of 3', next: 'bring pve3 back' } as const;
+  const message = buildRunBlockedMessage({ cluster: 'homelab', host: 'pve1' }, 0, [
+    { ...finding, severity: 'blocker' },
+    { ...finding, severity: 'warning', what: 'not this one' },
+  ]);
+  assert.equal(formatNotificationSubject(message), 'not started: no quorum (homelab)');
+  assert.match(formatPlainTextBody(message), /cluster: no quorum; 1 of 3; bring pve3 back/);
+  assert.doesNotMatch(formatPlainTextBody(message), /not this one/);
+});
+
+test('a node that is not back must be named by the peer that says so', () => {
+  const message = buildNodeDownMessage(toRunState(untilPaused), 'pve3', 50 * 60_000);
+  assert.equal(formatNotificationSubject(message), 'pve1 is not back (homelab)');
+  assert.match(message.text, /within 50 min/);
+});
+
+test('a message from before the cluster is known must name its node', () => {
+  assert.equal(formatNotificationSubject({ cluster: '', host: 'pve1', outcome: 'test message' }), 'test message (pve1)');
+});
+
+test('a mail must begin its subject with the outcome, name the cluster, and say the same in HTML and in text', () => {
+  const [message] = buildMessages(untilPaused).slice(-1);
+  assert.ok(message !== undefined);
+  const letter = buildEmail(
+    { to: ['root'] },
+    { ...message, facts: [...message.facts, { name: 'odd <b>', value: 'a & "b"' }], atMs: at(1520) },
+  );
+  assert.equal(letter.subject, 'paused: pve2 has not rejoined the cluster (homelab) [proxroll]');
+  assert.equal(letter.from, 'proxroll <root@pve1>');
+  assert.match(letter.html, /odd &lt;b&gt;<\/th><td[^>]*>a &amp; &quot;b&quot;</);
+  // Nothing is loaded from elsewhere, and nothing runs.
+  assert.doesNotMatch(letter.html, /<script|<img|<link|url\(|href=/);
+  for (const { value } of message.facts) {
+    assert.ok(letter.text.includes(value), value);
+    assert.ok(letter.html.includes(value), value);
+  }
+});
+
+test('a line break from outside must not begin a header', () => {
+  const [message] = buildMessages(untilFinished);
+  assert.ok(message !== undefined);
+  assert.doesNotMatch(buildEmail({ to: ['root'] }, { ...message, outcome: 'x\r\nBcc: someone@example.org' }).subject, /[\r\n]/);
+});

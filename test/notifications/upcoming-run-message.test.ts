@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { configSchema } from '../../src/config/schema.ts';
+import type { Finding } from '../../src/model/run/finding.ts';
+import { isSilentNotification, formatPlainTextBody } from '../../src/model/notifications/message.ts';
+import type { GuestEvacuation, Plan } from '../../src/model/plan/plan.ts';
+import { receiverAcceptsMessage } from '../../src/model/notifications/receiver.ts';
+import { buildUpcomingRunMessage } from '../../src/notifications/upcoming-run-message.ts';
+import { beganAtMs, plan, toRunState, step, track, untilFinished } from '../report/run-fixtures.ts';
+
+const guests: readonly GuestEvacuation[] = [
+  { vmid: 101, title: 'vm 101 (db)', way: 'live-migration' },
+  { vmid: 108, title: 'vm 108 (license)', way: 'shutdown' },
+  { vmid: 200, title: 'ct 200 (web)', way: 'restart-migration', restarts: true },
+];
+const steps = (['drain', 'upgrade', 'stop-guests', 'reboot', 'rejoin', 'return'] as const).map((kind) => step('pve2', kind));
+const ofAGuest = (word: string) => ({
+  ...{ id: `guests/ct 200 (web)/${word}`, kind: `guests:${word}` as const, node: 'ct 200 (web)', why: '', awaited: '' },
+  guest: { kind: 'lxc', vmid: 200 } as const,
+});
+const coming: Plan = {
+  ...plan,
+  tracks: [track('pve2', { guests, steps })],
+  machines: [{ stage: 'guests', node: 'ct 200 (web)', gets: ['3 packages'], steps: [ofAGuest('upgrade'), ofAGuest('restart')] }],
+  left: [{ subject: 'pve3', why: 'held by /etc/proxroll/hold' }],
+};
+const message = (earlier: readonly ReturnType<typeof toRunState>[], findings: readonly Finding[] = []) =>
+  buildUpcomingRunMessage({ cluster: 'homelab', host: 'pve1' }, 0, { startsMs: beganAtMs, plan: coming, findings, earlier });
+const told = (earlier: readonly ReturnType<typeof toRunState>[]) => formatPlainTextBody(message(earlier));
+
+test('each guest that is interrupted must be named once, with how long it is down as far as that was ever measured', () => {
+  assert.match(told([]), /^guests down: vm 108 \(license\) for some minutes; ct 200 \(web\) briefly$/m);
+  assert.match(told([toRunState(untilFinished)]), /^guests down: vm 108 \(license\) for about \d+ min; ct 200 \(web\) briefly$/m);
+});
+
+test('machines must be in their order, and those that are left out named', () => {
+  assert.match(told([]), /^machines: pve2, ct 200 \(web\); not planned: pve3$/m);
+});
+
+test('without any configuration root must get it once, also where something is in the way, and no phone may ring at night', () => {
+  const receivers = Object.values(configSchema.parse({}).receivers);
+  const blocker = { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'no quorum', seen: '', next: 'x' } as const;
+  for (const one of [message([]), message([], [blocker])]) {
+    assert.equal(receivers.filter((receiver) => receiverAcceptsMessage(receiver, one)).length, 1);
+    assert.equal(isSilentNotification(one), true);
+  }
+});

@@ -1,0 +1,209 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { test } from 'node:test';
+import { configSchema } from '../../../src/config/schema.ts';
+import { buildSupportBundle, type SupportBundle } from '../../../src/report/bundle/bundle.ts';
+import { createTarArchive } from '../../../src/report/bundle/tar.ts';
+import { beganAtMs, toJournalEntries, untilPaused, type TimedEvent } from '../run-fixtures.ts';
+
+const run = '20261122-0400-3fa9';
+const secret = (index: number) => `pl4nted-S3cret-${String(index).padStart(3, '0')}-Zx9`;
+
+/** Ways in which a secret, a name or an address gets into what is told, each with something of its own. */
+const ways: readonly ((index: number) => string)[] = [
+  (index) => `https://user:${secret(index)}@repo.example/debian`,
+  (index) => `E: 401 for http://${secret(index)}@download.example`,
+  (index) => `curl -H "Authorization: Bearer ${secret(index)}"`,
+  (index) => `PVEAPIToken=${secret(index)}`,
+  (index) => `password=${secret(index)}`,
+  (index) => `"password": "${secret(index)}"`,
+  (index) => `api_key: ${secret(index)}`,
+  (index) => `https://chat.example/api/webhooks/1234/${secret(index)}`,
+  (index) => `/etc/proxroll/hold says: ask ${secret(index)}`,
+  (index) => `-----BEGIN OPENSSH PRIVATE KEY-----\n${secret(index)}\n-----END OPENSSH PRIVATE KEY-----`,
+];
+
+function bundled(told: readonly TimedEvent[], files: Readonly<Record<string, string>> = {}, settings: object = {}): SupportBundle {
+  const journal = toJournalEntries(told)
+    .map((entry) => `${JSON.stringify(entry)}\n`)
+    .join('');
+  const config = configSchema.parse({ ssh_keys: [`/root/${secret(300)}`], ...settings });
+  return buildSupportBundle({
+    run,
+    files: { 'journal.jsonl': journal, ...files },
+    config,
+    version: '0.1.0',
+    redact: (text) => text.replaceAll('known', '[secret]'),
+  });
+}
+
+const textOf = ({ files }: SupportBundle) => files.map((file) => file.text).join('\n');
+
+test('two hundred secrets, planted wherever a text from outside can stand, must not be in the archive', () => {
+  const planted = Array.from({ length: 200 }, (_, index) => (ways[index % ways.length] ?? String)(index));
+  const told = planted.map((text, index): TimedEvent =>
+    index % 3 === 0
+      ? [1521, { type: 'warned', subject: 'pve1', what: text, next: text }]
+      : index % 3 === 1
+        ? [1521, { type: 'guest.stays', vmid: 101, title: 'vm 101 (db)', on: 'pve2', detail: text }]
+        : [1521, { type: 'run.paused', code: 'host.silent', what: text, seen: text, next: text }],
+  );
+  const text = textOf(
+    bundled([...untilPaused, ...told], { 'upgrade-pve2.log': planted.join('\n'), 'snapshot.json': JSON.stringify({ planted }, null, 2) }),
+  );
+  assert.deepEqual(
+    Array.from({ length: 301 }, (_, index) => secret(index)).filter((one) => text.includes(one)),
+    [],
+  );
+});
+
+test('what is needed to find a bug must stay: nodes, vmids, versions, kernels, times, codes', () => {
+  const text = textOf(bundled(untilPaused));
+  for (const kept of [
+    'pve2',
+    '"vmid":101',
+    '3.5.1-1+deb13u1',
+    '6.14.8-pve',
+    'Debian-Security:13/stable-security',
+    'rejoin.deadline',
+    String(beganAtMs),
+    run,
+  ])
+    assert.ok(text.includes(kept), kept);
+});
+
+test('names of guests, addresses and texts of people must have a mark each, the same wherever they stood', () => {
+  const told: readonly TimedEvent[] = [
+    ...untilPaused,
+    [1521, { type: 'warned', subject: 'vm 101 (db)', what: '10.0.0.12 and fd00:12::7 do not answer, write to ops@example.org', next: '' }],
+    [1522, { type: 'warned', subject: 'pve1', what: '10.0.0.12 again', next: '' }],
+  ];
+  const snapshot = JSON.stringify({
+    guests: [{ vmid: 101, kind: 'qemu', name: 'db', tags: ['payroll'] }],
+    hold: { path: '/x', text: 'ask Jo' },
+  });
+  const made = bundled(told, { 'snapshot.json': snapshot });
+  const text = textOf(made);
+  assert.doesNotMatch(text, /\(db\)|"db"|10\.0\.0\.12|fd00:12|ops@example|payroll|ask Jo/);
+  assert.match(text, /\[address 1\] again/);
+  assert.deepEqual(
+    made.taken.find(({ what }) => what === 'e-mail address'),
+    { what: 'e-mail address', times: 1, different: 1 },
+  );
+});
+
+test('a name or a text of a person must be gone also where a line broke in it, or it has quotes', () => {
+  const why = 'held by /etc/proxroll/hold: until: 2027-02-01, reason: ask "Ada" about the (old) disks; she knows';
+  const elsewhere = '/srv/leave-alone says: not before "Bo" has said so';
+  const told: readonly TimedEvent[] = [
+    ...untilPaused,
+    [1521, { type: 'node.done', node: 'pve2', packages: 0, rebooted: false, left: [why] }],
+    [1522, { type: 'warned', subject: 'pve1', what: 'it is held', next: elsewhere }],
+  ];
+  const broken = [why, elsewhere, 'moved: vm 101 (db)'].map((text) => text.replaceAll(' ', '\n        ')).join('\n');
+  const made = bundled(told, { 'report.txt': broken }, { hold_paths: ['/etc/proxroll/hold', '/srv/leave-alone'] });
+  assert.doesNotMatch(textOf(made), /Ada|knows|\bBo\b|has said|\(db\)/);
+  assert.equal(made.taken.find(({ what }) => what === 'text of a person')?.different, 2);
+});
+
+test('the archive must say itself what was taken out, and what is known as a secret must be gone', () => {
+  const made = bundled([...untilPaused, [1521, { type: 'warned', subject: 'pve1', what: 'it is known', next: '' }]]);
+  assert.doesNotMatch(textOf(made), /is known/);
+  assert.match(
+    made.files.find(({ path }) => path === `${run}/taken-out.txt`)?.text ?? '',
+    /^taken out: secret of the configuration, 1 different one, in 1 place$/m,
+  );
+});
+
+test('names of guests in the names of logs, and hosts of the configuration, must be gone', () => {
+  const name = `payroll-${'x'.repeat(56)}`;
+  const told: readonly TimedEvent[] = [
+    ...untilPaused,
+    [1521, { type: 'warned', subject: `ct 110 (${name})`, what: `see upgrade-ct-110-${name}.log in the run's folder`, next: '' }],
+    [1522, { type: 'warned', subject: 'nas', what: 'NAS.home.arpa does not answer, deb.debian.org does', next: '' }],
+  ];
+  const made = bundled(told, { [`upgrade-ct-110-${name}.log`]: 'done' }, { machines: { nas: { kind: 'omv', host: 'nas.home.arpa' } } });
+  assert.doesNotMatch(textOf(made), /payroll|home\.arpa/i);
+  assert.match(textOf(made), /see upgrade-ct-110\.log in .*\n.*deb\.debian\.org/);
+  assert.ok(made.files.some(({ path }) => path === `${run}/upgrade-ct-110.log`));
+  assert.ok(createTarArchive(made.files, beganAtMs).length > 0);
+});
+
+const logOf = (lines: readonly string[], told: readonly TimedEvent[] = untilPaused) =>
+  bundled(told, { 'upgrade-pve2.log': lines.join('\n') })
+    .files.find(({ path }) => path.endsWith('.log'))
+    ?.text.split('\n');
+
+test('removes host names that the configuration does not know', () => {
+  const rows = [
+    ['Get:1 http://aptcache:3142/debian trixie InRelease', 'Get:1 http://[address 1]:3142/debian trixie InRelease'],
+    ["Temporary failure resolving 'aptcache'", "Temporary failure resolving '[address 1]'"],
+    ['Could not connect to proxy.smith.family:3142', 'Could not connect to [address 2]:3142'],
+    ['proxy.smith.family is down', '[address 2] is down'],
+    ['ssh: connect to host vault port 22', 'ssh: connect to host [address 3] port 22'],
+    ['relayhost = Mail.Example.DE, nas.fritz.box.', 'relayhost = [address 4], [address 5].'],
+  ];
+  assert.deepEqual(
+    logOf(rows.map(([line = '']) => line)),
+    rows.map(([, line]) => line),
+  );
+});
+
+test('keeps public repositories, and names of files, units and packages', () => {
+  const lines = [
+    'Get:1 http://deb.debian.org/debian and https://enterprise.proxmox.com/debian/pve',
+    'libc.so.6 libfoo.so zfs.ko.xz changelog.Debian.gz postinst.sh main.cf QemuServer.pm ssh.service initrd.img python3.13 docker.io',
+    'no connection to pve2, pve-container@101.service, started by root@pam',
+  ];
+  assert.deepEqual(logOf(lines.slice(0, 2)), lines.slice(0, 2));
+  assert.match(logOf(lines)?.[2] ?? '', /^no connection to pve2, .* started by root@pam$/);
+});
+
+test('removes the logins of people from the journal and from texts', () => {
+  const told: readonly TimedEvent[] = [...untilPaused, [1600, { type: 'run.abandoned', outstanding: [], by: 'jsmith from 10.0.0.7' }]];
+  const task = 'UPID:pve1:0000A1B2:00C3D4E5:6B016B00:vzdump:101:anna@ldap:';
+  const text = textOf(
+    bundled(told, {
+      'snapshot.json': JSON.stringify({ upid: task, user: 'anna@ldap' }),
+      'report.txt': 'cancelled by\n  jsmith; held by jörg@pve.',
+    }),
+  );
+  assert.doesNotMatch(text, /jsmith|anna|rg@pve|jö/);
+  assert.match(text, /"by":"\[login 1\] from \[address \d\]"/);
+  assert.match(text, /cancelled by\n {2}\[login 1\]; held by \[login 3\]\./);
+});
+
+test('removes names, ssh logins and hosts of patched guests from the configuration', () => {
+  const guests = { default: 'shutdown', patch: { 110: 'payroll', 111: { name: 'wiki', ssh: 'jsmith@192.0.2.9' } } };
+  const text = textOf(bundled(untilPaused, {}, { guests }));
+  assert.doesNotMatch(text, /payroll|wiki|jsmith|192\.0\.2\.9/);
+  assert.match(text, /"default": "shutdown"/);
+});
+
+test('a run of a thousand guests must be ready in seconds', () => {
+  const guests = Array.from({ length: 1000 }, (_, index) => ({ vmid: 1000 + index, kind: 'qemu', name: `guest-${index}`, tags: [] }));
+  const told = guests.map(({ vmid, name }): TimedEvent => [
+    1521,
+    { type: 'warned', subject: `vm ${vmid} (${name})`, what: `vm ${vmid} (${name})`, next: '' },
+  ]);
+  const before = process.cpuUsage();
+  const made = bundled([...untilPaused, ...told], {
+    'snapshot.json': JSON.stringify({ guests }),
+    'report.txt': JSON.stringify(told, null, 2),
+  });
+  const { user } = process.cpuUsage(before);
+  assert.doesNotMatch(textOf(made), /guest-\d/);
+  // One expression for each name and text took minutes.
+  assert.ok(user < 5_000_000, `${user / 1_000_000} s`);
+});
+
+test('the archive must be one that tar reads, with every file whole', () => {
+  const files = [
+    { path: 'run/a.txt', text: 'ä'.repeat(700) },
+    { path: 'run/empty', text: '' },
+  ];
+  const input = createTarArchive(files, beganAtMs);
+  assert.equal(execFileSync('tar', ['-tf', '-'], { input, encoding: 'utf8' }), 'run/a.txt\nrun/empty\n');
+  assert.equal(execFileSync('tar', ['-xOf', '-', 'run/a.txt'], { input, encoding: 'utf8' }), files[0]?.text);
+  assert.throws(() => createTarArchive([{ path: 'x'.repeat(101), text: '' }], 0), /too long/);
+});

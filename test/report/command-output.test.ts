@@ -1,0 +1,380 @@
+import type { NodePlan } from '../../src/model/plan/plan.ts';
+import type { RunState } from '../../src/engine/journal/run-state.ts';
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Finding } from '../../src/model/run/finding.ts';
+import { formatFindingLogLines, formatFindings } from '../../src/report/plan/findings.ts';
+import { formatGuestDowntimes } from '../../src/report/run-report/guest-downtime.ts';
+import { formatRunHistory, formatFullRunLog } from '../../src/report/history/run-history.ts';
+import { capitalizeSentence, wrapWithIndent, wrapText } from '../../src/report/terminal/text-layout.ts';
+import { formatPlan } from '../../src/report/plan/plan.ts';
+import { formatSystemdStatusLine } from '../../src/report/status/status.ts';
+import { buildRunStatusJson, formatRunStatus } from '../../src/report/status/status.ts';
+import {
+  at,
+  began,
+  toJournalEntries,
+  plan,
+  toRunState,
+  track,
+  untilFinished,
+  untilPaused,
+  untilReboot,
+  type TimedEvent,
+} from './run-fixtures.ts';
+
+const plain = { width: 80, colour: false };
+
+/** Text as it stands in the test, without the first line break and the indent. */
+function lines(text: string): string {
+  return text.replace(/^\n/, '').replaceAll(/^ {4}/gm, '').replace(/ +$/, '');
+}
+
+const findings: readonly Finding[] = [
+  { check: 'ceph', severity: 'info', subject: 'cluster', what: 'there is no Ceph here', seen: '', next: '' },
+  {
+    check: 'root-space',
+    severity: 'warning',
+    subject: 'pve2',
+    what: 'the root file system is nearly full',
+    seen: '88 % used, the limit is 90 %',
+    next: 'apt-get autoremove on pve2',
+  },
+  {
+    check: 'quorum',
+    severity: 'blocker',
+    subject: 'cluster',
+    what: 'no node may leave without the quorum being lost',
+    seen: '2 of 3 expected votes are present and 2 are needed, so that nothing at all can be spared',
+    next: 'bring pve3 back',
+  },
+  {
+    check: 'zfs',
+    severity: 'unknown',
+    subject: 'pve3',
+    what: 'the health of its pools is unknown',
+    seen: 'no route to host',
+    next: 'look at pve3',
+  },
+];
+
+test('findings must come by severity, each with what was seen and what to do, within the width', () => {
+  assert.equal(
+    formatFindings(findings, plain),
+    lines(`
+    A run cannot start: 2 reasons, 1 warning.
+
+      blocker  no node may leave without the quorum being lost [quorum]
+               seen: 2 of 3 expected votes are present and 2 are needed, so that
+                     nothing at all can be spared
+               fix:  bring pve3 back
+
+      unknown  pve3: the health of its pools is unknown [zfs]
+               seen: no route to host
+               fix:  look at pve3
+
+      warning  pve2: the root file system is nearly full [root-space]
+               seen: 88 % used, the limit is 90 %
+               fix:  apt-get autoremove on pve2
+
+      info     there is no Ceph here [ceph]
+    `),
+  );
+});
+
+test('a remark that holds for several nodes must be said once, and only where nothing else differs', () => {
+  const due = (node: string, kernel = '6.17.4-2-pve'): Finding => ({
+    check: 'reboot-due',
+    severity: 'info',
+    subject: node,
+    what: `a reboot of ${node} is due`,
+    seen: `kernel ${kernel} is installed`,
+    next: '',
+  });
+  const pool = (node: string): Finding => ({
+    check: 'zfs',
+    severity: 'blocker',
+    subject: node,
+    what: `a pool of ${node} is ill`,
+    seen: '',
+    next: `look at ${node}`,
+  });
+  assert.equal(
+    formatFindings([due('pve1'), pool('pve1'), due('pve10'), due('pve2', '6.17.9-1-pve'), pool('pve2'), due('pve3')], plain),
+    lines(`
+    A run cannot start: 2 reasons.
+
+      blocker  a pool of pve1 is ill [zfs]
+               fix:  look at pve1
+
+      blocker  a pool of pve2 is ill [zfs]
+               fix:  look at pve2
+
+      info     a reboot of pve1 is due [reboot-due]
+               seen: kernel 6.17.4-2-pve is installed
+               same: pve10, pve3
+
+      info     a reboot of pve2 is due [reboot-due]
+               seen: kernel 6.17.9-1-pve is installed
+    `),
+  );
+});
+
+test('no finding must say that nothing is in the way', () => {
+  assert.equal(formatFindings([], plain), 'Ready: a run can start.\n');
+});
+
+test('text must be free of escape codes unless colour is wanted', () => {
+  assert.doesNotMatch(formatFindings(findings, plain) + formatPlan(plan, plain), /\u001b/);
+  assert.match(formatFindings(findings, { width: 80, colour: true }), /\u001b\[31mblocker\u001b\[39m/);
+});
+
+test('in the log a finding must be one line with the level of its severity', () => {
+  assert.deepEqual(
+    formatFindingLogLines(findings).map(({ level, text }) => `${level} ${text}`)[0],
+    'err blocker: no node may leave without the quorum being lost [quorum]; seen: 2 of 3 expected votes are present and 2 are needed, so that nothing at all can be spared; next: bring pve3 back',
+  );
+  assert.deepEqual(
+    formatFindingLogLines(findings).map(({ level }) => level),
+    ['err', 'err', 'warning', 'info'],
+  );
+});
+
+test('a plan must say which reboots are soft, what a normal one takes there, and why the others are normal', () => {
+  const reboot = { id: 'pve/pve2/reboot', kind: 'reboot', node: 'pve2', why: '' } as const;
+  const restarts = (steps: NodePlan['steps'], earlier: readonly RunState[] = []) =>
+    formatPlan({ ...plan, tracks: [{ ...track('pve2'), steps }], left: [] }, plain, earlier);
+  assert.match(restarts([{ ...reboot, by: 'soft' }]), /\n +as a soft reboot\n/);
+  assert.match(
+    restarts([{ ...reboot, by: 'soft' }], [toRunState(untilFinished)]),
+    /\n +as a soft reboot, where a normal one takes 2 min\n/,
+  );
+  assert.match(restarts([{ ...reboot, insteadOf: [{ by: 'soft', why: 'kernel 7 is new' }] }]), /\n +no soft reboot: kernel 7 is new\n/);
+  assert.doesNotMatch(restarts([reboot]), /soft/);
+});
+
+test('a plan must show order, packages, affected guests, reboots and what is left out', () => {
+  assert.equal(
+    formatPlan({ ...plan, left: [...plan.left, { subject: 'pve4', why: 'on hold: new disk' }] }, plain),
+    lines(`
+    nodes, one at a time
+      pve2    2 packages, 1 of them security
+              moves 3 guests, 24 GiB
+              moved with a short restart: ct 200 (web)
+              reboot: kernel 6.14.8-pve will be installed, 6.14.5-pve is running
+      pve1    2 packages, 1 of them security
+              reboot: the same reason
+              last, because proxroll runs here
+    not planned
+      pve4    on hold: new disk
+    Nothing to do: pve3.
+    `),
+  );
+});
+
+test('a plan that fits must have a line for each node', () => {
+  const inPlace = track('pve2', { steps: track('pve2').steps.slice(2, 3), rebootReasons: [], drained: false });
+  assert.equal(
+    formatPlan(
+      { ...plan, tracks: [inPlace, { ...inPlace, node: 'pve1', note: 'last, because proxroll runs here' }] },
+      { width: 90, colour: false },
+    ),
+    lines(`
+    nodes, one at a time
+      pve2    2 packages, 1 of them security
+      pve1    2 packages, 1 of them security; last, because proxroll runs here
+    Nothing to do: pve3.
+    `),
+  );
+});
+
+test('a guest that is stopped meanwhile must be named, and memory that nobody knows must not be counted as none', () => {
+  const text = formatPlan(
+    {
+      ...plan,
+      tracks: [
+        track('pve2', {
+          guests: [
+            { vmid: 7, title: 'vm 107 (old)', way: 'shutdown' },
+            { vmid: 8, title: 'vm 108', way: 'live-migration' },
+          ],
+        }),
+      ],
+    },
+    plain,
+  );
+  assert.match(text, /1 guest, memory unknown\n/);
+  assert.match(text, /stopped meanwhile: vm 107 \(old\)\n/);
+});
+
+test('a guest that is stopped because its disks are on a machine must be named', () => {
+  const shop = { kind: 'qemu', vmid: 140, title: 'vm 140 (shop)' } as const;
+  const steps = [
+    { id: 'machines/nas/shut-guests', kind: 'machines:shut-guests', node: 'nas', why: '', awaited: '', dependants: [shop] },
+  ] as const;
+  const text = formatPlan(
+    { takenAtMs: 0, tracks: [], machines: [{ stage: 'machines', node: 'nas', steps, gets: ['2 packages'] }], left: [] },
+    plain,
+  );
+  assert.match(text, /^ {2}nas +2 packages; stopped meanwhile: vm 140 \(shop\)$/m);
+});
+
+test('a plan without work must say so', () => {
+  assert.equal(
+    formatPlan({ ...plan, tracks: [] }, plain),
+    lines(`
+    Nothing to do: pve3.
+    `),
+  );
+});
+
+test('the status of a running run must tell node by node where it is and what is on loan', () => {
+  assert.equal(
+    formatRunStatus(toRunState(untilReboot), at(260), plain, [toRunState(untilFinished)]),
+    lines(`
+    run 20261122-0400-3fa9 of homelab: running for 4 min 20 s
+      began 2026-11-22 04:00, last event 2026-11-22 04:03, on pve1, proxroll 0.1.0
+      0 of 2 nodes, 3 of 14 steps done; 3 of 3 guests moved, 24 of 24 GiB, 546 MiB/s
+      pve2: waiting for it to boot again (1:00)
+      expected end 04:11
+
+      pve2  reboot for 1 min (kernel 6.14.8-pve is installed, 6.14.5-pve is
+            running); 3 of 7 steps done; 3 of 3 guests moved
+      pve1  waiting
+
+    nothing to do: pve3
+
+    temporary changes of run 20261122-0400-3fa9 on pve1
+      pve2 is in HA maintenance
+        since: 2026-11-22 04:00
+        by hand: ha-manager crm-command node-maintenance disable pve2
+      vm 101 (db) is away from pve2, on pve3
+        since: 2026-11-22 04:00
+        by hand: on pve3: qm migrate 101 pve2 --online 1
+    `),
+  );
+});
+
+test('the status of a run that was given up must not say that a node still waits', () => {
+  const text = formatRunStatus(toRunState([...untilPaused, [1600, { type: 'run.abandoned', outstanding: [] }]]), at(1700), plain);
+  assert.match(text, /^ {2}pve2 {2}stopped at rejoin, 4 of 7 steps done, packages installed, rebooted\n/m);
+  assert.doesNotMatch(text, /waiting|paused at/);
+});
+
+test('the status of a paused run must say why and what to do next', () => {
+  assert.match(
+    formatRunStatus(toRunState(untilPaused), at(1600), plain),
+    /\nYour action is needed\n {2}what {3}pve2 has not rejoined the cluster \[rejoin\.deadline\] at pve\/pve2\/rejoin\n.*\n {2}seen {3}2 of 3 members present after 20 min\n {2}next {3}look at the console of pve2, then: proxroll resume\n/,
+  );
+});
+
+test('status as JSON must hold the same facts and survive being written', () => {
+  const json = JSON.parse(JSON.stringify(buildRunStatusJson(toRunState(untilPaused)))) as Record<string, unknown>;
+  assert.equal(json['phase'], 'paused');
+  assert.deepEqual(
+    (json['nodes'] as Record<string, unknown>[]).map((node) => [node['node'], node['status'], node['step']]),
+    [
+      ['pve2', 'paused', 'pve/pve2/rejoin'],
+      ['pve1', 'waiting', undefined],
+    ],
+  );
+  assert.deepEqual(
+    (json['loans'] as Record<string, unknown>[]).map((loan) => loan['id']),
+    ['ha-maintenance/pve2', 'guest/101'],
+  );
+});
+
+test('guests that were down must be named with their times, and counted where they are many', () => {
+  const stops = (vmid: number, seconds: number): readonly TimedEvent[] => {
+    const guest = { vmid, title: `vm ${vmid}` };
+    const loan = { kind: 'guest-stopped', guest: 'qemu', home: 'pve2', ...guest } as const;
+    return [
+      [10, { type: 'loan.taken', loan }],
+      [10, { type: 'guest.leaving', kind: 'qemu', from: 'pve2', to: 'pve2', how: 'shutdown', ...guest }],
+      [12, { type: 'guest.arrived', on: 'pve2', tookMs: 2000, ...guest }],
+      [10 + seconds, { type: 'loan.returned', loan }],
+    ];
+  };
+  const down = (...told: readonly TimedEvent[]) => formatGuestDowntimes(toRunState([began, ...told]));
+  assert.deepEqual(down(), []);
+  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['down meanwhile: vm 8 for 1 min 30 s, vm 7 for 1 min']);
+  assert.deepEqual(down(...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
+    'down meanwhile: 4 guests, the longest vm 3 for 1 min 35 s',
+  ]);
+});
+
+test('the summary must tell what each machine got, why it rebooted, who moved, what is left and what to look at', () => {
+  assert.equal(
+    formatRunStatus(toRunState(untilFinished), at(3000), plain),
+    lines(`
+    run 20261122-0400-3fa9 of homelab: 2 nodes patched in 6 min 43 s
+      began 2026-11-22 04:00, finished 2026-11-22 04:06, on pve1, proxroll 0.1.0
+
+      pve2  done, 2 packages, rebooted, 6 min 30 s
+            rebooted because: kernel 6.14.8-pve is installed, 6.14.5-pve is running
+            3 of 3 guests moved, the slowest in 30 s
+      pve1  done, 2 packages, not rebooted; remaining: a reboot is due and was left,
+            because reboot is set to never
+
+    nothing to do: pve3
+    down meanwhile: ct 200 (web) for 9 s
+
+    warnings
+      pve1: postfix.service has failed since the upgrade; next: journalctl -u
+      postfix on pve1
+    `),
+  );
+});
+
+test('the summary of a run that is not over must list what is on loan', () => {
+  const text = formatRunStatus(toRunState(untilPaused), at(3000), plain);
+  assert.match(text, /^run 20261122-0400-3fa9 of homelab: paused since 2026-11-22 04:25\n/);
+  assert.match(text, /\n {2}pve2 {2}paused at rejoin, 4 of 7 steps done, packages installed, rebooted\n/);
+  assert.match(text, /\ntemporary changes of run \S+ on pve1\n {2}pve2 is in HA maintenance\n/);
+});
+
+const statusLines: readonly [obligation: string, told: Parameters<typeof toRunState>[0], text: string][] = [
+  ['before there is a plan', [began], 'looking at the cluster'],
+  ['with a step in flight', untilReboot, '0 of 2 nodes done; pve2: reboot (kernel 6.14.8-pve is installed, 6.14.5-pve is running)'],
+  ['of a paused run', untilPaused, 'paused: pve2 has not rejoined the cluster; next: look at the console of pve2, then: proxroll resume'],
+  ['of a finished run', untilFinished, '2 nodes patched'],
+];
+for (const [obligation, told, text] of statusLines)
+  test(`the service's status line ${obligation} must read: ${text}`, () => assert.equal(formatSystemdStatusLine(toRunState(told)), text));
+
+test('the history must have a line for each run, one that cannot be read included', () => {
+  assert.equal(
+    formatRunHistory([
+      { kind: 'read', state: toRunState(untilFinished) },
+      { kind: 'damaged', run: '20261129-0400-11aa', detail: 'line 3 is not JSON' },
+    ]),
+    lines(`
+    20261122-0400-3fa9  2026-11-22 04:00  finished   6 min 43 s   2 nodes, 2 packages, 1 reboot
+    20261129-0400-11aa  cannot be read: line 3 is not JSON
+    `),
+  );
+});
+
+test('one run must be told event by event with its times', () => {
+  const told = formatFullRunLog(toJournalEntries(untilReboot), true).split('\n');
+  assert.equal(told[0], '2026-11-22 04:00:00  run 20261122-0400-3fa9 began on pve1 (cluster homelab, proxroll 0.1.0)');
+  assert.equal(told.length, untilReboot.length + 1);
+});
+
+test('lines must break between words, never inside a figure with its unit, and a long word must stay whole', () => {
+  assert.deepEqual(wrapText('it took 6 min 43 s for /a/path/that/is/far/too/long', 10), [
+    'it took',
+    '6 min 43 s',
+    'for',
+    '/a/path/that/is/far/too/long',
+  ]);
+  assert.deepEqual(wrapWithIndent('  head  ', 'one two three four five', 28), ['  head  one two three four', '        five']);
+});
+
+test('a sentence must begin with a capital letter, unless a name is its first word', () => {
+  const texts = ['the cluster is not as it was', 'pve2 has not come back', 'vm 101 (db) does not run', 'alpha: waiting', 'alpha is back'];
+  assert.deepEqual(
+    texts.map((text) => capitalizeSentence(text, ['alpha'])),
+    ['The cluster is not as it was', ...texts.slice(1)],
+  );
+});

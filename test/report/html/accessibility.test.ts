@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { renderHtmlReport } from '../../../src/report/html/html-report.ts';
+import { buildRunReport, type RunReport } from '../../../src/report/run-report/run-report.ts';
+import { launchBrowser, openTab } from '../../web/browser.ts';
+import { runAxe, type AxeResult } from './axe.ts';
+import { without } from '../../installed.ts';
+import { sampleRuns } from '../sample-runs.ts';
+
+const skip = without('chromium');
+let shared: Browser | undefined;
+before(async () => {
+  if (skip === false) shared = await launchBrowser();
+});
+after(() => shared?.close());
+
+const desktop: BrowserContextOptions = { viewport: { width: 1280, height: 800 }, colorScheme: 'light' };
+const phone: BrowserContextOptions = { viewport: { width: 390, height: 844 }, colorScheme: 'dark', isMobile: true };
+
+async function checkHtml(html: string, screen: BrowserContextOptions, disabledRules?: readonly string[]): Promise<AxeResult> {
+  if (shared === undefined) throw new Error('there is no browser');
+  const tab = await openTab(shared, screen);
+  try {
+    await tab.setContent(html);
+    return await runAxe(tab, disabledRules);
+  } finally {
+    await tab.close();
+  }
+}
+
+/** What must have been looked at, or the judgement would be worth nothing. */
+const essential = [
+  'color-contrast',
+  'td-headers-attr',
+  'th-has-data-cells',
+  'empty-table-header',
+  'landmark-one-main',
+  'page-has-heading-one',
+  'document-title',
+];
+
+for (const name of ['finished', 'paused'])
+  for (const [how, screen] of Object.entries({ 'on a desk in daylight': desktop, 'on a phone at night': phone }))
+    test(`the page of a run (${name}) must be readable for everybody, ${how}`, { skip }, async () => {
+      const { violations, passes } = await checkHtml(renderHtmlReport(buildRunReport((await sampleRuns[name]?.()) ?? [])), screen);
+      assert.deepEqual(violations, []);
+      assert.deepEqual(
+        essential.filter((rule) => !passes.includes(rule)),
+        [],
+      );
+    });
+
+/** The finished run with its rows written again under other names, as on 16 nodes with 300 guests: to simulate that takes longer than to look at it. */
+async function largeReport(): Promise<RunReport> {
+  const report = buildRunReport((await sampleRuns['finished']?.()) ?? []);
+  const again = <T>(rows: readonly T[], times: number, change: (row: T, index: number) => T) =>
+    Array.from({ length: times }, (_, index) => rows[index % rows.length]).flatMap((row, index) =>
+      row === undefined ? [] : [change(row, index)],
+    );
+  return {
+    ...report,
+    nodes: again(report.nodes, 16, (node, index) => ({ ...node, node: `pve${index + 1}` })),
+    guests: again(report.guests, 300, (guest, index) => ({ ...guest, vmid: 100 + index, title: `vm ${100 + index} (web${index})` })),
+    loans: again(report.loans, 300, (loan) => loan),
+    findings: again(report.findings, 100, (finding, index) => ({ ...finding, subject: `pve${(index % 16) + 1}` })),
+  };
+}
+
+test('the page of a large run (16 nodes, 300 guests) must be readable for everybody', { skip }, async () => {
+  // The colours are those of the pages above, and to weigh them at each of some ten thousand words takes long.
+  const { violations, passes } = await checkHtml(renderHtmlReport(await largeReport()), desktop, ['color-contrast']);
+  assert.deepEqual(violations, []);
+  assert.deepEqual(
+    essential.filter((rule) => rule !== 'color-contrast' && !passes.includes(rule)),
+    [],
+  );
+});
+
+test('a page that is hard to read must be found out', { skip }, async () => {
+  const page = renderHtmlReport(buildRunReport((await sampleRuns['finished']?.()) ?? []));
+  const faint = (text: string) => text.replace('--soft: #525c69', '--soft: #b9bfc7').replaceAll('scope="col"', 'scope="nonsense"');
+  const { violations } = await checkHtml(faint(page), desktop);
+  assert.deepEqual(violations.map((text) => text.split(':')[0]).sort(), ['color-contrast', 'scope-attr-valid']);
+});

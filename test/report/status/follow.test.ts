@@ -1,0 +1,121 @@
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { without } from '../../installed.ts';
+import { Screen } from '../../screen.ts';
+
+const service = fileURLToPath(new URL('service-here.ts', import.meta.url));
+const program = fileURLToPath(new URL('follow-here.ts', import.meta.url));
+const shared = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
+after(() => rm(shared, { recursive: true, force: true }));
+
+/** The service, and who follows it, in one terminal. */
+async function open(screen: Screen, columns: number, rows: number, folder: string, env: string): Promise<void> {
+  const node = `'${process.execPath}' --import ./test/plain.mjs`;
+  await screen.runs(
+    columns,
+    rows,
+    `${node} '${service}' '${folder}' 240 '${shared}/runs' >'${folder}/said' 2>&1 & ${env} ${node} '${program}' '${folder}' 240`,
+  );
+}
+
+const titles = /^node +step +elapsed +guests +(expected )?end$/m;
+
+const running = /^prod: running/m;
+
+/** One whole frame and nothing beside it, once the view has followed the terminal's new size: while it is being painted, the old one is still below. */
+async function oneFrame(screen: Screen, columns: number, ...patterns: readonly RegExp[]): Promise<string> {
+  const noLineTooWide = new RegExp(`(?<![^])(?![^]*^.{${columns},}$)`, 'm');
+  return screen.shows(noLineTooWide, ...[running, titles].map(onlyOnce), ...patterns);
+}
+
+function onlyOnce({ source }: RegExp): RegExp {
+  return new RegExp(`(?<![^])(?=[^]*${source})(?![^]*${source}[^]*${source})`, 'm');
+}
+
+for (const [from, to] of [
+  [80, 200],
+  [200, 80],
+] as const)
+  test(
+    `status --follow of a service with its state folder must stand in a real terminal of ${from} columns, and when it becomes one of ${to}`,
+    { skip: without('tmux') },
+    async () => {
+      const screen = new Screen();
+      const folder = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
+      await open(screen, from, 24, folder, from === 80 ? 'NO_COLOR=1' : '');
+      try {
+        const whole = [
+          /^pve\d: waiting for \S/m,
+          /^\d of 4 nodes, \d+ of \d+ steps done; \d of \d guests moved/m,
+          // Five earlier runs lie beside it, so it is known from the first step what is usual.
+          /^expected end \d\d:\d\d, at the latest \d\d:\d\d/m,
+          titles,
+        ];
+        const first = await oneFrame(screen, from, ...whole);
+        assert.equal(/\u001b\[3\dm/.test(first), from !== 80, 'colour where it is wanted, and only there');
+        await screen.resize(to, 40);
+        await oneFrame(screen, to, /^pve\d +reboot, /m, ...whole);
+        await screen.resize(60, 20);
+        await oneFrame(screen, 60, /^\d of 4 nodes, \d+ of \d+ steps done/m, /^node +step +elapsed +guests +/m);
+        await screen.resize(to, 40);
+        await writeFile(join(folder, 'go-on'), '');
+        await screen.shows(/left with 0/, /^run \S+ of prod: \d nodes patched in /m);
+        assert.doesNotMatch(
+          await screen.everything(),
+          /^(prod: running|pve\d: waiting for|node +step)/m,
+          'nothing of the view stays behind',
+        );
+      } finally {
+        await screen.close();
+        await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+      }
+    },
+  );
+
+test('^C must end the watching alone, and bring back what was on the screen', { skip: without('tmux') }, async () => {
+  const screen = new Screen();
+  const folder = await mkdtemp(join(tmpdir(), 'proxroll-follow-'));
+  await open(screen, 100, 12, folder, 'echo before;');
+  try {
+    await screen.shows(/^prod: running/m, /^pve\d: waiting for \S/m);
+    await screen.resize(50, 8);
+    await screen.types('C-c');
+    await screen.shows(/left with 0/);
+    const all = await screen.everything();
+    assert.match(all, /^before\n+No longer watching; the run goes on\./);
+    assert.doesNotMatch(all, /^(prod: running|pve\d: waiting for|node +step)/m);
+  } finally {
+    await screen.close();
+    await rm(folder, { recursive: true, force: true, maxRetries: 5 });
+  }
+});
+
+const demo = `'${process.execPath}' --import ./test/plain.mjs src/main.ts demo`;
+
+test('the demo must leave its summary on the screen, and nothing of its view', { skip: without('tmux') }, async () => {
+  const screen = new Screen();
+  await screen.runs(100, 30, `${demo} --speed 600`);
+  try {
+    await screen.shows(/^prod: running/m, titles);
+    await screen.shows(/^run \S+ of prod: \d nodes patched in [^]*left with 0/m);
+    assert.doesNotMatch(await screen.everything(), /^(prod: (running|finished)|pve\d: waiting for|node +step)/m);
+  } finally {
+    await screen.close();
+  }
+});
+
+test('^C must end the demo and bring back what was on the screen', { skip: without('tmux') }, async () => {
+  const screen = new Screen();
+  await screen.runs(100, 30, `echo before; ${demo}`);
+  try {
+    await screen.shows(/^prod: running/m);
+    await screen.types('C-c');
+    await screen.shows(/^before\n+left with 0/);
+  } finally {
+    await screen.close();
+  }
+});

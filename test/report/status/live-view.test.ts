@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { renderLiveFrame } from '../../../src/report/status/live-frame.ts';
+import { LiveView, createRunView, type RunView } from '../../../src/report/status/live-view.ts';
+import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
+import {
+  at,
+  began,
+  toJournalEntries,
+  plan,
+  toRunState,
+  step,
+  track,
+  untilFinished,
+  untilPaused,
+  untilReboot,
+  type TimedEvent,
+} from '../run-fixtures.ts';
+import { FakeTerminal } from '../fake-terminal.ts';
+
+function play(view: RunView, told: readonly TimedEvent[]): void {
+  let state: RunState | undefined;
+  for (const entry of toJournalEntries(told)) {
+    state = applyJournalEntry(state, entry);
+    view.showEntry(entry, state);
+  }
+}
+
+function shown(told: readonly TimedEvent[], seconds: number, columns: number, rows = 24): readonly string[] {
+  const terminal = new FakeTerminal({ columns, rows });
+  const view = new LiveView(terminal);
+  play(view, told);
+  view.setEarlierRuns([toRunState(untilFinished)]);
+  view.tick(at(seconds));
+  return terminal.screen();
+}
+
+test('80 columns: each node must show step, elapsed time, guests moved of all and expected end', () => {
+  assert.deepEqual(shown(untilReboot, 260, 80), [
+    'homelab: running, 4:20 (run 20261122-0400-3fa9)',
+    'pve2: waiting for it to boot again (1:00)',
+    '0 of 2 nodes, 3 of 14 steps done; 3 of 3 guests moved, 24 of 24 GiB, 546 MiB/s',
+    'expected end 04:11',
+    '',
+    'node  step          elapsed  guests  expected end',
+    'pve2  reboot, 1:00     4:10     3/3         04:06',
+    'pve1  waiting             -       -         04:11',
+    'temporary: pve2 maintenance, vm 101 (db) away from pve2',
+    '',
+    '04:00:51  ct 200 (web): leaves pve2 for pve1 (restart migration)',
+    '04:01:00  ct 200 (web): runs on pve1 after 9 s',
+    '04:01:20  pve/pve2/upgrade: started (2 packages pending)',
+    '04:03:20  pve2, after its upgrade: reboot, rejoin, maintenance-off, return',
+    '04:03:20  pve/pve2/reboot: started (kernel 6.14.8-pve is installed, 6.14.5-pve…',
+  ]);
+});
+
+test('40 columns: the same facts must fit', () => {
+  assert.deepEqual(shown(untilReboot, 260, 40), [
+    'homelab: running, 4:20 (run 20261122-0…',
+    'pve2: waiting for it to boot again',
+    '(1:00)',
+    '0 of 2 nodes, 3 of 14 steps done; 3 of',
+    '3 guests moved, 24 of 24 GiB, 546 MiB/s',
+    'expected end 04:11',
+    '',
+    'node step    elapsed guests   end',
+    'pve2 reboot     4:10    3/3 04:06',
+    'pve1 waiting       -      - 04:11',
+    'temporary: pve2 maintenance, vm 101 (d…',
+    '',
+    '04:00:51  ct 200 (web): leaves pve2 fo…',
+    '04:01:00  ct 200 (web): runs on pve1 a…',
+    '04:01:20  pve/pve2/upgrade: started (2…',
+    '04:03:20  pve2, after its upgrade: reb…',
+    '04:03:20  pve/pve2/reboot: started (ke…',
+  ]);
+});
+
+test('while a node is drained the guests that have arrived must be counted', () => {
+  const draining = untilReboot.slice(0, 10);
+  assert.match(shown(draining, 60, 80).join('\n'), /pve2 {2}drain, 0:40 {5}0:50 {5}1\/3/);
+});
+
+test('what a drain waits for must be told by guest, with how long each has been on its way', () => {
+  const text = shown(untilReboot.slice(0, 9), 41, 80).join('\n');
+  assert.match(text, /^pve2: waiting for vm 101 \(db\) to reach pve3 \(0:20\)$/m);
+});
+
+test('several nodes in one step must be told together, with the time of the slowest', () => {
+  const refreshing: readonly TimedEvent[] = [
+    began,
+    [1, { type: 'steps.planned', wave: 'refresh', steps: [step('pve2', 'refresh'), step('pve1', 'refresh')] }],
+    [1, { type: 'step.started', step: 'pve/pve2/refresh', why: '', remembered: {} }],
+    [2, { type: 'step.started', step: 'pve/pve1/refresh', why: '', remembered: {} }],
+  ];
+  assert.match(shown(refreshing, 11, 80).join('\n'), /^pve2, pve1: waiting for apt-get update \(0:10\)$/m);
+});
+
+test('what earlier runs took must decide when this one should end', () => {
+  const slow = untilFinished.map(([seconds, event]): TimedEvent => [
+    seconds,
+    event.type === 'step.done' && event.step === 'pve/pve2/reboot' ? { ...event, tookMs: 1200_000 } : event,
+  ]);
+  const terminal = new FakeTerminal({ columns: 80 });
+  const view = new LiveView(terminal);
+  play(view, untilReboot);
+  view.tick(at(260));
+  assert.match(terminal.screen().join('\n'), /^no estimate of the end yet$/m);
+  view.setEarlierRuns([toRunState(slow), toRunState(slow)]);
+  // Twenty minutes for each of two reboots, of which one has passed.
+  assert.match(terminal.screen().join('\n'), /expected end 04:4\d/);
+});
+
+test('in a pipe it must be said after each node how far the run is', () => {
+  const terminal = new FakeTerminal({ isTerminal: false });
+  play(createRunView(terminal, false), untilFinished);
+  assert.match(
+    terminal.written,
+    /^04:06:40 {2}1 of 2 nodes, 7 of 14 steps done; 3 of 3 guests moved, 24 of 24 GiB, 546 MiB\/s; expected end /m,
+  );
+  assert.doesNotMatch(terminal.written, /\u001b/);
+});
+
+test('a step that takes twice its usual time must have no expected end, nor what comes after it', () => {
+  assert.match(shown(untilReboot, 200 + 481, 80).join('\n'), /pve2 {2}reboot, 8:01 +11:11 +3\/3 +-\npve1 {2}waiting +- +- +-\n/);
+});
+
+test('a paused run must show where it stands and expect nothing', () => {
+  assert.match(
+    shown(untilPaused, 1600, 80).join('\n'),
+    /homelab: paused, 25:20 .*\nwaiting for you \(1:20\): look at the console of pve2, .*\n.*\n\n.*\npve2 {2}paused at rejoin +\S+ +3\/3 +-\n/,
+  );
+});
+
+test('a finished run must keep its times', () => {
+  assert.match(
+    shown(untilFinished, 9999, 80).join('\n'),
+    /homelab: finished, 6:43 .*\n\n.*\npve2 {2}done, 2 packages, rebooted +6:30 +3\/3 +-\n/,
+  );
+});
+
+test('before there is a plan the frame must stand all the same', () => {
+  assert.equal(shown([began], 5, 80)[0], 'homelab: running, 0:05 (run 20261122-0400-3fa9)');
+});
+
+test('no frame must ever be wider or higher than the screen', () => {
+  const tracks = Array.from({ length: 64 }, (_, index) => track(`node-with-a-long-name-${index}`));
+  const many: readonly TimedEvent[] = [began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]];
+  for (const told of [[began], untilReboot, untilPaused, untilFinished, many])
+    for (const columns of [20, 40, 41, 59, 60, 61, 80, 132])
+      for (const rows of [5, 10, 13, 24, 50]) {
+        const frame = renderLiveFrame(toRunState(told), Array<string>(9).fill('x'.repeat(200)), at(300), { columns, rows, colour: false });
+        assert.ok(frame.length <= Math.max(3, rows - 1), `${columns}x${rows}: ${frame.length} lines`);
+        assert.ok(
+          frame.every((line) => line.length < columns),
+          `${columns}x${rows}: ${frame.find((line) => line.length >= columns) ?? ''}`,
+        );
+      }
+});
+
+test('a cluster higher than the screen must say how many nodes are not shown', () => {
+  const tracks = Array.from({ length: 64 }, (_, index) => track(`pve${index}`));
+  const frame = renderLiveFrame(toRunState([began, [1, { type: 'plan.made', plan: { ...plan, tracks } }]]), [], at(300), {
+    columns: 80,
+    rows: 24,
+    colour: false,
+  });
+  assert.ok(frame.some((line) => /^and \d+ more nodes$/.test(line)));
+});
+
+test('a terminal made narrower must be cleared of the lines it broke', () => {
+  const terminal = new FakeTerminal({ columns: 80 });
+  const view = new LiveView(terminal);
+  play(view, untilReboot);
+  const wide = terminal.screen().length;
+  terminal.written = '';
+  terminal.resize(40);
+  const up = /^\u001b\[(\d+)A/.exec(terminal.written)?.[1];
+  assert.ok(Number(up) > wide);
+});
+
+test('on a screen of its own each frame must begin at the top, wherever the cursor was left', () => {
+  const terminal = Object.assign(new FakeTerminal(), { hasAlternateScreen: true });
+  const view = new LiveView(terminal);
+  play(view, untilReboot);
+  terminal.written = '';
+  terminal.resize(40);
+  assert.match(terminal.written, /^\u001b\[H\u001b\[J/);
+});
+
+test('a frame that is as it was must not be written again', () => {
+  const terminal = new FakeTerminal();
+  const view = new LiveView(terminal);
+  play(view, untilReboot);
+  view.tick(at(260));
+  const before = terminal.written;
+  view.tick(at(260) + 1);
+  assert.equal(terminal.written, before);
+});
+
+test('a view that has ended must no longer listen to the terminal', () => {
+  const terminal = new FakeTerminal();
+  const view = new LiveView(terminal);
+  assert.equal(terminal.listeners, 1);
+  view.end();
+  assert.equal(terminal.listeners, 0);
+});
+
+test('colour must come only where the terminal wants it', () => {
+  const coloured = new FakeTerminal({ colour: true });
+  const plain = new FakeTerminal({ colour: false });
+  play(new LiveView(coloured), untilReboot);
+  play(new LiveView(plain), untilReboot);
+  assert.match(coloured.written, /\u001b\[36m/);
+  assert.doesNotMatch(plain.written, /\u001b\[\d+m/);
+  assert.deepEqual(coloured.screen(), plain.screen());
+});
+
+test('without a terminal every event must be one plain line, and the end of a step that says nothing new only with --debug', () => {
+  const [pipe, debug] = [new FakeTerminal({ isTerminal: false }), new FakeTerminal({ isTerminal: false })];
+  play(createRunView(pipe, false), untilReboot);
+  play(createRunView(debug, true), untilReboot);
+  assert.equal(debug.written.split('\n').length, untilReboot.length + 1);
+  assert.equal(pipe.written, debug.written.replaceAll(/.*: done\n/g, ''));
+  assert.doesNotMatch(pipe.written, /\u001b/);
+  assert.match(pipe.written, /^04:00:00 {2}run 20261122-0400-3fa9 began on pve1/);
+});

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findFailureCause } from '../../../src/clients/core/failure-cause.ts';
+import type { Argv } from '../../../src/ports/shell.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+import { recording } from '../../recorded.ts';
+import { createTestWorld } from '../test-world.ts';
+
+/** What a unit's journal has once its program is over. */
+async function journalOf(argv: Argv, before: (world: ReturnType<typeof createTestWorld>['world']) => void): Promise<readonly string[]> {
+  const { world, clock } = createTestWorld(presetWorlds['three-nodes'] ?? assert.fail('no such world'));
+  before(world);
+  const node = world.node('pve2');
+  const options = ['--unit=proxroll-guest-102-x-1', '--service-type=exec', '--remain-after-exit', '--quiet', '--'] as const;
+  await clock.drive(world.execute(node, ['systemd-run', ...options, ...argv]));
+  await clock.drive(new Promise<void>((resolve) => void world.timers.after(600_000, resolve)));
+  const { stdout } = await clock.drive(world.execute(node, ['journalctl', '--unit=proxroll-guest-102-x-1', '--output=cat']));
+  return stdout.trimEnd().split('\n');
+}
+
+/** As the cluster's log has them: who, and what was said. */
+const recorded = [
+  ...recording('pve-9.2-unread', 'pmxcfs-clusterlog').stdout.matchAll(/"user": "([^"]+)", "msg": "((?:starting|end) task [^"]+)"/g),
+];
+const shapeOf = (line: string) =>
+  line
+    .replace(/[0-9A-F]{8}/g, 'X')
+    .replace(/pve\d/, 'pve')
+    .replace(/:\w+:\d*:/, ':type:id:');
+
+test('simulated qm must tell syslog of its tasks in the recorded words', async () => {
+  const shapes = new Set(recorded.map(([, user = '', message = '']) => shapeOf(`<${user}> ${message}`)));
+  const told = (await journalOf(['qm', 'migrate', '102', 'pve3', '--online', '1'], () => undefined)).filter((line) =>
+    /^<.*> .* task /.test(line),
+  );
+  assert.equal(told.length, 2);
+  for (const line of told) assert.ok(shapes.has(shapeOf(line)), line);
+});
+
+test('what simulated qm fails over must stand among what it tells of its task, and be found there once', async () => {
+  const journal = await journalOf(['qm', 'migrate', '102', 'pve3', '--online', '1'], (world) => {
+    const guest = world.guests.find(102) ?? assert.fail('no such guest');
+    guest.refusal = 'guest agent refuses';
+  });
+  assert.equal(journal.filter((line) => line === 'migration aborted').length, 2);
+  assert.match(journal.at(-3) ?? '', /^<root@pam> end task UPID:pve2:.*:qmigrate:102:root@pam: migration aborted$/);
+  assert.equal(findFailureCause(journal.join('\n')), 'guest agent refuses');
+});

@@ -1,0 +1,351 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { runPreflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
+import { savedSeed } from '../../seed-runs.ts';
+import { planSimulatedCluster } from '../../../sim/rehearsal/compare-plans.ts';
+import { runRehearsal, prepareScenarioRehearsal, prepareClusterRehearsal } from '../../../sim/rehearsal/rehearse.ts';
+import { fiveNodeWorld, threeNodeWorld, presetWorlds } from '../../../sim/world/presets.ts';
+import { GiB, type WorldSpec } from '../../../sim/world/spec.ts';
+import { config } from '../../builders.ts';
+
+const noFault = { version: 'x', fail: [], everySingleFault: false, save: true };
+const fiveKeys = { guests: { by_vmid: { '111': 'shutdown' } }, limits: { moves_at_once: 3 } };
+
+/** A Saturday: a real cluster has another time than the simulated worlds. */
+const seenAtMs = Date.UTC(2026, 10, 21, 13, 20);
+
+async function twinOf(world: WorldSpec, keys: unknown = {}, seed = 0) {
+  const policy = config(keys);
+  return prepareClusterRehearsal(await planSimulatedCluster({ world, ownNode: 'pve1', startMs: seenAtMs }, policy), policy, seed);
+}
+
+test('a node that is about to go away must be told with the votes and the memory that are left', async () => {
+  const { rehearsed } = await runRehearsal(await twinOf(threeNodeWorld), noFault);
+  assert.equal(rehearsed.end.kind, 'finished');
+  assert.deepEqual(
+    rehearsed.margins.map(({ node, votes, memory }) => [node, votes, memory?.node, Math.round((memory?.freeBytes ?? 0) / 1024 ** 3)]),
+    [
+      // 64 GiB each, 2 of them the node's own: 16 + 4, 8 + 16 and 16 + 8 GiB of guests on the fullest.
+      ['pve3', { left: 2, needed: 2 }, 'pve2', 46],
+      ['pve2', { left: 2, needed: 2 }, 'pve3', 42],
+      ['pve1', { left: 2, needed: 2 }, 'pve2', 46],
+    ],
+  );
+  assert.equal(rehearsed.acts.filter((act) => act.margin !== undefined).length, 3);
+});
+
+test('guests that take less than they may must do so wherever they go, and leave none of it where they were', async () => {
+  const gib = { memoryBytes: 28 * GiB, takesBytes: 10 * GiB };
+  const guests = { 101: { on: 'pve1', ...gib }, 102: { on: 'pve2', ...gib }, 103: { on: 'pve3', ...gib } };
+  const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, guests }, { return_guests: false }), noFault);
+  assert.deepEqual(
+    rehearsed.margins.map(({ node, memory }) => [node, memory?.node, Math.round((memory?.freeBytes ?? 0) / GiB)]),
+    // Two guests on one of 64 GiB each time, and 2 GiB of its own.
+    [
+      ['pve2', 'pve1', 42],
+      ['pve3', 'pve1', 42],
+      ['pve1', 'pve2', 42],
+    ],
+  );
+});
+
+test('what keeps the real cluster from a run must keep its twin from one, with the same findings', async () => {
+  const { rehearsed, singleFaults } = await runRehearsal(await twinOf(presetWorlds['two-nodes'] ?? { nodes: {} }), {
+    ...noFault,
+    everySingleFault: true,
+  });
+  assert.ok(rehearsed.end.kind === 'blocked' && rehearsed.end.findings.some((finding) => finding.check === 'quorum'));
+  assert.equal(singleFaults, undefined);
+});
+
+test('a fault that is asked for must strike, be told, and end the run as in a scenario', async () => {
+  const { rehearsed } = await runRehearsal(await twinOf(threeNodeWorld), { ...noFault, fail: ['pve2 never-returns'] });
+  assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'reboot.deadline' && rehearsed.end.step === 'pve/pve2/reboot');
+  assert.ok(rehearsed.acts.some((act) => act.subject === '!' && act.text === 'pve2 will not return'));
+  assert.deepEqual([rehearsed.broken, rehearsed.unstruck], [[], []]);
+});
+
+const saved: readonly (readonly [what: string, world: WorldSpec, keys: unknown, fail: readonly string[], seed: number])[] = [
+  ['a run that finishes', fiveNodeWorld, fiveKeys, [], 0],
+  ['a run that pauses', threeNodeWorld, {}, ['pve2 never-returns'], 0],
+  ['two faults and another course of events', threeNodeWorld, {}, ['pve3 returns-after 10m', 'guest 102 refuses-migration'], 7],
+  ['a run that is blocked', presetWorlds['two-nodes'] ?? { nodes: {} }, {}, [], 0],
+  // With seed 0 its guests go down between a broadcast of the twin and that of the replay, which begins at another second.
+  ['a node alone', presetWorlds['lone-node'] ?? { nodes: {} }, { guests: { default: 'shutdown' } }, [], 1],
+  ['the node that carries the run and stays off', threeNodeWorld, {}, ['pve1 never-returns'], 0],
+];
+for (const [what, world, keys, fail, seed] of saved)
+  test(`a saved rehearsal must be a scenario that is replayed to the same end: ${what}`, async () => {
+    const first = await runRehearsal(await twinOf(world, keys, seed), { ...noFault, fail });
+    const again = await runRehearsal(await prepareScenarioRehearsal(first.scenarioText ?? '', 'saved.yaml', undefined), noFault);
+    assert.deepEqual(again.problems, []);
+    assert.equal(again.rehearsed.end.kind, first.rehearsed.end.kind);
+    if (first.rehearsed.end.kind !== 'blocked')
+      assert.deepEqual(
+        again.rehearsed.acts.filter((act) => !act.text.startsWith('run ')).map(({ atMs, text }) => [atMs, text]),
+        first.rehearsed.acts.filter((act) => !act.text.startsWith('run ')).map(({ atMs, text }) => [atMs, text]),
+      );
+  });
+
+test('outside of its maintenance windows a run must be rehearsed as it would be in the next one', async () => {
+  const stand = await twinOf(threeNodeWorld, { windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
+  const { rehearsed, beginsAtMs } = await runRehearsal(stand, noFault);
+  assert.deepEqual([rehearsed.end.kind, rehearsed.turns.length], ['finished', 3]);
+  assert.equal(beginsAtMs, Date.UTC(2026, 10, 22, 4));
+});
+
+test('a rehearsal that a maintenance window ends must be saved with the end of its replay, which has no windows', async () => {
+  const stand = await twinOf(threeNodeWorld, { windows: ['sun 04:00-04:20'], time_zone: 'UTC' });
+  const { rehearsed, scenarioText = '' } = await runRehearsal(stand, noFault);
+  assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'window.closed');
+  assert.deepEqual((await runRehearsal(await prepareScenarioRehearsal(scenarioText, 'saved.yaml', undefined), noFault)).problems, []);
+});
+
+test('a rehearsal that something keeps from beginning must be saved with the end of a twin that does not have it', async () => {
+  const policy = config({ windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
+  const { snapshot, plan } = await planSimulatedCluster({ world: threeNodeWorld, ownNode: 'pve1', startMs: seenAtMs }, policy);
+  const backup = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: seenAtMs / 1000 - 60 };
+  const busy = { ...snapshot, tasks: { known: true, value: [backup] } } as const;
+  const stand = await prepareClusterRehearsal(
+    { snapshot: busy, findings: runPreflightChecks(busy, policy, { when: 'start' }), plan },
+    policy,
+    0,
+  );
+  const { rehearsed, scenarioText = '' } = await runRehearsal(stand, noFault);
+  assert.equal(rehearsed.end.kind, 'blocked');
+  const again = await runRehearsal(await prepareScenarioRehearsal(scenarioText, 'saved.yaml', undefined), noFault);
+  assert.deepEqual([again.rehearsed.end.kind, again.problems], ['finished', []]);
+});
+
+test('a saved rehearsal must hold of the configuration only what is special about it', async () => {
+  const keys = { ssh_user: 'patcher', windows: ['sat 12:00-18:00'], time_zone: 'UTC', ...fiveKeys };
+  const { scenarioText = '' } = await runRehearsal(await twinOf(fiveNodeWorld, keys), noFault);
+  assert.match(scenarioText, /^config:\n {2}guests:\n {4}by_vmid:\n {6}"111": shutdown\n {2}limits:\n {4}moves_at_once: 3\n/m);
+  assert.match(scenarioText, /^# The windows of the config are left out/m);
+  assert.doesNotMatch(scenarioText, /patcher/);
+});
+
+test('a replay that ends otherwise than the file says must be told', async () => {
+  const { scenarioText = '' } = await runRehearsal(await twinOf(threeNodeWorld), noFault);
+  const { problems } = await runRehearsal(
+    await prepareScenarioRehearsal(scenarioText.replace('run: finished', 'run: paused'), 'saved.yaml', undefined),
+    noFault,
+  );
+  assert.deepEqual(problems, ['run: the end is finished and should be paused']);
+});
+
+test('a saved seed must be replayed with a person who stops the guest that a pause names', async () => {
+  const { rehearsed, problems } = await runRehearsal(await prepareScenarioRehearsal(savedSeed(12), 'seed-12.yaml', undefined), noFault);
+  assert.deepEqual([rehearsed.end.kind, problems], ['finished', []]);
+});
+
+test('a scenario whose plan was approved must be rehearsed with that approval', async () => {
+  const file = new URL('../../scenarios/plan-that-was-approved-and-another-cluster/scenario.yaml', import.meta.url);
+  const { rehearsed, problems } = await runRehearsal(
+    await prepareScenarioRehearsal(readFileSync(file, 'utf8'), 'a.yaml', undefined),
+    noFault,
+  );
+  assert.deepEqual([rehearsed.end.kind === 'paused' && rehearsed.end.code, problems], ['plan.moved', []]);
+});
+
+/** Rehearsed once, for the tests that look at it. */
+const threeNodesFailing = twinOf(threeNodeWorld).then(async (stand) => ({
+  stand,
+  report: await runRehearsal(stand, { ...noFault, everySingleFault: true }),
+}));
+
+test('every single fault must leave the run paused, going on or without anybody who carries it, and lose nothing', async () => {
+  const { singleFaults } = (await threeNodesFailing).report;
+  const outcomes = singleFaults?.outcomes ?? [];
+  assert.ok(outcomes.length > 70, `${outcomes.length} outcomes`);
+  assert.deepEqual(
+    outcomes.flatMap(({ words, broken }) => broken.map((text) => `${words}: ${text}`)),
+    [],
+  );
+  assert.deepEqual(
+    outcomes.filter(({ end }) => ['stuck', 'blocked', 'nothing-to-do'].includes(end.kind)).map(({ words }) => words),
+    [],
+  );
+  const codes = new Set(outcomes.flatMap(({ end }) => (end.kind === 'paused' ? [end.code] : [])));
+  for (const code of [
+    'host.silent',
+    'fetch.failed',
+    'drain.refused',
+    'upgrade.failed',
+    'reboot.deadline',
+    'reboot.old-kernel',
+    'rejoin.deadline',
+  ] as const)
+    assert.ok(codes.has(code), code);
+});
+
+test('a single fault of the table must end as the same words do in a whole rehearsal', async () => {
+  const {
+    stand,
+    report: { singleFaults },
+  } = await threeNodesFailing;
+  for (const words of [
+    'pve2 down at upgrade',
+    'pve2 boots-old-kernel',
+    'guest 101 refuses-migration',
+    'pve1 returns-after 40m',
+    'apt failing-postinst on pve3',
+  ]) {
+    const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
+    const { end: whole } = (await runRehearsal(stand, { ...noFault, fail: [words] })).rehearsed;
+    assert.deepEqual([small?.kind, small?.kind === 'paused' && small.code], [whole.kind, whole.kind === 'paused' && whole.code], words);
+  }
+});
+
+test('guests that stop with the power of a node must be those of a whole rehearsal, on nodes whose turn it is not too', async () => {
+  const {
+    stand,
+    report: { singleFaults },
+  } = await threeNodesFailing;
+  const cases: readonly (readonly [words: string, stop: readonly string[]])[] = [
+    ['pve2 down at refresh', ['vm 102']],
+    ['pve2 down at upgrade', []],
+    ['pve2 down at pve3/reboot', ['vm 102']],
+    // With the one that has just left pve2.
+    ['pve3 down at pve2/reboot', ['vm 102', 'vm 103']],
+    ['pve1 down at pve2/reboot', ['vm 101']],
+  ];
+  for (const [words, stop] of cases) {
+    assert.deepEqual(singleFaults?.outcomes.find((outcome) => outcome.words === words)?.guestsDown, stop, words);
+    assert.deepEqual((await runRehearsal(stand, { ...noFault, fail: [words] })).rehearsed.guestsDown, stop, words);
+  }
+});
+
+test('apt that stays locked must be answered in the table with the advice of a whole rehearsal', async () => {
+  const {
+    stand,
+    report: { singleFaults },
+  } = await threeNodesFailing;
+  for (const words of ['apt locked on pve2 at fetch', 'apt locked on pve2 at upgrade']) {
+    const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
+    const { end: whole } = (await runRehearsal(stand, { ...noFault, fail: [words] })).rehearsed;
+    assert.ok(small?.kind === 'paused' && whole.kind === 'paused', words);
+    assert.equal(small.next, whole.next);
+  }
+});
+
+test('in a large cluster alike nodes and guests must stand for each other, and it must be said', async () => {
+  const guests = Object.fromEntries(
+    Array.from({ length: 15 }, (_, at) => [100 + at, { on: `pve${1 + (at % 5)}`, ...(at % 3 === 0 ? { kind: 'lxc' as const } : {}) }]),
+  );
+  const nodes = Object.fromEntries(['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => [name, { ...threeNodeWorld.nodes['pve1'] }]));
+  const { singleFaults } = await runRehearsal(await twinOf({ name: 'big', nodes, guests }), { ...noFault, everySingleFault: true });
+  assert.deepEqual([...new Set(singleFaults?.outcomes.map(({ node }) => node))].length, 2);
+  assert.match(
+    singleFaults?.sampled.join('\n') ?? '',
+    /^pve\d stands for pve\d, pve\d, pve\d, which take the same steps\none guest stands for all of its kind: /,
+  );
+});
+
+test('exporters must be installed in the twin where they would be, and those that are there must be there too', async () => {
+  const installed = { 'prometheus-node-exporter': '1.9.0-1+b4' };
+  const guests = { 110: { kind: 'lxc', name: 'web', on: 'pve1', inside: {} } } as const;
+  const machines = { '192.0.2.5': { name: 'nas' }, '192.0.2.6': { name: 'media', installed } };
+  const stand = await twinOf(
+    { ...threeNodeWorld, guests, machines },
+    {
+      guests: { patch: { 110: 'web' } },
+      machines: { nas: { kind: 'linux', host: '192.0.2.5' }, media: { kind: 'linux', host: '192.0.2.6' } },
+      exporters: { node: { on: ['nas', 'media', 110, 'pve2', 'nobody'], listen: '192.0.2.0/24' } },
+    },
+  );
+  const exporters = (plan: typeof stand.plan): readonly string[] =>
+    (plan.machines ?? []).map(({ node }) => node).filter((node) => node.includes('exporter'));
+  assert.deepEqual(exporters(stand.real?.plan ?? stand.plan), ['node exporter on nas', 'node exporter on media']);
+  // Where it listens only the real one tells.
+  assert.deepEqual(exporters(stand.plan), ['node exporter on nas', 'node exporter on media']);
+  const { rehearsed } = await runRehearsal(stand, noFault);
+  assert.equal(rehearsed.end.kind, 'finished');
+  assert.deepEqual(rehearsed.broken, []);
+});
+
+test('guests that would be patched must be patched in the twin too, and those that nobody gets into must not', async () => {
+  const pending = [{ name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1' }];
+  const guests = {
+    110: { on: 'pve1', kind: 'lxc', name: 'web', inside: { pending, rebootRequired: ['libc6'] } },
+    111: { on: 'pve2', name: 'closed', inside: { pending } },
+  } as const;
+  const stand = await twinOf({ ...threeNodeWorld, guests }, { guests: { patch: { 110: 'web', 111: 'closed' } } });
+  const { rehearsed } = await runRehearsal(stand, noFault);
+  const told = rehearsed.acts.map(({ text }) => text);
+  assert.ok(told.some((text) => /^ct 110 \(web\): done, 1 package, restart/.test(text)));
+  assert.ok(!told.some((text) => /^vm 111 \(closed\): done/.test(text)));
+});
+
+test('machines outside of the cluster must have their turn in the twin too, with the steps that they would have', async () => {
+  const pending = [{ name: 'samba', from: '4.22.6-1', to: '4.22.11-1' }];
+  const machines = {
+    '192.0.2.5': { name: 'nas', product: 'omv', services: ['smbd.service'], pending },
+    '192.0.2.6': { name: 'dark', off: true },
+  } as const;
+  const named = { machines: { nas: { kind: 'omv', host: '192.0.2.5' }, dark: { kind: 'linux', host: '192.0.2.6' } } };
+  const { rehearsed, scenarioText = '' } = await runRehearsal(await twinOf({ ...threeNodeWorld, machines }, named), noFault);
+  const told = rehearsed.acts.map(({ text }) => text);
+  assert.ok(
+    told.some((text) => /^nas: done, 1 package/.test(text)),
+    told.join('\n'),
+  );
+  assert.ok(!told.some((text) => /^dark: done/.test(text)));
+  assert.match(scenarioText, /\n {2}192\.0\.2\.5:\n {4}name: nas\n/);
+});
+
+test('a backup server that goes down for its node must answer in the twin too, also where it has no turn itself', async () => {
+  const guests = {
+    110: { on: 'pve2', name: 'pbs', config: { agent: '1' }, inside: { product: 'pbs', pending: [], stores: { tank: '' } } },
+  } as const;
+  const named = {
+    guests: { by_vmid: { '110': 'shutdown' } },
+    machines: { backup: { kind: 'pbs', vmid: 110, name: 'pbs' } },
+    upgrade: 'none',
+    reboot: 'always',
+  };
+  const stand = await twinOf({ ...threeNodeWorld, guests }, named);
+  assert.deepEqual(
+    stand.missing.filter((text) => /backup server/.test(text)),
+    [],
+  );
+  assert.equal((await runRehearsal(stand, noFault)).rehearsed.end.kind, 'finished');
+});
+
+test('devices of a network must have their turn in the twin too, but those that are left alone', async () => {
+  const [gateway, core, attic] = ['74:ac:b9:00:00:01', '74:ac:b9:00:00:02', '74:ac:b9:00:00:03'];
+  const cables = { pve1: [core], pve2: [core], pve3: [core] };
+  const newer = '7.2.120.16300';
+  const devices = {
+    [gateway]: { type: 'udm' },
+    [core]: { type: 'usw', uplink: gateway, newer },
+    [attic]: { type: 'uap', uplink: core, newer },
+  } as const;
+  const controllers = { '192.0.2.1': { devices, cables } };
+  const network = { kind: 'unifi', host: '192.0.2.1', key: { env: 'K' }, action: 'both' };
+  const named = { machines: { network: { ...network, devices: { [gateway]: 'gateway', [core]: 'core', [attic]: 'attic' } } } };
+  const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, controllers }, named), noFault);
+  const told = rehearsed.acts.map(({ text }) => text);
+  assert.deepEqual(
+    ['gateway', 'core', 'attic'].filter((name) => told.some((text) => text.startsWith(`${name}: done`))),
+    ['gateway', 'attic'],
+  );
+});
+
+test('certificates must have their turn in the twin too, but those that are left alone', async () => {
+  const inside = (shows: object) => ({ on: 'pve1', kind: 'lxc' as const, inside: shows });
+  const manager = { certificates: { home: { names: ['*.home.arpa'], leftMs: 86_400_000 } }, hosts: { 'a.home.arpa': 'home' } };
+  const tls = { certificate: '/etc/web.crt', key: '/etc/web.key', names: ['web.home.arpa'], leftMs: 86_400_000 };
+  const guests = { 201: inside({ authority: {} }), 202: inside({ manager }), 203: inside({ tls }) };
+  const login = { user: 'proxroll@home.arpa', password: { env: 'NPM' } };
+  const files = (on: number) => ({ on, certificate: tls.certificate, key: tls.key, reload: ['systemctl', 'reload', 'nginx'] });
+  const certificates = {
+    proxy: { names: ['*.home.arpa'], ca: 201, npm: { vmid: 202, login } },
+    web: { names: ['web.home.arpa'], ca: 201, files: files(203) },
+    gone: { names: ['gone.home.arpa'], ca: 201, files: files(999) },
+  };
+  const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, guests }, { certificates }), noFault);
+  const done = rehearsed.acts.flatMap(({ text }) => /^certificate (\w+): done/.exec(text)?.[1] ?? []);
+  assert.deepEqual(done, ['proxy', 'web']);
+});

@@ -1,0 +1,46 @@
+/** The product itself as the agent of a rehearsal, saying what its service says. */
+import { configSchema } from '../../src/config/schema.ts';
+import { isBlockingFinding } from '../../src/model/run/finding.ts';
+import { formatHoldStatus } from '../../src/model/cluster/hold.ts';
+import { formatFindingLogLines } from '../../src/report/plan/findings.ts';
+import { formatTimerWait } from '../../src/report/status/last-start.ts';
+import { formatRunEvent } from '../../src/logging/run-log.ts';
+import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
+import type { RunEventListener } from '../../src/engine/run-context.ts';
+import { buildSimulatedLogins } from '../../sim/services/unifi-controller.ts';
+import { prepareRunTrigger } from '../../sim/scenario/run-trigger.ts';
+import { toAgentExit, rethrowMachineBug } from '../../sim/rehearsal/simulated-run.ts';
+import { setUpScenarioReporting } from './scenario-reporting.ts';
+import type { AgentMain } from '../../sim/scenario/runner.ts';
+import { allStages } from '../../src/stages/index.ts';
+
+export const runProxrollAgent: AgentMain = async (ports, life) => {
+  const config = configSchema.parse(life.config);
+  const { site, outward } = await setUpScenarioReporting(
+    { ports, config, logins: buildSimulatedLogins(config), version: '0.1.0', stages: allStages, onBug: rethrowMachineBug },
+    life,
+  );
+  const onEvent: RunEventListener = (entry, state) => {
+    life.onEvent(entry.event, formatRunEvent(entry.event, state).text);
+    outward.onEvent(entry, state);
+  };
+  const trigger = await prepareRunTrigger(site, life, life.say);
+  const outcome = await startOrResumeRun(site, {
+    only: life.only,
+    trigger,
+    onWait: (findings, remainingMs) => life.say(formatTimerWait(findings, remainingMs)),
+    stop: life.stop,
+    onEvent,
+    onClusterState: (snapshot) => outward.onClusterState(snapshot),
+    onFindings: (findings, snapshot) => {
+      outward.onClusterState(snapshot);
+      for (const { text } of formatFindingLogLines(findings.filter(({ severity }) => severity !== 'info'))) life.say(text);
+    },
+  });
+  outward.onEnd(outcome);
+  await outward.flush(life.stop.aborted);
+  if (outcome.kind === 'busy') life.say(`nothing was started: ${outcome.holder} holds the cluster`);
+  if (outcome.kind === 'blocked') life.say(`nothing was started: ${outcome.findings.filter(isBlockingFinding).length} findings against it`);
+  if (outcome.kind === 'held') life.say(formatHoldStatus(outcome.hold));
+  return toAgentExit(outcome);
+};

@@ -1,0 +1,63 @@
+/** What a rehearsed run tells people and monitoring, as lines of its log; only where its config names receivers or figures. */
+import { createMetricsListener } from '../../src/metrics/export.ts';
+import { combineRunListeners, createNotificationListener, type RunListener } from '../../src/cli/actions/run-listeners.ts';
+import { readSecrets } from '../../src/config/secrets.ts';
+import { formatNotificationSubject } from '../../src/model/notifications/message.ts';
+import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
+import { createNotifier } from '../../src/notifications/notifier.ts';
+import type { Runtime } from '../../src/engine/runtime.ts';
+import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
+
+/** No secret is needed for what takes messages in a scenario. */
+const noSecretSources = {
+  env: () => undefined,
+  credentialsFolder: undefined,
+  read: () => Promise.reject(new Error('a scenario has no files')),
+  run: () => Promise.reject(new Error('a scenario has no programs')),
+};
+
+/** @returns the site as its run must know it, and what listens to the run */
+export async function setUpScenarioReporting(
+  site: Runtime,
+  life: AgentProcessContext,
+): Promise<{ readonly site: Runtime; readonly outward: RunListener }> {
+  const { receivers } = await readSecrets({ receivers: 'receivers' in life.config ? site.config.receivers : {} }, noSecretSources);
+  const parts: RunListener[] = [];
+  if (receivers.length > 0) {
+    const tells = createNotifier({
+      receivers,
+      clock: site.ports.clock,
+      deliver: (receiver, message) => {
+        life.say(`tells ${receiver.name}: ${message.severity}: ${formatNotificationSubject(message)}`);
+        return Promise.resolve({ kind: 'delivered' });
+      },
+      onUndelivered: ({ receiver, why }) => life.say(`${receiver.name} was not told: ${why}`),
+    });
+    parts.push(createNotificationListener(tells, site.ports.clock, 'this node', site.config.web_address));
+  }
+  if ('metrics' in life.config)
+    parts.push(createMetricsListener(site, { write: createMetricsChangeLogger(life), onError: (error) => life.say(String(error)) }));
+  const notBack: Runtime['buildRebootAlert'] = (state, peer, waitedMs) => buildNodeDownCurlConfig(receivers, state, peer, waitedMs);
+  const outward = combineRunListeners(parts);
+  return {
+    site: receivers.length === 0 ? site : { ...site, buildRebootAlert: notBack, flushNotifications: () => outward.waitForPending() },
+    outward,
+  };
+}
+
+/** One line for each series that has another value or is gone since the file was last written. What begins with 0 is not worth a line. */
+function createMetricsChangeLogger({ say }: AgentProcessContext): (text: string) => Promise<boolean> {
+  let before: ReadonlyMap<string, string> = new Map();
+  return (text) => {
+    const now = new Map(
+      text.split('\n').flatMap((line) => {
+        const [, series, value] = /^proxroll_(\S*(?:\{.*\})?) (\S+)$/.exec(line.replace(/,?cluster="[^"]*"/, '').replace('{}', '')) ?? [];
+        return series === undefined || value === undefined ? [] : [[series, value] as const];
+      }),
+    );
+    for (const [series, value] of now) if ((before.get(series) ?? '0') !== value) say(`figure: ${series} ${value}`);
+    for (const series of before.keys()) if (!now.has(series)) say(`figure: ${series} is gone`);
+    before = now;
+    return Promise.resolve(true);
+  };
+}

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { parseWorldFile } from '../../../sim/scenario/yaml/parse-world.ts';
+import { presetWorlds } from '../../../sim/world/presets.ts';
+
+const folder = new URL('../../worlds/', import.meta.url);
+
+for (const name of Object.keys(presetWorlds))
+  test(`the written world ${name} must be the one that is built in`, () => {
+    assert.deepEqual(parseWorldFile(readFileSync(new URL(`${name}.yaml`, folder), 'utf8'), `${name}.yaml`), presetWorlds[name]);
+  });
+
+test('no world file may lie there that nobody knows', () => {
+  assert.deepEqual(
+    readdirSync(folder).sort(),
+    Object.keys(presetWorlds)
+      .map((name) => `${name}.yaml`)
+      .sort(),
+  );
+});

@@ -1,0 +1,275 @@
+/** Keys and requests by the real openssl, in files that lie on a disk. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import {
+  chmodSync,
+  chownSync,
+  lchownSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, beforeEach, test } from 'node:test';
+import { createLocalShell } from '../../../../src/adapters/shell/local-shell.ts';
+import { createSystemClock } from '../../../../src/adapters/process/system-clock.ts';
+import { CommandFailedError } from '../../../../src/clients/core/command.ts';
+import {
+  opensslSignScript,
+  signCertificateRequest,
+  stepCaSignScript,
+  explainSigningFailure,
+  type IssuedCertificate,
+} from '../../../../src/stages/certificates/clients/certificate-authority.ts';
+import {
+  certificateFileQuery,
+  deleteUnusedKeyFiles,
+  inspectSigningRequest,
+  saveNextCertificate,
+  privateKeyQuery,
+  nextPublicKeyQuery,
+  createKeyAndSigningRequest,
+  restorePreviousKeyPair,
+  installNextKeyPair,
+  type KeyFiles,
+} from '../../../../src/stages/certificates/clients/key-files.ts';
+import { runQuery } from '../../../../src/clients/core/query.ts';
+import { findKeyPairProblem, findCertificateProblems, findSigningRequestProblems } from '../../../../src/stages/certificates/x509.ts';
+
+const at = { shell: createLocalShell({ clock: createSystemClock() }), host: { name: 'here', own: true } };
+const names = ['npm.home.arpa', '*.home.arpa', '192.0.2.10'];
+const folder = join(tmpdir(), `proxroll-keys-${process.pid}`);
+let authority = '';
+const openssl = (...words: readonly string[]) => execFileSync('openssl', words, { cwd: authority, stdio: 'pipe' });
+
+before(() => {
+  authority = mkdtempSync(join(tmpdir(), 'proxroll-authority-'));
+  const kind = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-days', '3650', '-subj', '/CN=Home CA'];
+  openssl('req', '-x509', '-nodes', ...kind, '-keyout', 'ca.key', '-out', 'ca.crt');
+  openssl('req', '-x509', '-passout', 'pass:secret', ...kind, '-keyout', 'closed.key', '-out', 'closed.crt');
+  writeFileSync(join(authority, 'password'), 'secret\n');
+});
+// Many test files share a process, and so this hook.
+beforeEach(() => void mkdirSync(folder, { recursive: true, mode: 0o700 }));
+after(() => {
+  for (const made of [authority, folder]) rmSync(made, { recursive: true, force: true });
+});
+
+/** As the user of the authority would run it. */
+function sign(request: string, ca = 'ca', password = ''): Promise<IssuedCertificate> {
+  const words = [`${ca}.crt`, `${ca}.key`].map((name) => join(authority, name));
+  const command = ['sh', '-c', opensslSignScript, 'sign', ...words, '397', password === '' ? '' : join(authority, password)] as const;
+  return signCertificateRequest(at, { kind: 'command', command, root: readFileSync(join(authority, `${ca}.crt`), 'utf8') }, request, 397);
+}
+
+async function renewed(files: KeyFiles): Promise<IssuedCertificate> {
+  const issued = await sign(await createKeyAndSigningRequest(at, files, names));
+  const publicKey = (await runQuery(at, nextPublicKeyQuery(files))) ?? '';
+  assert.deepEqual(
+    findCertificateProblems({ certificate: issued.certificate, publicKey }, { names, root: issued.root, nowMs: Date.now() }),
+    [],
+  );
+  await saveNextCertificate(at, files, issued.certificate);
+  return issued;
+}
+
+test('a new pair must take the place of the old one with its mode, and the old one must come back', async () => {
+  const files = { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') };
+  writeFileSync(files.certificate, 'old certificate');
+  writeFileSync(files.key, 'old key');
+  chmodSync(files.key, 0o640);
+  const { certificate } = await renewed(files);
+  assert.equal(readFileSync(files.certificate, 'utf8'), 'old certificate');
+  for (const _again of [1, 2]) await installNextKeyPair(at, files);
+  assert.equal(await runQuery(at, certificateFileQuery(files, 'now')), certificate);
+  assert.equal(findKeyPairProblem((await runQuery(at, privateKeyQuery(files, 'now'))) ?? '', certificate), undefined);
+  assert.equal(statSync(files.key).mode & 0o777, 0o640);
+  for (const _again of [1, 2]) await restorePreviousKeyPair(at, files);
+  assert.deepEqual(
+    [files.certificate, files.key].map((file) => readFileSync(file, 'utf8')),
+    ['old certificate', 'old key'],
+  );
+  await deleteUnusedKeyFiles(at, files);
+  assert.deepEqual(readdirSync(folder).sort(), ['web.crt', 'web.key']);
+  rmSync(folder, { recursive: true });
+});
+
+test('a file that is a link, or that others hold open, must be written into', async () => {
+  const [real, files] = [join(folder, 'real.crt'), { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') }];
+  writeFileSync(real, 'old certificate');
+  writeFileSync(files.key, 'old key');
+  symlinkSync('real.crt', files.certificate);
+  const { ino } = statSync(files.key);
+  const { certificate } = await renewed(files);
+  await installNextKeyPair(at, files);
+  assert.deepEqual([readFileSync(real, 'utf8'), statSync(files.key).ino], [certificate, ino]);
+  await restorePreviousKeyPair(at, files);
+  assert.deepEqual(
+    [readFileSync(real, 'utf8'), readFileSync(files.key, 'utf8'), statSync(files.key).ino],
+    ['old certificate', 'old key', ino],
+  );
+  assert.ok(lstatSync(files.certificate).isSymbolicLink());
+  rmSync(folder, { recursive: true });
+});
+
+test('links beside a key, in a folder that belongs to a service, must not lead root to another file', async () => {
+  const files = { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') };
+  const other = join(authority, 'other');
+  for (const file of [files.certificate, files.key, other]) writeFileSync(file, 'old');
+  const link = (name: string) => {
+    rmSync(join(folder, name), { force: true });
+    symlinkSync(other, join(folder, name));
+  };
+  link('.web.key.proxroll-next');
+  const { certificate } = await sign(await createKeyAndSigningRequest(at, files, names));
+  for (const name of ['.web.crt.proxroll-next', '.web.crt.proxroll-before.as', '.web.key.proxroll-before.as']) link(name);
+  await saveNextCertificate(at, files, certificate);
+  await installNextKeyPair(at, files);
+  assert.deepEqual([readFileSync(files.certificate, 'utf8'), readFileSync(other, 'utf8')], [certificate, 'old']);
+  await restorePreviousKeyPair(at, files);
+  assert.deepEqual([readFileSync(files.certificate, 'utf8'), readFileSync(other, 'utf8')], ['old', 'old']);
+  rmSync(folder, { recursive: true });
+});
+
+test(
+  'a link of another user must be followed to files of that user alone, be it to write or to read',
+  { skip: process.getuid?.() !== 0 && 'only root gives files away' },
+  async () => {
+    const files = { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') };
+    const [other, between] = [join(authority, 'other'), join(folder, 'between')];
+    writeFileSync(other, 'old');
+    writeFileSync(files.key, 'old');
+    symlinkSync(other, between);
+    symlinkSync('between', files.certificate);
+    lchownSync(between, 65534, 65534);
+    const { certificate } = await renewed(files);
+    const isRefused = (error: unknown) => error instanceof CommandFailedError && error.message.includes(`chown -h root: ${folder}/between`);
+    await assert.rejects(installNextKeyPair(at, files), isRefused);
+    assert.equal(readFileSync(other, 'utf8'), 'old');
+    chownSync(other, 65534, 65534);
+    await installNextKeyPair(at, files);
+    assert.equal(readFileSync(other, 'utf8'), certificate);
+
+    const kept = join(folder, '.web.key.proxroll-before');
+    rmSync(kept);
+    symlinkSync(join(authority, 'ca.key'), kept);
+    lchownSync(kept, 65534, 65534);
+    await assert.rejects(restorePreviousKeyPair(at, files), CommandFailedError);
+    assert.notEqual(readFileSync(files.key, 'utf8'), readFileSync(join(authority, 'ca.key'), 'utf8'));
+    rmSync(folder, { recursive: true });
+  },
+);
+
+test('a new key must belong to the user that is named', { skip: process.getuid?.() !== 0 && 'only root gives files away' }, async () => {
+  const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key'), owner: 'nobody' };
+  await renewed(files);
+  await installNextKeyPair(at, files);
+  const { uid, mode } = statSync(files.key);
+  assert.deepEqual([uid, mode & 0o777], [Number(execFileSync('id', ['-u', 'nobody'], { encoding: 'utf8' })), 0o600]);
+  rmSync(folder, { recursive: true });
+});
+
+test('one file for both must have the certificate before the key, for nobody else to read', async () => {
+  const files = { certificate: join(folder, 'mail.pem'), key: join(folder, 'mail.pem') };
+  const { certificate } = await renewed(files);
+  await installNextKeyPair(at, files);
+  await deleteUnusedKeyFiles(at, files);
+  const text = readFileSync(files.key, 'utf8');
+  assert.ok(text.startsWith(certificate));
+  assert.equal(findKeyPairProblem(text.slice(certificate.length), certificate), undefined);
+  assert.equal(await runQuery(at, certificateFileQuery(files, 'now')), certificate);
+  assert.deepEqual([readdirSync(folder), statSync(files.key).mode & 0o777], [['mail.pem'], 0o600]);
+  rmSync(folder, { recursive: true });
+});
+
+test('what keeps an authority from signing must be told by the line that a person can mend', async () => {
+  const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
+  const request = await createKeyAndSigningRequest(at, files, names);
+  const refusal = async (act: Promise<unknown>): Promise<string> => {
+    const error = await act.then(
+      () => undefined,
+      (thrown: unknown) => thrown,
+    );
+    assert.ok(error instanceof CommandFailedError, String(error));
+    return explainSigningFailure(error);
+  };
+  assert.match(await refusal(sign(request, 'closed')), /closed\.key/);
+  assert.ok((await sign(request, 'closed', 'password')).certificate.startsWith('-----BEGIN CERTIFICATE-----'));
+  await assert.rejects(sign('no request\n'), CommandFailedError);
+  writeFileSync(join(authority, 'ca2.crt'), readFileSync(join(authority, 'ca.crt')));
+  assert.match(await refusal(sign(request, 'ca2')), /ca2\.key/);
+  writeFileSync(join(folder, 'step'), '#!/bin/sh\necho step 22.12.3\n', { mode: 0o755 });
+  const step = ['env', `PATH=${folder}:/usr/bin:/bin`, 'sh', '-c', stepCaSignScript, 'sign', 'admin', 'password', '397'] as const;
+  assert.match(
+    await refusal(signCertificateRequest(at, { kind: 'command', command: step, root: '' }, request, 397)),
+    /^step is missing, or another program/,
+  );
+  rmSync(folder, { recursive: true });
+});
+
+test('only a request for the wanted names must be found good, and then be handed on as it is', async () => {
+  const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
+  const faults = async (request: string, wanted = names): Promise<readonly string[]> => {
+    const read = await inspectSigningRequest(at, request);
+    return read === undefined ? ['damaged'] : findSigningRequestProblems(read, wanted);
+  };
+  const all = [...names, 'fd00::10'];
+  const good = await createKeyAndSigningRequest(at, files, all);
+  assert.deepEqual(await faults(good, all), []);
+  assert.equal((await inspectSigningRequest(at, `${good}${await createKeyAndSigningRequest(at, files, ['b.home.arpa'])}`))?.request, good);
+  assert.deepEqual(await faults(good), ['it asks for fd00::10, which the configuration does not name']);
+  const also = (...words: readonly string[]): string => {
+    const kind = ['-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', join(folder, 'b.key')];
+    return execFileSync('openssl', ['req', ...kind, ...words], { encoding: 'utf8', stdio: 'pipe' });
+  };
+  const alternatives = ['-addext', 'subjectAltName=DNS:npm.home.arpa,email:root@home.arpa'];
+  assert.deepEqual(
+    await faults(also('-subj', '/O=Home/CN=pve1.home.arpa', ...alternatives, '-addext', 'basicConstraints=critical,CA:TRUE')),
+    [
+      'its subject is CN=pve1.home.arpa,O=Home',
+      'it asks for email:root@home.arpa, which the configuration does not name',
+      'it asks for more than names: X509v3 Basic Constraints: critical',
+      'it asks for more than names: CA:TRUE',
+    ],
+  );
+  const withNames = (...all: readonly string[]): string => {
+    const der = (tag: number, content: Buffer) => Buffer.concat([Buffer.from([tag, content.length]), content]);
+    const extension = der(0x30, Buffer.concat(all.map((name) => der(0x82, Buffer.from(name)))));
+    return also('-subj', '/CN=a.home.arpa', '-addext', `subjectAltName=DER:${extension.toString('hex')}`);
+  };
+  assert.deepEqual(await faults(withNames('a.home.arpa'), ['a.home.arpa']), []);
+  for (const imitation of ['-----BEGIN CERTIFICATE REQUEST-----', '\n-----BEGIN CERTIFICATE REQUEST-----', '\nSubject:'])
+    assert.match((await faults(withNames(`a.home.arpa${imitation}`, 'b.example'), ['a.home.arpa'])).join(), /b\.example/, imitation);
+  assert.deepEqual(await faults('no request\n'), ['damaged']);
+  rmSync(folder, { recursive: true });
+});
+
+test('a request must have a subject, be every name too long for it: step would ask for one', async () => {
+  const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
+  const subjectOf = async (...asked: readonly string[]): Promise<string> =>
+    execFileSync('openssl', ['req', '-noout', '-subject'], { input: await createKeyAndSigningRequest(at, files, asked), encoding: 'utf8' });
+  const long = `${'a'.repeat(60)}.home.arpa`;
+  assert.match(await subjectOf(long, 'a.home.arpa'), /CN ?= ?a\.home\.arpa\n/);
+  assert.match(await subjectOf(long), /CN ?= ?proxroll\n/);
+  rmSync(folder, { recursive: true });
+});
+
+test('there must be no key where nobody has made one', async () => {
+  const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
+  assert.deepEqual(
+    [
+      await runQuery(at, nextPublicKeyQuery(files)),
+      await runQuery(at, certificateFileQuery(files, 'now')),
+      await runQuery(at, privateKeyQuery(files, 'before')),
+    ],
+    [undefined, '', undefined],
+  );
+  rmSync(folder, { recursive: true });
+});

@@ -1,0 +1,157 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  parseCertificateChain,
+  findKeyPairProblem,
+  findCertificateProblems,
+  isSelfSignedCertificate,
+  getRenewalReason,
+} from '../../../src/stages/certificates/x509.ts';
+import { SeededRandom } from '../../../sim/runtime/random.ts';
+import { createCertificateAuthority, issueSimCertificate, derivePrivateKey, derivePublicKey } from '../../../sim/services/tls/x509.ts';
+
+const day = 86_400_000;
+const nowMs = Date.UTC(2026, 11, 18);
+const life = { fromMs: nowMs - 10 * day, untilMs: nowMs + 387 * day };
+const home = createCertificateAuthority('Home CA', 'a1'.repeat(32), { fromMs: nowMs - 900 * day, untilMs: nowMs + 900 * day });
+const other = createCertificateAuthority('Another CA', 'b2'.repeat(32), { fromMs: nowMs - 900 * day, untilMs: nowMs + 900 * day });
+const [key, foreign] = [derivePrivateKey('c3'.repeat(32)), derivePrivateKey('d4'.repeat(32))];
+const names = ['npm.home.arpa', '*.home.arpa', '192.0.2.10'];
+const publicKey = derivePublicKey(key);
+const certificate = issueSimCertificate(home, { names, publicKey, ...life });
+const expected = { names, root: home.certificate, nowMs };
+
+test('a certificate that can be served must have no fault, with or without the root behind it', () => {
+  assert.deepEqual(findCertificateProblems({ certificate, publicKey }, expected), []);
+  assert.deepEqual(findCertificateProblems({ certificate: `${certificate}${home.certificate}`, publicKey }, expected), []);
+});
+
+const faulty: readonly (readonly [what: string, given: Parameters<typeof findCertificateProblems>, said: readonly string[]])[] = [
+  ['of another key', [{ certificate, publicKey: derivePublicKey(foreign) }, expected], ['it belongs to another key']],
+  [
+    'without some names',
+    [
+      { certificate, publicKey },
+      { ...expected, names: [...names, 'home.arpa', 'a.b.home.arpa'] },
+    ],
+    ['it is not valid for home.arpa, a.b.home.arpa'],
+  ],
+  [
+    'with names that nobody wanted',
+    [
+      { certificate, publicKey },
+      { ...expected, names: ['npm.home.arpa'] },
+    ],
+    ['it is also valid for *.home.arpa, 192.0.2.10, which the configuration does not name'],
+  ],
+  [
+    'that has expired',
+    [
+      { certificate, publicKey },
+      { ...expected, nowMs: life.untilMs },
+    ],
+    ['it has expired on 2028-01-09'],
+  ],
+  [
+    'of tomorrow',
+    [
+      { certificate, publicKey },
+      { ...expected, nowMs: life.fromMs - day },
+    ],
+    ['it is only valid from 2026-12-08 on'],
+  ],
+  [
+    'of another authority',
+    [
+      { certificate, publicKey },
+      { ...expected, root: other.certificate },
+    ],
+    ['CN=Home CA has signed it, which is not the authority that was named'],
+  ],
+  [
+    'of an authority that has expired',
+    [
+      { certificate, publicKey },
+      {
+        ...expected,
+        root: createCertificateAuthority('Home CA', 'a1'.repeat(32), { fromMs: nowMs - 900 * day, untilMs: nowMs - day }).certificate,
+      },
+    ],
+    ['CN=Home CA, which has signed it, has expired on 2026-12-17'],
+  ],
+  [
+    'of an authority',
+    [
+      { certificate: home.certificate, publicKey: derivePublicKey(home.key) },
+      { ...expected, names: [] },
+    ],
+    ['it is one of an authority, not of a server'],
+  ],
+  [
+    'that is damaged',
+    [{ certificate: certificate.replace('MII', 'MXX'), publicKey }, expected],
+    ['there is no complete certificate in it'],
+  ],
+  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['there is no complete certificate in it']],
+  [
+    'whose authority is damaged',
+    [
+      { certificate, publicKey },
+      { ...expected, root: '' },
+    ],
+    ['the certificate of the authority is damaged or missing'],
+  ],
+];
+for (const [what, given, said] of faulty)
+  test(`a certificate ${what} must not be served`, () => assert.deepEqual(findCertificateProblems(...given), said));
+
+test('a key that its server could not use must be named, without a word of it', () => {
+  assert.equal(findKeyPairProblem(key, certificate), undefined);
+  assert.equal(findKeyPairProblem(foreign, certificate), 'key and certificate do not belong together');
+  assert.equal(
+    findKeyPairProblem('-----BEGIN ENCRYPTED PRIVATE KEY-----\nMIG\n-----END ENCRYPTED PRIVATE KEY-----\n', certificate),
+    'the key has a passphrase',
+  );
+  assert.equal(findKeyPairProblem(key.replace('MC4', 'XXX'), certificate), 'the key is damaged');
+  assert.equal(findKeyPairProblem(key, ''), 'there is no complete certificate beside the key');
+});
+
+test('a certificate must be renewed when a third of its life is left, and not before', () => {
+  const [own] = parseCertificateChain(certificate) ?? [];
+  const lifeMs = life.untilMs - life.fromMs;
+  assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3 - 1000), undefined);
+  assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3), 'the current one expires in 132 days');
+  assert.equal(getRenewalReason(own, names, life.untilMs), 'it has expired on 2028-01-09');
+  assert.equal(getRenewalReason(own, ['web.example.org'], nowMs), 'it is not valid for web.example.org');
+  assert.equal(getRenewalReason(undefined, names, nowMs), 'there is none yet');
+});
+
+test('only an authority at the end of its chain must be called a root', () => {
+  const rootOf = (text: string): boolean => (parseCertificateChain(text) ?? []).every((one) => isSelfSignedCertificate(one));
+  assert.deepEqual([rootOf(home.certificate), rootOf(certificate)], [true, false]);
+});
+
+test('whatever stands around them, all certificates of a text must be found, or none where one is cut', () => {
+  const chance = new SeededRandom(21).stream('chatter');
+  const pems = [certificate, home.certificate, other.certificate];
+  const chatter = [
+    '',
+    '\n',
+    'Certificate request self-signature verify OK\n',
+    'subject=CN = x\n',
+    '-----BEGIN',
+    '\r\n',
+    '-----END CERTIFICATE-----\n',
+  ];
+  for (let trial = 0; trial < 300; trial++) {
+    const wanted = Array.from({ length: 1 + chance.int(3) }, () => chance.pick(pems));
+    const text = wanted.map((pem) => `${chance.pick(chatter)}${pem}`).join('') + chance.pick(chatter);
+    assert.deepEqual(
+      parseCertificateChain(text)?.map(({ pem }) => pem),
+      wanted,
+      text,
+    );
+    const cut = chance.pick(pems).slice(0, -27 - chance.int(60));
+    assert.equal(parseCertificateChain(`${chance.next() < 0.5 ? certificate : ''}${cut}`), undefined, cut);
+  }
+});

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { selectGuestsToPatch } from '../../../src/stages/guests/select-guests.ts';
+import type { GuestFacts } from '../../../src/model/guests/guest.ts';
+import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+import { config, guest, snapshot } from '../../builders.ts';
+
+const named = (patch: Readonly<Record<string, string>>, ...guests: ReturnType<typeof guest>[]) =>
+  selectGuestsToPatch(config({ guests: { patch } }), snapshot({ guests: knownValue(guests) }));
+
+test('only the very guest that is named must be patched: 101 is not 1010, and a name is no part of another', () => {
+  const guests = [guest(101, { name: 'web' }), guest(1010, { name: 'web' }), guest(102, { name: 'web2' })];
+  assert.deepEqual(
+    named({ 101: 'web' }, ...guests).machines.map((machine) => machine.guest?.vmid),
+    [101],
+  );
+  assert.deepEqual(named({}, ...guests), { machines: [], left: [] });
+});
+
+const strangers: readonly (readonly [what: string, differs: Partial<GuestFacts>, why: RegExp])[] = [
+  ['another name', { name: 'old' }, /calls it web/],
+  ['a template', { template: true }, /template/],
+  ['stopped', { status: knownValue({ kind: 'stopped' }) }, /it is stopped, and stays so/],
+  ['not known to run', { status: unknownValue('pve2 is silent') }, /pve2 is silent/],
+];
+for (const [what, differs, why] of strangers)
+  test(`a guest that is ${what} must be left, with the reason`, () => {
+    const { machines, left } = named({ 101: 'web' }, guest(101, { name: 'web', ...differs }));
+    assert.deepEqual(machines, []);
+    assert.match(left[0]?.why ?? '', why);
+  });
+
+test('a vmid that nobody has must be named', () => {
+  assert.match(named({ 999: 'gone' }).left[0]?.why ?? '', /no guest of this cluster/);
+});
+
+test('guests that start first must come first', () => {
+  const guests = [
+    guest(101, { name: 'a' }),
+    guest(102, { name: 'b', configFacts: { startOrder: 2 } }),
+    guest(103, { name: 'c', configFacts: { startOrder: 1 } }),
+  ];
+  assert.deepEqual(
+    named({ 101: 'a', 102: 'b', 103: 'c' }, ...guests).machines.map(({ name }) => name),
+    ['c', 'b', 'a'],
+  );
+});
+
+test('a tag must let guests in, whatever their names, and another must keep them out, whoever names them', () => {
+  const guests = [
+    guest(101, { name: 'web', tags: ['weekly'] }),
+    guest(102, { name: 'db', tags: ['weekly', 'by-hand'] }),
+    guest(103, { name: 'mail', tags: ['by-hand'] }),
+    guest(104, { name: 'other', tags: ['weekly-not'] }),
+  ];
+  const wanted = config({ guests: { patch: { 103: 'mail' }, patch_tags: ['weekly'], never_patch_tags: ['by-hand'] } });
+  const found = selectGuestsToPatch(wanted, snapshot({ guests: knownValue(guests) }));
+  assert.deepEqual(
+    found.machines.map((machine) => machine.guest?.vmid),
+    [101],
+  );
+  assert.deepEqual(
+    found.left.map(({ subject, why }) => [subject, why]),
+    [
+      ['vm 102 (db)', 'its tag by-hand is in guests.never_patch_tags'],
+      ['vm 103 (mail)', 'its tag by-hand is in guests.never_patch_tags'],
+    ],
+  );
+});

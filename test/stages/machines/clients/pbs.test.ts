@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  takeDatastoreOfflineCommand,
+  pbsDaemonVersionQuery,
+  pbsFingerprintQuery,
+  isTakenOfflineByProxroll,
+  pbsScheduledJobsQueries,
+  pbsDatastoresQuery,
+  usableDatastoresQuery,
+} from '../../../../src/stages/machines/clients/pbs.ts';
+import { answerOf, recording } from '../../../recorded.ts';
+import { parsed } from '../../../clients/command-results.ts';
+
+test('a datastore that somebody else has closed must not be taken for ours, however the message is written', () => {
+  const stores = pbsDatastoresQuery.parse(answerOf(recording('appliances', 'pbs-types-datastore-list')), 'pbs');
+  assert.deepEqual(stores, [{ name: 'tank' }, { name: 'usb', maintenance: 'type=read-only,message=patch run 42' }]);
+  const ours = takeDatastoreOfflineCommand('tank', '20260301-0400-0a84').argv.at(-1) ?? '';
+  assert.deepEqual(
+    [ours, 'type=offline,message="proxroll 20260301-0400-0a84"', 'type=offline', 'type=offline,message=not proxroll'].map((maintenance) =>
+      isTakenOfflineByProxroll({ name: 'tank', maintenance }),
+    ),
+    [true, true, false, false],
+  );
+  // The server takes no longer one.
+  assert.ok((/message=(.*)/.exec(ours)?.[1] ?? '').length <= 64);
+});
+
+test('a datastore that is closed or not mounted must not be usable', () => {
+  const usage = [
+    { store: 'tank', total: 1 },
+    { store: 'usb', error: 'offline maintenance mode: x' },
+    { store: 'disk', 'mount-status': 'notmounted' },
+  ];
+  assert.deepEqual(parsed(usableDatastoresQuery, JSON.stringify(usage)), ['tank']);
+});
+
+test('the version that runs must be compared without the revision of its package', () => {
+  const said = (running: string) =>
+    parsed(
+      pbsDaemonVersionQuery,
+      JSON.stringify([
+        { Package: 'proxmox-backup-server', Version: '4.1.1-1', OldVersion: '4.1.0-1', ExtraInfo: `running version: ${running}` },
+      ]),
+    );
+  assert.deepEqual(said('4.1.0'), { installed: '4.1.0', running: '4.1.0' });
+  assert.notEqual(said('4.0.22').running, said('4.0.22').installed);
+});
+
+test('jobs that are switched off, or have no schedule, must begin never', () => {
+  const jobs = [
+    { id: 'a', store: 'tank', 'next-run': 1_760_050_000 },
+    { id: 'b', store: 'usb', 'next-run': 1_760_050_000, disable: true },
+    { id: 'c' },
+  ];
+  assert.deepEqual(parsed(pbsScheduledJobsQueries.verifications, JSON.stringify(jobs)), [
+    { what: 'verification of tank', atMs: 1_760_050_000_000 },
+  ]);
+});
+
+test('the fingerprint must be read as the server prints it', () => {
+  assert.equal(parsed(pbsFingerprintQuery, 'Subject: CN=pbs\nFingerprint (sha256): aa:0b:cc\nPublic key bits: 4096\n'), 'aa:0b:cc');
+});

@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  mountedAtBootQuery,
+  processOwnersQuery,
+  autostartContainersQuery,
+  getContainerServiceName,
+} from '../../../../src/stages/os-patching/clients/autostart.ts';
+import { dataMountsQuery } from '../../../../src/clients/linux/os-facts.ts';
+import { parsed } from '../../../clients/command-results.ts';
+
+test('a process must be told by its service, in each form of control groups', () => {
+  const lines = [
+    '      1       0 0::/init.scope',
+    '    612       1 0::/system.slice/ssh.service',
+    '    700       1 12:pids:/system.slice/system-getty.slice/getty@tty1.service,1:name=systemd:/system.slice/system-getty.slice/getty@tty1.service',
+    '    801     612 0::/user.slice/user-0.slice/session-3.scope',
+    '    802       1 0::/user.slice/user-1000.slice/user@1000.service/app.slice/shop.service',
+    '    803       2 -',
+  ];
+  const found = parsed(processOwnersQuery, `${lines.join('\n')}\n`);
+  assert.deepEqual(
+    found.map(({ service }) => service),
+    [undefined, 'ssh.service', 'getty@tty1.service', undefined, undefined, undefined],
+  );
+  assert.deepEqual(found[1], { pid: 612, parent: 1, service: 'ssh.service' });
+});
+
+test('of fstab only what every start mounts must count', () => {
+  const lines = [
+    '# <file system> <mount point> <type> <options> <dump> <pass>',
+    'UUID=1 / ext4 errors=remount-ro 0 1',
+    'UUID=2 none swap sw 0 0',
+    'UUID=3 /srv/disk ext4 defaults,nofail 0 2',
+    'UUID=4 /mnt/usb ext4 noauto,user 0 0',
+    'nas:/films /mnt/films nfs4 x-systemd.automount,_netdev 0 0',
+    'nas:/photos /mnt/photos nfs4 nofail 0 0',
+    '//nas/docs\t/mnt/docs\tcifs\tcredentials=/root/smb 0 0',
+  ];
+  assert.deepEqual(parsed(mountedAtBootQuery, lines.join('\n')), ['/', '/srv/disk', '/mnt/docs']);
+});
+
+test('what is mounted on demand or for a login must not be among the mounts', () => {
+  const lines = [
+    '/dev/sda1 / ext4 rw 0 0',
+    'systemd-1 /mnt/films autofs rw 0 0',
+    'nas:/films /mnt/films nfs4 rw 0 0',
+    '/etc/auto.net /net autofs rw 0 0',
+    'nas:/a /net/nas nfs4 rw 0 0',
+    'portal /run/user/1000/doc fuse.portal rw 0 0',
+  ];
+  assert.deepEqual(parsed(dataMountsQuery, lines.join('\n')), ['/']);
+});
+
+test('containers must be told by their policy, as Docker and Podman print it', () => {
+  const text = '/immich unless-stopped\n/job no\nweb always\n/retry on-failure\nodd \n';
+  assert.deepEqual(parsed(autostartContainersQuery('docker', ['immich']), text), ['immich', 'web']);
+});
+
+test('a task must be known by its service, and any other container by its name', () => {
+  assert.equal(getContainerServiceName('my.app.3.2onlllux6w6haprqyjpzyx2fz'), 'my.app');
+  assert.equal(getContainerServiceName('agent.yp7v3m4o0l2c8k1q9w5z6x7a8.2onlllux6w6haprqyjpzyx2fz'), 'agent');
+  assert.equal(getContainerServiceName('shop-0a1b2c3d-4e5f-6071-8293-a4b5c6d7e8f9'), 'shop');
+  assert.equal(getContainerServiceName('immich_server.1'), 'immich_server.1');
+});

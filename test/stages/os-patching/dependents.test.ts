@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { configSchema } from '../../../src/config/schema.ts';
+import { knownValue } from '../../../src/model/query-result.ts';
+import { findAddressClaims, findMachineDependents, excludeOtherMachinesAddresses } from '../../../src/stages/os-patching/dependents.ts';
+import { guest, volume } from '../../builders.ts';
+
+const place = { name: 'nas', addresses: ['192.0.2.5'], servesNames: false };
+const nobody = { guests: knownValue([]) };
+const { receivers } = configSchema.parse({});
+
+test('who needs a guest must be read from how the machines are set up', () => {
+  assert.deepEqual(findMachineDependents(place, nobody, [''], { receivers }).sharedServices, []);
+  assert.deepEqual(findMachineDependents({ ...place, servesNames: true }, nobody, [], { receivers }).sharedServices, ['it runs DNS']);
+  assert.deepEqual(findMachineDependents(place, nobody, ['', 'http://192.0.2.5:3142'], { receivers }).sharedServices, [
+    'it is the apt proxy of other machines',
+  ]);
+  assert.deepEqual(findMachineDependents(place, nobody, ['http://192.0.2.50:3142'], { receivers }).sharedServices, []);
+  const ntfy = configSchema.parse({ receivers: { phone: { kind: 'ntfy', server: 'https://nas.example.org', topic: 'x' } } });
+  assert.deepEqual(findMachineDependents(place, nobody, [], ntfy).sharedServices, ['notifications are sent through it']);
+});
+
+test('guests whose disks lie on it must be named, and none that only has an image there', () => {
+  const shop = guest(101, { name: 'shop', configFacts: { volumes: [volume('scsi0', 'nfs')] } });
+  const seen = {
+    storageServers: { nfs: '192.0.2.5', other: '192.0.2.6' },
+    guests: knownValue([
+      shop,
+      guest(102, { name: 'web', configFacts: { volumes: [volume('ide2', 'nfs', { use: 'iso' })] } }),
+      guest(103, { name: 'off', status: knownValue({ kind: 'stopped' }) }),
+    ]),
+  };
+  assert.deepEqual(findMachineDependents(place, seen, [], { receivers }), {
+    others: ['storage nfs is on it'],
+    disksOf: [shop],
+  });
+});
+
+test('an address must not count for a machine when the configuration gives it to another one', () => {
+  const config = configSchema.parse({ machines: { nas: { kind: 'omv', host: '192.0.2.5' }, attic: { kind: 'omv', host: '192.0.2.6' } } });
+  const claimed = ['192.0.2.5', '192.0.2.6', '198.51.100.7'];
+  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'attic' }, config), ['192.0.2.6', '198.51.100.7']);
+  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'nas' }, config), ['192.0.2.5', '198.51.100.7']);
+  assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'ct 110 (web)', guest: { kind: 'lxc', vmid: 110 } }, config), [
+    '198.51.100.7',
+  ]);
+});
+
+test('an address that two machines claim must be nobody’s', () => {
+  assert.deepEqual(findAddressClaims({ addresses: ['192.0.2.5', '192.0.2.9'] }, [{ name: 'other', addresses: ['192.0.2.9'] }]), {
+    own: ['192.0.2.5'],
+    disputed: [{ address: '192.0.2.9', by: 'other' }],
+  });
+});

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { suggestGuestAccessFix } from '../../../src/stages/os-patching/inspect-machine.ts';
+import { diffBaselines } from '../../../src/stages/os-patching/verification/baseline.ts';
+import { filterPackagesNeedingRestart, listMachineRestartReasons, planMachineTurn } from '../../../src/stages/os-patching/plan-machine.ts';
+import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
+import { packageSet } from '../../builders.ts';
+
+test('a container must not restart for a kernel, and nobody for a package that needs none', () => {
+  const set = packageSet('linux-image-6.12.57+deb13-amd64');
+  assert.equal(listMachineRestartReasons(set, [], 'lxc').length, 0);
+  assert.equal(listMachineRestartReasons(set, [], 'qemu').length, 1);
+  assert.equal(listMachineRestartReasons(packageSet('nginx'), [], 'qemu').length, 0);
+  assert.match(listMachineRestartReasons(packageSet('nginx'), ['asked for by dbus'], 'lxc').join(), /^asked for by dbus$/);
+});
+
+test('what was there and is not must be worse, what is new must not, and what cannot be seen any more must not count as fine', () => {
+  const before = { services: ['a.service', 'b.service'], ports: ['0.0.0.0:80'], failed: ['old.service'], lasting: ['ports 0.0.0.0:80'] };
+  const nothing = { worse: [], notUndone: [], gone: [] };
+  assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
+  const lasting = ['failed b.service'];
+  assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }), {
+    ...nothing,
+    worse: ['service b.service is missing', 'b.service has failed'],
+  });
+  assert.deepEqual(diffBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is missing']);
+  assert.deepEqual(diffBaselines(before, { services: before.services, failed: before.failed }), {
+    ...nothing,
+    notUndone: ['ports cannot be seen'],
+  });
+});
+
+test('what a machine does not bring back by itself must be told and never count as worse', () => {
+  const before = {
+    ports: ['0.0.0.0:8080'],
+    mounts: ['/mnt/usb'],
+    containers: ['job'],
+    disks: ['sda calls itself healthy'],
+    failed: [],
+    lasting: [],
+  };
+  const now = { ports: [], mounts: [], containers: [], disks: [], failed: ['fwupd-refresh.service'], lasting: [] };
+  const {
+    regressions: worse,
+    beyondRollback: notUndone,
+    notAutostarted: gone,
+  } = diffBaselines(before, now, { disks: (name) => `not so: ${name}` });
+  assert.deepEqual(worse, []);
+  assert.deepEqual(notUndone, ['not so: sda calls itself healthy']);
+  assert.deepEqual(gone, [
+    'port 0.0.0.0:8080 is missing',
+    'mount /mnt/usb is missing',
+    'container job is missing',
+    'fwupd-refresh.service has failed',
+  ]);
+  const { lasting: _, ...ofEarlierRelease } = before;
+  assert.deepEqual(diffBaselines(ofEarlierRelease, now).regressions, []);
+});
+
+test('what was installed and never came into use must make a restart due, a kernel only where the guest has its own', () => {
+  const installed = ['libc6', 'linux-image-6.12.57+deb13-amd64', 'pve-firmware', 'shop'];
+  assert.deepEqual(filterPackagesNeedingRestart(installed, 'qemu'), ['libc6', 'linux-image-6.12.57+deb13-amd64', 'pve-firmware']);
+  assert.deepEqual(filterPackagesNeedingRestart(installed, 'lxc'), ['libc6']);
+  const small = ['linux-image-current-rockchip64', 'raspberrypi-kernel', 'linux-image-amd64'];
+  assert.deepEqual(filterPackagesNeedingRestart(small, undefined, small.slice(0, 2)), small.slice(0, 2));
+  assert.deepEqual(filterPackagesNeedingRestart(small.slice(0, 1), 'lxc', small), []);
+});
+
+const closed: readonly (readonly [said: string, lift: RegExp])[] = [
+  ['No QEMU guest agent configured', /^on pve2: qm set 120 --agent 1;/],
+  ['QEMU guest agent is not running', /systemctl start qemu-guest-agent/],
+  ['Agent error: Command guest-exec has been disabled', /^name its ssh in the configuration: ssh: USER@ADDRESS;/],
+];
+for (const [said, lift] of closed)
+  test(`where nobody gets in, what would let us in must be said: ${said}`, () => {
+    assert.match(suggestGuestAccessFix({ vmid: 120, node: 'pve2' }, { message: `vm 120 (web): cat /etc/os-release: ${said}` }) ?? '', lift);
+  });
+
+test('what else happens to a machine must be in its plan, and the guest agent only where it restarts', () => {
+  const found = { tool: 'apt', kernels: [], snapshot: false, needed: [], wave: undefined, lacksAgent: true, isUnattended: true } as const;
+  const machine = { title: 'vm 120 (web)', name: 'web', settings: { snapshot: false as const, checks: [] } };
+  const noteOf = (name: string) =>
+    planMachineTurn('guests', machine, { ...found, pending: packageSet(name), restart: [] }, createOsPatchingHandlers())?.note;
+  assert.equal(noteOf('nginx'), 'unattended-upgrades installs packages in it, too');
+  assert.equal(noteOf('libc6'), 'it gets the guest agent with its restart; unattended-upgrades installs packages in it, too');
+});

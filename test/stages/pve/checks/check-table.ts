@@ -1,0 +1,82 @@
+/** Asking one check, and stating what it says of a site: the shape all tests of checks share. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { loadConfig } from '../../../../src/config/load.ts';
+import type { Config } from '../../../../src/config/schema.ts';
+import type { Finding, FindingSeverity } from '../../../../src/model/run/finding.ts';
+import type { TemporaryChange } from '../../../../src/model/run/temporary-change.ts';
+import type { HostFacts, NodeFacts } from '../../../../src/model/cluster/node.ts';
+import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
+import { runPreflightChecks, type CheckScope, type CheckName } from '../../../../src/stages/pve/checks/preflight.ts';
+import { config, node, packageSet, snapshot } from '../../../builders.ts';
+import { knownValue } from '../../../../src/model/query-result.ts';
+
+export interface CheckInput {
+  readonly snapshot: ClusterState;
+  readonly config?: Config;
+  readonly scope?: CheckScope;
+}
+
+/** What one check says, in the order in which it says it. */
+export function runCheck(
+  word: CheckName,
+  { snapshot: seen, config: wanted = config(), scope = { when: 'start' } }: CheckInput,
+): readonly Finding[] {
+  return runPreflightChecks(seen, wanted, scope).filter((finding) => finding.check === word);
+}
+
+/** One row: an obligation, the site, and what must be said of it: nothing, or one finding with this severity whose texts match. */
+export type CheckCase = readonly [
+  obligation: string,
+  asked: CheckInput,
+  expected: 'nothing' | readonly [severity: FindingSeverity, ...texts: RegExp[]],
+];
+
+/** Declares one test for each row. */
+export function testCheck(word: CheckName, rows: readonly CheckCase[]): void {
+  for (const [obligation, asked, expected] of rows)
+    test(`${word}: ${obligation}`, () => {
+      const found = runCheck(word, asked);
+      if (expected === 'nothing') return void assert.deepEqual(found, []);
+      const [severity, ...texts] = expected;
+      const [first, ...more] = found;
+      assert.ok(first !== undefined, 'it says nothing');
+      assert.deepEqual(more, [], 'it says more than one thing');
+      assert.equal(first.severity, severity);
+      const text = `${first.what} | ${first.seen} | ${first.next}`;
+      for (const expectedText of texts) assert.match(text, expectedText);
+      assert.deepEqual(refusedAdvice(first), [], 'its advice is refused by the configuration');
+      return undefined;
+    });
+}
+
+/** @returns what the configuration has against the lines that a finding gives people to paste */
+function refusedAdvice({ what, next, fixes = [] }: Finding): readonly string[] {
+  const inWords = `${what} ${next}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
+  return [...inWords, ...fixes.flatMap(({ lines = [] }) => lines)].flatMap((line) => {
+    const loaded = loadConfig(`${line}\n`, 'pasted');
+    return 'problems' in loaded ? loaded.problems.map((problem) => problem.what) : [];
+  });
+}
+
+/** The usual three nodes, of which one says something else. All of them have a kernel pending, so each will be emptied and rebooted. */
+export function buildThreeNodes(name = 'pve2', facts: Partial<HostFacts> = {}, differs: Partial<NodeFacts> = {}): readonly NodeFacts[] {
+  return ['pve1', 'pve2', 'pve3'].map((each) =>
+    node(each, each === name ? { ...differs, facts: { pending: kernelPending, ...facts } } : { facts: { pending: kernelPending } }),
+  );
+}
+
+export const kernelPending = knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed'));
+
+/** The site with one node that says something else. */
+export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): CheckInput {
+  return { snapshot: snapshot({ nodes: buildThreeNodes(name, facts) }) };
+}
+
+/** The turn of one node, with these loans outstanding. */
+export function beforeNodeScope(nodeName: string, ...loans: readonly TemporaryChange[]): CheckScope {
+  return { when: 'before-node', node: nodeName, run: 'r1', loans };
+}
+
+/** The lock as this run holds it. */
+export const ourLock = knownValue({ node: 'pve1', run: 'r1', bootId: 'b1', sinceMs: Date.UTC(2025, 8, 22, 9) });

@@ -1,8 +1,0 @@
-import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { checks } from '../../../../src/stages/pve/checks/preflight.ts';
-
-test('the word of each check is used once', () => {
-  const words = checks.map(([word]) => word);
-  assert.deepEqual([...new Set(words)], words);
-});

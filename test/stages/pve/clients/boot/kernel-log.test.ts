@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  dmesgErrorsQuery,
+  maskNumbers,
+  kernelErrorsQuery,
+  mergeKernelErrors,
+} from '../../../../../src/stages/pve/clients/boot/kernel-log.ts';
+import { knownValue, unknownValue } from '../../../../../src/model/query-result.ts';
+import { parsed } from '../../../../clients/command-results.ts';
+
+const told = 'nvme nvme0: I/O tag 12 (100c) QID 3 timeout\nnvme nvme0: I/O tag 400 (190a) QID 7 timeout\nACPI Error: AE_NOT_FOUND\n';
+
+test('an error of the kernel that differs by numbers only is the same one', () => {
+  const once = ['nvme nvme0: I/O tag # (#) QID # timeout', 'ACPI Error: AE_NOT_FOUND'];
+  assert.deepEqual(parsed(kernelErrorsQuery, told), once);
+});
+
+test('what the journal has lost is told by the kernel itself, and where that may not be asked the journal counts', () => {
+  assert.deepEqual(mergeKernelErrors(knownValue(['b']), knownValue(['a', 'b'])), knownValue(['a', 'b']));
+  assert.deepEqual(mergeKernelErrors(knownValue(['b']), unknownValue('not permitted')), knownValue(['b']));
+  assert.equal(mergeKernelErrors(unknownValue('no journal'), knownValue(['a'])).known, false);
+});
+
+test('the kernel and its journal tell a message in the same words, whoever is named before it', () => {
+  const fromThreads = told.replace(/^/gm, '[    T1] ').replace(/\[ {4}T1\] $/, '');
+  assert.deepEqual(parsed(dmesgErrorsQuery, fromThreads), parsed(kernelErrorsQuery, told));
+  assert.deepEqual(parsed(dmesgErrorsQuery, told), parsed(kernelErrorsQuery, told));
+});
+
+const same: readonly (readonly [what: string, one: string, other: string])[] = [
+  ['the address of a PCI device', 'ccp 0000:05:00.5: tee: ring init command failed', 'ccp 0000:af:00.5: tee: ring init command failed'],
+  ['the address of a network card', 'ixgbe: bad address 3c:ec:ef:aa:bb:cc', 'ixgbe: bad address 3c:ec:ef:01:02:03'],
+  ['a value in hexadecimal without a digit', 'mce: status 0xffff', 'mce: status 0x12ab'],
+  ['a time and a counter', 'task 12 blocked for 122 seconds', 'task 9981 blocked for 245 seconds'],
+  ['the identity of a table', 'ACPI BIOS Error (20240827/dswload2-162)', 'ACPI BIOS Error (20250404/dswload2-163)'],
+];
+for (const [what, one, other] of same) test(`${what} makes no other message`, () => assert.equal(maskNumbers(one), maskNumbers(other)));
+
+const different: readonly (readonly [what: string, one: string, other: string])[] = [
+  ['another disk', 'I/O error, dev sda, sector 12', 'I/O error, dev sdb, sector 12'],
+  ['another port', 'ata5.00: exception Emask 0x0', 'ata6.00: exception Emask 0x0'],
+  ['another cause', 'EXT4-fs error: bad header', 'EXT4-fs error: bad extent'],
+];
+for (const [what, one, other] of different) test(`${what} is another message`, () => assert.notEqual(maskNumbers(one), maskNumbers(other)));
+
+test('a message that was shortened already stays as it is, also one that an older release has shortened', () => {
+  for (const line of same.flatMap(([, one, other]) => [one, other])) assert.equal(maskNumbers(maskNumbers(line)), maskNumbers(line));
+  // 0.1.0 left the parts of an address that have no digit.
+  assert.equal(maskNumbers('ccp #:af:#.#: tee: ring init command failed'), maskNumbers('ccp 0000:af:00.5: tee: ring init command failed'));
+});

@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CommandFailedError } from '../../../../../src/clients/core/command.ts';
+import {
+  parseGrubCommandLine,
+  isKexecDisabledQuery,
+  isKernelLockedDownQuery,
+  buildKexecLoadCommand,
+  panicDelayQuery,
+  kexecUnsafeDriversQuery,
+  wasBootedByKexecQuery,
+} from '../../../../../src/stages/pve/clients/boot/kexec.ts';
+import { assertUnparsable, parsed, source } from '../../../../clients/command-results.ts';
+
+const missing = (path: string) => ({ exitCode: 1, stderr: `cat: ${path}: No such file or directory` });
+
+test('a kernel that is locked down takes no other', () => {
+  assert.equal(parsed(isKernelLockedDownQuery, '[none] integrity confidentiality\n'), false);
+  assert.equal(parsed(isKernelLockedDownQuery, 'none [integrity] confidentiality\n'), true);
+  assert.equal(parsed(isKernelLockedDownQuery, '', missing('/sys/kernel/security/lockdown')), false);
+  assertUnparsable(() => parsed(isKernelLockedDownQuery, 'odd\n'), {
+    command: 'cat /sys/kernel/security/lockdown',
+    field: /^the lockdown$/,
+  });
+});
+
+test('kexec can be switched off, and a kernel may not have it', () => {
+  assert.equal(parsed(isKexecDisabledQuery, '0\n'), false);
+  assert.equal(parsed(isKexecDisabledQuery, '1\n'), true);
+  assert.equal(parsed(isKexecDisabledQuery, '', missing('/proc/sys/kernel/kexec_load_disabled')), true);
+});
+
+test('a loaded driver of the list is named', () => {
+  assert.deepEqual(parsed(kexecUnsafeDriversQuery, '/sys/module/i915\n', { exitCode: 1 }), ['i915']);
+  assert.deepEqual(parsed(kexecUnsafeDriversQuery, '', { exitCode: 1 }), []);
+  assert.throws(() => parsed(kexecUnsafeDriversQuery, '', { exitCode: 127 }), CommandFailedError);
+});
+
+test('a kernel knows whether another one has started it', () => {
+  assert.equal(parsed(wasBootedByKexecQuery, '208\n'), true, 'kexec');
+  assert.equal(parsed(wasBootedByKexecQuery, '33\n'), false, 'GRUB');
+});
+
+const menu = `menuentry 'Proxmox VE GNU/Linux' {
+	linux	/boot/vmlinuz-6.17.4-2-pve root=/dev/mapper/pve-root ro  quiet intel_iommu=on
+	initrd	/boot/initrd.img-6.17.4-2-pve
+}
+submenu 'Advanced options' {
+	menuentry 'with Linux 6.17.4-2-pve (recovery mode)' {
+		linux	/boot/vmlinuz-6.17.4-2-pve root=/dev/mapper/pve-root ro single
+	}
+	menuentry 'with Linux 6.14.11-4-pve' {
+		linux	/vmlinuz-6.14.11-4-pve root=UUID=1a2b ro "mitigations=auto,nosmt"
+	}
+}
+`;
+
+test('a kernel gets the command line that GRUB would give', () => {
+  assert.equal(parseGrubCommandLine(menu, '6.17.4-2-pve', source), 'root=/dev/mapper/pve-root ro quiet intel_iommu=on');
+  assertUnparsable(() => parseGrubCommandLine(menu, '6.14.11-4-pve', source), {
+    command: 'the command',
+    field: /^the command line of 6.14.11-4-pve$/,
+  });
+  assertUnparsable(() => parseGrubCommandLine(menu, '6.17', source), { command: 'the command', field: /^kernel 6.17$/ });
+});
+
+test('a kernel that does not come up resets the node, unless its command line says something else', () => {
+  const line = (text: string, delay: string) => buildKexecLoadCommand('6.17.4-2-pve', text, delay).argv.at(-1);
+  assert.equal(line('root=x ro', '10'), '--command-line=root=x ro panic=30 systemd.set_credential=sysctl.extra:kernel.panic=10');
+  assert.equal(line('root=x panic=5', '0'), '--command-line=root=x panic=5');
+});
+
+test('what the running kernel does after a panic is read, also where it reboots at once', () => {
+  assert.equal(parsed(panicDelayQuery, '0\n'), '0');
+  assert.equal(parsed(panicDelayQuery, '-1\n'), '-1');
+  assertUnparsable(() => parsed(panicDelayQuery, '0 init=/bin/sh\n'), {
+    command: 'cat /proc/sys/kernel/panic',
+    field: /^the delay after a panic$/,
+  });
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { resolveHostnameQuery, requiredMountsQuery } from '../../../../../src/stages/pve/clients/boot/next-boot.ts';
+import { CommandFailedError } from '../../../../../src/clients/core/command.ts';
+
+const answer = (stdout: string, exitCode = 0) => ({ exitCode, stdout, stderr: '', tookMs: 1 });
+
+test('a name must lead to each of its addresses once, and to none where it is not found', () => {
+  const query = resolveHostnameQuery('pve2');
+  const lines = '10.98.0.2       STREAM pve2\n10.98.0.2       DGRAM  \n10.98.0.2       RAW    \nfd00::2         STREAM \n';
+  assert.deepEqual(query.parse(answer(lines), 'pve2'), ['10.98.0.2', 'fd00::2']);
+  assert.deepEqual(query.parse(answer('', 2), 'pve2'), []);
+  assert.throws(() => query.parse(answer('', 127), 'pve2'), CommandFailedError);
+});
+
+test('only file systems without which a node does not boot must be needed', () => {
+  const rows = `/dev/pve/root / errors=remount-ro
+UUID=5C1A-93F0 /boot/efi defaults
+UUID=0e3c7f1e-8f5d /mnt/a\\x20b defaults
+/dev/disk/by-uuid/0e3c7f1e-8f5e /mnt/b defaults
+UUID=0e3c7f1e-8f5f /mnt/c defaults,nofail
+UUID=0e3c7f1e-8f60 /mnt/d noauto
+UUID=0e3c7f1e-8f61 /mnt/e _netdev
+UUID=0e3c7f1e-8f62 none sw
+LABEL=films /mnt/f defaults
+192.0.2.1:/x /mnt/nfs defaults
+odd
+`;
+  assert.deepEqual(requiredMountsQuery.parse(answer(rows), 'pve2'), [
+    { place: '/boot/efi', uuid: '5C1A-93F0' },
+    { place: '/mnt/a b', uuid: '0e3c7f1e-8f5d' },
+    { place: '/mnt/b', uuid: '0e3c7f1e-8f5e' },
+  ]);
+  assert.deepEqual(requiredMountsQuery.parse(answer('', 1), 'pve2'), []);
+});

@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CommandFailedError } from '../../../../src/clients/core/command.ts';
+import { zpoolStatusQuery } from '../../../../src/stages/pve/clients/zpool.ts';
+import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
+import { assertUnparsable, parsed } from '../../../clients/command-results.ts';
+
+test('pools are healthy, or not there, and silence is neither', () => {
+  assert.deepEqual(parsed(zpoolStatusQuery, 'all pools are healthy\n'), { kind: 'healthy' });
+  assert.deepEqual(parsed(zpoolStatusQuery, 'no pools available\n'), { kind: 'absent' });
+  assert.deepEqual(parsed(zpoolStatusQuery, '', { stderr: 'no pools available\n' }), { kind: 'absent' });
+  assert.deepEqual(parsed(zpoolStatusQuery, '', { exitCode: 127 }), { kind: 'absent' });
+  assert.deepEqual(parsed(zpoolStatusQuery, '', { exitCode: 1, stderr: 'The ZFS modules cannot be loaded.\n' }), { kind: 'absent' });
+  assertUnparsable(() => parsed(zpoolStatusQuery, ''), { command: 'zpool status -x', field: /^the state of the pools$/ });
+  assert.throws(() => parsed(zpoolStatusQuery, '', { exitCode: 1, stderr: 'cannot open' }), CommandFailedError);
+});
+
+interface Told {
+  readonly name?: string;
+  readonly state?: string;
+  readonly status: string;
+  readonly action: string;
+  readonly scan?: string;
+  readonly rows: readonly string[];
+  readonly errors?: string;
+}
+
+/** As `zpool status` prints a pool: lines that go on begin with a tab. */
+const pool = ({ name = 'rpool', state = 'ONLINE', status, action, scan, rows, errors = 'No known data errors' }: Told) =>
+  [
+    `  pool: ${name}`,
+    ` state: ${state}`,
+    `status: ${status}`,
+    `action: ${action}`,
+    ...(scan === undefined ? [] : [`  scan: ${scan}`]),
+    'config:',
+    '',
+    '\tNAME        STATE     READ WRITE CKSUM',
+    ...rows.map((row) => `\t${row}`),
+    '',
+    `errors: ${errors}`,
+    '',
+  ].join('\n');
+
+const mirror = [
+  'rpool       ONLINE       0     0     0',
+  '  mirror-0  ONLINE       0     0     0',
+  '    sda3    ONLINE       0     0     0',
+  '    sdb3    ONLINE       0     0     0',
+];
+const degraded = [
+  'rpool       DEGRADED     0     0     0',
+  '  mirror-0  DEGRADED     0     0     0',
+  '    sda3    ONLINE       0     0     0',
+  '    sdb3    UNAVAIL      0     0     0  was /dev/sdb3',
+];
+const oldId: Told = {
+  status:
+    'Mismatch between pool hostid and system hostid on imported pool.\n\tThis pool was previously imported into a system with a different hostid.',
+  action: 'Export this pool on all systems on which it is imported.\n\tThen import it to correct the mismatch.',
+  rows: mirror,
+};
+const slow: Told = {
+  status: 'One or more devices are configured to use a non-native block size.\n\tExpect reduced performance.',
+  action: 'Replace affected devices with devices that support the\n\tconfigured block size.',
+  rows: [mirror[0] ?? '', '  sda3      ONLINE       0     0     0  block size: 512B configured, 4096B native'],
+};
+const resilvers =
+  'resilver in progress since Sun Mar  1 03:51:40 2026\n\t1.21T / 1.84T scanned at 1.02G/s\n\t206G resilvered, 21.87% done, 01:12:33 to go';
+
+const cases: readonly (readonly [obligation: string, told: Told, expected: Partial<ZfsPoolFacts>])[] = [
+  [
+    'an old hostid on a pool that is whole is a remark, with the whole of its advice',
+    oldId,
+    {
+      condition: 'whole',
+      seen: '',
+      action: 'Export this pool on all systems on which it is imported. Then import it to correct the mismatch.',
+    },
+  ],
+  ['an old hostid hides no lost disk', { ...oldId, state: 'DEGRADED', rows: degraded }, { condition: 'sick', seen: 'sdb3 UNAVAIL' }],
+  [
+    'errors that were mended are errors of a disk',
+    {
+      status: 'One or more devices has experienced an unrecoverable error.',
+      action:
+        "Determine if the device needs to be replaced, and clear the errors\n\tusing 'zpool clear' or replace the device with 'zpool replace'.",
+      rows: [...mirror.slice(0, 3), '    sdb3    ONLINE       0     0  3.14K'],
+    },
+    { condition: 'sick', seen: 'sdb3 ONLINE (0 read, 0 write and 3.14K checksum errors)' },
+  ],
+  [
+    'data that is lost is told, though all devices are online',
+    {
+      status: 'One or more devices has experienced an error resulting in data\n\tcorruption.',
+      action: 'Restore the file in question if possible.',
+      rows: mirror,
+      errors: "2 data errors, use '-v' for a list",
+    },
+    { condition: 'sick', seen: "2 data errors, use '-v' for a list" },
+  ],
+  [
+    'a pool that is suspended is sick, whatever its devices say',
+    {
+      state: 'SUSPENDED',
+      status: 'One or more devices are faulted in response to IO failures.',
+      action: "Make sure the affected devices are connected, then run 'zpool clear'.",
+      rows: mirror,
+    },
+    { condition: 'sick', state: 'SUSPENDED' },
+  ],
+  [
+    'a resilver heals the pool, and tells how far it is',
+    {
+      state: 'DEGRADED',
+      status: 'One or more devices is currently being resilvered.',
+      action: 'Wait for the resilver to complete.',
+      scan: resilvers,
+      rows: degraded,
+    },
+    {
+      condition: 'healing',
+      seen: 'resilver in progress since Sun Mar 1 03:51:40 2026 1.21T / 1.84T scanned at 1.02G/s 206G resilvered, 21.87% done, 01:12:33 to go',
+    },
+  ],
+  [
+    'a resilver that is over heals nothing any more',
+    { ...oldId, scan: 'resilvered 17.5M in 00:00:08 with 0 errors on Thu Jan 15 06:47:57 2026' },
+    { condition: 'whole' },
+  ],
+  [
+    'spares that wait, a log and a cache are no trouble',
+    {
+      ...oldId,
+      rows: [
+        ...mirror,
+        'logs\t',
+        '  nvme0n1p1 ONLINE       0     0     0',
+        'cache',
+        '  nvme0n1p2 ONLINE       0     0     0',
+        'spares',
+        '  sdc       AVAIL',
+      ],
+    },
+    { condition: 'whole' },
+  ],
+  [
+    'a pool has all of its data without its cache and its spares',
+    {
+      status: 'One or more devices could not be opened.',
+      action: "Attach the missing device and online it using 'zpool online'.",
+      rows: [...mirror, 'cache', '  nvme0n1p2 UNAVAIL      0     0     0  cannot open', 'spares', '  sdc       FAULTED   corrupted data'],
+    },
+    { condition: 'whole', seen: 'nvme0n1p2 UNAVAIL, sdc FAULTED' },
+  ],
+  [
+    'but not without its log',
+    {
+      status: 'One or more devices could not be opened.',
+      action: "Attach the missing device and online it using 'zpool online'.",
+      rows: [...mirror, 'logs', '  nvme0n1p1 UNAVAIL      0     0     0  cannot open'],
+    },
+    { condition: 'sick', seen: 'nvme0n1p1 UNAVAIL' },
+  ],
+];
+for (const [obligation, told, expected] of cases)
+  test(`zpool: ${obligation}`, () => {
+    const health = parsed(zpoolStatusQuery, pool(told));
+    assert.ok(health.kind === 'unhealthy');
+    const [only, ...more] = health.pools ?? [];
+    assert.deepEqual(more, []);
+    assert.deepEqual({ ...only, ...expected }, only);
+  });
+
+test('a pool that is as somebody made it is healthy, if no device of it has errors', () => {
+  assert.deepEqual(parsed(zpoolStatusQuery, pool(slow)), { kind: 'healthy' });
+  const older = 'Some supported features are not enabled on the pool. The pool can\n\tstill be used, but some features are unavailable.';
+  assert.deepEqual(parsed(zpoolStatusQuery, pool({ ...slow, status: older, rows: mirror })), { kind: 'healthy' });
+  assert.equal(parsed(zpoolStatusQuery, pool({ ...slow, state: 'SUSPENDED' })).kind, 'unhealthy');
+});
+
+test('of several pools each is told for itself', () => {
+  const health = parsed(
+    zpoolStatusQuery,
+    `${pool(slow)}\n${pool({ ...oldId, name: 'tank' })}\n${pool({ ...oldId, name: 'backup', state: 'DEGRADED', rows: degraded })}`,
+  );
+  assert.ok(health.kind === 'unhealthy');
+  assert.deepEqual(
+    health.pools?.map(({ name, condition }) => `${name} ${condition}`),
+    ['tank whole', 'backup sick'],
+  );
+});
+
+test('a text without a pool in it is not healthy', () =>
+  assert.deepEqual(parsed(zpoolStatusQuery, 'the state of the pools is secret\n'), {
+    kind: 'unhealthy',
+    text: 'the state of the pools is secret',
+    pools: [],
+  }));

@@ -1,0 +1,19 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { updateHaSettleProgress, type UnsettledHaState } from '../../../../src/stages/pve/discovery/ha-settled.ts';
+
+const open = (services: number): UnsettledHaState => ({
+  seen: 'still moving',
+  next: 'look at ha-manager status',
+  isPermanent: false,
+  services,
+});
+
+test('the HA manager must be given its time anew with each guest that it brings home, and not for one that goes to and fro', () => {
+  const begin = updateHaSettleProgress(open(3), { sinceMs: 0, services: Number.POSITIVE_INFINITY }, 1000);
+  assert.equal(begin.sinceMs, 1000);
+  const fewer = updateHaSettleProgress(open(2), begin, 2000);
+  assert.equal(fewer.sinceMs, 2000);
+  const more = updateHaSettleProgress(open(3), fewer, 3000);
+  assert.equal(updateHaSettleProgress(open(2), more, 4000).sinceMs, 2000);
+});

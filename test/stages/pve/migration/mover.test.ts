@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runScenario } from '../../../../sim/scenario/runner.ts';
+import { parseScenario } from '../../../../sim/scenario/scenario.ts';
+import { runProxrollAgent } from '../../../sim/scenario-agent.ts';
+
+test('a guest that is down where there is no quorum must be waited for, and started when there is', async () => {
+  const { log } = await runScenario(
+    parseScenario(
+      `intent: A guest that is down where there is no quorum must be started as soon as there is
+world: three-nodes
+due: [pve1]
+config: { deadlines: { drain: 15 }, guests: { by_vmid: { '101': restart } } }
+do:
+  - { when: guest 101 stops, node: pve1, link: cut }
+  - { when: +90m after guest 101 stops, node: pve1, link: mended }
+expect: { run: paused }`,
+      'no-quorum.yaml',
+    ),
+    runProxrollAgent,
+  );
+  const said = log.filter((line) => /nothing could be done/.test(line));
+  assert.match(said[0] ?? '', /pve1 has no quorum; next: see why; the run waits up to 9 min \d+ s more, then it pauses$/);
+  assert.match(said[1] ?? '', /pve1 has no quorum; next: see why; the run waits until that has passed$/);
+  assert.match(log.at(-1) ?? '', /run paused at pve\/pve1\/drain/);
+  assert.ok(log.some((line) => /vm 101 \(web\): runs on pve1/.test(line)));
+});
+
+test('reasons to pause must each be told once, however long another guest is still under way', async () => {
+  const { log } = await runScenario(
+    parseScenario(
+      `intent: Two guests that stand still must both be named once, though a large one is still under way
+world: three-nodes
+due: [pve2]
+nodes: { pve2: { memory: 128GiB }, pve3: { memory: 128GiB } }
+guests:
+  102: { memory: 64GiB }
+  105: { on: pve2, memory: 1GiB }
+  106: { on: pve2, memory: 8GiB }
+config: { limits: { moves_at_once: 3, moves_to_one: 3 } }
+do:
+  - { when: start, guest: 105, does: stands-still-after-moving }
+  - { when: start, guest: 106, does: stands-still-after-moving }
+expect: { run: paused, pause: guest.lost }`,
+      'two-reasons.yaml',
+    ),
+    runProxrollAgent,
+  );
+  const said = log.find((line) => /paused/.test(line) && /does not run as it did/.test(line)) ?? log.join('\n');
+  const named = said.split('; seen: ')[0]?.match(/vm 10\d/g);
+  assert.deepEqual(named, ['vm 105', 'vm 106'], said);
+});

@@ -1,0 +1,299 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { randomCluster } from '../../../../../bench/random-cluster.ts';
+import { computeMinMovedBytes, simulateGreedyMoves } from '../../../../../src/stages/pve/placement/solver/bounds.ts';
+import type { PlacementGuest, PlacementProblem, PlacementRule } from '../../../../../src/stages/pve/placement/solver/problem.ts';
+import { solvePlacement } from '../../../../../src/stages/pve/placement/solver/solve.ts';
+import { seedsTo, triesAll } from '../../../../seeds-to.ts';
+import { SeededRandom, type RandomStream } from '../../../../../sim/runtime/random.ts';
+import { planExists } from './oracle.ts';
+import { brokenPromises } from './replay.ts';
+
+/** Nodes with these capacities, and by node the sizes of its guests; all are to be emptied. */
+function problem(
+  capacities: readonly number[],
+  sizes: readonly (readonly number[])[],
+  differs: Partial<PlacementProblem> = {},
+): PlacementProblem {
+  const guests = sizes.flatMap((own, node) => own.map((bytes) => ({ bytes, node })));
+  return {
+    nodes: capacities.map((capacityBytes, index) => ({ name: `pve${index + 1}`, capacityBytes })),
+    guests: guests.map(({ bytes, node }, index) => ({ vmid: 101 + index, bytes, node, allowed: capacities.map(() => true), mover: 'us' })),
+    turns: capacities.map((_, node) => node),
+    returns: false,
+    oneWay: false,
+    ...differs,
+  };
+}
+
+function only(of: PlacementProblem, vmid: number, differs: Partial<PlacementGuest>): PlacementProblem {
+  return { ...of, guests: of.guests.map((guest) => (guest.vmid === vmid ? { ...guest, ...differs } : guest)) };
+}
+
+function planned(of: PlacementProblem) {
+  const plan = solvePlacement(of);
+  assert.equal(plan.kind, 'planned', JSON.stringify(plan));
+  assert.ok(plan.kind === 'planned');
+  assert.deepEqual(brokenPromises(of, plan.turns), []);
+  return plan;
+}
+
+test('guests must rotate onto the node just finished, so that only those of the first move twice', () => {
+  const plan = planned(problem([20, 20, 20, 20], [[9], [8, 2], [5, 5], [4, 3]]));
+  assert.equal(plan.movedBytes, 36 + 7);
+  assert.equal(plan.turns[0]?.node, 3);
+});
+
+test('guests that return must move twice and no more', () => {
+  const plan = planned(problem([20, 20, 20], [[9], [8, 2], [5, 5]], { returns: true }));
+  assert.equal(plan.movedBytes, 2 * 29);
+});
+
+test('the node that carries the run must be the last, even if it is the emptiest', () => {
+  const plan = planned(problem([20, 20, 20], [[1], [9], [9]], { last: 0 }));
+  assert.equal(plan.turns.at(-1)?.node, 0);
+});
+
+test('nodes without a turn must take guests first, since nobody moves off them again', () => {
+  const plan = planned(problem([20, 20, 40], [[9], [8, 2], []], { turns: [0, 1] }));
+  assert.equal(plan.movedBytes, 19);
+});
+
+test('where two holes are too small for one guest, another one must make room for it, and go home where guests return', () => {
+  for (const returns of [false, true]) {
+    // Whoever leaves pve1 finds 4 and 4 free, and wants 6.
+    const tight = problem([10, 10, 10], [[6], [4, 2], [3, 3]], { turns: [0], returns });
+    assert.equal(planned(tight).movedBytes, returns ? 6 + 6 + 2 * 2 : 6 + 2);
+  }
+});
+
+test('two guests that must change places must do so by way of a third node', () => {
+  // Only 5 for 4 makes the hole on pve2 large enough, and neither fits to the other while both are there.
+  const tight = problem([12, 12, 12], [[6], [5, 2], [4, 4]], { turns: [0] });
+  const plan = planned(tight);
+  assert.ok(plan.movedBytes >= 6);
+});
+
+test('a guest must never be planned where it may not run, whatever that costs', () => {
+  const tied = only(problem([20, 20, 20], [[9], [8], [7]]), 101, { allowed: [true, true, false] });
+  const plan = planned(tied);
+  assert.ok(plan.turns.flatMap(({ out, back }) => [...out, ...back]).every(({ guest, to }) => guest !== 0 || to !== 2));
+});
+
+test('guests of the HA manager must be home again after the turn of their node', () => {
+  const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager' }));
+  // Its node goes first: nobody has to leave it for good.
+  assert.equal(plan.movedBytes, 15 + 5);
+});
+
+test('guests of the HA manager that belong together must leave together, to a node that has room for all of them', () => {
+  let three = problem([20, 9, 14], [[4, 6, 2], [3], [1]], { turns: [0], rules: [{ kind: 'together', guests: [0, 1] }] });
+  for (const vmid of [101, 102]) three = only(three, vmid, { mover: 'manager' });
+  const plan = planned(three);
+  const out = plan.turns[0]?.out ?? [];
+  assert.deepEqual(
+    out.filter(({ guest }) => guest < 2).map(({ to }) => to),
+    [2, 2],
+  );
+});
+
+test('guests of the HA manager that are kept apart must not meet on another node', () => {
+  let three = problem([20, 20, 20], [[4], [3], []], { turns: [0, 1], rules: [{ kind: 'apart', guests: [0, 1] }] });
+  for (const vmid of [101, 102]) three = only(three, vmid, { mover: 'manager' });
+  const plan = planned(three);
+  assert.deepEqual(
+    plan.turns.map(({ out }) => out.map(({ to }) => to)),
+    [[2], [2]],
+  );
+});
+
+test('a manager that counts services must be foreseen where it goes, room or not: what it wants most, then the fewest services, then by name', () => {
+  const managed = (wish: readonly (number | undefined)[]) => ({ mover: 'manager', managed: { sid: 'vm:101', priorities: wish } }) as const;
+  const where = (given: PlacementProblem) => {
+    const plan = solvePlacement(given);
+    return plan.kind === 'planned'
+      ? plan.turns[0]?.out.find(({ guest }) => guest === 0)?.to
+      : plan.kind === 'not-found'
+        ? -(plan.sentTo ?? 0)
+        : 0;
+  };
+  const base = problem([20, 20, 20], [[8], [5], [1]], { turns: [0], services: [0, 0, 0] });
+  assert.equal(where(only(base, 101, managed([0, 0, 0]))), 1, 'the first name among equals, although another node is emptier');
+  assert.equal(where(only({ ...base, services: [0, 1, 0] }, 101, managed([0, 0, 0]))), 2, 'the fewest services');
+  assert.equal(where(only({ ...base, services: [0, 0, 3] }, 101, managed([0, -1, 0]))), 2, 'what a rule wants comes before the count');
+  assert.equal(where(only({ ...base, services: [0, 0, 3] }, 101, managed([0, undefined, 0]))), 2, 'never where a rule forbids it');
+  const full = problem([20, 20, 20], [[8], [14], [1]], { turns: [0], services: [0, 0, 0] });
+  const stuck = {
+    ...only(full, 101, managed([0, 0, 0])),
+    guests: only(full, 101, managed([0, 0, 0])).guests.map((guest) => ({ ...guest, onlyInTurn: true })),
+  };
+  assert.equal(where(stuck), -1, 'no second choice where the first has no room');
+  const { services: _, ...reckoning } = stuck;
+  assert.equal(where(reckoning), 2, 'one that looks at memory too goes elsewhere');
+});
+
+test("a manager that takes ZFS's cache for memory in use must be foreseen on the node that seems emptiest, and have room there", () => {
+  const to = (cached: readonly number[], others: readonly number[], totals = [20, 20, 20]) => {
+    const given = problem(totals, [[8], [others[0] ?? 0], [others[1] ?? 0]], { turns: [0] });
+    const managed = only(given, 101, { mover: 'manager', managed: { sid: 'vm:101', priorities: [0, 0, 0] } });
+    const seeming = totals.map((totalBytes, index) => ({ totalBytes, cachedBytes: cached[index] ?? 0 }));
+    const plan = solvePlacement({
+      ...managed,
+      reportedMemory: seeming,
+      guests: managed.guests.map((guest) => ({ ...guest, onlyInTurn: true })),
+    });
+    if (plan.kind === 'planned') return { goes: plan.turns[0]?.out.find(({ guest }) => guest === 0)?.to };
+    return { isSent: plan.kind === 'not-found' ? plan.sentTo : undefined };
+  };
+  assert.deepEqual(to([0, 0, 0], [5, 1]), { goes: 2 }, 'the emptiest');
+  assert.deepEqual(to([0, 0, 12], [5, 1]), { goes: 1 }, 'the other one, since it has less in its cache');
+  assert.deepEqual(to([0, 0, 19], [14, 1]), { isSent: 1 }, 'one without room, though the other has some');
+  assert.deepEqual(to([0, 0, 0], [3, 6], [20, 20, 60]), { goes: 2 }, 'the smallest part in use, not the fewest bytes');
+});
+
+test('where the manager sends a guest to a node without room, another guest must make room for it there', () => {
+  const full = problem([20, 20, 20], [[8], [14], [1]], { turns: [0], services: [0, 0, 0] });
+  const plan = planned(only(full, 101, { mover: 'manager', managed: { sid: 'vm:101', priorities: [0, 0, 0] } }));
+  assert.deepEqual(plan.turns[0]?.out, [
+    { guest: 1, from: 1, to: 2 },
+    { guest: 0, from: 0, to: 1 },
+  ]);
+});
+
+test('guests that the manager does not bring back must stay where it sent them when guests rotate', () => {
+  const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager', stays: true }));
+  assert.equal(plan.movedBytes, 15 + 5);
+  assert.ok(plan.turns.every(({ back }) => back.length === 0));
+});
+
+test('guests that belong together and fit nowhere together have no plan, though each would fit', () => {
+  let three = problem([20, 8, 8], [[5, 5], [], []], { turns: [0], rules: [{ kind: 'together', guests: [0, 1] }] });
+  for (const vmid of [101, 102]) three = only(three, vmid, { mover: 'manager' });
+  const plan = solvePlacement(three);
+  assert.equal(plan.kind, 'not-found');
+  assert.equal(planned({ ...three, rules: [] }).kind, 'planned');
+});
+
+test('what cannot be must be said with node and bytes', () => {
+  const full = solvePlacement(problem([10, 10, 10], [[8], [8], [8]]));
+  assert.deepEqual(full, { kind: 'impossible', node: 0, missingBytes: 4, among: [0, 1, 2] });
+  const large = solvePlacement(problem([20, 10, 10], [[15], [], []]));
+  assert.deepEqual(large, { kind: 'impossible', node: 0, missingBytes: 5, among: [1, 2] });
+});
+
+test('guests that are tied to the same few nodes must be added up by themselves', () => {
+  let tied = problem([10, 10, 100], [[6], [6], []]);
+  for (const vmid of [101, 102]) tied = only(tied, vmid, { allowed: [true, true, false] });
+  assert.deepEqual(solvePlacement(tied), { kind: 'impossible', node: 0, missingBytes: 2, among: [0, 1] });
+});
+
+test('sizes that add up but cannot be packed must be told as impossible once everything was tried', () => {
+  assert.equal(solvePlacement(problem([10, 10, 10], [[6], [6], [6]])).kind, 'impossible');
+});
+
+test('the same problem must give the same plan', () => {
+  const of = randomCluster(8, 0.75, new SeededRandom(3).stream('guests'));
+  assert.deepEqual(solvePlacement(of), solvePlacement(of));
+});
+
+test('nobody can do with less than the bound, and moving without a plan needs more or strands guests', () => {
+  let worse = 0;
+  for (const seed of seedsTo(40)) {
+    const of = randomCluster(5, 0.65, new SeededRandom(seed).stream('guests'));
+    const plan = solvePlacement(of);
+    const naive = simulateGreedyMoves(of, of.turns);
+    if (plan.kind !== 'planned') continue;
+    assert.ok(plan.movedBytes >= computeMinMovedBytes(of));
+    assert.ok(naive.stranded.length > 0 || naive.movedBytes >= computeMinMovedBytes(of));
+    if (naive.stranded.length > 0 || naive.movedBytes > plan.movedBytes) worse += 1;
+  }
+  assert.ok(!triesAll || worse > 20, `only ${worse}`);
+});
+
+/** Few guests, little room, half of them tied to some nodes. */
+function smallTightCluster(draw: RandomStream): PlacementProblem {
+  const nodes = 3 + draw.int(2);
+  const count = 3 + draw.int(nodes === 3 ? 4 : 3);
+  const capacities = Array.from({ length: nodes }, () => 6 + draw.int(8));
+  const free = [...capacities];
+  const guests: PlacementGuest[] = [];
+  for (let index = 0; index < count; index++) {
+    const bytes = 1 + draw.int(7);
+    const node = draw.int(nodes);
+    if ((free[node] ?? 0) < bytes) continue;
+    free[node] = (free[node] ?? 0) - bytes;
+    const tied = draw.chance(0.3);
+    guests.push({
+      vmid: 100 + index,
+      bytes,
+      node,
+      allowed: capacities.map((_, to) => to === node || !tied || draw.chance(0.5)),
+      mover: 'us',
+    });
+  }
+  return {
+    nodes: capacities.map((capacityBytes, index) => ({ name: `pve${index + 1}`, capacityBytes })),
+    guests,
+    turns: capacities.flatMap((_, node) => (draw.chance(0.85) ? [node] : [])),
+    ...(draw.chance(0.5) ? { last: 0 } : {}),
+    returns: draw.chance(0.4),
+    oneWay: draw.chance(0.5),
+  };
+}
+
+test('a plan must be found wherever trying everything finds one, and nowhere else', () => {
+  const counts = { planned: 0, impossible: 0 };
+  for (const seed of seedsTo(400)) {
+    const of = smallTightCluster(new SeededRandom(seed).stream('small'));
+    const plan = solvePlacement(of);
+    const exists = planExists(of);
+    assert.equal(plan.kind, exists ? 'planned' : 'impossible', `seed ${seed}`);
+    if (plan.kind === 'planned') assert.deepEqual(brokenPromises(of, plan.turns), [], `seed ${seed}`);
+    counts[exists ? 'planned' : 'impossible'] += 1;
+  }
+  assert.ok(!triesAll || (counts.planned > 50 && counts.impossible > 50), JSON.stringify(counts));
+});
+
+/** Clusters of any size with everything in it that a plan must heed. */
+function anyCluster(draw: RandomStream): PlacementProblem {
+  const base = randomCluster(3 + draw.int(8), 0.4 + draw.next() * 0.4, draw);
+  const tie = draw.chance(0.5);
+  const guests = base.guests.map((guest): PlacementGuest => ({
+    ...guest,
+    allowed: base.nodes.map((_, to) => to === guest.node || !tie || draw.chance(0.8)),
+    mover: draw.chance(0.15) ? 'manager' : 'us',
+  }));
+  return {
+    ...base,
+    guests,
+    ...(draw.chance(0.6) ? { rules: anyRules(guests, draw) } : {}),
+    turns: base.turns.filter(() => draw.chance(0.9)),
+    ...(draw.chance(0.5) ? { last: draw.int(base.nodes.length) } : {}),
+    returns: draw.chance(0.5),
+    oneWay: draw.chance(0.5),
+  };
+}
+
+/** Between guests of the HA manager: some of one node belong together, some of different nodes are kept apart. */
+function anyRules(guests: readonly PlacementGuest[], draw: RandomStream): readonly PlacementRule[] {
+  const managed = guests.flatMap(({ mover }, index) => (mover === 'manager' ? [index] : []));
+  return managed.flatMap((first): readonly PlacementRule[] => {
+    if (!draw.chance(0.5)) return [];
+    const near = managed.filter((other) => other > first && guests[other]?.node === guests[first]?.node).slice(0, 2);
+    const far = managed.find((other) => guests[other]?.node !== guests[first]?.node);
+    if (near.length > 0 && draw.chance(0.5)) return [{ kind: 'together', guests: [first, ...near] }];
+    return far === undefined ? [] : [{ kind: 'apart', guests: [first, far] }];
+  });
+}
+
+test('no plan may exceed a node, break a rule, send a guest where it may not run, leave one behind, or fail to bring it home', () => {
+  const counts = { planned: 0, impossible: 0, 'not-found': 0 };
+  for (const seed of seedsTo(150)) {
+    const of = anyCluster(new SeededRandom(seed).stream('any'));
+    const plan = solvePlacement(of);
+    counts[plan.kind] += 1;
+    if (plan.kind === 'planned') assert.deepEqual(brokenPromises(of, plan.turns), [], `seed ${seed}`);
+    else assert.ok(plan.missingBytes > 0 || plan.kind === 'not-found', `seed ${seed}: ${JSON.stringify(plan)}`);
+  }
+  assert.ok(!triesAll || counts.planned > 50, JSON.stringify(counts));
+});

@@ -1,0 +1,174 @@
+/** When a soft reboot is enough, and what makes a node boot instead. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HostFacts, FastRestartFacts } from '../../../../src/model/cluster/node.ts';
+import { emptyPackageSet, type PackageSet } from '../../../../src/model/packages/package-set.ts';
+import type { ClusterState } from '../../../../src/model/cluster/cluster-state.ts';
+import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import { getConfiguredRebootMethod } from '../../../../src/stages/pve/discovery/node-selectors.ts';
+import { chooseRebootMethod, findKexecBlocker, findSoftRebootBlocker } from '../../../../src/stages/pve/plan/reboot-method.ts';
+import { config, guest, node, snapshot } from '../../../builders.ts';
+
+const safe: FastRestartFacts = {
+  isCounted: knownValue(true),
+  watchdogStays: knownValue(false),
+  newNetwork: knownValue(false),
+  sdn: knownValue(false),
+  notStartedAgain: knownValue(['zfs-mount.service']),
+  blockDevices: knownValue([{ name: 'sda1', type: 'part', holdsRoot: true }]),
+  hasKexec: knownValue(true),
+  isLockedDown: knownValue(false),
+  isKexecOff: knownValue(false),
+  unreadyDrivers: knownValue([]),
+  quickBoots: 'earned',
+};
+const installs = (...names: readonly string[]): PackageSet => ({
+  ...emptyPackageSet,
+  changes: names.map((name) => ({ name, from: '1', to: '2', origin: '' })),
+});
+
+const cases: readonly (readonly [obligation: string, facts: Partial<HostFacts>, coming: PackageSet, why: string | undefined])[] = [
+  ['a library that was installed since the boot needs no boot', { changedSinceBoot: knownValue(['libc6']) }, emptyPackageSet, undefined],
+  ['a library that will be installed needs none either', {}, installs('libc6:amd64', 'bash'), undefined],
+  ['microcode needs a boot', {}, installs('libc6', 'intel-microcode'), 'intel-microcode only takes effect with a boot'],
+  [
+    'microcode that is loaded already needs none',
+    { changedSinceBoot: knownValue(['intel-microcode', 'libc6']), restarts: knownValue({ services: ['a.service'], microcode: 'current' }) },
+    emptyPackageSet,
+    undefined,
+  ],
+  ['a new kernel needs a boot', {}, installs('libc6', 'proxmox-kernel-7.0.2-1-pve-signed'), 'kernel 7.0.2-1-pve is new'],
+  [
+    'a kernel that is pinned for the next boot needs one',
+    { kernel: knownValue({ running: '6.14.8-2-pve', expected: '6.11.1-1-pve', pinned: true, installed: [] }) },
+    installs('libc6'),
+    'kernel 6.11.1-1-pve is new',
+  ],
+  ['plans a normal reboot for dbus', {}, installs('libc6', 'dbus'), 'dbus only takes effect with a boot'],
+  ['a reboot that somebody asked for is a boot', {}, emptyPackageSet, 'no program is the reason'],
+  [
+    'the mark of Debian outlives a soft reboot',
+    { rebootRequired: knownValue(['dbus']) },
+    installs('libc6'),
+    '/run/reboot-required asks for a boot',
+  ],
+  [
+    'a systemd that does not count soft reboots could not show one',
+    { fastRestarts: { ...safe, isCounted: knownValue(false) } },
+    installs('libc6'),
+    'its systemd does not count soft reboots, Proxmox VE 9 does',
+  ],
+  [
+    'a watchdog that stays on would reset the node',
+    { fastRestarts: { ...safe, watchdogStays: knownValue(true) } },
+    installs('libc6'),
+    'its watchdog cannot be switched off',
+  ],
+  [
+    'a new network is taken by a boot',
+    { fastRestarts: { ...safe, newNetwork: knownValue(true) } },
+    installs('libc6'),
+    'new network settings wait for its next boot',
+  ],
+  [
+    'file systems of ZFS would be missing',
+    { zfs: knownValue({ kind: 'healthy' }) },
+    installs('libc6'),
+    'zfs-mount.service would not be started again',
+  ],
+  [
+    'Open vSwitch would be missing',
+    { fastRestarts: { ...safe, notStartedAgain: knownValue(['ovs-vswitchd.service']) } },
+    installs('libc6'),
+    'ovs-vswitchd.service would not be started again',
+  ],
+  [
+    'software-defined networks would be missing',
+    { fastRestarts: { ...safe, sdn: knownValue(true) } },
+    installs('libc6'),
+    'its software-defined networks are set up by a boot',
+  ],
+  [
+    'what is unknown speaks against it',
+    { fastRestarts: { ...safe, watchdogStays: unknownValue('cat hung') } },
+    installs('libc6'),
+    'cat hung',
+  ],
+  ['what was installed must be known', { changedSinceBoot: unknownValue('find hung') }, installs('libc6'), 'find hung'],
+];
+for (const [obligation, facts, coming, why] of cases)
+  test(obligation, () => assert.equal(findSoftRebootBlocker('pve1', seen({ zfs: knownValue({ kind: 'absent' }), ...facts }), coming), why));
+
+const ofVm = (pinnedBy: readonly string[]) => [guest(101, { name: 'tv', node: 'pve1', configFacts: { pinnedBy } })];
+const seen = (facts: Partial<HostFacts>, pinnedBy: readonly string[] = []) =>
+  snapshot({
+    nodes: [node('pve1', { facts: { changedSinceBoot: knownValue([]), fastRestarts: safe, ...facts } })],
+    guests: knownValue(ofVm(pinnedBy)),
+  });
+const kernel = installs('proxmox-kernel-7.0.2-1-pve-signed');
+
+const quickCases: readonly (readonly [obligation: string, now: ClusterState, coming: PackageSet, why: RegExp | undefined])[] = [
+  ['a new kernel can be started by the one that runs', seen({}), kernel, undefined],
+  [
+    'a node without kexec-tools is told how to get them',
+    seen({ fastRestarts: { ...safe, hasKexec: knownValue(false) } }),
+    kernel,
+    /apt install kexec-tools/,
+  ],
+  ['a node earns it first', seen({ fastRestarts: { ...safe, quickBoots: 'not yet' } }), kernel, /^the first reboot is a normal one/],
+  ['a node can lose it', seen({ fastRestarts: { ...safe, quickBoots: 'lost' } }), kernel, /rm \/var\/lib\/proxroll\/quick-boots\/pve1/],
+  ['Secure Boot locks the kernel down', seen({ fastRestarts: { ...safe, isLockedDown: knownValue(true) } }), kernel, /^Secure Boot/],
+  ['kexec may be off', seen({ fastRestarts: { ...safe, isKexecOff: knownValue(true) } }), kernel, /^kexec is switched off/],
+  [
+    'a watchdog that stays on would reset the node',
+    seen({ fastRestarts: { ...safe, watchdogStays: knownValue(true) } }),
+    kernel,
+    /^its watchdog/,
+  ],
+  [
+    'some drivers need the reset',
+    seen({ fastRestarts: { ...safe, unreadyDrivers: knownValue(['nvidia']) } }),
+    kernel,
+    /^devices of nvidia/,
+  ],
+  ['microcode that is installed with it needs a boot', seen({}), installs('intel-microcode'), /^intel-microcode only/],
+  [
+    'firmware that was installed since the boot needs one',
+    seen({ changedSinceBoot: knownValue(['pve-firmware']) }),
+    kernel,
+    /^pve-firmware only/,
+  ],
+  ['a device that a guest has needs the reset', seen({}, ['hostpci0']), kernel, /^vm 101 \(tv\) has a device/],
+  ['a reboot that a person wants may be for new firmware', seen({}), emptyPackageSet, /^no package is the reason$/],
+  ['a stick that a guest has does not', seen({}, ['usb0']), kernel, undefined],
+  ['what is unknown speaks against it', seen({ fastRestarts: { ...safe, isLockedDown: unknownValue('cat hung') } }), kernel, /^cat hung$/],
+];
+for (const [obligation, now, coming, why] of quickCases)
+  test(`quick boots: ${obligation}`, () => {
+    const seenWhy = findKexecBlocker('pve1', now, coming);
+    if (why === undefined) assert.equal(seenWhy, undefined);
+    else assert.match(seenWhy ?? 'nothing', why);
+  });
+
+test('the fastest way that is allowed and enough is taken', () => {
+  const by = (wanted: string, coming: PackageSet) =>
+    chooseRebootMethod('pve1', seen({ zfs: knownValue({ kind: 'absent' }) }), config({ reboot_by: wanted }), coming).by;
+  assert.deepEqual(
+    ['normal', 'auto', 'soft', 'quick'].map((wanted) => [by(wanted, installs('libc6')), by(wanted, kernel)]),
+    [
+      [undefined, undefined],
+      ['soft', 'quick'],
+      ['soft', undefined],
+      ['quick', 'quick'],
+    ],
+  );
+});
+
+test('the setting of a single node counts before that for all, whatever the node is called', () => {
+  const set = config({ reboot_by: 'auto', reboot_by_node: { pve2: 'normal' } });
+  assert.deepEqual(
+    ['pve1', 'pve2', 'constructor'].map((name) => getConfiguredRebootMethod(name, set)),
+    ['auto', 'normal', 'auto'],
+  );
+  assert.equal(getConfiguredRebootMethod('pve1', config()), 'normal');
+});

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runScenario } from '../../../../sim/scenario/runner.ts';
+import { parseScenario } from '../../../../sim/scenario/scenario.ts';
+import { runProxrollAgent } from '../../../sim/scenario-agent.ts';
+
+const stubborn = (limits: string, expect: string) =>
+  parseScenario(
+    `intent: A node that cannot be emptied must be given up only when that is allowed
+world: three-nodes
+config: { limits: ${limits} }
+do:
+  - { when: start, guest: 102, does: refuses-migration }
+expect: ${expect}`,
+    'give-up.yaml',
+  );
+
+test('without leave to give up a node the run must pause at the first that cannot be emptied', async () => {
+  const { problems } = await runScenario(
+    stubborn('{ failed_nodes: 0 }', '{ run: paused, pause: drain.refused, nodes: { pve2: { reboots: 0 } } }'),
+    runProxrollAgent,
+  );
+  assert.deepEqual(problems, []);
+});
+
+test('with leave to give up one node the others must be patched, and that one must be as it was', async () => {
+  const expect = `{ run: finished, nodes: { pve1: { reboots: 1 }, pve2: { reboots: 0, packages-pending: 11 }, pve3: { reboots: 1 } }, guests: { each: { running: true, interruptions: 0 } } }`;
+  const { problems, log } = await runScenario(stubborn('{ failed_nodes: 1 }', expect), runProxrollAgent);
+  assert.deepEqual(problems, []);
+  const said = log.find((line) => /pve2 is given up in this run/.test(line)) ?? '';
+  // There is nothing to resume: the run goes on.
+  assert.match(said, /; then: proxroll run --node pve2 \(this run goes on without it\)$/);
+  assert.doesNotMatch(said, /proxroll resume/);
+});

@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterResources } from '../../../../src/clients/proxmox/cluster/cluster-resources.ts';
+import type { ClusterMemberList } from '../../../../src/clients/proxmox/cluster/pmxcfs.ts';
+import type { CephFacts } from '../../../../src/model/cluster/cluster-state.ts';
+import type { NodeBaseline } from '../../../../src/model/plan/step.ts';
+import type { ZfsPoolFacts } from '../../../../src/model/cluster/node.ts';
+import { knownValue, unknownValue } from '../../../../src/model/query-result.ts';
+import {
+  listCephRecoveryProblems,
+  listHaRecoveryProblems,
+  countResilveringPools,
+  listNodeRecoveryProblems,
+  listClusterRecoveryProblems,
+  listNewKernelErrors,
+  type NodeHealthReadings,
+  type ClusterHealthReadings,
+} from '../../../../src/stages/pve/steps/recovery-checks.ts';
+import { ha, quorum, node, service, serviceNames, storage } from '../../../builders.ts';
+
+const before: NodeBaseline = {
+  bootId: 'before',
+  failedUnits: ['old.service'],
+  activeServices: serviceNames,
+  storages: ['local', 'nfs'],
+  links: ['eno1', 'vmbr0'],
+  corosyncLinks: ['link 0 to node 1'],
+  kernelErrors: ['ACPI Error'],
+  clockSynchronised: true,
+  onBoot: [101],
+};
+
+const services = Object.fromEntries(serviceNames.map((name) => [name, 'active']));
+const votes = { ...quorum([node('pve1'), node('pve2'), node('pve3')]), members: [] };
+
+const inside: NodeHealthReadings = {
+  services: knownValue(services),
+  failed: knownValue(['old.service']),
+  audit: knownValue(''),
+  zfs: knownValue({ kind: 'healthy' }),
+  quorum: knownValue(votes),
+  pmxcfs: knownValue('writable'),
+  links: knownValue(['eno1', 'vmbr0', 'vmbr1']),
+  corosyncLinks: knownValue(['link 0 to node 1']),
+  clockSynchronised: knownValue(true),
+};
+
+const wrongInside: readonly (readonly [obligation: string, differs: Partial<NodeHealthReadings>, missing: string])[] = [
+  ['a service that is not active', { services: knownValue({ ...services, pvestatd: 'failed' }) }, 'pvestatd on pve3 is failed'],
+  [
+    'guests that are still being started',
+    { services: knownValue({ ...services, 'pve-guests': 'activating' }) },
+    'pve-guests on pve3 is activating',
+  ],
+  [
+    'a service that is not there any more',
+    { services: knownValue({ ...services, pvedaemon: undefined as never }) },
+    'pvedaemon on pve3 is not there',
+  ],
+  ['a unit that failed anew', { failed: knownValue(['new.service', 'old.service']) }, 'new.service on pve3 has failed and had not before'],
+  ['a dpkg that is not whole', { audit: knownValue('half configured: bash') }, 'dpkg on pve3 is not whole: half configured: bash'],
+  ['an unhealthy pool', { zfs: knownValue({ kind: 'unhealthy', text: 'DEGRADED' }) }, 'ZFS on pve3: DEGRADED'],
+  ['no quorum of its own', { quorum: knownValue({ ...votes, quorate: false }) }, 'pve3 itself has no quorum'],
+  ['a read-only /etc/pve', { pmxcfs: knownValue('read-only') }, '/etc/pve on pve3 is read-only'],
+  ['an /etc/pve that is not mounted', { pmxcfs: knownValue('not-mounted') }, '/etc/pve on pve3 is not mounted'],
+  ['a bridge that is missing', { links: knownValue(['eno1']) }, 'vmbr0 on pve3 is not up and was before'],
+  ['a link of corosync that is dead', { corosyncLinks: knownValue([]) }, 'corosync on pve3: link 0 to node 1 is not connected'],
+  ['a clock that is not synchronised', { clockSynchronised: knownValue(false) }, 'the clock of pve3 is not synchronised yet'],
+];
+test('a node that is as it was before is whole', () =>
+  assert.deepEqual(listNodeRecoveryProblems('pve3', before, inside, false, false), []));
+for (const [obligation, differs, missing] of wrongInside)
+  test(`${obligation} must keep a node from being whole`, () =>
+    assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, ...differs }, false, false), [missing]));
+for (const name of Object.keys(inside) as (keyof NodeHealthReadings)[])
+  test(`a node whose ${name} cannot be read is not whole`, () =>
+    assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, [name]: unknownValue('it did not say') }, false, false), [
+      'it did not say',
+    ]));
+
+test('bridges and VLANs that came with a guest are not missed, those of the node are', () => {
+  const had = { ...before, links: ['eno1', 'eno1.100', 'eno1.20', 'vmbr0', 'vmbr0v100', 'vmbr1.100', 'wanv6'] };
+  assert.deepEqual(listNodeRecoveryProblems('pve3', had, { ...inside, links: knownValue(['eno1', 'vmbr0']) }, false, false), [
+    'eno1.20 on pve3 is not up and was before',
+    'vmbr1.100 on pve3 is not up and was before',
+    'wanv6 on pve3 is not up and was before',
+  ]);
+});
+
+test('a pool that is whole is not waited for, one that heals is, and counts as healing', () => {
+  const pool = (name: string, condition: ZfsPoolFacts['condition']): ZfsPoolFacts => ({
+    name,
+    state: 'ONLINE',
+    condition,
+    status: '',
+    action: '',
+    seen: 'seen',
+  });
+  const zfs = knownValue({ kind: 'unhealthy' as const, text: '', pools: [pool('rpool', 'whole'), pool('tank', 'healing')] });
+  assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, zfs }, false, false), [
+    'pool tank of pve3 is being resilvered: seen',
+  ]);
+  assert.equal(countResilveringPools(zfs), 1);
+  assert.equal(
+    countResilveringPools(knownValue({ kind: 'unhealthy', text: '', pools: [pool('rpool', 'whole'), pool('tank', 'sick')] })),
+    0,
+  );
+});
+
+test('the clock is not waited for while guests are started only after that, as one may be the router', () => {
+  const now = { ...inside, clockSynchronised: knownValue(false) };
+  assert.deepEqual(listNodeRecoveryProblems('pve3', before, now, false, true), []);
+  assert.deepEqual(listNodeRecoveryProblems('pve3', before, now, false, false), ['the clock of pve3 is not synchronised yet']);
+});
+
+test('a lone node needs neither quorum nor links of corosync', () =>
+  assert.deepEqual(
+    listNodeRecoveryProblems('pve1', before, { ...inside, quorum: unknownValue('none'), corosyncLinks: unknownValue('none') }, true, false),
+    [],
+  ));
+test('what was not known before the reboot is not missed after it', () => {
+  const { bootId, failedUnits, activeServices, storages } = before;
+  const now = { ...inside, links: unknownValue('no ip'), corosyncLinks: knownValue([]), clockSynchronised: knownValue(false) };
+  assert.deepEqual(listNodeRecoveryProblems('pve3', { bootId, failedUnits, activeServices, storages }, now, false, false), []);
+  assert.deepEqual(listNewKernelErrors({ bootId, failedUnits, activeServices, storages }, ['a']), []);
+});
+test('what an older release wrote down of the kernel before is still the same message', () =>
+  assert.deepEqual(listNewKernelErrors({ ...before, kernelErrors: ['ccp #:af:#.#: failed'] }, ['ccp #:#:#.#: failed']), []));
+test('only what the kernel did not say before is new', () =>
+  assert.deepEqual(listNewKernelErrors(before, ['ACPI Error', 'I/O error, dev sda']), ['I/O error, dev sda']));
+
+const resources: ClusterResources = {
+  guests: [{ vmid: 101, kind: 'qemu', node: 'pve3', name: 'web', status: 'running', template: false, tags: [] }],
+  nodes: [{ name: 'pve3', status: 'online', memoryBytes: 1 }],
+  storages: [storage('pve3', 'local'), storage('pve3', 'nfs')],
+};
+const members: ClusterMemberList = {
+  kind: 'cluster',
+  ownNode: 'pve1',
+  name: 'prod',
+  configVersion: 3,
+  quorate: true,
+  nodes: ['pve1', 'pve2', 'pve3'].map((name, at) => ({ name, nodeId: at + 1, online: true })),
+};
+const outside: ClusterHealthReadings = { members: knownValue(members), resources: knownValue(resources) };
+const stoppedGuest = { ...resources, guests: resources.guests.map((guest) => ({ ...guest, status: 'stopped' })) };
+const wrongOutside: readonly (readonly [obligation: string, differs: Partial<ClusterHealthReadings>, missing: readonly string[]])[] = [
+  [
+    'a node that is no member',
+    { members: knownValue({ ...members, nodes: members.nodes.map((each) => ({ ...each, online: each.name !== 'pve3' })) }) },
+    ['pve3 is not a member of the cluster'],
+  ],
+  ['a cluster without quorum', { members: knownValue({ ...members, quorate: false }) }, ['the cluster has no quorum']],
+  ['a node that broadcasts nothing', { resources: knownValue({ ...resources, nodes: [] }) }, ['pve3 does not broadcast its state yet']],
+  [
+    'a row without memory, as right after a boot',
+    { resources: knownValue({ ...resources, nodes: [{ name: 'pve3', status: 'online' }] }) },
+    ['pve3 does not broadcast its state yet'],
+  ],
+  [
+    'a storage that is missing',
+    { resources: knownValue({ ...resources, storages: [storage('pve3', 'local'), storage('pve3', 'nfs', { available: false })] }) },
+    ['storage nfs is not available on pve3'],
+  ],
+  [
+    'a guest that starts with the node and did not',
+    { resources: knownValue(stoppedGuest) },
+    ['vm 101 (web) starts with pve3 and does not run'],
+  ],
+];
+test('a node that its peers see as before is whole', () =>
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, outside, [], false), []));
+for (const [obligation, differs, missing] of wrongOutside)
+  test(`${obligation} must keep the cluster from being whole`, () =>
+    assert.deepEqual(listClusterRecoveryProblems('pve3', before, { ...outside, ...differs }, [], false), missing));
+test('a guest that the run itself stopped is started later', () =>
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, { ...outside, resources: knownValue(stoppedGuest) }, [101], false), []));
+test('a storage that no node sees is not missed while the run has guests stopped, as one of them may serve it', () => {
+  const nas = (pve1: boolean) => ({
+    ...outside,
+    resources: knownValue({
+      ...resources,
+      storages: [storage('pve3', 'local'), storage('pve3', 'nfs', { available: false }), storage('pve1', 'nfs', { available: pve1 })],
+    }),
+  });
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(false), [102], false), []);
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(true), [102], false), ['storage nfs is not available on pve3']);
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(false), [], false), ['storage nfs is not available on pve3']);
+});
+test('a member that shows no cluster has lost it, a lone node has none to lose', () => {
+  const alone: ClusterHealthReadings = { ...outside, members: knownValue({ kind: 'lone' as const, ownNode: 'pve1' }) };
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], true), []);
+  assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], false), [
+    'pve1 has not heard of its cluster since its pve-cluster started',
+  ]);
+});
+
+test('HA must know the node, hear its LRM and have no service of it in trouble', () => {
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3')])), []);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { lrmAgeS: 90 } })), ['the LRM of pve3 has been silent for 90 s']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { state: 'fence' } })), ['HA says pve3 is fence']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve1: {} })), ['HA does not know pve3']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3', { state: 'error' })])), [
+    'HA service vm:101 is in state error',
+  ]);
+});
+
+test('Ceph must have all OSDs up and all placement groups clean', () => {
+  const clean: CephFacts = {
+    kind: 'present',
+    health: 'HEALTH_OK',
+    checks: [],
+    osdsUp: 3,
+    osds: 3,
+    unsettledPgs: 0,
+    osdsByHost: {},
+    nooutHosts: [],
+  };
+  assert.deepEqual(listCephRecoveryProblems(clean), []);
+  assert.deepEqual(listCephRecoveryProblems({ ...clean, monitors: { inQuorum: ['pve1', 'pve3'], configured: 3 } }), [
+    '2 of 3 monitors of Ceph are in quorum',
+  ]);
+  assert.deepEqual(listCephRecoveryProblems({ ...clean, osdsUp: 2, unsettledPgs: 64 }), [
+    '2 of 3 OSDs are up',
+    '64 placement groups are not active+clean yet',
+  ]);
+  assert.deepEqual(listCephRecoveryProblems({ kind: 'absent' }), ['Ceph is not there any more']);
+});

@@ -1,0 +1,159 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { listDownstreamDevices, sortDownstreamFirst, listUplinkChain } from '../../../src/model/network/network-device.ts';
+import { knownValue, unknownValue } from '../../../src/model/query-result.ts';
+import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
+import { assessDeviceOutage } from '../../../src/stages/unifi/outage-impact.ts';
+import type { NetworkTopology, NodeCabling } from '../../../src/stages/unifi/topology.ts';
+import { SeededRandom } from '../../../sim/runtime/random.ts';
+import { guest, storage, volume } from '../../builders.ts';
+
+type Seen = Parameters<typeof assessDeviceOutage>[2];
+
+const up = { model: 'x', condition: { is: 'up' }, everyS: 30 } as const;
+/** gateway - core - rack, and spare beside core. */
+const devices: NetworkTopology['devices'] = [
+  { ...up, mac: 'gateway', name: 'gateway', kind: 'gateway' },
+  { ...up, mac: 'core', name: 'core', kind: 'switch', uplink: 'gateway' },
+  { ...up, mac: 'rack', name: 'rack', kind: 'switch', uplink: 'core' },
+  { ...up, mac: 'spare', name: 'spare', kind: 'switch', uplink: 'gateway' },
+];
+
+/** @param places by node: the device of each link of corosync; `-` for one that no switch of this controller knows */
+function network(places: Readonly<Record<string, readonly string[]>>, others: NetworkTopology['wired'] = []): NetworkTopology {
+  const nodes = Object.entries(places).map(([name, at]): NodeCabling => {
+    const links = at.map((_, link) => `${name}.${link}`);
+    const interfaces = links.map((mac, link) => ({ mac, networks: [`192.0.${2 + link}.${10 + name.charCodeAt(0)}/24`] }));
+    return { name, votes: 1, interfaces, links };
+  });
+  const wired = Object.entries(places).flatMap(([name, at]) =>
+    at.flatMap((device, link) => (device === '-' ? [] : [{ mac: `${name}.${link}`, at: device }])),
+  );
+  return { devices, wired: [...wired, ...others], nodes: knownValue(nodes), cephNetworks: [] };
+}
+
+function seen(nodes: number, more: Partial<Seen> = {}): Seen {
+  const threshold = Math.floor(nodes / 2) + 1;
+  const quorum = knownValue({
+    quorate: true,
+    expectedVotes: nodes,
+    totalVotes: nodes,
+    threshold,
+    flags: [],
+    qdevice: { kind: 'none' } as const,
+  });
+  return {
+    membership: nodes === 1 ? { kind: 'lone' } : { kind: 'cluster', name: 'c', quorum },
+    ha: knownValue({ kind: 'unused' }),
+    guests: knownValue([]),
+    storages: knownValue([]),
+    ...more,
+  };
+}
+
+const ha = (node: string): ClusterState['ha'] =>
+  knownValue({ kind: 'used', nodes: {}, services: [{ sid: 'vm:1', node, state: 'started', requested: 'started' }] });
+
+const table: readonly (readonly [
+  what: string,
+  away: string,
+  places: Readonly<Record<string, readonly string[]>>,
+  dark: string,
+  against?: RegExp | undefined,
+  more?: Partial<Seen>,
+])[] = [
+  ['an access point that carries nobody', 'attic', { a: ['core'], b: ['core'], c: ['core'] }, ''],
+  ['the switch of all nodes', 'core', { a: ['core'], b: ['core'], c: ['core'] }, 'a b c', /lose each other/],
+  ['the gateway, which only lets them out', 'gateway', { a: ['core'], b: ['core'], c: ['rack'] }, 'a b c'],
+  ['the switch of a minority', 'rack', { a: ['core'], b: ['core'], c: ['rack'] }, 'c'],
+  [
+    'the same where HA guests run there',
+    'rack',
+    { a: ['core'], b: ['core'], c: ['rack'] },
+    'c',
+    /^c would lose the cluster and be fenced/,
+    { ha: ha('c') },
+  ],
+  ['the same where HA guests run elsewhere', 'rack', { a: ['core'], b: ['core'], c: ['rack'] }, 'c', undefined, { ha: ha('a') }],
+  ['a switch above that of all nodes', 'core', { a: ['rack'], b: ['rack'], c: ['rack'] }, 'a b c'],
+  ['a switch beside a second link', 'core', { a: ['core', 'spare'], b: ['core', 'spare'], c: ['core', 'spare'] }, ''],
+  // Over cables of its own, or on this very device and dropped from the list: nobody can tell.
+  [
+    'a switch beside a second link that no list names',
+    'core',
+    { a: ['core', '-'], b: ['core', '-'], c: ['core', '-'] },
+    'a b c',
+    /does not list where a link of a, b, c is plugged in/,
+  ],
+  ['both links on one switch', 'core', { a: ['core', 'core'], b: ['core', 'core'] }, 'a b', /lose each other/],
+  ['nodes that hang on other switches', 'core', { a: ['-'], b: ['-'] }, ''],
+  ['a lone node', 'core', { a: ['core'] }, 'a'],
+];
+
+for (const [what, away, places, dark, against, more] of table)
+  test(`${what}: ${against === undefined ? 'may restart' : 'must be left alone'}`, () => {
+    const found = assessDeviceOutage(away, network(places), seen(Object.keys(places).length, more));
+    assert.equal(found.nodes.join(' '), dark);
+    if (against === undefined) assert.equal(found.blocker, undefined);
+    else assert.match(found.blocker?.why ?? '', against);
+  });
+
+function guestWith(storage: string): Seen['guests'] {
+  return knownValue([guest(101, { node: 'a', name: 'web', configFacts: { volumes: [volume('scsi0', storage)] } })]);
+}
+
+test('a switch between a guest and its disk must be left alone, and one beside them must not', () => {
+  const more = { guests: guestWith('files'), storageServers: { files: '192.0.2.5' } };
+  const places = { a: ['core'] };
+  const nas = (at: string) => [{ mac: 'nas', ip: '192.0.2.5', at }];
+  assert.match(assessDeviceOutage('core', network(places, nas('core')), seen(1, more)).blocker?.why ?? '', /^vm 101 \(web\) would lose/);
+  assert.match(
+    assessDeviceOutage('gateway', network(places, nas('spare')), seen(1, more)).blocker?.why ?? '',
+    /^vm 101 \(web\) would lose/,
+  );
+  assert.equal(assessDeviceOutage('gateway', network(places, nas('rack')), seen(1, more)).blocker, undefined);
+  assert.equal(assessDeviceOutage('core', network(places, nas('core')), seen(1, { guests: guestWith('local') })).blocker, undefined);
+});
+
+test('a storage network over cables of its own must not be held against a switch, and one over the switch must', () => {
+  const more = { guests: guestWith('files'), storageServers: { files: '192.0.3.5' } };
+  const nas = [{ mac: 'nas', ip: '192.0.2.5', at: 'core' }];
+  assert.equal(assessDeviceOutage('core', network({ a: ['core', '-'] }, nas), seen(1, more)).blocker, undefined);
+  const over = [{ mac: 'nas', ip: '192.0.3.5', at: 'spare' }];
+  assert.equal(assessDeviceOutage('core', network({ a: ['core', 'spare'] }, over), seen(1, more)).blocker, undefined);
+  assert.match(assessDeviceOutage('spare', network({ a: ['core', 'spare'] }, over), seen(1, more)).blocker?.why ?? '', /vm 101/);
+});
+
+test('a switch that carries Ceph must be left alone while guests run from it', () => {
+  const more = { guests: guestWith('pool'), storages: knownValue([storage('a', 'pool', { plugin: 'rbd' })]) };
+  const places = { a: ['core', 'spare'], b: ['core', 'spare'], c: ['core', 'spare'] };
+  const over = (cephNetworks: readonly string[]) => ({ ...network(places), cephNetworks });
+  assert.match(assessDeviceOutage('spare', over(['192.0.3.0/24']), seen(3, more)).blocker?.why ?? '', /vm 101 \(web\) would lose/);
+  assert.equal(assessDeviceOutage('core', over(['192.0.3.0/24']), seen(3, more)).blocker, undefined);
+  assert.equal(assessDeviceOutage('spare', over(['192.0.3.0/24']), seen(3, { ...more, guests: guestWith('local') })).blocker, undefined);
+});
+
+test('where nobody knows which nodes hang on a switch it must be left alone, and an access point must not', () => {
+  const blind = { ...network({ a: ['core'], b: ['core'] }), nodes: unknownValue('b does not answer') };
+  assert.match(assessDeviceOutage('core', blind, seen(2)).blocker?.why ?? '', /b does not answer/);
+  assert.equal(assessDeviceOutage('attic', blind, seen(2)).blocker, undefined);
+});
+
+test('whatever hangs on whatever, leaves must go before what they hang on, also where the uplinks lead in a circle', () => {
+  const random = new SeededRandom(1).stream('trees');
+  for (let round = 0; round < 300; round++) {
+    const size = 1 + random.int(12);
+    const isCircle = random.chance(0.2);
+    const all = Array.from({ length: size }, (_, at) => {
+      const above = isCircle ? random.int(size) : at === 0 ? undefined : random.int(at);
+      return { mac: `${at}`, kind: 'switch' as const, ...(above === undefined ? {} : { uplink: `${above}` }) };
+    });
+    const order = sortDownstreamFirst(all, all).map(({ mac }) => mac);
+    assert.deepEqual([...order].sort(), all.map(({ mac }) => mac).sort());
+    if (isCircle) continue;
+    for (const { mac } of all) {
+      for (const one of listDownstreamDevices(mac, all)) assert.ok(order.indexOf(one) < order.indexOf(mac));
+      assert.equal(listUplinkChain(mac, all).at(-1) ?? '0', '0');
+    }
+  }
+});

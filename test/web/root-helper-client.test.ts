@@ -1,0 +1,30 @@
+/** A look at the cluster takes up to a minute: nobody waits for it, nobody starts it twice, and everybody hears how it ended. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createRootHelperClient } from '../../src/web/root-helper-client.ts';
+import type { PageActionResult } from '../../src/web/page-actions.ts';
+import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
+
+const look = { ticket: 'T', from: '192.0.2.7', wish: { wish: 'look' } } as const;
+const permissions = { nodes: new Map(), guests: new Map(), everyNode: ['Sys.Audit'], everyGuest: ['VM.Audit'] };
+const anna = { name: 'anna@pam', permissions };
+const bob = { name: 'bob@pam', permissions };
+
+test('a second person must hear of the look that goes on, and both of its end', async () => {
+  const clock = new VirtualClock();
+  const ends: ((answer: PageActionResult) => void)[] = [];
+  const root = createRootHelperClient({ clock, ask: () => new Promise((resolve) => ends.push(resolve)) });
+  const first = root.ask(look, anna);
+  await clock.pass(5000);
+  assert.match(JSON.stringify(await first), /Looking at the cluster/);
+  assert.equal(root.look?.by, 'anna@pam');
+  assert.match(JSON.stringify(await root.ask(look, bob)), /already, as anna@pam has asked for/);
+  const failed = { refused: 'pve2 does not answer', next: 'look at its console' };
+  ends[0]?.(failed);
+  await clock.pass(1);
+  assert.deepEqual(root.look?.failed, failed);
+  const again = root.ask(look, bob);
+  ends.at(-1)?.({ said: 'The plan is new' });
+  assert.deepEqual(await again, { said: 'The plan is new' });
+  assert.equal(root.look, undefined);
+});

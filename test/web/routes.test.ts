@@ -1,0 +1,263 @@
+import assert from 'node:assert/strict';
+import { request } from 'node:https';
+import { test } from 'node:test';
+import type { JournalEntry } from '../../src/model/run/event.ts';
+import { computePlanDigest } from '../../src/model/plan/plan-facts.ts';
+import { savePlanByDigest } from '../../src/engine/planning/saved-plans.ts';
+import { began, toJournalEntries, plan, untilFinished, untilPaused, untilReboot } from '../report/run-fixtures.ts';
+import { answering, startPageFixture, type Answering } from './page-fixture.ts';
+import { auditor, createTicket } from './fake-proxmox-login.ts';
+
+const running = toJournalEntries(untilReboot);
+
+async function on(
+  entries: readonly JournalEntry[],
+  look: (page: Answering) => Promise<void>,
+  options: Parameters<typeof answering>[1] = {},
+) {
+  const page = await answering(entries, options);
+  try {
+    await look(page);
+  } finally {
+    page.close();
+  }
+}
+
+/** As people read it. */
+function textOf(html: string): string {
+  return html
+    .replace(/^[^]*<main[^>]*>/, '')
+    .replaceAll(/<[^>]*>/g, ' ')
+    .replaceAll(/\s+/g, ' ');
+}
+
+test('whoever is not let in must be told why and what to do, and nothing else', () =>
+  on(running, async ({ answers, asked, now }) => {
+    const cases = {
+      '': 'You are not logged in',
+      'PVE:!tfa!%7B%7D:6B2C656C::SIGNATURE==': 'Your login is not complete',
+      [createTicket('root@pam', now() - 3 * 3_600_000)]: 'Your login is too old',
+      [createTicket('root@pam', now(), 'FORGED')]: 'Proxmox VE refuses your login',
+      [createTicket('<b>x@pam', now())]: 'Proxmox VE refuses your login',
+    };
+    for (const [ticket, words] of Object.entries(cases))
+      for (const path of ['/', '/plan', '/live', '/runs/20261122-0400-3fa9', '/wish']) {
+        const headers = { host: 'pve1:8016', cookie: `PVEAuthCookie=${encodeURIComponent(ticket)}` };
+        const answer = await answers({ method: path === '/wish' ? 'POST' : 'GET', path, headers, body: '', from: '' });
+        assert.ok('status' in answer && answer.status === 401, `${words} ${path}`);
+        assert.match(answer.body, new RegExp(words));
+        assert.doesNotMatch(answer.body, /homelab|pve2/);
+      }
+    assert.deepEqual(asked, []);
+  }));
+
+test('an account without the right to look must hear that, and one that may only look must see no button but the reason', () =>
+  on(
+    running,
+    async ({ get, press, asked }) => {
+      const closed = await get('/', 'guest@pve');
+      assert.equal(closed.status, 403);
+      assert.match(textOf(closed.body), /guest@pve needs Sys.Audit on a node or VM.Audit on a guest/);
+      const { body } = await get('/', 'viewer@pve');
+      assert.match(body, /Pause after pve2&rdquo;, viewer@pve needs Sys.PowerMgmt on \/nodes\/pve2; /);
+      assert.doesNotMatch(body, /<button/);
+      assert.equal((await press({ wish: 'pause', run: '20261122-0400-3fa9' }, {}, 'viewer@pve')).status, 400);
+      assert.deepEqual(asked, []);
+    },
+    { accounts: { 'viewer@pve': { '/': auditor }, 'guest@pve': {} } },
+  ));
+
+test('a form that is not ours, or asks for what there is not, must change nothing', () =>
+  on(running, async ({ press, asked }) => {
+    const pause = { wish: 'pause', run: '20261122-0400-3fa9' };
+    const wrong = [
+      press(pause, { origin: 'https://pve1:9090' }),
+      press(pause, { origin: 'null' }),
+      press({ ...pause, token: 'guessed' }),
+      press({ wish: 'pause', run: '../../etc/shadow' }),
+      press({ ...pause, token: 'é'.repeat(32) }),
+      press({ wish: 'destroy' }),
+      press({ wish: 'facts' }),
+      press({ wish: 'resources' }),
+      press({ ...pause, more: 'x' }),
+    ];
+    for (const answer of await Promise.all(wrong)) {
+      assert.equal(answer.status, 400);
+      assert.match(textOf(answer.body), /did not come from a button of this page/);
+    }
+    assert.deepEqual(asked, []);
+    assert.equal((await press(pause)).status, 200);
+    assert.equal(asked.length, 1);
+  }));
+
+test('a plan that has changed between look and tap must be refused in words, with what to do', () =>
+  on(
+    toJournalEntries(untilFinished),
+    async ({ press }) => {
+      const { status, body } = await press({ wish: 'start', plan: '0123456789ab' });
+      assert.equal(status, 409);
+      assert.match(textOf(body), /the cluster is not as it was look at the plan again/);
+    },
+    { answer: () => ({ refused: 'the cluster is not as it was', next: 'look at the plan again' }) },
+  ));
+
+test('names from outside must be text wherever they are shown', async () => {
+  const evil = '<img src=x onerror=alert(1)>';
+  const [, first] = began;
+  for (const story of [untilPaused, untilFinished]) {
+    const told = toJournalEntries([[0, { ...first, cluster: evil } as typeof first], ...story.slice(1)]);
+    const text = JSON.stringify(told).replaceAll('vm 101 (db)', `vm 101 (${evil})`).replaceAll('look at the console', evil);
+    await on(JSON.parse(text) as JournalEntry[], async ({ get, store, now }) => {
+      await savePlanByDigest(store, { ...plan, takenAtMs: now(), left: [{ subject: evil, why: evil }] }, [
+        { check: evil, severity: 'blocker', subject: evil, what: evil, seen: evil, next: evil },
+      ]);
+      for (const path of ['/', '/plan', '/runs', '/runs/20261122-0400-3fa9']) {
+        const { status, body } = await get(path);
+        assert.equal(status, 200, path);
+        assert.doesNotMatch(body, /<img/, path);
+      }
+      assert.match((await get('/')).body, /&lt;img/);
+    });
+  }
+});
+
+test('whoever watches when too many do must be told so, and the others must go on', () =>
+  on(running, async ({ answers, cookie }) => {
+    const gone = new AbortController();
+    const headers = { host: 'pve1:8016', cookie: `PVEAuthCookie=${cookie()}` };
+    const watching: Promise<void>[] = [];
+    let refused = 0;
+    for (let watcher = 0; watcher < 100; watcher++) {
+      const answer = await answers({ method: 'GET', path: '/live', headers, body: '', from: '' });
+      if ('live' in answer) watching.push(answer.live(() => undefined, gone.signal));
+      else if (answer.status === 503 && answer.body.includes('20 others watch already')) refused += 1;
+    }
+    gone.abort();
+    await Promise.all(watching);
+    assert.deepEqual([watching.length, refused], [20, 80]);
+  }));
+
+test('a login that ends while somebody watches must end the watching, and nothing must be told after it', () =>
+  on(running, async ({ answers, cookie, skip }) => {
+    const answer = await answers({ method: 'GET', path: '/live', headers: { cookie: `PVEAuthCookie=${cookie()}` }, body: '', from: '' });
+    assert.ok('live' in answer);
+    const told: string[] = [];
+    await answer.live((event) => {
+      told.push(event);
+      if (event === 'events') skip(2 * 3_600_000);
+    }, new AbortController().signal);
+    assert.deepEqual(
+      told.filter((event) => event !== 'alive'),
+      ['now', 'machines', 'events', 'login'],
+    );
+  }));
+
+test('a body without end must be cut off', async () => {
+  const page = await startPageFixture(running);
+  try {
+    const status = await new Promise<number | undefined>((resolve, reject) => {
+      const asking = request(`${page.url}/wish`, { method: 'POST', rejectUnauthorized: false }, (response) => resolve(response.statusCode));
+      asking.on('error', reject);
+      // It never ends.
+      asking.write('x'.repeat(5000));
+    });
+    assert.equal(status, 413);
+  } finally {
+    await page.close();
+  }
+});
+
+test('each state of a run must say what is down, whether it can wait, what happened, and what to do', async () => {
+  const stories: readonly (readonly [entries: readonly JournalEntry[], options: Parameters<typeof answering>[1], words: RegExp])[] = [
+    [
+      toJournalEntries(untilPaused),
+      {},
+      /needs you homelab Down now pve2, or not healthy yet Can it wait\? yes .* pve2 has not rejoined the cluster .* Resume/,
+    ],
+    [running, {}, /running homelab Down now pve2 Can it wait\? yes .* 0 of 2 nodes done .* Pause after pve2 Cancel run/],
+    [running, { isCarried: false }, /interrupted homelab .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
+    [
+      toJournalEntries(untilFinished),
+      {},
+      /finished homelab Down now nothing To do 1, see below 2 nodes patched in 6 min 43 s pve1: postfix.service has failed/,
+    ],
+    [[], {}, /no run yet .* Look for updates/],
+  ];
+  for (const [entries, options, words] of stories)
+    await on(entries, async ({ get }) => assert.match(textOf((await get('/')).body), words), options);
+});
+
+test('a plan must say what it does, what keeps it from starting, and which plan is approved', () =>
+  on(
+    toJournalEntries(untilFinished),
+    async ({ get, store, now, press, skip }) => {
+      const old = { ...plan, takenAtMs: now() - 3_600_000, tracks: plan.tracks.slice(0, 1) };
+      await savePlanByDigest(store, old, []);
+      const digest = await savePlanByDigest(store, { ...plan, takenAtMs: now() }, [
+        { check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'one vote is missing', seen: '2 of 3', next: 'bring pve3 back' },
+      ]);
+      // What only root can read is there a moment later.
+      await get('/plan');
+      skip(2000);
+      const text = textOf((await get('/plan')).body);
+      assert.match(
+        text,
+        /2 nodes, 4 packages, 2 reboots.* Another plan is approved, and not this one. \d+ differences from the approved plan of/,
+      );
+      assert.match(text, /A run cannot start: 1 reason One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guests down none/);
+      assert.match(
+        text,
+        /Approve for Sun 04:00 Look again Nodes, one at a time pve2 about 7 min 2 packages, 1 of them security Moves 3 guests/,
+      );
+      assert.doesNotMatch(text, /Start now/);
+      assert.equal((await press({ wish: 'approve', plan: digest })).status, 200);
+    },
+    {
+      root: {
+        holds: [],
+        approved: { digest: computePlanDigest({ ...plan, tracks: plan.tracks.slice(0, 1) }), by: 'anna@pam' },
+        nextRunAtMs: Date.UTC(2026, 10, 29, 4),
+      },
+    },
+  ));
+
+test('while a run is not over, the plan must be that of the run, and nothing else can be started', () =>
+  on(running, async ({ get, store, now }) => {
+    await savePlanByDigest(store, { ...plan, takenAtMs: now() }, []);
+    const { body } = await get('/plan');
+    assert.match(textOf(body), /2 nodes, 4 packages, 2 reboots.* The plan of the run that is not over yet.* Nodes, one at a time pve2/);
+    assert.doesNotMatch(body, /<button/);
+  }));
+
+test('what somebody has asked of the run must be told with the name, and not be asked for again', () =>
+  on(
+    running,
+    async ({ get, skip }) => {
+      // Nobody waits for what only root can read: it is in the next view.
+      await get('/');
+      skip(1000);
+      const { body } = await get('/');
+      assert.match(textOf(body), /The run pauses after pve2, as anna@pam has asked/);
+      assert.doesNotMatch(body, /value="pause"/);
+      assert.match(body, /value="cancel"/);
+    },
+    { root: { holds: [], asked: { wish: 'pause', by: 'anna@pam', atMs: Number.MAX_SAFE_INTEGER } } },
+  ));
+
+test('a rehearsal must be told beside the plan, also what it cannot do', async () => {
+  const said = 'a run would pause\nseen: no answer\nnext: look at its console';
+  await on(
+    toJournalEntries([]),
+    async ({ store, get, press, skip }) => {
+      await savePlanByDigest(store, plan, []);
+      assert.match((await get('/plan')).body, /<option>pve2<\/option>/);
+      assert.equal((await press({ wish: 'what-if', node: 'pve2' })).status, 200);
+      skip(1000);
+      assert.match(
+        textOf((await get('/plan')).body),
+        /If pve2 does not come back A run would pause Seen: no answer Next: look at its console/,
+      );
+    },
+    { answer: () => ({ said }) },
+  );
+});
