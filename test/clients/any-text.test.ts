@@ -39,67 +39,73 @@ const files = { certificate: '/etc/ssl/one.pem', key: '/etc/ssl/one.key' };
 
 /** How the functions of the clients that read a text, or that make a query for one thing, are called. */
 const calls: Readonly<Record<string, Arguments>> = {
-  ...same('argsIn auditInWords auditedMeanwhile auditedPackages causeIn filledLines guestRefusalOf isHollow isTelling jsonIn', (text) => [
-    text,
-  ]),
   ...same(
-    'endOfLog namesHostProblem repairCommands packagesHalfDone packagesInMess propertiesIn wasKilled wasNeverAsked withoutMark withoutNumbers',
+    'getArgsFromDefaultsFile formatDpkgAudit wasDpkgBusyDuringAudit listAuditedPackages findFailureCause nonEmptyLines classifyGuestCommandFailure isGenericFailureLine isInformativeLine tryParseJson',
     (text) => [text],
   ),
-  ...same('complaintsIn packageCauses packageUnderWay strangeLine', (text) => [linesOf(text)]),
-  ...same('aptDoingIn grubEntries parseQuorum parseSimulation', (text) => [text, source]),
-  ...same('aptFailureOf lastLines saysMissing', (text) => [failed(text)]),
-  ...same('discordDelivery gotifyDelivery ntfyDelivery webhookDelivery', (text) => [http(text)]),
-  ...same('answerText deliveryOf', (text) => [http(text), [text]]),
-  ...same('flagIn mainPart optionIn sinceLastStart', (text) => [text, 'size']),
-  ...same('findBootWarnings findFailedHook', (text) => [text]),
+  ...same(
+    'sanitizeLogTail isStartFailureCausedByHost formatDpkgRepairCommands listHalfInstalledPackages listPackagesNeedingReinstall parseUnitProperties wasDpkgKilled failedBeforeReachingGuest stripErrorPrefix maskNumbers',
+    (text) => [text],
+  ),
+  ...same('findErrorLines findPackageFailureCauses findPackageInProgress findInvalidConfigLine', (text) => [linesOf(text)]),
+  ...same('parseAptProgress parseGrubEntries parseQuorumStatus parseAptSimulation', (text) => [text, source]),
+  ...same('classifyAptFailure summarizeCommandOutput isFileNotFound', (text) => [failed(text)]),
+  ...same('parseDiscordResponse parseGotifyResponse parseNtfyResponse parseWebhookResponse', (text) => [http(text)]),
+  ...same('describeHttpResponse classifyDeliveryResponse', (text) => [http(text), [text]]),
+  ...same('getFlagFromDefaultsFile getDefaultProperty getPropertyValue getLogSinceLastStart', (text) => [text, 'size']),
+  ...same('findBootWarnings findFailedAptHook', (text) => [text]),
   grubVariableQuery: () => ['saved_entry'],
-  grubLineOf: (text) => [text, '6.17.4-2-pve', source],
-  nameAndTags: (text) => [text],
-  ...same('agentAnswer socketAnswer', (text) => [said(text)]),
-  answeredJson: (text) => [http(text), z.unknown()],
-  partsOf: (text) => [text, /^(\w+)=/, 'a name', source],
-  complaintsOf: (text) => [failed(text), 'grep'],
-  cutTo: (text) => [text, 200],
-  entriesSince: (text) => [text, '1:2.0-1'],
-  lastWords: (text) => [linesOf(text), 3],
-  laterText: (text) => ['it is busy', http(text)],
+  parseGrubCommandLine: (text) => [text, '6.17.4-2-pve', source],
+  parseGuestNameAndTags: (text) => [text],
+  ...same('parseQmGuestExec parseAgentSocketOutput', (text) => [said(text)]),
+  parseJsonResponse: (text) => [http(text), z.unknown()],
+  matchOrThrow: (text) => [text, /^(\w+)=/, 'a name', source],
+  listProgramErrors: (text) => [failed(text), 'grep'],
+  truncateWithEllipsis: (text) => [text, 200],
+  getChangelogSince: (text) => [text, '1:2.0-1'],
+  getLastInformativeLines: (text) => [linesOf(text), 3],
+  buildRetryLaterDelivery: (text) => ['it is busy', http(text)],
   parseGuestConfig: (text) => ['qemu', linesOf(text)],
-  parseJson: (text) => [z.unknown(), text, source],
-  read: (text) => [clusterMembersQuery, said(text), 'pve2'],
-  unparsable: (text) => [source, 'a field', text],
-  whyNotSigned: (text) => [{ answer: failed(text) }],
-  withFlags: (text) => [text, { 'web.listen-address': ':9100' }],
+  parseJsonOutput: (text) => [z.unknown(), text, source],
+  parseQueryResult: (text) => [clusterMembersQuery, said(text), 'pve2'],
+  unparsableOutput: (text) => [source, 'a field', text],
+  explainSigningFailure: (text) => [{ answer: failed(text) }],
+  setFlagsInDefaultsFile: (text) => [text, { 'web.listen-address': ':9100' }],
 
-  ...same('chosenFetchBytesQuery chosenSimulationQuery installTimesOf ownersOf removalQuery unusedQuery', () => [['vim']]),
-  ...same('fileSystemsOf holdQuery pathsQuery', () => [['/etc/proxroll/hold']]),
-  ...same('addressesOfNameQuery fileQuery', () => ['pve1']),
-  ...same('activeOperationsQuery deviceErrorsQuery missingDevicesQuery scrubQuery smartHealthQuery', () => ['/mnt/one']),
-  ...same('exporterServiceQuery packageQuery', () => ['node']),
-  ...same('interfaceNamesQuery plainJobLog plainJobQuery serviceLogQuery unitEndQuery unitLogPartQuery unitLogQuery unitStateQuery', () => [
-    'one',
-    20,
+  ...same(
+    'partialDownloadSizeQuery partialUpgradeSimulationQuery packageInstallTimesQuery owningPackagesQuery removalSimulationQuery unusedPackagesQuery',
+    () => [['vim']],
+  ),
+  ...same('diskSpaceQuery holdFilesQuery statPathsQuery', () => [['/etc/proxroll/hold']]),
+  ...same('resolveHostnameQuery fileContentQuery', () => ['pve1']),
+  ...same('datastoreOperationsQuery btrfsDeviceErrorsQuery btrfsMissingBytesQuery btrfsScrubRunningQuery smartHealthQuery', () => [
+    '/mnt/one',
   ]),
-  ...same('certificateQuery keyQuery nextPublicKeyQuery othersLeftQuery', () => [files, 'now']),
-  ...same('isAgentOn withAgentOn', (text) => [text]),
-  agentSettingQuery: () => [101],
-  commandLineQuery: () => [101],
+  ...same('exporterServiceQuery exporterPackageQuery', () => ['node']),
+  ...same(
+    'predictedInterfaceNamesQuery detachedJobLogQuery detachedJobStateQuery proxrollServiceLogQuery waitForUnitQuery newUnitLogLinesQuery unitLogQuery unitStateQuery',
+    () => ['one', 20],
+  ),
+  ...same('certificateFileQuery privateKeyQuery nextPublicKeyQuery unusedKeyFilesQuery', () => [files, 'now']),
+  ...same('isGuestAgentEnabled withGuestAgentEnabled', (text) => [text]),
+  guestAgentSettingQuery: () => [101],
+  processCommandLineQuery: () => [101],
   guestStatusQuery: () => [guest],
-  agentPingQuery: () => [101],
+  guestAgentPingQuery: () => [101],
   guestStateQuery: () => [guest],
   changelogQuery: () => ['vim', '2', '1'],
-  metricsQuery: () => ['node', '10.0.0.1', 9100],
-  okToStopQuery: () => [[1]],
-  preconditionsQuery: () => ['pve1', 'qemu', 101],
-  requestQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],
-  restartedContainersQuery: () => ['docker', ['web']],
-  snapshotsQuery: () => [guest],
+  exporterMetricsQuery: () => ['node', '10.0.0.1', 9100],
+  osdOkToStopQuery: () => [[1]],
+  migrationPreconditionsQuery: () => ['pve1', 'qemu', 101],
+  signingRequestQuery: () => ['-----BEGIN CERTIFICATE REQUEST-----'],
+  autostartContainersQuery: () => ['docker', ['web']],
+  guestSnapshotsQuery: () => [guest],
   storedBackupsQuery: () => ['pve1', 'local'],
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };
 
 /** Those that read no text, or that get a reader handed in. */
-const noReaders = new Set(['answerQuery', 'jsonQuery', 'textQuery', 'unlessMissing', 'words']);
+const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'splitArgv']);
 
 interface Reader {
   readonly name: string;
@@ -168,7 +174,7 @@ function unlessUnclear(read: () => unknown): void {
 
 /** Which exported functions of a file make a query, and which take a text, by the types that are written there. */
 function declared(file: URL): ReadonlyMap<string, 'query' | 'text'> {
-  const takesText = /\b(text|log|lines?|audit|value): (string|readonly string\[\])|\b(Answer|HttpAnswer|CommandFailed)\b/;
+  const takesText = /\b(text|log|lines?|audit|value): (string|readonly string\[\])|\b(CommandResult|HttpResponse|CommandFailedError)\b/;
   const functions = readFileSync(file, 'utf8').matchAll(/^export function (\w+)[^(]*\((.*?)\): (\S+)/gms);
   return new Map(
     [...functions].flatMap(([, name = '', parameters = '', result = '']): [string, 'query' | 'text'][] =>

@@ -1,8 +1,8 @@
 import { everyClient } from './every-client.ts';
 
-const onlyElsewhere = /^stages\/(machines\/|inside\/tools\/(other-packages|openrc|plain-job)\.ts)/;
+const onlyElsewhere = /^stages\/(machines\/|os-patching\/clients\/(package-managers|openrc|detached-job)\.ts)/;
 
-/** What only the clients of other systems and of machines outside of the cluster offer: no node of Proxmox VE is asked that. */
+/** These exports are only used on other distributions and on machines outside the cluster, never on a Proxmox VE node. */
 export const ofOtherSystems: ReadonlySet<string> = new Set(
   everyClient.filter(({ path }) => onlyElsewhere.test(path)).flatMap(({ exported }) => Object.keys(exported)),
 );

@@ -28,7 +28,7 @@ function allQueries(): Readonly<Record<string, Query<unknown>>> {
 }
 
 /** Not asked on a lone node, or without Ceph: there they fail as the real ones do. */
-const onlyInClusters = ['quorumQuery', 'corosyncLinksQuery', 'connectedLinksQuery', 'qdeviceQuery'];
+const onlyInClusters = ['quorumQuery', 'corosyncLinksQuery', 'connectedCorosyncLinkIdsQuery', 'qdeviceQuery'];
 const onlyWithCeph = ['cephStatusQuery', 'osdTreeQuery', 'osdFlagsQuery', 'cephManagersQuery'];
 
 for (const [name, spec] of Object.entries(presetWorlds).filter(([, { nodes }]) => Object.keys(nodes).length > 0))
