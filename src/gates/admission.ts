@@ -8,7 +8,7 @@ import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import type { ClusterHold } from '../model/cluster/hold.ts';
 import { describePauseWaitsFor, type PauseCode } from '../model/run/pause.ts';
-import { describePlanDifferences, differsInPackagesOnly, computePlanDigest } from '../model/plan/plan-facts.ts';
+import { describePlanDifferences, differsInPackagesOnly, computePlanDigest, matchesPlan } from '../model/plan/plan-facts.ts';
 import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 
@@ -54,6 +54,8 @@ export interface AdmissionRequest {
   readonly findings?: readonly Finding[] | undefined;
   readonly plan?: Plan | undefined;
   readonly approval?: StoredApproval | undefined;
+  /** The saved plan with the digest that the operator asked for. It is needed if that digest comes from an earlier release. */
+  readonly requestedPlan?: Plan | undefined;
   /** Missing if the caller cannot wait. */
   readonly wait?: AdmissionWaitProgress | undefined;
 }
@@ -75,7 +77,7 @@ const gracePeriodMs = 120_000;
 const minuteMs = 60_000;
 
 export function admitRun(request: AdmissionRequest): AdmissionVerdict {
-  const { trigger, config, hold, run, findings, plan, approval } = request;
+  const { trigger, config, hold, run, findings, plan, approval, requestedPlan } = request;
   if (trigger.kind === 'timer') {
     if (hold !== undefined) return { kind: 'held', hold };
     if (run !== undefined && needsOperator(run)) return { kind: 'needs-operator' };
@@ -89,7 +91,7 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
   if (obstacle !== undefined) return obstacle;
   if (plan === undefined) return { kind: 'undecided' };
 
-  if (origin.kind === 'operator' && origin.plan !== undefined && origin.plan !== computePlanDigest(plan))
+  if (origin.kind === 'operator' && origin.plan !== undefined && !matchesPlan({ digest: origin.plan, plan: requestedPlan }, plan))
     return { kind: 'plan-changed', requested: origin.plan };
   if (requiresApproval(origin, config) && !isEmptyPlan(plan) && !isPlanApproved(plan, approval, config))
     return { kind: 'blocked', findings: [...findings, createApprovalFinding(plan, approval)] };
@@ -114,7 +116,7 @@ export function needsOperator({ phase, paused, cancelling }: UnfinishedRun): boo
 
 export function isPlanApproved(plan: Plan, approval: StoredApproval | undefined, config: Pick<Config, 'moved_packages'>): boolean {
   if (approval === undefined) return false;
-  if (approval.digest === computePlanDigest(plan)) return true;
+  if (matchesPlan(approval, plan)) return true;
   return config.moved_packages === 'go-on' && approval.plan !== undefined && differsInPackagesOnly(approval.plan, plan);
 }
 

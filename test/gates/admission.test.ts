@@ -19,7 +19,7 @@ const goOn = { ...approvedPlans, moved_packages: 'go-on' } as const;
 const hold = { known: true, path: '/etc/proxroll/maintenance', text: '' } as const;
 
 const plan = planOf();
-const digest = '6997dc66aed2';
+const digest = 'e1ff2239af0f';
 const approval = { digest, plan };
 const otherPackages = planOf({ tracks: [nodeTrack({ set: packagesOf({ removals: ['libold1'] }) })] });
 const withReboot = planOf({ tracks: [nodeTrack({ steps: [nodeStep('upgrade'), nodeStep('reboot')] })] });
@@ -91,6 +91,12 @@ const verdicts: Readonly<Record<string, readonly [Partial<AdmissionRequest>, Adm
   ],
   'the timer resuming an unplanned run of an operator': [{ config: approvedPlans, run: running }, 'admit'],
   'an unplanned run that was begun for this plan': [{ config: approvedPlans, run: { ...running, approved: digest } }, 'admit'],
+  'an unplanned run that 0.3.0 began for this plan': [{ run: { ...running, approved: '6997dc66aed2' }, requestedPlan: plan }, 'admit'],
+  'an unplanned run that 0.3.0 began for another plan': [
+    { run: { ...running, approved: '6997dc66aed2' }, requestedPlan: plan, plan: otherPackages },
+    'plan-changed',
+  ],
+  'a plan that was approved with 0.3.0': [{ config: approvedPlans, approval: { digest: '6997dc66aed2', plan } }, 'admit'],
   'an unplanned run that was begun for another plan': [{ run: { ...running, approved: digest }, plan: withReboot }, 'plan-changed'],
 };
 for (const [what, [request, kind]] of Object.entries(verdicts))
@@ -114,7 +120,7 @@ test('says how to approve, and what has changed since an approval', () => {
     check: 'approval',
     severity: 'blocker',
     subject: 'cluster',
-    next: 'look at the plan: proxroll plan; then: proxroll approve 6997dc66aed2',
+    next: 'look at the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
   };
   assert.deepEqual(decide({ config: approvedPlans, findings: [warning] }), {
     kind: 'blocked',

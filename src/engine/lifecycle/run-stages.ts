@@ -150,7 +150,7 @@ export async function buildRunFinishedEvent(context: RunContext): Promise<EventP
     patched: nodesDone.filter(wasWorkedOn).map((done) => done.node),
     left: [
       ...loans.map(formatUnrevertedChange),
-      ...(plan?.left ?? []).filter((entry) => !isUpToDate(entry.why)).map((entry) => `${entry.subject}: ${entry.why}`),
+      ...(plan?.left ?? []).filter((entry) => !isUpToDate(entry)).map((entry) => `${entry.subject}: ${entry.why}`),
       ...nodesDone.flatMap((done) => done.left.map((why) => `${done.node}: ${why}`)),
       ...(after === undefined ? [] : listFinalGuestProblems(after, loans)),
     ],

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import type { StoredApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
+import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { StateStore } from '../../ports/store.ts';
 import { findPlanByDigest } from './saved-plans.ts';
 
@@ -16,7 +17,7 @@ export async function saveApproval(store: StateStore, approval: PlanApproval): P
 }
 
 /** @returns nothing too for a file that somebody has written by hand and that says no plan */
-export async function readApproval(store: StateStore): Promise<PlanApproval | undefined> {
+async function readApprovalFile(store: StateStore): Promise<PlanApproval | undefined> {
   const text = await store.read(path);
   if (text === undefined) return undefined;
   try {
@@ -27,9 +28,17 @@ export async function readApproval(store: StateStore): Promise<PlanApproval | un
   }
 }
 
+/** Returns the approval with the digest that this release computes for its plan, even if an earlier release stored it. */
+export async function readApproval(store: StateStore): Promise<PlanApproval | undefined> {
+  const approval = await readApprovalFile(store);
+  if (approval === undefined) return undefined;
+  const plan = await findPlanByDigest(store, approval.digest);
+  return plan === undefined ? approval : { ...approval, digest: computePlanDigest(plan) };
+}
+
 /** The approval together with the plan that it names, for the admission gate. */
 export async function readApprovedPlan(store: StateStore): Promise<StoredApproval | undefined> {
-  const approval = await readApproval(store);
+  const approval = await readApprovalFile(store);
   return approval === undefined
     ? undefined
     : { digest: approval.digest, ...omitUndefined({ plan: await findPlanByDigest(store, approval.digest) }) };
@@ -37,6 +46,6 @@ export async function readApprovedPlan(store: StateStore): Promise<StoredApprova
 
 /** @param usedAtMs when a run used the approval; a later one is for another run */
 export async function deleteApproval(store: StateStore, usedAtMs = Number.POSITIVE_INFINITY): Promise<void> {
-  const { atMs = 0 } = (await readApproval(store)) ?? {};
+  const { atMs = 0 } = (await readApprovalFile(store)) ?? {};
   if (atMs <= usedAtMs) await store.remove(path);
 }

@@ -11,7 +11,7 @@ import { readClusterHoldIfTimer } from '../safety/cluster-hold.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildFullPlan } from '../lifecycle/run-stages.ts';
 import { saveRunFile } from '../journal/stored-runs.ts';
-import { formatProxrollCommand, describeChangesSinceApproval, savePlanByDigest } from './saved-plans.ts';
+import { formatProxrollCommand, describeChangesSinceApproval, findPlanByDigest, savePlanByDigest } from './saved-plans.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 
@@ -35,7 +35,8 @@ export async function planAndAdmitRun(seen: ClusterState, context: RunContext, t
   const plan = await buildFullPlan(site, seen, only, new Set(state.nodesDone.map(({ node }) => node)));
   const findings = site.stages.nodes.check(seen, config, { run, only, refreshed: true });
   const [hold, approval] = [await readClusterHoldIfTimer(trigger, site), await readApprovedPlan(ports.store)];
-  const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval });
+  const requestedPlan = state.approved === undefined ? undefined : await findPlanByDigest(ports.store, state.approved);
+  const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval, requestedPlan });
   if (verdict.kind !== 'admit') {
     await savePlanByDigest(ports.store, plan);
     if (verdict.kind === 'plan-changed') throw await createPlanChangedPause(verdict.requested, plan, context);

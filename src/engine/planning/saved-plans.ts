@@ -28,8 +28,15 @@ export async function savePlanByDigest(store: StateStore, plan: Plan, findings?:
 
 /** @returns the plan with this digest, if it was shown on this node and is still kept */
 export async function findPlanByDigest(store: StateStore, digest: string): Promise<Plan | undefined> {
-  const name = (await store.list('plans')).filter((other) => other.endsWith(`-${digest}.json`)).at(-1);
-  return name === undefined ? undefined : (await readPlan(store, name))?.plan;
+  const newestFirst = [...(await store.list('plans'))].reverse();
+  const named = newestFirst.find((name) => name.endsWith(`-${digest}.json`));
+  if (named !== undefined) return (await readPlan(store, named))?.plan;
+  // A plan that was saved by 0.3.0 or earlier has that release's digest in its file name.
+  for (const name of newestFirst) {
+    const plan = (await readPlan(store, name))?.plan;
+    if (plan !== undefined && computePlanDigest(plan) === digest) return plan;
+  }
+  return undefined;
 }
 
 export interface SavedPlan {

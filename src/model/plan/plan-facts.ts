@@ -1,100 +1,161 @@
 /**
- * What a person approves with a plan, as sentences: the machines in their order, and what is done to them and their guests. Two plans with the same
- * facts are the same. Targets, free memory and times are left out: they change by the minute and are decided later.
+ * Reduces a plan to the facts that an administrator approves: which machines are patched in which order, and what happens to them and to
+ * their guests. Two plans with the same facts are the same plan. Migration targets, free memory and times are not facts, because they
+ * change by the minute. Explanations are not facts either, so rewording one does not void an approval.
  */
 import { createHash } from 'node:crypto';
-import { formatBytes } from '../text/format.ts';
+import { omitUndefined } from '../omit-undefined.ts';
 import type { PackageSet } from '../packages/package-set.ts';
-import type { Plan } from './plan.ts';
-import { getFastRebootMethod, fastRebootLabels, getShortStepKind } from './step.ts';
+import { formatBytes } from '../text/format.ts';
+import type { MachinePlan, NodePlan, Plan } from './plan.ts';
+import { fastRebootLabels, getShortStepKind, type ExporterRef, type NetworkDeviceRef, type RebootStep } from './step.ts';
 
-export interface PlanFact {
-  /** The machine; `order` for the order of all. */
+interface PlanFact {
+  /** The name of the machine, or `order` for the order of all machines. */
   readonly about: string;
+  /** The values that are hashed and compared. The first one says what kind of fact it is. */
+  readonly data: readonly unknown[];
+  /** The fact in words. It is only displayed. */
   readonly what: string;
-  /** For comparisons, if `what` is rounded or may change. */
+  /** The unrounded form of `what`, if it has one. It is part of the output of `plan diff --json`. */
   readonly exactly?: string;
+  /** True if the fact follows from the available updates, so that `moved_packages: go-on` accepts a change in it. */
+  readonly followsUpdates?: true;
 }
+
+type MachineFact = Omit<PlanFact, 'about'>;
 
 function listPlanFacts({ tracks, machines = [], left }: Plan): readonly PlanFact[] {
+  const order = [...tracks, ...machines].map(({ node }) => node);
   return [
-    { about: 'order', what: [...tracks, ...machines].map((track) => track.node).join(', ') },
-    ...tracks.flatMap(({ node, steps, set, rebootReasons, drained, guests }): readonly PlanFact[] => [
-      { about: node, what: `steps: ${steps.map((step) => step.kind).join(', ')}` },
-      ...listPackageFacts(node, set),
-      ...rebootReasons.map((reason) => ({ about: node, what: `reboots: ${reason}` })),
-      ...steps
-        .flatMap((step) => getFastRebootMethod(step) ?? [])
-        .map((by) => ({ about: node, what: `reboots as a ${fastRebootLabels[by]}` })),
-      { about: node, what: drained ? 'is emptied before its packages change' : 'is patched with its guests on it' },
-      ...guests.map(({ title, way, memoryBytes }) => ({
-        about: node,
-        what: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,
-        exactly: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${memoryBytes} bytes`}`,
-      })),
-    ]),
-    ...machines.flatMap(({ node, steps, gets, set }): readonly PlanFact[] => [
-      { about: node, what: `steps: ${steps.map((step) => getShortStepKind(step.kind)).join(', ')}` },
-      ...gets.map((what) => ({ about: node, what: `gets ${what}` })),
-      ...(set === undefined ? [] : listPackageFacts(node, set)),
-    ]),
-    // A machine that does not answer has another reason each time.
-    ...left.map(({ subject, why }) => ({ about: subject, what: `not planned: ${why}`, exactly: 'not planned' })),
+    { about: 'order', data: ['order', order], what: order.join(', ') },
+    ...tracks.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
+    ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
+    // The reason does not count, because an unreachable machine may fail with a different error each time.
+    ...left.map(({ subject, why }) => ({ about: subject, data: ['skipped'], what: `not planned: ${why}`, exactly: 'not planned' })),
   ];
 }
 
-function listPackageFacts(about: string, { changes, removals, keptBack }: PackageSet): readonly PlanFact[] {
+function listNodeFacts({ steps, set, rebootReasons, drained, guests }: NodePlan): readonly MachineFact[] {
+  const reboots: MachineFact = { data: ['reboot'], what: `reboots: ${rebootReasons.join('; ')}`, followsUpdates: true };
+  return [
+    createStepsFact(steps.map(({ kind }) => kind)),
+    ...listPackageFacts(set),
+    ...(rebootReasons.length === 0 ? [] : [reboots]),
+    ...steps.flatMap((step) => (step.kind === 'reboot' ? listRebootFacts(step) : [])),
+    { data: ['drained', drained], what: drained ? 'is emptied before its packages change' : 'is patched with its guests on it' },
+    ...guests.map(({ title, way, memoryBytes }) => ({
+      data: ['guest', title, way, memoryBytes],
+      what: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,
+      exactly: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${memoryBytes} bytes`}`,
+    })),
+  ];
+}
+
+function listRebootFacts({ expectedKernel, by }: RebootStep): readonly MachineFact[] {
+  const facts: MachineFact[] = [];
+  if (expectedKernel !== undefined)
+    facts.push({ data: ['kernel', expectedKernel], what: `is currently set to boot kernel ${expectedKernel}`, followsUpdates: true });
+  if (by !== undefined) facts.push({ data: ['reboot-method', by], what: `reboots as a ${fastRebootLabels[by]}` });
+  return facts;
+}
+
+/** A certificate needs no fact of its own: the machine's name identifies it, and the steps show whether it is renewed. */
+function listMachineFacts({ steps, gets, set }: MachinePlan): readonly MachineFact[] {
+  const { device, exporter } = steps[0] ?? {};
+  return [
+    createStepsFact(steps.map(({ kind }) => getShortStepKind(kind))),
+    ...(device === undefined ? [] : listDeviceFacts(device, gets)),
+    ...(exporter === undefined ? [] : listExporterFacts(exporter)),
+    ...(set === undefined ? [] : listPackageFacts(set)),
+  ];
+}
+
+function createStepsFact(kinds: readonly string[]): MachineFact {
+  return { data: ['steps', kinds], what: `steps: ${kinds.join(', ')}` };
+}
+
+function listPackageFacts({ changes, removals, keptBack }: PackageSet): readonly MachineFact[] {
   return [
     ...changes.map(({ name, from, to }) => ({
-      about,
+      data: ['install', name, from, to],
       what: from === undefined ? `installs ${name} ${to}` : `${name} from ${from} to ${to}`,
     })),
-    ...removals.map((name) => ({ about, what: `removes ${name}` })),
-    ...keptBack.map((name) => ({ about, what: `keeps back ${name}` })),
-  ];
+    ...removals.map((name) => ({ data: ['remove', name], what: `removes ${name}` })),
+    ...keptBack.map((name) => ({ data: ['keep-back', name], what: `keeps back ${name}` })),
+  ].map((fact) => ({ ...fact, followsUpdates: true }));
 }
 
-/** A short name of this plan: 12 hexadecimal digits. */
+function listDeviceFacts({ version, installedVersion, isAway }: NetworkDeviceRef, gets: readonly string[]): readonly MachineFact[] {
+  if (isAway === true) return [{ data: ['restart-over-ssh'], what: 'is restarted over SSH' }];
+  if (version === undefined) return [];
+  // Plans of 0.3.0 and earlier have the installed version only in this sentence.
+  const from = installedVersion ?? / instead of (\S+), with a restart/.exec(String(gets[0]))?.[1];
+  return [{ data: ['firmware', from, version], what: `firmware from ${from ?? 'an unknown version'} to ${version}`, followsUpdates: true }];
+}
+
+function listExporterFacts({ flags }: ExporterRef): readonly MachineFact[] {
+  return Object.keys(flags)
+    .sort()
+    .map((name) => ({ data: ['exporter-flag', name, flags[name]], what: `runs with --${name}=${String(flags[name])}` }));
+}
+
+function getFactKey({ about, data }: PlanFact): string {
+  return JSON.stringify([about, ...data]);
+}
+
+function hashFacts(facts: readonly PlanFact[]): string {
+  return createHash('sha256').update(facts.map(getFactKey).join('\n')).digest('hex').slice(0, 12);
+}
+
+/** Returns the 12 hexadecimal digits by which users refer to a plan. */
 export function computePlanDigest(plan: Plan): string {
-  const text = listPlanFacts(plan).map((fact) => `${getFactKey(fact)}\n`);
-  return createHash('sha256').update(text.join('')).digest('hex').slice(0, 12);
+  return hashFacts(listPlanFacts(plan));
 }
 
-/** The same machines in the same order, with the same steps and the same guests going down. */
+export interface PlanReference {
+  readonly digest: string;
+  /** The plan that was saved under this digest, unless it has been deleted since. */
+  readonly plan?: Plan | undefined;
+}
+
+/** Releases up to 0.3.0 computed digests differently, so the saved plan is compared as well. */
+export function matchesPlan(reference: PlanReference, plan: Plan): boolean {
+  const digest = computePlanDigest(plan);
+  return reference.digest === digest || (reference.plan !== undefined && computePlanDigest(reference.plan) === digest);
+}
+
+/** Checks that two plans have the same machines in the same order, with the same steps and the same effect on guests. */
 export function differsInPackagesOnly(before: Plan, after: Plan): boolean {
-  return computePlanDigest(withoutPackages(before)) === computePlanDigest(withoutPackages(after));
+  const hashWithoutUpdates = (plan: Plan) => hashFacts(listPlanFacts(plan).filter(({ followsUpdates }) => followsUpdates !== true));
+  return hashWithoutUpdates(before) === hashWithoutUpdates(after);
 }
 
-function withoutPackages(plan: Plan): Plan {
-  const set: PackageSet = { changes: [], removals: [], keptBack: [] };
-  return {
-    ...plan,
-    tracks: plan.tracks.map((track) => ({ ...track, set, rebootReasons: [] })),
-    machines: (plan.machines ?? []).map((machine) => ({ ...machine, gets: [], set })),
-  };
-}
-
-export interface PlanDifference extends PlanFact {
+export interface PlanDifference extends Pick<PlanFact, 'about' | 'what' | 'exactly'> {
   readonly change: 'gone' | 'new';
 }
 
-/** The facts that only one of the plans has, machine by machine. */
+/** Lists the facts that only one of the two plans has, grouped by machine. */
 export function diffPlans(before: Plan, after: Plan): readonly PlanDifference[] {
-  const [was, is] = [listPlanFacts(before), listPlanFacts(after)];
-  const [had, has] = [new Set(was.map(getFactKey)), new Set(is.map(getFactKey))];
-  const abouts = [...new Set([...was, ...is].map((fact) => fact.about))];
-  return abouts.flatMap((about) => [
-    ...was.filter((fact) => fact.about === about && !has.has(getFactKey(fact))).map((fact) => ({ ...fact, change: 'gone' as const })),
-    ...is.filter((fact) => fact.about === about && !had.has(getFactKey(fact))).map((fact) => ({ ...fact, change: 'new' as const })),
-  ]);
+  const [oldFacts, newFacts] = [listPlanFacts(before), listPlanFacts(after)];
+  const differences = [...listMissingFacts(oldFacts, newFacts, 'gone'), ...listMissingFacts(newFacts, oldFacts, 'new')];
+  const subjects = new Set([...oldFacts, ...newFacts].map(({ about }) => about));
+  return [...subjects].flatMap((subject) => differences.filter(({ about }) => about === subject));
+}
+
+function listMissingFacts(facts: readonly PlanFact[], others: readonly PlanFact[], change: PlanDifference['change']): PlanDifference[] {
+  const keys = new Set(others.map(getFactKey));
+  return facts
+    .filter((fact) => !keys.has(getFactKey(fact)))
+    .map(({ about, what, exactly }) => ({ about, what, ...omitUndefined({ exactly }), change }));
 }
 
 const maxDifferencesShown = 5;
 
 /**
- * Says in one line how a plan differs from the one with that digest.
+ * Describes in one line how a plan differs from the plan with the given digest.
  *
- * @param before the plan with that digest, if it is still kept.
+ * @param before - The plan with that digest, or `undefined` if it is no longer saved.
  */
 export function describePlanDifferences(digest: string, before: Plan | undefined, plan: Plan): string {
   if (before === undefined)
@@ -102,8 +163,4 @@ export function describePlanDifferences(digest: string, before: Plan | undefined
   const differences = diffPlans(before, plan).map(({ about, change, what }) => `${change}: ${about}: ${what}`);
   const omitted = differences.length - maxDifferencesShown;
   return [...differences.slice(0, maxDifferencesShown), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('; ');
-}
-
-function getFactKey({ about, what, exactly }: PlanFact): string {
-  return `${about}\t${exactly ?? what}`;
 }

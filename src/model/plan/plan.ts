@@ -113,6 +113,8 @@ export interface GreedyPlacementResult {
 
 export interface SkippedMachine extends SkipReason {
   readonly subject: string;
+  /** True if the machine is skipped because it needs nothing. Use {@link isUpToDate} to read it. */
+  readonly upToDate?: true;
 }
 
 export interface SkipReason {
@@ -121,10 +123,17 @@ export interface SkipReason {
   readonly lift?: string;
 }
 
-/** Reasons that need no action: they are in the plan, but not in the report at the end. */
 export const nodeUpToDateReason = 'nothing pending, no reboot due';
 export const certificateValidReason = 'valid for long enough';
 
-export function isUpToDate(why: string): boolean {
-  return why === nodeUpToDateReason || why === certificateValidReason;
+export const nothingPendingReason = { why: nodeUpToDateReason, upToDate: true } as const;
+export const certificateNotDueReason = { why: certificateValidReason, upToDate: true } as const;
+
+/** Plans and journals of 0.3.0 and earlier have no `upToDate` field, and always used one of these sentences. */
+const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot due', 'valid for long enough'];
+
+/** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */
+export function isUpToDate(reason: Pick<SkippedMachine, 'why' | 'upToDate'> | string): boolean {
+  const { why, upToDate } = typeof reason === 'string' ? { why: reason, upToDate: undefined } : reason;
+  return upToDate ?? legacyUpToDateReasons.includes(why);
 }

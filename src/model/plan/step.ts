@@ -118,7 +118,10 @@ export interface NetworkDeviceRef {
   readonly controller: string;
   readonly mac: string;
   readonly model: string;
+  /** The firmware to install. It is missing if the device is only restarted. */
   readonly version?: string;
+  /** The firmware that `version` replaces, if known. */
+  readonly installedVersion?: string;
   /** The gateway: all traffic to other networks goes through it. */
   readonly isWayOut?: true;
   /** It is not connected to its controller, and gets its order over ssh. */

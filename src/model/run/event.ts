@@ -111,6 +111,8 @@ export type RunEvent =
       readonly givenUp?: true;
       /** Another machine did not get through its turn. */
       readonly failed?: true;
+      /** True if the node turned out to need nothing when its turn came. */
+      readonly upToDate?: true;
     }
   | {
       readonly type: 'warned';

@@ -1,19 +1,35 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { describePlanDifferences, differsInPackagesOnly, diffPlans, computePlanDigest } from '../../../src/model/plan/plan-facts.ts';
+import {
+  describePlanDifferences,
+  differsInPackagesOnly,
+  matchesPlan,
+  diffPlans,
+  computePlanDigest,
+} from '../../../src/model/plan/plan-facts.ts';
 import type { MachinePlan, Plan, NodePlan } from '../../../src/model/plan/plan.ts';
+import type { ExporterRef, NetworkDeviceRef } from '../../../src/model/plan/step.ts';
 import { machineStep, machineTrack, nodeStep, nodeTrack, packagesOf, planOf } from '../../plan-builders.ts';
 
 const GiB = 1024 ** 3;
 const db = { vmid: 102, title: 'vm 102 (db)', way: 'live-migration', memoryBytes: 8 * GiB } as const;
 const kernel = { name: 'proxmox-kernel-6.17', to: '6.17.4-2', origin: 'Proxmox' };
 
+const devicePlan = (device: Partial<NetworkDeviceRef>, more: Partial<MachinePlan> = {}): MachinePlan => {
+  const step = { ...machineStep('unifi:restart'), device: { controller: 'network', mac: '74:ac:b9:00:00:02', model: 'U7PG2', ...device } };
+  return machineTrack({ node: 'attic', steps: [step], ...more });
+};
+const exporterPlan = (flags: ExporterRef['flags']): MachinePlan => {
+  const step = { ...machineStep('exporters:settings'), exporter: { kind: 'node', on: 'nas', name: 'nas', flags } } as const;
+  return machineTrack({ node: 'exporter', steps: [step] });
+};
+
 const fullPlan = planOf({
   tracks: [
     nodeTrack({
-      steps: [nodeStep('drain'), nodeStep('upgrade'), nodeStep('reboot', { by: 'quick' })],
+      steps: [nodeStep('drain'), nodeStep('upgrade'), nodeStep('reboot', { by: 'quick', expectedKernel: '6.17.2-1-pve' })],
       set: packagesOf({ changes: [...packagesOf().changes, kernel], removals: ['libold1'], keptBack: ['zfsutils-linux'] }),
-      rebootReasons: ['a new kernel'],
+      rebootReasons: ['a new kernel', 'libc6'],
       drained: true,
       guests: [db, { vmid: 103, title: 'ct 103 (ca)', way: 'shutdown' }],
     }),
@@ -22,26 +38,32 @@ const fullPlan = planOf({
   machines: [
     machineTrack({ steps: [machineStep('guests:upgrade'), machineStep('guests:restart')], set: packagesOf({ removals: ['libold2'] }) }),
     machineTrack({ node: 'web', steps: [machineStep('certificates:issue')], gets: ['a new certificate'] }),
+    devicePlan({ version: '7.2', installedVersion: '7.1' }),
+    devicePlan({ version: '7.2' }, { node: 'cellar' }),
+    devicePlan({ isAway: true }, { node: 'garden' }),
+    devicePlan({}, { node: 'hall' }),
+    exporterPlan({ 'web.listen-address': ':9100', 'collector.textfile.directory': '/var/lib/metrics' }),
   ],
   left: [{ subject: 'pve3', why: 'it does not answer' }],
 });
 const emptyPlan = planOf({ tracks: [] });
 const describe = (before: Plan, after: Plan) => diffPlans(before, after).map(({ change, about, what }) => `${change}: ${about}: ${what}`);
 
-test('computes the digests that 0.3.0 computed, so that stored approvals still match', () => {
-  assert.deepEqual([emptyPlan, planOf(), fullPlan].map(computePlanDigest), ['67dc26fb6874', '6997dc66aed2', 'e60bafbfadff']);
+test('computes stable digests, so that a digest from a script or a notification stays valid', () => {
+  assert.deepEqual([emptyPlan, planOf(), fullPlan].map(computePlanDigest), ['a678d9cef885', 'e1ff2239af0f', '5221a296efdc']);
 });
 
 test('lists every fact of a plan, machine by machine', () => {
   assert.deepEqual(describe(emptyPlan, fullPlan), [
     'gone: order: ',
-    'new: order: pve2, pve1, ct 201 (dns), web',
+    'new: order: pve2, pve1, ct 201 (dns), web, attic, cellar, garden, hall, exporter',
     'new: pve2: steps: drain, upgrade, reboot',
     'new: pve2: nano from 8.4-1 to 8.4-2',
     'new: pve2: installs proxmox-kernel-6.17 6.17.4-2',
     'new: pve2: removes libold1',
     'new: pve2: keeps back zfsutils-linux',
-    'new: pve2: reboots: a new kernel',
+    'new: pve2: reboots: a new kernel; libc6',
+    'new: pve2: is currently set to boot kernel 6.17.2-1-pve',
     'new: pve2: reboots as a quick boot',
     'new: pve2: is emptied before its packages change',
     'new: pve2: vm 102 (db): live-migration, 8 GiB',
@@ -50,11 +72,19 @@ test('lists every fact of a plan, machine by machine', () => {
     'new: pve1: nano from 8.4-1 to 8.4-2',
     'new: pve1: is patched with its guests on it',
     'new: ct 201 (dns): steps: upgrade, restart',
-    'new: ct 201 (dns): gets 1 package',
     'new: ct 201 (dns): nano from 8.4-1 to 8.4-2',
     'new: ct 201 (dns): removes libold2',
     'new: web: steps: issue',
-    'new: web: gets a new certificate',
+    'new: attic: steps: restart',
+    'new: attic: firmware from 7.1 to 7.2',
+    'new: cellar: steps: restart',
+    'new: cellar: firmware from an unknown version to 7.2',
+    'new: garden: steps: restart',
+    'new: garden: is restarted over SSH',
+    'new: hall: steps: restart',
+    'new: exporter: steps: settings',
+    'new: exporter: runs with --collector.textfile.directory=/var/lib/metrics',
+    'new: exporter: runs with --web.listen-address=:9100',
     'new: pve3: not planned: it does not answer',
   ]);
 });
@@ -85,7 +115,8 @@ const variants: readonly [change: string, plan: Plan, result: 'nothing' | 'packa
   ['a package of a node', variant({ set: packagesOf({ changes: [kernel] }) }), 'packages only'],
   ['a removal on a node', variant({ set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
   ['a package that is kept back', variant({ set: packagesOf({ keptBack: ['libc6'] }) }), 'packages only'],
-  ['the reason for a reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
+  ['the description of what a guest gets', variant({}, { gets: ['one package'] }), 'nothing'],
+  ['an expected reboot', variant({ rebootReasons: ['libc6'] }), 'packages only'],
   ['a package of a guest', variant({}, { set: packagesOf({ changes: [kernel] }), gets: ['2 packages'] }), 'packages only'],
   ['a removal in a guest', variant({}, { set: packagesOf({ removals: ['libold1'] }) }), 'packages only'],
   ['a reboot of a node', variant({ steps: [nodeStep('upgrade'), nodeStep('reboot')] }), 'more than packages'],
@@ -103,6 +134,57 @@ for (const [change, plan, result] of variants)
     assert.equal(differsInPackagesOnly(variant(), plan), result !== 'more than packages');
   });
 
+const withMachine = (machine: MachinePlan) => planOf({ machines: [machine] });
+const withReboot = (step: { by?: 'soft' | 'quick'; expectedKernel?: string }, reason = 'libc6') =>
+  planOf({ tracks: [nodeTrack({ steps: [nodeStep('reboot', step)], rebootReasons: [reason] })] });
+const firmware = withMachine(devicePlan({ version: '7.2', installedVersion: '7.1' }));
+const certificate = (kind: 'issue' | 'prove', gets: string) =>
+  withMachine(machineTrack({ node: 'web', steps: [machineStep(`certificates:${kind}`)], gets: [gets] }));
+
+const pairs: readonly [change: string, before: Plan, after: Plan, result: 'nothing' | 'packages only' | 'more than packages'][] = [
+  ['the wording of a reboot reason', withReboot({}), withReboot({}, 'libc6 was upgraded'), 'nothing'],
+  ['another kernel to boot', withReboot({ expectedKernel: '6.14' }), withReboot({ expectedKernel: '6.17' }), 'packages only'],
+  ['another reboot method', withReboot({ by: 'soft' }), withReboot({ by: 'quick' }), 'more than packages'],
+  ['another firmware to install', firmware, withMachine(devicePlan({ version: '7.3', installedVersion: '7.1' })), 'packages only'],
+  ['another installed firmware', firmware, withMachine(devicePlan({ version: '7.2', installedVersion: '7.0' })), 'packages only'],
+  [
+    'a firmware version that 0.3.0 stored in words',
+    withMachine(devicePlan({ version: '7.2' }, { gets: ['firmware 7.2 instead of 7.1, with a restart'] })),
+    firmware,
+    'nothing',
+  ],
+  ['a restart over SSH', withMachine(devicePlan({})), withMachine(devicePlan({ isAway: true })), 'more than packages'],
+  ['the days that a certificate has left', certificate('issue', 'expires in 3 days'), certificate('issue', 'expires in 2 days'), 'nothing'],
+  ['a renewal instead of a reload', certificate('prove', ''), certificate('issue', ''), 'more than packages'],
+  ['the order of exporter flags', withMachine(exporterPlan({ a: '1', b: '2' })), withMachine(exporterPlan({ b: '2', a: '1' })), 'nothing'],
+  ['an exporter flag', withMachine(exporterPlan({ a: '1' })), withMachine(exporterPlan({ a: '2' })), 'more than packages'],
+];
+for (const [change, before, after, result] of pairs)
+  test(`counts ${change} as a difference in ${result}`, () => {
+    assert.equal(computePlanDigest(before) === computePlanDigest(after), result === 'nothing');
+    assert.equal(differsInPackagesOnly(before, after), result !== 'more than packages');
+  });
+
+test('matches a plan by its digest, or by the plan that an earlier release saved under another digest', () => {
+  assert.equal(matchesPlan({ digest: 'e1ff2239af0f' }, planOf()), true);
+  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: planOf() }, planOf()), true);
+  assert.equal(matchesPlan({ digest: '6997dc66aed2' }, planOf()), false);
+  assert.equal(matchesPlan({ digest: '6997dc66aed2', plan: planOf() }, fullPlan), false);
+});
+
+test('gives the unrounded form of a difference for the JSON output', () => {
+  const bare = variant({ guests: [] }, {}, { left: [] });
+  assert.deepEqual(diffPlans(bare, variant({ guests: [db, { vmid: 103, title: 'ct 103', way: 'shutdown' }] })), [
+    { about: 'pve2', what: 'vm 102 (db): live-migration, 8 GiB', exactly: 'vm 102 (db): live-migration, 8589934592 bytes', change: 'new' },
+    { about: 'pve2', what: 'ct 103: shutdown', exactly: 'ct 103: shutdown', change: 'new' },
+    { about: 'pve3', what: 'not planned: it does not answer', exactly: 'not planned', change: 'new' },
+  ]);
+});
+
+test('accepts a machine without steps', () => {
+  assert.equal(diffPlans(planOf(), withMachine(machineTrack({ steps: [] }))).at(-1)?.what, 'steps: ');
+});
+
 test('treats a plan without machines like one with an empty list of them', () => {
   assert.equal(differsInPackagesOnly(planOf(), planOf({ machines: [] })), true);
 });
@@ -118,6 +200,6 @@ test('describes up to five differences and counts the rest', () => {
 test('says so when the earlier plan is not kept', () => {
   assert.equal(
     describePlanDifferences('0123456789ab', undefined, planOf()),
-    'plan 0123456789ab was not made on this node, or is not kept any more; now it is 6997dc66aed2',
+    'plan 0123456789ab was not made on this node, or is not kept any more; now it is e1ff2239af0f',
   );
 });

@@ -1,4 +1,5 @@
 /** One node's turn: it is looked at anew, emptied and patched, and what the upgrade left behind decides whether it reboots. */
+import { isUpToDate } from '../../../model/plan/plan.ts';
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -105,7 +106,14 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
   const leave = findNodeSkipReason(getNodeOrThrow(snapshot, node), config, context.state().only);
   const planned = leave === undefined ? buildNodePlan(node, snapshot, config) : { kind: 'left' as const, reason: leave };
   if (planned.kind === 'left') {
-    await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [planned.reason.why] });
+    await context.record({
+      type: 'node.done',
+      node,
+      packages: 0,
+      rebooted: false,
+      left: [planned.reason.why],
+      ...(isUpToDate(planned.reason) ? { upToDate: true } : {}),
+    });
     return 'nothing-to-do';
   }
   const { track } = planned;
