@@ -14,8 +14,8 @@ const answers = createPageHandler({
   http: createHttpClient(),
   clock,
   secret: 'secret',
-  ask: () => Promise.resolve({ facts: { holds: [] } }),
-  isCarried: () => Promise.resolve(true),
+  sendAction: () => Promise.resolve({ facts: { holds: [] } }),
+  isServiceActive: () => Promise.resolve(true),
   api,
 });
 const server = await startWebServer({ host: '127.0.0.1', port: 0 }, { key: key ?? '', cert: cert ?? '' }, answers, (error) => {

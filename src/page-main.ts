@@ -36,13 +36,13 @@ const requestHandler = createPageHandler({
   http: createHttpClient(),
   clock,
   secret: createHash('sha256').update(key).digest('hex'),
-  ask: (request) =>
+  sendAction: (request) =>
     requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parsePageActionResult, (error: Error) => ({
       refused: 'the part of proxroll that acts cannot be reached',
       seen: error.message,
       next: 'on this node: proxroll page on',
     })),
-  isCarried: () => Promise.resolve(serviceCgroupPaths.some((place) => existsSync(place))),
+  isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((place) => existsSync(place))),
 });
 const server = await startWebServer({ fd: listenFd }, { key, cert }, requestHandler, (error) => process.stderr.write(`${String(error)}\n`));
 await Promise.race([server.idle(idleTimeoutMs), clock.sleep(maxLifetimeMs)]);

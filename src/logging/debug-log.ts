@@ -1,4 +1,4 @@
-/** The records that `--debug` adds to the log. */
+/** Writes the extra log records that `--debug` enables. */
 import { inspect } from 'node:util';
 import type { CommandLogEntry } from '../ports/shell.ts';
 import type { Logger } from './logger.ts';

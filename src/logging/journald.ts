@@ -1,8 +1,8 @@
-/** What journald needs from a service that logs to stderr. */
+/** Helps a service that logs to stderr to work with journald. */
 import { fstatSync } from 'node:fs';
 import type { Level } from 'pino';
 
-/** The syslog priorities of sd-daemon(3). */
+/** These are the syslog priorities from sd-daemon(3). */
 const priorities: Readonly<Record<Level, number>> = { fatal: 2, error: 3, warn: 4, info: 6, debug: 7, trace: 7 };
 
 /** journald strips this prefix from a line and stores it as the priority that `journalctl -p` filters by. */

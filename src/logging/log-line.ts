@@ -2,7 +2,7 @@
 import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
 import { posixQuoteAll } from '../model/text/posix-quote.ts';
 
-/** @returns a single line such as `command (host=pve2 tookMs=12)`. */
+/** Formats a record as a single line, such as `command (host=pve2 tookMs=12)`. */
 export function formatLogLine({ msg, err, ...fields }: Readonly<Record<string, unknown>>): string {
   const pairs = Object.entries(fields).map(([name, value]) => `${name}=${formatField(name, value)}`);
   const message = [msg, formatError(err)].filter((part) => part !== undefined && part !== '').join(': ');

@@ -1,4 +1,4 @@
-/** The service log. pino builds the records, and each one is written as a single line of text with its secrets removed. */
+/** Creates the service log. pino builds the records, and each one is written as a single line of text with its secrets removed. */
 import { pino, type Level, type Logger } from 'pino';
 import { redactDeep } from '../model/text/redact.ts';
 import type { Clock } from '../ports/clock.ts';

@@ -1,6 +1,6 @@
 /**
- * One line for each event. The service's log, `status`, `history`
- * and the golden logs of the tests are these very lines.
+ * Formats each event of a run as one log line. The service log, the live view, `proxroll history`, rehearsals and the golden logs all
+ * use these lines.
  */
 import type { GuestBaseline } from '../model/run/health.ts';
 import { listFinalGuestProblems, listFinalGuestRemarks } from '../model/guests/final-guest-state.ts';
@@ -14,7 +14,7 @@ import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
 import { formatRemainingWork, getFinalMachineResult, formatMachineResult } from '../report/status/results.ts';
 
-/** What `journalctl -p` filters by. */
+/** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
 
 export interface RunLogLine {
@@ -22,15 +22,20 @@ export interface RunLogLine {
   readonly text: string;
 }
 
-/** @param state as it is with this event in it */
+/**
+ * Formats one event with its step id.
+ *
+ * @param state - The run's state after this event was applied.
+ */
 export function formatRunEvent(event: RunEvent, state: RunState): RunLogLine {
   const { level, text } = describeEvent(event, state);
   return { level, text: toSingleLine(text) };
 }
 
 /**
- * What people read of it: with the settings of the run below its beginning, and again when they have changed.
- * @param debug also what says nothing new
+ * Formats an event for the log. The run's settings follow its first line, and are repeated on resume if they have changed.
+ *
+ * @param debug - Whether to include redundant events.
  */
 export function formatRunLogLines(event: RunEvent, state: RunState, debug = false): readonly RunLogLine[] {
   if (!debug && isRedundantLogEvent(event)) return [];
@@ -38,10 +43,10 @@ export function formatRunLogLines(event: RunEvent, state: RunState, debug = fals
   return [formatRunEvent(event, state), ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))])];
 }
 
-/** Characters: some three lines of a terminal. */
+/** This is about three lines of a terminal. */
 const maxSettingsLength = 320;
 
-/** `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */
+/** Formats the settings that differ from their defaults, for example `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */
 export function formatChangedSettings(settings: readonly string[]): string {
   if (settings.length === 0) return 'all settings have their defaults';
   const shown = settings.filter((_, index) => settings.slice(0, index + 1).join('; ').length <= maxSettingsLength);
@@ -49,12 +54,12 @@ export function formatChangedSettings(settings: readonly string[]): string {
   return `changed settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more, see: proxroll config show`}`;
 }
 
-/** The step's beginning has said it all, and the next line says that it is over. */
+/** A step that finishes without details needs no line, because the start of the next step implies it. */
 export function isRedundantLogEvent(event: RunEvent): boolean {
   return event.type === 'step.done' && event.how === 'ran' && (event.detail ?? '') === '';
 }
 
-/** With the priority that systemd takes off a line again (sd-daemon(3)). */
+/** Prefixes a line with its priority. journald strips the prefix and stores it as a field (see sd-daemon(3)). */
 export function addJournaldPriority({ level, text }: RunLogLine): string {
   const priority: Readonly<Record<RunLogLevel, number>> = { err: 3, warning: 4, info: 6 };
   return `<${priority[level]}>${text}`;
@@ -101,7 +106,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
         `${event.title}: ${describeFailedOperation(findLastGuestOperation(state, event.vmid))} on ${event.on} (${event.detail})`,
       );
     case 'node.done': {
-      const away = state.loans.flatMap((loan) => ('vmid' in loan && loan.home === event.node ? [loan.title] : []));
+      const away = state.loans.flatMap((change) => ('vmid' in change && change.home === event.node ? [change.title] : []));
       const text = `${event.node}: ${formatMachineResult(getFinalMachineResult(event, state))}${away.length === 0 ? '' : `; not back: ${away.join(', ')}`}`;
       return event.left.length === 0 && away.length === 0 ? info(text) : warning(text);
     }
@@ -123,12 +128,12 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
       const remarks = event.after === undefined ? [] : listFinalGuestRemarks(event.after);
       const results = [patched, ...formatGuestDowntimes(state)].join('; ');
       const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; good to know: ${remarks.join('; ')}`}`;
-      // What could not be patched has been said; guests that are not as they were want a look.
-      const odd =
+      // Machines that could not be patched were logged earlier. This line is a warning only if something is not back to normal.
+      const needsAttention =
         event.unhealthy !== undefined ||
         state.loans.length > 0 ||
         (event.after !== undefined && listFinalGuestProblems(event.after, state.loans).length > 0);
-      return odd ? warning(text) : info(text);
+      return needsAttention ? warning(text) : info(text);
     }
     case 'run.abandoned':
       if (event.refused !== undefined && event.outstanding.length === 0)
@@ -145,7 +150,7 @@ function formatCaller({ by }: { readonly by?: string }): string {
   return by === undefined ? '' : ` by ${by}`;
 }
 
-/** `3 of 18 steps done, 1 under way, temporary: pve1 maintenance`. */
+/** Formats a summary such as `3 of 18 steps done, 1 under way, temporary: pve1 maintenance`. */
 export function formatStepProgress(state: RunState): string {
   const steps = [...state.steps.values()];
   const inFlight = steps.filter((step) => step.status === 'in-flight').length;
@@ -177,21 +182,19 @@ function describeGuestOperation({ how, from, to }: Extract<RunEvent, { type: 'gu
   }
 }
 
-/** What was last begun with the guest. */
 function findLastGuestOperation(state: RunState, vmid: number): GuestOperation | undefined {
-  return state.guests.filter((trip) => trip.vmid === vmid).at(-1)?.how;
+  return state.guests.filter((move) => move.vmid === vmid).at(-1)?.how;
 }
 
-function leavesGuestStopped(errand: GuestOperation | undefined): boolean {
-  return errand === 'shutdown' || errand === 'halt' || errand === 'offline-migration';
+function leavesGuestStopped(operation: GuestOperation | undefined): boolean {
+  return operation === 'shutdown' || operation === 'halt' || operation === 'offline-migration';
 }
 
-function describeFailedOperation(errand: GuestOperation | undefined): string {
-  if (errand === 'shutdown' || errand === 'halt') return 'does not shut down';
-  return errand === 'start' ? 'does not start' : 'stays';
+function describeFailedOperation(operation: GuestOperation | undefined): string {
+  if (operation === 'shutdown' || operation === 'halt') return 'does not shut down';
+  return operation === 'start' ? 'does not start' : 'stays';
 }
 
-/** A wave by the name people know it under. */
 function formatWaveName(wave: Wave): string {
   const node = wave.slice(wave.indexOf(':') + 1);
   if (wave.startsWith('before:')) return `${node}, before its upgrade`;
@@ -201,7 +204,9 @@ function formatWaveName(wave: Wave): string {
   return wave.startsWith('turn:') ? node : wave;
 }
 
-/** One node's own turn: the kinds of its steps. A wave over the nodes: which nodes, even if it is only one. */
+/**
+ * Lists the nodes of a wave that is shared by the cluster, even if there is only one. For the turn of a single node, it lists the steps.
+ */
 function formatWaveSteps(steps: readonly Step[], shared: boolean): string {
   if (steps.length === 0) return 'nothing to do';
   const nodes = new Set(steps.map((step) => step.node));
@@ -212,8 +217,8 @@ function formatWaveSteps(steps: readonly Step[], shared: boolean): string {
 }
 
 function formatPlanOrder(plan: Plan): string {
-  const order = [...plan.tracks, ...(plan.machines ?? [])].map((track) => track.node);
-  return `${order.length === 0 ? 'nothing to do' : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((left) => `${left.subject} (${left.why})`).join(', ')}`}`;
+  const order = [...plan.tracks, ...(plan.machines ?? [])].map((nodePlan) => nodePlan.node);
+  return `${order.length === 0 ? 'nothing to do' : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
 }
 
 function formatDetail(detail: string | undefined): string {

@@ -1,6 +1,8 @@
 /**
- * Figures for monitoring, from the last look and the runs' journals. Since when something is so is known from neither, and kept in `metrics.json` in
- * the state folder: losing that file loses such beginnings only.
+ * Builds the metrics from the latest cluster state and the run journals.
+ *
+ * Neither source says how long a condition has lasted, so those start times are stored in `metrics.json` in the state directory.
+ * Deleting that file loses only the start times.
  */
 import { isIncomplete } from '../gates/recovery.ts';
 import { z } from 'zod';
@@ -22,7 +24,7 @@ const nodeHistorySchema = z.object({
   securitySinceMs: z.number().optional(),
   patchedAtMs: z.number().optional(),
   exposureMs: z.number().optional(),
-  /** When the oldest pending security fix of this node was published. */
+  /** The time when this node's oldest pending security fix was published. */
   publishedAtMs: z.number().optional(),
 });
 const machineHistorySchema = z.object({
@@ -30,7 +32,7 @@ const machineHistorySchema = z.object({
   atMs: z.number(),
   patchedAtMs: z.number().optional(),
   failed: z.boolean(),
-  /** Removed from the configuration or the cluster; journals of earlier runs still name it. */
+  /** The machine was removed from the configuration or the cluster, but journals of earlier runs still mention it. */
   gone: z.literal(true).optional(),
 });
 const historySchema = z.object({
@@ -55,32 +57,36 @@ export async function readMetricsHistory(store: StateStore): Promise<MetricsHist
   }
 }
 
-/** Durable when this resolves. @throws DiskFullError */
-export async function writeMetricsHistory(store: StateStore, remembered: MetricsHistory): Promise<void> {
-  await store.write(historyPath, `${JSON.stringify(remembered)}\n`);
+/**
+ * Resolves once the history is on disk.
+ *
+ * @throws If the state directory is full.
+ */
+export async function writeMetricsHistory(store: StateStore, history: MetricsHistory): Promise<void> {
+  await store.write(historyPath, `${JSON.stringify(history)}\n`);
 }
 
-/** Adds a look at the site; a node that does not answer keeps what was known of it. */
+/** Records since when each node has needed a reboot or security updates. An unreachable node keeps its previous values. */
 export function addClusterStateToHistory(
   before: MetricsHistory,
   { nodes, takenAtMs }: Pick<ClusterState, 'nodes' | 'takenAtMs'>,
 ): MetricsHistory {
-  /** Nothing while it is not so, the old beginning while it still is; the unknown changes nothing. */
-  const since = (isSo: boolean | undefined, beganMs: number | undefined) =>
-    isSo === undefined ? beganMs : isSo ? (beganMs ?? takenAtMs) : undefined;
+  /** Returns when a condition began, or `undefined` if it does not hold. If that is unknown, the stored time is kept. */
+  const getStartTime = (holds: boolean | undefined, beganMs: number | undefined) =>
+    holds === undefined ? beganMs : holds ? (beganMs ?? takenAtMs) : undefined;
   const known = nodes.map((node): readonly [string, MetricsHistory['nodes'][string]] => {
     const { rebootDueSinceMs, securitySinceMs, ...rest } = before.nodes[node.name] ?? {};
     const { rebootDue, security } = buildNodeMetrics(node);
-    const beginnings = {
-      rebootDueSinceMs: since(rebootDue && isRebootPending({ node: node.name, rebootDue }), rebootDueSinceMs),
-      securitySinceMs: since(security === undefined ? undefined : security > 0, securitySinceMs),
+    const startTimes = {
+      rebootDueSinceMs: getStartTime(rebootDue && isRebootPending({ node: node.name, rebootDue }), rebootDueSinceMs),
+      securitySinceMs: getStartTime(security === undefined ? undefined : security > 0, securitySinceMs),
     };
-    return [node.name, { ...rest, ...omitUndefined(beginnings) }];
+    return [node.name, { ...rest, ...omitUndefined(startTimes) }];
   });
   return { ...before, nodes: Object.fromEntries(known) };
 }
 
-/** Adds what the journal of a run says up to now. */
+/** Records when each machine was patched and when a run last succeeded. */
 export function addRunToHistory(before: MetricsHistory, state: RunState): MetricsHistory {
   const nodes = { ...before.nodes };
   const machines = { ...before.machines };
@@ -92,23 +98,23 @@ export function addRunToHistory(before: MetricsHistory, state: RunState): Metric
     }
     const { publishedAtMs, ...known } = nodes[node] ?? {};
     if ((packages === 0 && !rebooted) || atMs < (known.patchedAtMs ?? 0)) continue;
-    // A fix that waits for a reboot is not in use yet.
-    const isInUse = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
-    nodes[node] = { ...known, patchedAtMs: atMs, ...(isInUse ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
+    // A fix that still needs a reboot is not in effect yet.
+    const isFixInEffect = publishedAtMs !== undefined && left.length === 0 && atMs !== known.patchedAtMs;
+    nodes[node] = { ...known, patchedAtMs: atMs, ...(isFixInEffect ? { exposureMs: Math.max(0, atMs - publishedAtMs) } : {}) };
   }
   const isSuccess = state.phase === 'finished' && !isIncomplete(state) && !state.nodesDone.some(({ givenUp }) => givenUp === true);
   const success = isSuccess && state.lastAtMs > (before.lastSuccessMs ?? 0) ? { lastSuccessMs: state.lastAtMs } : {};
   return { ...before, ...success, nodes, ...(Object.keys(machines).length === 0 ? {} : { machines }) };
 }
 
-/** Marks machines as gone that their stages do not know any more: an alert about them could not be resolved. */
+/** Marks the machines that no stage manages any more. Otherwise their metrics would remain, and alerts about them could never resolve. */
 export function markRemovedMachines(
   before: MetricsHistory,
   { stages, config }: Pick<Runtime, 'stages' | 'config'>,
-  seen: ClusterState,
+  clusterState: ClusterState,
 ): MetricsHistory {
   if (before.machines === undefined) return before;
-  const named = new Map(stages.later.map((stage) => [stage.name, stage.listConfiguredMachines?.(config, seen)]));
+  const named = new Map(stages.later.map((stage) => [stage.name, stage.listConfiguredMachines?.(config, clusterState)]));
   const machines = Object.entries(before.machines).map(([machine, { gone, ...rest }]) => {
     const isGone = named.get(rest.stage)?.includes(machine) === false || (named.get(rest.stage) === undefined && gone === true);
     return [machine, { ...rest, ...(isGone ? { gone: true as const } : {}) }] as const;
@@ -116,84 +122,84 @@ export function markRemovedMachines(
   return { ...before, machines: Object.fromEntries(machines) };
 }
 
-/** @param publishedAtMs when the oldest pending security fix of the node was published */
+/** Records when the node's oldest pending security fix was published. */
 export function recordFixPublicationTime(before: MetricsHistory, node: string, publishedAtMs: number): MetricsHistory {
   return { ...before, nodes: { ...before.nodes, [node]: { ...before.nodes[node], publishedAtMs } } };
 }
 
 export function buildMetrics(
-  remembered: MetricsHistory,
+  history: MetricsHistory,
   {
     version,
     web = 'auto',
     snapshot,
     machines = [],
     lastRun,
-    carried,
-    coming,
+    carried: isRunActive,
+    coming: forecast,
   }: {
     readonly version: string;
-    /** `web_address` of the configuration. */
+    /** The `web_address` setting of the configuration. */
     readonly web?: string;
     readonly snapshot?: ClusterState;
     readonly machines?: readonly MachinePatchStatus[];
     readonly lastRun?: RunState;
-    /** Whether a process carries out the last run now. */
+    /** Whether a process is executing the last run right now. */
     readonly carried: boolean;
     readonly coming?: NextRunForecast;
   },
 ): ClusterMetrics {
-  const { lastSuccessMs, refusedAtMs } = remembered;
-  const conditions = machines.map((one) =>
-    one.restartDue === undefined
-      ? one
-      : { ...one, restartLeft: one.restartDue && (one.restartLeft === true || coming?.isScheduled === false) },
+  const { lastSuccessMs, refusedAtMs } = history;
+  const conditions = machines.map((item) =>
+    item.restartDue === undefined
+      ? item
+      : { ...item, restartLeft: item.restartDue && (item.restartLeft === true || forecast?.isScheduled === false) },
   );
-  const names = snapshot === undefined ? Object.keys(remembered.nodes) : snapshot.nodes.map(({ name }) => name);
+  const names = snapshot === undefined ? Object.keys(history.nodes) : snapshot.nodes.map(({ name }) => name);
   return {
     version,
     cluster: getClusterLabel(snapshot, lastRun),
     ...(snapshot === undefined ? {} : { web: resolveProxmoxWebUrl(web, snapshot) }),
     ...omitUndefined({ lookedAtMs: snapshot?.takenAtMs, lastSuccessMs, refusedAtMs }),
-    ...(lastRun === undefined ? {} : { lastRun: buildRunMetrics(lastRun, carried && remembered.failedRun !== lastRun.run) }),
+    ...(lastRun === undefined ? {} : { lastRun: buildRunMetrics(lastRun, isRunActive && history.failedRun !== lastRun.run) }),
     machines: [
-      ...Object.entries(remembered.machines ?? {})
+      ...Object.entries(history.machines ?? {})
         .filter(([, { gone }]) => gone !== true)
         .map(([machine, { stage, failed, patchedAtMs }]) => ({
           machine,
           stage,
           failed,
           ...omitUndefined({ patchedAtMs }),
-          ...conditions.find((seen) => seen.machine === machine),
+          ...conditions.find((condition) => condition.machine === machine),
         })),
-      ...conditions.filter(({ machine }) => remembered.machines?.[machine] === undefined),
+      ...conditions.filter(({ machine }) => history.machines?.[machine] === undefined),
     ],
     nodes: names.map((name) => {
       const node = snapshot?.nodes.find((candidate) => candidate.name === name);
-      const { publishedAtMs, ...kept } = remembered.nodes[name] ?? {};
-      const figures = node === undefined ? { node: name } : buildNodeMetrics(node);
-      const rebootLeft = coming && figures.rebootDue && isRebootPending(figures) && !coming.reboots.includes(name);
-      return { ...figures, ...omitUndefined({ ...kept, rebootLeft }) };
+      const { publishedAtMs, ...stored } = history.nodes[name] ?? {};
+      const metrics = node === undefined ? { node: name } : buildNodeMetrics(node);
+      const rebootLeft = forecast && metrics.rebootDue && isRebootPending(metrics) && !forecast.reboots.includes(name);
+      return { ...metrics, ...omitUndefined({ ...stored, rebootLeft }) };
     }),
   };
 }
 
-/** What the next runs will do by themselves. */
+/** Describes what the next scheduled run is expected to do. */
 export interface NextRunForecast {
-  /** Whether the timer starts runs. */
+  /** Whether the timer will start a run. */
   readonly isScheduled: boolean;
-  /** The nodes that the next one reboots. */
+  /** The nodes that the next run will reboot. */
   readonly reboots: readonly string[];
 }
 
 export function forecastNextRun(
   { stages, config }: Pick<Runtime, 'stages' | 'config'>,
-  seen: ClusterState,
+  clusterState: ClusterState,
   isScheduled: boolean,
 ): NextRunForecast {
-  // Planning the moves of a large cluster takes seconds.
-  if (!isScheduled || !seen.nodes.some((node) => isRebootPending(buildNodeMetrics(node)))) return { isScheduled, reboots: [] };
-  const { tracks } = stages.nodes.plan(seen, config, []);
+  // Planning the migrations of a large cluster takes seconds, so it is skipped when no reboot is due.
+  if (!isScheduled || !clusterState.nodes.some((node) => isRebootPending(buildNodeMetrics(node)))) return { isScheduled, reboots: [] };
+  const { tracks } = stages.nodes.plan(clusterState, config, []);
   return { isScheduled, reboots: tracks.flatMap(({ node, rebootReasons }) => (rebootReasons.length > 0 ? [node] : [])) };
 }
 
@@ -201,9 +207,9 @@ function isRebootPending({ rebootDue }: NodeMetrics): boolean {
   return rebootDue !== undefined && (rebootDue.kernel || rebootDue.system);
 }
 
-function getClusterLabel(snapshot: ClusterState | undefined, lastRun: RunState | undefined): string {
-  if (snapshot === undefined) return lastRun?.cluster ?? '';
-  return snapshot.membership.kind === 'cluster' ? snapshot.membership.name : snapshot.ownNode;
+function getClusterLabel(clusterState: ClusterState | undefined, lastRun: RunState | undefined): string {
+  if (clusterState === undefined) return lastRun?.cluster ?? '';
+  return clusterState.membership.kind === 'cluster' ? clusterState.membership.name : clusterState.ownNode;
 }
 
 function buildNodeMetrics({ name, host }: NodeFacts): NodeMetrics {
@@ -221,19 +227,19 @@ function buildNodeMetrics({ name, host }: NodeFacts): NodeMetrics {
   };
 }
 
-/** Another release may have told something else. */
+/** Ignores progress entries with an unknown action, which another release may have written. */
 function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptMetrics[] {
   return [...steps.values()].flatMap(({ step, status }) => {
-    const now = doing[step.id];
-    if (status !== 'in-flight' || now === undefined || !aptActions.includes(now.action)) return [];
-    return [{ ...now, machine: step.node, stage: isMachineStep(step) ? getStepStageName(step) : 'pve' }];
+    const progress = doing[step.id];
+    if (status !== 'in-flight' || progress === undefined || !aptActions.includes(progress.action)) return [];
+    return [{ ...progress, machine: step.node, stage: isMachineStep(step) ? getStepStageName(step) : 'pve' }];
   });
 }
 
-export function buildRunMetrics(state: RunState, carried: boolean): RunMetrics {
+export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetrics {
   const hasFailed = state.phase === 'finished' && isIncomplete(state);
-  const result: RunResult = state.phase === 'running' && !carried ? 'failed' : hasFailed ? 'incomplete' : state.phase;
-  const memoryOf = new Map(state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? []);
+  const result: RunResult = state.phase === 'running' && !isRunActive ? 'failed' : hasFailed ? 'incomplete' : state.phase;
+  const memoryByVmid = new Map(state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? []);
   const arrived = state.guests.filter(({ end }) => end === 'arrived');
   const moved = arrived.filter(({ how }) => how === 'live-migration' || how === 'restart-migration');
   const interrupted = arrived.filter(({ how }) => how === 'restart-migration' || how === 'shutdown');
@@ -247,9 +253,9 @@ export function buildRunMetrics(state: RunState, carried: boolean): RunMetrics {
     tookMs: state.lastAtMs - state.beganAtMs,
     result,
     ...omitUndefined({ pausedAtMs: state.phase === 'paused' ? state.paused?.atMs : undefined }),
-    movedBytes: moved.reduce((sum, { vmid }) => sum + (memoryOf.get(vmid) ?? 0), 0),
+    movedBytes: moved.reduce((sum, { vmid }) => sum + (memoryByVmid.get(vmid) ?? 0), 0),
     guestsInterrupted: new Set([...interrupted.map(({ vmid }) => vmid), ...restarted]).size,
     ...(result === 'running' ? { apt: buildAptMetrics(state) } : {}),
-    loans: state.loans.map((loan) => ({ kind: loan.kind, takenAtMs: state.loanedAtMs[getTemporaryChangeId(loan)] ?? state.beganAtMs })),
+    loans: state.loans.map((change) => ({ kind: change.kind, takenAtMs: state.loanedAtMs[getTemporaryChangeId(change)] ?? state.beganAtMs })),
   };
 }

@@ -1,4 +1,4 @@
-/** Figures for monitoring, written beside a run at each of its turns and once more when it is over. */
+/** Exports metrics for monitoring while a run progresses, after it has ended, and on demand. */
 import { archivePublishTimesQuery, findOldestSecurityFixMs } from '../clients/apt/downloaded-archives.ts';
 import type { HostShell } from '../clients/core/command.ts';
 import { runQuery, tryQuery } from '../clients/core/query.ts';
@@ -37,13 +37,17 @@ import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import type { RunListener } from '../cli/actions/run-listeners.ts';
 
 export interface MetricsOutput {
-  /** Puts the text where monitoring reads it. @returns whether anybody wants it */
+  /**
+   * Writes the text to the place where monitoring reads it.
+   *
+   * @returns Whether any metrics output is configured.
+   */
   readonly write: (text: string) => Promise<boolean>;
-  /** Something of it failed; the run goes on. */
+  /** Reports a failed export. The run continues regardless. */
   readonly onError: (error: unknown) => void;
 }
 
-/** After these the figures are others. */
+/** The metrics are written again after each of these events. */
 const updatingEvents: readonly RunEvent['type'][] = [
   'run.began',
   'run.resumed',
@@ -54,89 +58,89 @@ const updatingEvents: readonly RunEvent['type'][] = [
   'run.abandoned',
 ];
 const shutdownTimeoutMs = 5_000;
-/** node_exporter is seldom asked more often. */
+/** apt's progress is exported this often, because node_exporter is rarely scraped more frequently. */
 const progressIntervalMs = 15_000;
 
-export function createMetricsListener(site: Runtime, { write, onError: onTrouble }: MetricsOutput): RunListener {
-  const { store, clock, shell } = site.ports;
-  let snapshot: ClusterState | undefined;
+export function createMetricsListener(runtime: Runtime, { write, onError: onTrouble }: MetricsOutput): RunListener {
+  const { store, clock, shell } = runtime.ports;
+  let clusterState: ClusterState | undefined;
   let machines: readonly MachinePatchStatus[] = [];
-  let coming: NextRunForecast | undefined;
+  let forecast: NextRunForecast | undefined;
   let lastRun: RunState | undefined;
-  let followsApt = false;
-  let work: Promise<void> = Promise.resolve();
+  let isPollingApt = false;
+  let queue: Promise<void> = Promise.resolve();
 
-  /** One after the other, so that no change of what is remembered is lost. */
-  const then = (change: (remembered: MetricsHistory) => MetricsHistory | Promise<MetricsHistory>): void => {
-    work = work
+  /** Updates run one after another, so that no change to the stored history is lost. */
+  const enqueueUpdate = (update: (history: MetricsHistory) => MetricsHistory | Promise<MetricsHistory>): void => {
+    queue = queue
       .then(async () => {
         const before = await readMetricsHistory(store);
-        const after = await change(before);
+        const after = await update(before);
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
-        const about = { version: site.version, web: site.config.web_address, machines, carried: true };
+        const common = { version: runtime.version, web: runtime.config.web_address, machines, carried: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
-        await write(await formatPrometheusMetrics(buildMetrics(after, { ...about, ...omitUndefined({ snapshot, coming }), ...run })));
+        await write(await formatPrometheusMetrics(buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, coming: forecast }), ...run })));
       })
       .catch(onTrouble);
   };
-  /** No event says how far apt has come. */
-  const followApt = async (): Promise<void> => {
-    if (followsApt) return;
-    followsApt = true;
+  /** The journal has no events for apt's progress, so it is polled while an upgrade runs. */
+  const pollAptProgress = async (): Promise<void> => {
+    if (isPollingApt) return;
+    isPollingApt = true;
     while (isUpgradeRunning(lastRun)) {
       await clock.sleep(progressIntervalMs);
-      then((remembered) => remembered);
+      enqueueUpdate((history) => history);
     }
-    followsApt = false;
+    isPollingApt = false;
   };
 
-  /** Read when a node's packages have been downloaded; beside the run, which does not wait for it. */
-  const publishedOn = (node: string, state: RunState): void => {
-    const set = state.plan?.tracks.find((track) => track.node === node)?.set;
-    const facts = snapshot?.nodes.find(({ name }) => name === node);
+  /** Records when the node's oldest pending security fix was published. This needs the downloaded packages, and runs in the background. */
+  const recordOldestFix = (node: string, state: RunState): void => {
+    const set = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.set;
+    const facts = clusterState?.nodes.find(({ name }) => name === node);
     if (set === undefined || facts === undefined) return;
-    then(async (remembered) => {
+    enqueueUpdate(async (history) => {
       const archives = await runQuery(
         { shell, host: { name: node, own: node === state.node, ...omitUndefined({ address: facts.address }) } },
         archivePublishTimesQuery,
       );
       const oldestMs = findOldestSecurityFixMs(set, archives);
-      return oldestMs === undefined ? remembered : recordFixPublicationTime(remembered, node, oldestMs);
+      return oldestMs === undefined ? history : recordFixPublicationTime(history, node, oldestMs);
     });
   };
 
   return {
-    onClusterState: (now) => {
-      snapshot = now;
-      then((remembered) => markRemovedMachines(addClusterStateToHistory(remembered, now), site, now));
+    onClusterState: (current) => {
+      clusterState = current;
+      enqueueUpdate((history) => markRemovedMachines(addClusterStateToHistory(history, current), runtime, current));
     },
     onEvent: ({ event }, state) => {
       lastRun = state;
       const step = event.type === 'step.done' ? state.steps.get(event.step)?.step : undefined;
-      if (step?.kind === 'fetch') publishedOn(step.node, state);
-      if (event.type === 'step.started') void followApt();
-      if (updatingEvents.includes(event.type)) then((remembered) => addRunToHistory(remembered, state));
+      if (step?.kind === 'fetch') recordOldestFix(step.node, state);
+      if (event.type === 'step.started') void pollAptProgress();
+      if (updatingEvents.includes(event.type)) enqueueUpdate((history) => addRunToHistory(history, state));
     },
     onEnd: ({ kind }) => {
-      if (kind === 'blocked' || kind === 'busy') then((remembered) => ({ ...remembered, refusedAtMs: clock.now() }));
+      if (kind === 'blocked' || kind === 'busy') enqueueUpdate((history) => ({ ...history, refusedAtMs: clock.now() }));
     },
     onUpcomingRun: () => undefined,
-    // They say already that it is paused.
+    // The exported metrics already show that the run is paused.
     onOperatorNeeded: () => undefined,
     onError: () => {
       const run = lastRun?.run;
-      if (run !== undefined) then((remembered) => ({ ...remembered, failedRun: run }));
+      if (run !== undefined) enqueueUpdate((history) => ({ ...history, failedRun: run }));
     },
     waitForPending: () => Promise.resolve(),
-    flush: async (hurry) => {
-      if (!hurry && lastRun !== undefined)
-        then(async (remembered) => {
-          snapshot = await discoverCluster(site);
-          machines = await readMachineConditions(site, snapshot);
-          coming = await readNextRunForecast(site, snapshot);
-          return markRemovedMachines(addClusterStateToHistory(remembered, snapshot), site, snapshot);
+    flush: async (isUrgent) => {
+      if (!isUrgent && lastRun !== undefined)
+        enqueueUpdate(async (history) => {
+          clusterState = await discoverCluster(runtime);
+          machines = await readMachineConditions(runtime, clusterState);
+          forecast = await readNextRunForecast(runtime, clusterState);
+          return markRemovedMachines(addClusterStateToHistory(history, clusterState), runtime, clusterState);
         });
-      await finishesWithinTimeout(clock, hurry ? shutdownTimeoutMs : 2 * 60_000, work);
+      await finishesWithinTimeout(clock, isUrgent ? shutdownTimeoutMs : 2 * 60_000, queue);
     },
   };
 }
@@ -146,54 +150,54 @@ function isUpgradeRunning(state: RunState | undefined): boolean {
   return [...state.steps.values()].some(({ step, status }) => status === 'in-flight' && getShortStepKind(step.kind) === 'upgrade');
 }
 
-/** Figures of now, outside of the process that carries a run. */
-export async function collectCurrentMetrics(site: Runtime, carried: boolean): Promise<ClusterMetrics> {
-  const { store } = site.ports;
-  let remembered = await readMetricsHistory(store);
+/** Collects the current metrics from the cluster and the journals, for callers other than the process that executes a run. */
+export async function collectCurrentMetrics(runtime: Runtime, isRunActive: boolean): Promise<ClusterMetrics> {
+  const { store } = runtime.ports;
+  let history = await readMetricsHistory(store);
   let lastRun: RunState | undefined;
   for (const run of (await listRuns(store)).slice(-20)) {
     const read = await readRun(store, run);
     if (!read.readable) continue;
     lastRun = read.state;
-    remembered = addRunToHistory(remembered, read.state);
+    history = addRunToHistory(history, read.state);
   }
-  const snapshot = await discoverCluster(site);
-  remembered = markRemovedMachines(addClusterStateToHistory(remembered, snapshot), site, snapshot);
-  // A process that works on a run remembers for itself.
-  if (!carried) await writeMetricsHistory(store, remembered);
-  const machines = await readMachineConditions(site, snapshot);
-  const coming = await readNextRunForecast(site, snapshot);
-  const about = { version: site.version, web: site.config.web_address, machines, snapshot, carried };
-  return buildMetrics(remembered, { ...about, ...omitUndefined({ lastRun, coming }) });
+  const clusterState = await discoverCluster(runtime);
+  history = markRemovedMachines(addClusterStateToHistory(history, clusterState), runtime, clusterState);
+  // While a run is active, only its process may write the history.
+  if (!isRunActive) await writeMetricsHistory(store, history);
+  const machines = await readMachineConditions(runtime, clusterState);
+  const forecast = await readNextRunForecast(runtime, clusterState);
+  const common = { version: runtime.version, web: runtime.config.web_address, machines, snapshot: clusterState, carried: isRunActive };
+  return buildMetrics(history, { ...common, ...omitUndefined({ lastRun, coming: forecast }) });
 }
 
-/** The same figures with what the run does now: the nodes may have been looked at a while ago. */
+/** Updates the run's part of cached metrics, so that its progress is current even if the nodes were queried a while ago. */
 export async function refreshRunMetrics(
-  { lastRun, ...figures }: ClusterMetrics,
+  { lastRun, ...metrics }: ClusterMetrics,
   store: StateStore,
-  carried: boolean,
+  isRunActive: boolean,
 ): Promise<ClusterMetrics> {
-  const run = carried ? (await listRuns(store)).at(-1) : undefined;
+  const run = isRunActive ? (await listRuns(store)).at(-1) : undefined;
   const read = run === undefined ? undefined : await readRun(store, run);
-  if (read?.readable === true) return { ...figures, lastRun: buildRunMetrics(read.state, true) };
-  return lastRun === undefined ? figures : { ...figures, lastRun: { ...lastRun, apt: [] } };
+  if (read?.readable === true) return { ...metrics, lastRun: buildRunMetrics(read.state, true) };
+  return lastRun === undefined ? metrics : { ...metrics, lastRun: { ...lastRun, apt: [] } };
 }
 
-/** Nothing if the timer is not known. */
-async function readNextRunForecast(site: Runtime, seen: ClusterState): Promise<NextRunForecast | undefined> {
-  const own: HostShell = { shell: site.ports.shell, host: { name: seen.ownNode, own: true } };
-  const [timer, hold] = await Promise.all([tryQuery(own, isTimerActiveQuery), readClusterHold(own, site.ports.clock)]);
-  return timer.known ? forecastNextRun(site, seen, timer.value && hold === undefined) : undefined;
+/** Returns `undefined` if the state of the timer cannot be read. */
+async function readNextRunForecast(runtime: Runtime, clusterState: ClusterState): Promise<NextRunForecast | undefined> {
+  const localShell: HostShell = { shell: runtime.ports.shell, host: { name: clusterState.ownNode, own: true } };
+  const [timer, hold] = await Promise.all([tryQuery(localShell, isTimerActiveQuery), readClusterHold(localShell, runtime.ports.clock)]);
+  return timer.known ? forecastNextRun(runtime, clusterState, timer.value && hold === undefined) : undefined;
 }
 
-/** Guests that the configuration does not name belong to others: they are looked into only on request. */
-async function readMachineConditions(site: Runtime, seen: ClusterState): Promise<readonly MachinePatchStatus[]> {
-  const { config } = site;
-  const all = config.metrics.all_guests && seen.guests.known ? seen.guests.value : [];
+/** Guests that the configuration does not list may belong to someone else, so they are inspected only if `metrics.all_guests` is set. */
+async function readMachineConditions(runtime: Runtime, clusterState: ClusterState): Promise<readonly MachinePatchStatus[]> {
+  const { config } = runtime;
+  const all = config.metrics.all_guests && clusterState.guests.known ? clusterState.guests.value : [];
   const others = all.filter((guest) => !guest.template && !isGuestConfiguredForPatching(config, guest)).map(({ vmid }) => vmid);
   const [named, listed] = await Promise.all([
-    readMachinePatchStatuses(site, seen),
-    others.length === 0 ? [] : listGuestsWithUpdates(site, seen, others),
+    readMachinePatchStatuses(runtime, clusterState),
+    others.length === 0 ? [] : listGuestsWithUpdates(runtime, clusterState, others),
   ]);
   return [
     ...named,

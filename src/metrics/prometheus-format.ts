@@ -1,41 +1,44 @@
-/** The figures in Prometheus' text format. Times are told as times and not as ages, in seconds; what is not known has no series. */
+/**
+ * Formats metrics in the Prometheus text format. Points in time are exported as Unix timestamps rather than ages, and unknown values
+ * have no series.
+ */
 import { Gauge, Registry } from 'prom-client';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { temporaryChangeKinds } from '../model/run/temporary-change.ts';
 import { rebootReasons, runResults, type AptMetrics, type ClusterMetrics, type MachineMetrics } from '../model/metrics.ts';
 
-/** @returns text that ends in a line break; every name once, with its help */
-export async function formatPrometheusMetrics(figures: ClusterMetrics): Promise<string> {
-  const { version, web, cluster, lastRun, nodes, machines = [] } = figures;
+/** Returns the text of all metrics, each with its HELP line. The text ends with a newline. */
+export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<string> {
+  const { version, web, cluster, lastRun, nodes, machines = [] } = metrics;
   const registry = new Registry();
   registry.setDefaultLabels({ cluster });
   type Labels = Readonly<Record<string, string>>;
-  /** A name without any value is left out as a whole. */
+  /** A metric with no known value is omitted entirely, including its HELP line. */
   const gauge = (name: string, help: string, values: readonly (readonly [value: number | undefined, labels?: Labels])[]): void => {
-    const known = values.filter((one): one is readonly [number, Labels?] => one[0] !== undefined);
+    const known = values.filter((item): item is readonly [number, Labels?] => item[0] !== undefined);
     if (known.length === 0) return;
-    const made = new Gauge({ name: `proxroll_${name}`, help, labelNames: Object.keys(known[0]?.[1] ?? {}), registers: [registry] });
-    for (const [value, labels = {}] of known) made.set({ ...labels }, value);
+    const metric = new Gauge({ name: `proxroll_${name}`, help, labelNames: Object.keys(known[0]?.[1] ?? {}), registers: [registry] });
+    for (const [value, labels = {}] of known) metric.set({ ...labels }, value);
   };
   const single = (name: string, help: string, value: number | undefined): void => gauge(name, help, [[value]]);
-  const perNode = (name: string, help: string, of: (node: ClusterMetrics['nodes'][number]) => number | undefined): void =>
+  const perNode = (name: string, help: string, getValue: (node: ClusterMetrics['nodes'][number]) => number | undefined): void =>
     gauge(
       `node_${name}`,
       help,
-      nodes.map((node) => [of(node), { node: node.node }]),
+      nodes.map((node) => [getValue(node), { node: node.node }]),
     );
 
   gauge('info', 'The proxroll that wrote these figures.', [[1, { version, ...omitUndefined({ web }) }]]);
-  single('look_timestamp_seconds', 'When the nodes were last looked at.', toSeconds(figures.lookedAtMs));
+  single('look_timestamp_seconds', 'When the nodes were last looked at.', toSeconds(metrics.lookedAtMs));
   single(
     'last_success_timestamp_seconds',
     'When a run last finished without a machine that failed or a node that was skipped.',
-    toSeconds(figures.lastSuccessMs),
+    toSeconds(metrics.lastSuccessMs),
   );
   single(
     'start_refused_timestamp_seconds',
     'When a run was last asked for and not begun, blocked or busy.',
-    toSeconds(figures.refusedAtMs),
+    toSeconds(metrics.refusedAtMs),
   );
   single('last_run_start_timestamp_seconds', 'When the last run began.', toSeconds(lastRun?.beganAtMs));
   single('last_run_duration_seconds', 'From the beginning of the last run to its last event.', toSeconds(lastRun?.tookMs));
@@ -50,16 +53,16 @@ export async function formatPrometheusMetrics(figures: ClusterMetrics): Promise<
   gauge(
     'loans_outstanding',
     'Settings that proxroll has changed and not put back yet.',
-    temporaryChangeKinds.map((kind) => [lastRun?.loans.filter((loan) => loan.kind === kind).length ?? 0, { kind }]),
+    temporaryChangeKinds.map((kind) => [lastRun?.loans.filter((change) => change.kind === kind).length ?? 0, { kind }]),
   );
-  const oldestLoan = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
-  single('loan_oldest_timestamp_seconds', 'When the oldest of them was taken.', toSeconds(oldestLoan));
+  const oldestChangeMs = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
+  single('loan_oldest_timestamp_seconds', 'When the oldest of them was taken.', toSeconds(oldestChangeMs));
 
-  const apt = (name: string, help: string, of: (one: AptMetrics) => number | undefined): void =>
+  const apt = (name: string, help: string, getValue: (item: AptMetrics) => number | undefined): void =>
     gauge(
       `apt_${name}`,
       help,
-      (lastRun?.apt ?? []).map((one) => [of(one), { stage: one.stage, machine: one.machine, action: one.action }] as const),
+      (lastRun?.apt ?? []).map((item) => [getValue(item), { stage: item.stage, machine: item.machine, action: item.action }] as const),
     );
   apt('packages', 'Packages that apt installs now, or files while it downloads them.', ({ of }) => of);
   apt('packages_done', 'How many of them it has come to.', ({ count }) => count);
@@ -92,7 +95,7 @@ export async function formatPrometheusMetrics(figures: ClusterMetrics): Promise<
     gauge(
       `machine_${name}`,
       help,
-      machines.map((one) => [value(one), { stage: one.stage, machine: one.machine }] as const),
+      machines.map((item) => [value(item), { stage: item.stage, machine: item.machine }] as const),
     );
   perMachine('last_patched_timestamp_seconds', 'When a run last got a machine that is no node through its turn.', ({ patchedAtMs }) =>
     toSeconds(patchedAtMs),
@@ -121,8 +124,8 @@ export async function formatPrometheusMetrics(figures: ClusterMetrics): Promise<
   return registry.metrics();
 }
 
-function toFlag(isSo: boolean | undefined): number | undefined {
-  return isSo === undefined ? undefined : isSo ? 1 : 0;
+function toFlag(value: boolean | undefined): number | undefined {
+  return value === undefined ? undefined : value ? 1 : 0;
 }
 
 function toSeconds(ms: number | undefined): number | undefined {

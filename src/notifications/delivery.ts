@@ -1,4 +1,4 @@
-/** One message to one receiver, one attempt: which client speaks to which kind, and what its answer means. */
+/** Makes a single attempt to deliver a notification, using the client for the receiver's type. Retries are left to the notifier. */
 import { buildCurlConfig, type CurlNotification } from '../clients/notifications/curl-config.ts';
 import { parseDiscordResponse, buildDiscordProbe, buildDiscordRequest } from '../clients/notifications/discord.ts';
 import { parseGotifyResponse, buildGotifyProbe, buildGotifyRequest } from '../clients/notifications/gotify.ts';
@@ -18,28 +18,27 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { buildNodeDownMessage } from './run-messages.ts';
 import { buildEmail } from './email.ts';
 
-/** How a message leaves the node. */
 export interface NotificationTransports {
   readonly http: Http;
   readonly mail: Mailer;
 }
 
-/** @returns the report page of a run, free of secrets; nothing where it cannot be made */
+/** Returns the HTML report of a run with secrets removed, or `undefined` if it cannot be generated. */
 export type ReportHtmlLoader = (run: string) => Promise<string | undefined>;
 
-/** Mails of these kinds have the report attached. */
+/** E-mails of these kinds have the HTML report attached. */
 const kindsWithReport: readonly NotificationKind[] = ['paused', 'failed', 'finished', 'abandoned'];
 
-/** A mail server may think about a letter for a while. */
+/** Mail servers can be slow to accept a message. */
 const mailTimeoutMs = 30_000;
 
 type HttpReceiver = Exclude<NotificationReceiver, MailReceiver>;
 
 interface ReceiverClient {
   readonly request: (message: NotificationMessage) => HttpRequest;
-  /** Asks it without telling it anything. */
+  /** Builds a request that checks the receiver without posting a message. */
   readonly probe: () => HttpRequest;
-  readonly delivery: (answer: HttpResponse) => DeliveryResult;
+  readonly delivery: (response: HttpResponse) => DeliveryResult;
 }
 
 function getReceiverClient(receiver: HttpReceiver): ReceiverClient {
@@ -77,25 +76,29 @@ export function buildNotificationRequest(receiver: HttpReceiver, message: Notifi
   return getReceiverClient(receiver).request(sanitizeNotification(message));
 }
 
-/** Never throws for what may go wrong on the way; `why` may repeat what a server said, and must be redacted before it is shown. */
+/**
+ * Sends one notification. Network and server errors are returned rather than thrown.
+ *
+ * @returns The outcome. Its `why` may quote the server, so it must be redacted before it is shown.
+ */
 export async function deliverNotification(
   receiver: NotificationReceiver,
   message: NotificationMessage,
   { http, mail }: NotificationTransports,
-  pageOf?: ReportHtmlLoader,
+  loadReport?: ReportHtmlLoader,
 ): Promise<DeliveryResult> {
   try {
     if (receiver.kind === 'mail') {
-      const page = message.run === undefined || !kindsWithReport.includes(message.kind) ? undefined : await pageOf?.(message.run);
-      await mail.send(buildEmail(receiver, message, page), getMailTransport(receiver), mailTimeoutMs);
+      const report = message.run === undefined || !kindsWithReport.includes(message.kind) ? undefined : await loadReport?.(message.run);
+      await mail.send(buildEmail(receiver, message, report), getMailTransport(receiver), mailTimeoutMs);
       return { kind: 'delivered' };
     }
     const { links, ...unlinked } = message;
-    const read = getReceiverClient(receiver).delivery;
-    const delivery = read(await http.send(buildNotificationRequest(receiver, message)));
+    const interpret = getReceiverClient(receiver).delivery;
+    const delivery = interpret(await http.send(buildNotificationRequest(receiver, message)));
     if (delivery.kind !== 'refused' || links === undefined) return delivery;
-    // Discord refuses a message because of a link to a name without a dot, such as https://pve1:8006.
-    return read(await http.send(buildNotificationRequest(receiver, unlinked)));
+    // Discord rejects a message that links to a host name without a dot, such as https://pve1:8006, so it is sent again without links.
+    return interpret(await http.send(buildNotificationRequest(receiver, unlinked)));
   } catch (error) {
     if (error instanceof HttpRequestError)
       return { kind: error.kind === 'certificate' || error.kind === 'dry-run' ? 'refused' : 'later', why: error.message };
@@ -105,7 +108,11 @@ export async function deliverNotification(
   }
 }
 
-/** Whether the receiver could be told, found out without telling it anything. @returns what is wrong, or nothing */
+/**
+ * Checks that a receiver is usable, without sending it a message.
+ *
+ * @returns A description of the problem, or `undefined` if there is none.
+ */
 export async function probeReceiver(receiver: NotificationReceiver, { http, mail }: NotificationTransports): Promise<string | undefined> {
   try {
     if (receiver.kind === 'mail') {
@@ -120,13 +127,13 @@ export async function probeReceiver(receiver: NotificationReceiver, { http, mail
   }
 }
 
-/** A webhook's root may answer whatever it likes: that it answers is enough. */
-function findProbeProblem(receiver: NotificationReceiver, answer: HttpResponse): string | undefined {
-  if (receiver.kind === 'webhook' || (answer.status >= 200 && answer.status < 300)) return undefined;
-  if (receiver.kind === 'discord' && (answer.status === 401 || answer.status === 404))
-    return `${describeHttpResponse(answer)}: there is no such webhook any more`;
-  if (receiver.kind === 'ntfy' && answer.status === 401) return `${describeHttpResponse(answer)}: the server does not know this token`;
-  return describeHttpResponse(answer);
+/** A generic webhook may answer the probe with any status, so any response counts as success. */
+function findProbeProblem(receiver: NotificationReceiver, response: HttpResponse): string | undefined {
+  if (receiver.kind === 'webhook' || (response.status >= 200 && response.status < 300)) return undefined;
+  if (receiver.kind === 'discord' && (response.status === 401 || response.status === 404))
+    return `${describeHttpResponse(response)}: there is no such webhook any more`;
+  if (receiver.kind === 'ntfy' && response.status === 401) return `${describeHttpResponse(response)}: the server does not know this token`;
+  return describeHttpResponse(response);
 }
 
 function getMailTransport({ smtp }: MailReceiver): MailTransport {
@@ -155,9 +162,12 @@ function describeMailFailure(receiver: NotificationReceiver, { kind, message }: 
 }
 
 /**
- * The messages that another node sends when the one proxroll runs on does not come back.
- * @returns the file that the peer gives to curl, secrets included; nothing without receivers. The guard itself sends mail by sendmail. Servers
- * that are trusted by a file are left out, because the peer does not have that file.
+ * Builds the curl configuration with which a peer node sends an alert if the node that runs proxroll does not come back from its reboot.
+ *
+ * Receivers that use sendmail are omitted, because the guard mails them itself. Receivers with a custom CA file are omitted, because the
+ * peer does not have that file.
+ *
+ * @returns The file's contents including secrets, or `undefined` if no receiver remains.
  */
 export function buildNodeDownCurlConfig(
   receivers: readonly NotificationReceiver[],

@@ -1,4 +1,7 @@
-/** A message as a mail: HTML of its own, made for clients that know tables and inline styles only, and the same as plain text. */
+/**
+ * Renders a notification as an e-mail with a plain-text and an HTML part. The HTML uses only tables and inline styles, which all mail
+ * clients support.
+ */
 import { formatBytes, mib } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import {
@@ -13,17 +16,19 @@ import type { MailReceiver } from '../model/notifications/receiver.ts';
 import type { MailMessage } from '../ports/mail.ts';
 import { formatDateTime } from '../report/terminal/time-format.ts';
 
-/** What every mail server takes with its usual limit of 10 MB: an attachment grows by more than a third on its way. */
+/** Encoding enlarges an attachment by more than a third, and mail servers commonly limit a message to 10 MB. */
 const maxAttachmentBytes = 5 * mib;
 
 /**
- * @param receiver whose sender is `root` at this node unless it names one
- * @param report the page of the run, to be attached
+ * Builds the e-mail for a notification.
+ *
+ * @param receiver - If it has no `from` address, the sender is root at this node.
+ * @param report - The run's HTML report, which is attached unless it is too large.
  */
-export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, given: NotificationMessage, report?: string): MailMessage {
-  const message = sanitizeNotification(given);
+export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original: NotificationMessage, report?: string): MailMessage {
+  const message = sanitizeNotification(original);
   const bytes = Buffer.byteLength(report ?? '');
-  const said =
+  const attachmentNote =
     report === undefined
       ? ''
       : bytes <= maxAttachmentBytes
@@ -32,10 +37,10 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, given: N
   return {
     from: receiver.from ?? `proxroll <root@${message.host}>`,
     to: receiver.to,
-    // A line break would begin another header.
+    // A line break in the subject would start a new header.
     subject: toSingleLine(formatMailSubject(message)),
-    text: `${formatNotificationSubject(message)}\n\n${formatPlainTextBody(message)}\n\n${formatFooter(message, said)}\n`,
-    html: renderEmailHtml(message, said),
+    text: `${formatNotificationSubject(message)}\n\n${formatPlainTextBody(message)}\n\n${formatFooter(message, attachmentNote)}\n`,
+    html: renderEmailHtml(message, attachmentNote),
     atMs: message.atMs,
     ...(report === undefined || bytes > maxAttachmentBytes
       ? {}
@@ -43,7 +48,7 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, given: N
   };
 }
 
-/** Dark enough for white text on them. */
+/** These background colours are dark enough for white text. */
 const severityColours: Readonly<Record<NotificationSeverity, string>> = { info: '#1f6f43', warning: '#8a4b00', error: '#a3201d' };
 const severityLabels: Readonly<Record<NotificationSeverity, string>> = {
   info: 'for information',
@@ -51,7 +56,7 @@ const severityLabels: Readonly<Record<NotificationSeverity, string>> = {
   error: 'action needed',
 };
 
-function renderEmailHtml(message: NotificationMessage, said: string): string {
+function renderEmailHtml(message: NotificationMessage, attachmentNote: string): string {
   const { outcome, text, facts, severity, cluster, host } = message;
   const where = cluster === '' || cluster === host ? host : `${cluster}, ${host}`;
   const cell = 'padding:8px 12px;border-top:1px solid #d9dde3;vertical-align:top;text-align:left;';
@@ -72,7 +77,7 @@ function renderEmailHtml(message: NotificationMessage, said: string): string {
     rows.length === 0
       ? ''
       : `<tr><td style="padding:14px 4px;"><table style="width:100%;border-collapse:collapse;font-size:14px;">${rows.join('')}</table></td></tr>`,
-    `<tr><td style="padding:10px 16px 14px;font-size:13px;color:#57606a;">${escapeHtml(formatFooter(message, said))}</td></tr>`,
+    `<tr><td style="padding:10px 16px 14px;font-size:13px;color:#57606a;">${escapeHtml(formatFooter(message, attachmentNote))}</td></tr>`,
     '</table></body></html>',
     '',
   ]
@@ -80,9 +85,9 @@ function renderEmailHtml(message: NotificationMessage, said: string): string {
     .join('\n');
 }
 
-function formatFooter({ host, atMs, run }: NotificationMessage, said: string): string {
+function formatFooter({ host, atMs, run }: NotificationMessage, attachmentNote: string): string {
   const more = run === undefined ? [] : [`more with: proxroll status, proxroll report ${run}`];
-  return [`proxroll on ${host}, ${formatDateTime(atMs)}`, ...(said === '' ? [] : [said]), ...more].join('; ');
+  return [`proxroll on ${host}, ${formatDateTime(atMs)}`, ...(attachmentNote === '' ? [] : [attachmentNote]), ...more].join('; ');
 }
 
 function escapeHtml(text: string): string {

@@ -1,4 +1,4 @@
-/** The facts of a message, pairs of a name and a value in one line each, and what a person can open from it. */
+/** Builds the name-value lines and the links that notifications contain. */
 import { isDeepStrictEqual } from 'node:util';
 import { getWebUiUrl } from '../model/network/address.ts';
 import { pluralize } from '../model/text/format.ts';
@@ -16,19 +16,19 @@ export function toMessageFacts(...pairs: readonly NameValuePair[]): readonly Not
   return pairs.map(([name, value]) => ({ name: toSingleLine(name), value: toSingleLine(value) === '' ? '-' : toSingleLine(value) }));
 }
 
-/** Both lengths of them; the short one only where it is another. */
+/** Builds the full list of facts and, only if it differs, the brief list for small screens. */
 export function buildFullAndBriefFacts(
-  whole: readonly NameValuePair[],
+  full: readonly NameValuePair[],
   brief: readonly NameValuePair[],
 ): Pick<NotificationMessage, 'facts' | 'brief'> {
-  return { facts: toMessageFacts(...whole), ...(isDeepStrictEqual(brief, whole) ? {} : { brief: toMessageFacts(...brief) }) };
+  return { facts: toMessageFacts(...full), ...(isDeepStrictEqual(brief, full) ? {} : { brief: toMessageFacts(...brief) }) };
 }
 
 export function getMessageOrigin(state: RunState, atMs: number): Pick<NotificationMessage, 'cluster' | 'host' | 'run' | 'atMs'> {
   return { cluster: state.cluster, host: state.node, run: state.run, atMs };
 }
 
-/** What each node got, a line each. */
+/** Lists the result of each machine, one per line. */
 export function listMachineFacts(state: RunState): readonly NameValuePair[] {
   return buildMachineStatusRows(state).map((row) => toMachineFact(row, state));
 }
@@ -37,47 +37,47 @@ function toMachineFact(row: MachineStatusRow, state: RunState): NameValuePair {
   return [row.node, formatMachineResult(getMachineResult(row, state), row.tookMs)];
 }
 
-/** So many have a line each on a small screen. */
+/** A brief notification lists up to this many machines individually. */
 const maxListedMachines = 6;
 
-/** Those with a story of their own, and the others by their names. */
+/** Lists machines individually only if they are active or have a problem. Those that are done or waiting share one line each. */
 export function summarizeMachineFacts(state: RunState): readonly NameValuePair[] {
   const rows = buildMachineStatusRows(state);
   if (rows.length <= maxListedMachines) return listMachineFacts(state);
   const isPlain = ({ status, done }: MachineStatusRow) => status === 'waiting' || (status === 'done' && done?.left.length === 0);
-  const named = (name: string, status: MachineStatusRow['status']): readonly NameValuePair[] => {
+  const groupByStatus = (name: string, status: MachineStatusRow['status']): readonly NameValuePair[] => {
     const nodes = rows.filter((row) => row.status === status && isPlain(row)).map((row) => row.node);
     return nodes.length === 0 ? [] : [[name, formatTruncatedList(nodes)]];
   };
   return [
     ...rows.filter((row) => !isPlain(row)).map((row) => toMachineFact(row, state)),
-    ...named('done', 'done'),
-    ...named('waiting', 'waiting'),
+    ...groupByStatus('done', 'done'),
+    ...groupByStatus('waiting', 'waiting'),
   ];
 }
 
 export function listTemporaryChangeFacts(state: RunState): readonly NameValuePair[] {
-  return state.loans.map((loan) => {
-    const { what, byHand } = getTemporaryChangeStatus(loan, state);
+  return state.loans.map((change) => {
+    const { what, byHand } = getTemporaryChangeStatus(change, state);
     return ['temporary change', `${what}; by hand: ${byHand}`];
   });
 }
 
-/** So many guests have a line each on a small screen. */
+/** A brief notification lists up to this many guests individually. */
 const maxListedGuests = 3;
 
-/** Guests by their names where they are many: how each comes back `proxroll loans` tells. */
+/** Lists the temporary changes. If many guests are affected, they share one line that refers to `proxroll loans`. */
 export function summarizeTemporaryChangeFacts(state: RunState): readonly NameValuePair[] {
-  const titles = state.loans.flatMap((loan) => ('vmid' in loan ? [loan.title] : []));
+  const titles = state.loans.flatMap((change) => ('vmid' in change ? [change.title] : []));
   if (titles.length <= maxListedGuests) return listTemporaryChangeFacts(state);
-  const others = listTemporaryChangeFacts({ ...state, loans: state.loans.filter((loan) => !('vmid' in loan)) });
+  const others = listTemporaryChangeFacts({ ...state, loans: state.loans.filter((change) => !('vmid' in change)) });
   return [
     ...others,
     ['temporary change', `${pluralize(titles.length, 'guest')}: ${formatTruncatedList(titles)}; how each comes back: proxroll loans`],
   ];
 }
 
-/** Those with the same value under one name. */
+/** Merges facts that have the same value into one line that lists all their names. */
 export function mergeFactsByValue(pairs: readonly NameValuePair[]): readonly NameValuePair[] {
   const names = new Map<string, string[]>();
   for (const [name, value] of pairs) names.set(value, [...(names.get(value) ?? []), name]);
@@ -89,10 +89,15 @@ export function listGuestsDownFacts(state: RunState): readonly NameValuePair[] {
   return titles.length === 0 ? [] : [['not running now', formatTruncatedList(titles)]];
 }
 
-/** Installed beside the manual of Proxmox VE, which every node serves. */
+/** The troubleshooting page is installed next to the Proxmox VE manual, which every node serves. */
 const problemsPage = '/pve-docs/proxroll.html';
 
-/** The page with its buttons, what to do about the code, and a shell for everything else. @param web where Proxmox VE is opened; without it there are no links @param hasPage whether our own page is on */
+/**
+ * Adds links to proxroll's web page, to the troubleshooting advice for the message's code, and to the node's shell.
+ *
+ * @param web - The URL of the Proxmox VE web interface. Without it, no links are added.
+ * @param hasPage - Whether proxroll's own web page is enabled.
+ */
 export function addMessageLinks(message: NotificationMessage, web: string | undefined, hasPage = false): NotificationMessage {
   const { kind, code, run, host } = message;
   if (web === undefined) return message;
@@ -100,7 +105,7 @@ export function addMessageLinks(message: NotificationMessage, web: string | unde
   const links = [
     ...(hasPage ? [{ label, url: `${getWebUiUrl(web)}/${path}` }] : []),
     ...(code === undefined ? [] : [{ label: 'What to do', url: `${web}${problemsPage}#${encodeURIComponent(code)}` }]),
-    // The tab of the node with its shell. Source: StateProvider.js of pve-manager.
+    // This URL fragment opens the node's Shell tab. Source: StateProvider.js in pve-manager.
     ...(run === undefined ? [] : [{ label: `Shell of ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
   ];
   return links.length === 0 ? message : { ...message, links };

@@ -1,47 +1,45 @@
 /**
- * Tells receivers what happened, without delaying the run: `tell` returns at once, what fails is tried
- * again, and what cannot be delivered is said once and forgotten.
+ * Queues notifications and delivers them in the background, so that a slow receiver never delays the run. Failed deliveries are retried;
+ * a message that still cannot be delivered is reported once and dropped.
  */
 import type { NotificationMessage } from '../model/notifications/message.ts';
 import { receiverAcceptsMessage, type DeliveryResult, type NotificationReceiver } from '../model/notifications/receiver.ts';
 import { finishesWithinTimeout, type Clock } from '../ports/clock.ts';
 
 export interface Notifier {
-  /** Takes a message for every receiver that wants it. Returns at once; never throws. */
+  /** Queues a message for every receiver that subscribes to it. This method returns immediately and never throws. */
   notify(message: NotificationMessage): void;
-  /** Resolves when all that was told until now has arrived or was given up, or after `timeLimitMs`; then it is tried on. */
-  flush(limitMs: number): Promise<void>;
-  /** Resolves when everything was delivered or given up, at the latest after `timeLimitMs`; what is left then is given up. */
-  close(limitMs: number): Promise<void>;
+  /** Waits up to `timeoutMs` until all queued messages are delivered or dropped. Delivery continues after a timeout. */
+  flush(timeoutMs: number): Promise<void>;
+  /** Waits up to `timeoutMs` until all queued messages are delivered or dropped. After a timeout, the rest are reported as undelivered. */
+  close(timeoutMs: number): Promise<void>;
 }
 
-/** A message that did not arrive. */
 export interface UndeliveredNotification {
   readonly receiver: NotificationReceiver;
   readonly message: NotificationMessage;
-  /** Missing where they were not counted to their end. */
+  /** This is missing if the message was dropped before its attempts were finished. */
   readonly attempts?: number;
-  /** As the receiver said it: to be redacted. */
+  /** The reason may quote the receiver's response, so it must be redacted before it is shown. */
   readonly why: string;
 }
 
 export interface NotifierOptions {
   readonly receivers: readonly NotificationReceiver[];
   readonly clock: Clock;
-  /** One attempt. */
+  /** Makes a single delivery attempt. */
   readonly deliver: (receiver: NotificationReceiver, message: NotificationMessage) => Promise<DeliveryResult>;
-  readonly onUndelivered: (lost: UndeliveredNotification) => void;
+  readonly onUndelivered: (notification: UndeliveredNotification) => void;
 }
 
-/** Between one attempt and the next. */
 const retryDelaysMs = [5_000, 30_000, 120_000] as const;
-/** A receiver that asks for more patience does not get it. */
+/** A longer delay that a receiver asks for is capped at this value. */
 const maxRetryDelayMs = 300_000;
-/** Each receiver's messages wait for the one before; a receiver that is away for a whole run must not fill the memory. */
+/** Messages are sent to each receiver in order. The queue is bounded so that a receiver that stays down cannot fill the memory. */
 const maxQueueLength = 50;
 
 export function createNotifier({ receivers, clock, deliver, onUndelivered: onLost }: NotifierOptions): Notifier {
-  const end = new AbortController();
+  const shutdown = new AbortController();
   const queues = receivers.map((receiver) => ({
     receiver,
     waiting: [] as NotificationMessage[],
@@ -51,28 +49,28 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
 
   type Queue = (typeof queues)[number];
 
-  async function workOff(queue: Queue): Promise<void> {
+  async function processQueue(queue: Queue): Promise<void> {
     for (let message = queue.waiting.shift(); message !== undefined; message = queue.waiting.shift()) {
       queue.current = message;
-      await untilTold(queue, message);
+      await deliverWithRetries(queue, message);
       queue.current = undefined;
     }
     queue.work = undefined;
   }
 
-  async function untilTold({ receiver }: Queue, message: NotificationMessage): Promise<void> {
+  async function deliverWithRetries({ receiver }: Queue, message: NotificationMessage): Promise<void> {
     for (let attempts = 1; ; attempts++) {
       const delivery = await attempt(receiver, message);
-      // `settled` has reported it as lost already.
-      if (delivery.kind === 'delivered' || end.signal.aborted) return;
-      const pauseMs = retryDelaysMs[attempts - 1];
-      if (delivery.kind === 'refused' || pauseMs === undefined) return onLost({ receiver, message, attempts, why: delivery.why });
-      await clock.sleep(Math.min(maxRetryDelayMs, Math.max(pauseMs, delivery.afterMs ?? 0)), end.signal);
-      if (end.signal.aborted) return;
+      // After an abort, `close` has already reported the message as undelivered.
+      if (delivery.kind === 'delivered' || shutdown.signal.aborted) return;
+      const delayMs = retryDelaysMs[attempts - 1];
+      if (delivery.kind === 'refused' || delayMs === undefined) return onLost({ receiver, message, attempts, why: delivery.why });
+      await clock.sleep(Math.min(maxRetryDelayMs, Math.max(delayMs, delivery.afterMs ?? 0)), shutdown.signal);
+      if (shutdown.signal.aborted) return;
     }
   }
 
-  /** A bug in a client must not end the run either. */
+  /** Catches every error, because not even a bug in a notification client may end the run. */
   async function attempt(receiver: NotificationReceiver, message: NotificationMessage): Promise<DeliveryResult> {
     try {
       return await deliver(receiver, message);
@@ -81,8 +79,8 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
     }
   }
 
-  function isDone(limitMs: number): Promise<boolean> {
-    return finishesWithinTimeout(clock, limitMs, Promise.all(queues.flatMap(({ work }) => work ?? [])));
+  function waitForQueues(timeoutMs: number): Promise<boolean> {
+    return finishesWithinTimeout(clock, timeoutMs, Promise.all(queues.flatMap(({ work }) => work ?? [])));
   }
 
   return {
@@ -93,14 +91,14 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
           continue;
         }
         queue.waiting.push(message);
-        queue.work ??= workOff(queue);
+        queue.work ??= processQueue(queue);
       }
     },
-    flush: async (limitMs) => void (await isDone(limitMs)),
-    async close(limitMs) {
-      if (await isDone(limitMs)) return;
-      // Waits end at once; an attempt that is under way ends by its own deadline.
-      end.abort();
+    flush: async (timeoutMs) => void (await waitForQueues(timeoutMs)),
+    async close(timeoutMs) {
+      if (await waitForQueues(timeoutMs)) return;
+      // Aborting ends the retry delays immediately. An attempt that is in progress ends with its own timeout.
+      shutdown.abort();
       for (const { receiver, current, waiting } of queues)
         for (const message of [...(current === undefined ? [] : [current]), ...waiting.splice(0)])
           onLost({ receiver, message, why: 'it was not told in time' });

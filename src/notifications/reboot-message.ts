@@ -1,4 +1,4 @@
-/** The message before a reboot: versions before and after, the node's health, and guests that are away or stopped for it. */
+/** Builds the notification that is sent before a node reboots. It lists the version changes, the node's health and the affected guests. */
 import { pluralize } from '../model/text/format.ts';
 import { compareNamesNaturally } from '../model/text/compare-names.ts';
 import type { NotificationMessage } from '../model/notifications/message.ts';
@@ -11,12 +11,12 @@ import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts'
 import { getMessageOrigin, buildFullAndBriefFacts, type NameValuePair } from './message-facts.ts';
 import { truncateToWidth, formatTruncatedList } from '../report/terminal/text-layout.ts';
 
-/** All of it is in the journal already: nothing is asked for a message, so none can delay the reboot. */
+/** Uses only data from the journal. No node is queried, so the notification cannot delay the reboot. */
 export function buildRebootMessage(state: RunState, step: RebootStep, atMs: number): NotificationMessage {
-  const away = listAffectedGuests(state, step.node);
+  const affected = listAffectedGuests(state, step.node);
   const condition = getRecordedCondition(state, step);
-  const middle = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
-  const short = middle.map(([name, value]): NameValuePair => [name, truncateToWidth(value, maxBriefWidth)]);
+  const details = [...listVersionFacts(state, step, condition), ...listHealthFacts(condition)];
+  const briefDetails = details.map(([name, value]): NameValuePair => [name, truncateToWidth(value, maxBriefWidth)]);
   const { set, text } = getInstalledPackages(state, step.node);
   return {
     ...getMessageOrigin(state, atMs),
@@ -27,22 +27,22 @@ export function buildRebootMessage(state: RunState, step: RebootStep, atMs: numb
     ...buildFullAndBriefFacts(
       [
         ['why', step.why],
-        ...middle,
+        ...details,
         ['packages', [text, ...formatPackageNames(set)].join(': ')],
-        ...away.map((one): NameValuePair => ['guest', one.text]),
+        ...affected.map((item): NameValuePair => ['guest', item.text]),
       ],
-      [['why', truncateToWidth(step.why, maxBriefWidth)], ...short, ['packages', text], ...summarizeAffectedGuests(away)],
+      [['why', truncateToWidth(step.why, maxBriefWidth)], ...briefDetails, ['packages', text], ...summarizeAffectedGuests(affected)],
     ),
   };
 }
 
-/** needrestart may name a hundred programs, and a node may have twenty storages. */
+/** Values in the brief version are truncated, because needrestart may name a hundred programs and a node may have twenty storages. */
 const maxBriefWidth = 300;
 
-/** A step that an older release began has none of it. */
+/** Returns the node's health as recorded with the reboot step. Steps that an older release started have no such record. */
 function getRecordedCondition(state: RunState, { id }: RebootStep): Partial<PreRebootSummary> {
-  const remembered = getStepMemo(state, id) ?? {};
-  const text = (key: string) => (typeof remembered[key] === 'string' ? { [key]: remembered[key] } : {});
+  const recorded = getStepMemo(state, id) ?? {};
+  const text = (key: string) => (typeof recorded[key] === 'string' ? { [key]: recorded[key] } : {});
   return { ...text('release'), ...text('pools'), ...text('root'), ...text('storages') };
 }
 
@@ -58,10 +58,10 @@ function listVersionFacts(
   ];
 }
 
-/** `6.14.11-4-pve → 6.17.4-2-pve`, or that it stays as it is. */
-function describeVersionChange(name: string, was: string | undefined, becomes: string | undefined): readonly NameValuePair[] {
-  if (was === undefined && becomes === undefined) return [];
-  return [[name, was === becomes ? `${was ?? ''}, as before` : `${was ?? 'unknown'} → ${becomes ?? 'unknown'}`]];
+/** Formats a version as `6.14.11-4-pve → 6.17.4-2-pve`, or notes that it is unchanged. */
+function describeVersionChange(name: string, before: string | undefined, after: string | undefined): readonly NameValuePair[] {
+  if (before === undefined && after === undefined) return [];
+  return [[name, before === after ? `${before ?? ''}, as before` : `${before ?? 'unknown'} → ${after ?? 'unknown'}`]];
 }
 
 function getInstalledPackages({ steps }: RunState, node: string): { readonly text: string; readonly set: PackageSet } {
@@ -86,37 +86,37 @@ function listHealthFacts({ pools, root, storages = '' }: Partial<PreRebootSummar
 
 interface AffectedGuest {
   readonly title: string;
-  /** Where it is now; missing for a guest that is down, or goes down with the node. */
+  /** The node that the guest runs on now. It is missing if the guest is stopped or goes down with its node. */
   readonly on?: string;
   readonly text: string;
 }
 
-/** Guests that left the node or made room for them, those that are down for it, and those that go down with it. */
+/** Lists the guests that left the node, were moved to free capacity, were stopped for the reboot, or go down with the node. */
 function listAffectedGuests(state: RunState, node: string): readonly AffectedGuest[] {
-  const loans = state.loans.flatMap((loan): readonly (AffectedGuest & { readonly vmid: number })[] => {
-    if (!('vmid' in loan) || (loan.home !== node && !('sake' in loan && loan.sake === node))) return [];
-    const on = loan.kind === 'guest-moved' ? { on: loan.to } : {};
-    return [{ vmid: loan.vmid, title: loan.title, ...on, text: getTemporaryChangeStatus(loan, state).what }];
+  const changes = state.loans.flatMap((change): readonly (AffectedGuest & { readonly vmid: number })[] => {
+    if (!('vmid' in change) || (change.home !== node && !('sake' in change && change.sake === node))) return [];
+    const on = change.kind === 'guest-moved' ? { on: change.to } : {};
+    return [{ vmid: change.vmid, title: change.title, ...on, text: getTemporaryChangeStatus(change, state).what }];
   });
   const drain = state.steps.get(buildNodeStepId(node, 'drain'));
   const managed = (drain?.status === 'done' ? (drain.managed ?? []) : []).filter(({ on }) => on !== node);
   return [
-    ...loans.map((loan) => ({ ...loan, ...managed.find(({ vmid }) => vmid === loan.vmid) })),
+    ...changes.map((change) => ({ ...change, ...managed.find(({ vmid }) => vmid === change.vmid) })),
     ...managed
-      .filter(({ vmid }) => !loans.some((loan) => loan.vmid === vmid))
+      .filter(({ vmid }) => !changes.some((change) => change.vmid === vmid))
       .map(({ title, on }) => ({ title, on, text: `${title} is away from ${node}, on ${on}, moved by the HA manager` })),
   ];
 }
 
-/** How many guests went where, and the names of those that do not run meanwhile. */
-function summarizeAffectedGuests(away: readonly AffectedGuest[]): readonly NameValuePair[] {
-  if (away.length === 0) return [['guests', 'none were on it']];
-  const places = [...new Set(away.flatMap(({ on }) => on ?? []))].sort(compareNamesNaturally);
-  const moved = places.map((place) => {
-    const titles = away.filter(({ on }) => on === place).map(({ title }) => title);
-    return `${pluralize(titles.length, 'guest')} on ${place}${titles.length > maxListedNames ? '' : ` (${titles.join(', ')})`}`;
+/** Counts the moved guests per target node, and names the guests that are down during the reboot. */
+function summarizeAffectedGuests(affected: readonly AffectedGuest[]): readonly NameValuePair[] {
+  if (affected.length === 0) return [['guests', 'none were on it']];
+  const targets = [...new Set(affected.flatMap(({ on }) => on ?? []))].sort(compareNamesNaturally);
+  const moved = targets.map((target) => {
+    const titles = affected.filter(({ on }) => on === target).map(({ title }) => title);
+    return `${pluralize(titles.length, 'guest')} on ${target}${titles.length > maxListedNames ? '' : ` (${titles.join(', ')})`}`;
   });
-  const down = away.filter(({ on }) => on === undefined).map(({ title }) => title);
+  const down = affected.filter(({ on }) => on === undefined).map(({ title }) => title);
   return [
     ...(moved.length === 0 ? [] : [['moved', moved.join('; ')] as const]),
     ...(down.length === 0 ? [] : [['not running meanwhile', formatTruncatedList(down)] as const]),

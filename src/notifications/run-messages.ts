@@ -1,4 +1,4 @@
-/** Which events are worth a message, and what it says: what happened to which machine, what was not done and why, what is next. */
+/** Decides which events of a run trigger a notification, and builds the text of each notification. */
 import { isIncomplete } from '../gates/recovery.ts';
 import { pluralize, formatDuration, formatList } from '../model/text/format.ts';
 import type { JournalEntry } from '../model/run/event.ts';
@@ -31,7 +31,11 @@ import { capitalizeSentence } from '../report/terminal/text-layout.ts';
 import { buildRebootMessage } from './reboot-message.ts';
 import { formatMachineCounts, formatRunOutcome } from '../report/status/results.ts';
 
-/** @param state with the entry in it @returns nothing for an event that is not worth a message */
+/**
+ * Builds the notification for a journal entry, or returns `undefined` if the event does not need one.
+ *
+ * @param state - The run's state after this entry was applied.
+ */
 export function buildEventMessage({ event, at }: JournalEntry, state: RunState): NotificationMessage | undefined {
   switch (event.type) {
     case 'plan.made':
@@ -127,38 +131,42 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
   }
 }
 
-/** @param against findings, or what holds the cluster */
+/**
+ * Builds the notification for a run that was not allowed to start.
+ *
+ * @param cause - The findings that block the run, or a description of the run that holds the cluster lock.
+ */
 export function buildRunBlockedMessage(
-  place: { readonly cluster: string; readonly host: string },
+  origin: { readonly cluster: string; readonly host: string },
   atMs: number,
-  against: readonly Finding[] | string,
+  cause: readonly Finding[] | string,
 ): NotificationMessage {
-  const base = { ...place, atMs, kind: 'blocked' as const };
-  if (typeof against === 'string')
+  const base = { ...origin, atMs, kind: 'blocked' as const };
+  if (typeof cause === 'string')
     return {
       ...base,
       severity: 'warning',
       outcome: 'not started: another run is in progress',
       text: '',
       code: '5',
-      facts: toMessageFacts(['held by', against]),
+      facts: toMessageFacts(['held by', cause]),
     };
-  const wrong = against.filter(isBlockingFinding);
+  const blockers = cause.filter(isBlockingFinding);
   return {
     ...base,
     severity: 'error',
-    outcome: `not started: ${wrong[0]?.what ?? ''}${wrong.length < 2 ? '' : `, and ${wrong.length - 1} more`}`,
+    outcome: `not started: ${blockers[0]?.what ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
     text: 'Nothing was touched. See all of it with: proxroll check',
-    code: wrong[0]?.check ?? '3',
+    code: blockers[0]?.check ?? '3',
     facts: toMessageFacts(
-      ...wrong
+      ...blockers
         .slice(0, 12)
         .map(({ subject, what, seen, next }): NameValuePair => [subject, [what, seen, next].filter((part) => part !== '').join('; ')]),
     ),
   };
 }
 
-/** Where the timer has started nothing, because this run waits for a person. */
+/** Builds the notification that the timer started no run because the previous one is still paused. */
 export function buildStillPausedMessage(state: RunState, atMs: number): NotificationMessage {
   const { what = 'no reason is known', seen = '', next = '' } = state.paused ?? {};
   return {
@@ -177,14 +185,14 @@ export function buildStillPausedMessage(state: RunState, atMs: number): Notifica
   };
 }
 
-/** The service ended with an error in the middle of things. */
+/** Builds the notification that the service exited with an error in the middle of a run. */
 export function buildRunFailedMessage(
-  place: Pick<NotificationMessage, 'cluster' | 'host' | 'run'>,
+  origin: Pick<NotificationMessage, 'cluster' | 'host' | 'run'>,
   atMs: number,
   why: string,
 ): NotificationMessage {
   return {
-    ...place,
+    ...origin,
     atMs,
     kind: 'failed',
     severity: 'error',
@@ -195,9 +203,9 @@ export function buildRunFailedMessage(
   };
 }
 
-/** Sent by another node when the one proxroll runs on does not come back; written before its reboot. */
+/** Builds the alert that a peer node sends if the node running proxroll does not come back. It is prepared before that node reboots. */
 export function buildNodeDownMessage(state: RunState, peer: string, waitedMs: number): NotificationMessage {
-  const borrowed = state.loans.filter((loan) => loan.kind !== 'guard');
+  const changes = state.loans.filter((change) => change.kind !== 'guard');
   return {
     ...getMessageOrigin(state, state.lastAtMs),
     host: peer,
@@ -207,13 +215,13 @@ export function buildNodeDownMessage(state: RunState, peer: string, waitedMs: nu
     text: `${state.node}, on which proxroll runs, has not come back from its reboot within ${formatDuration(waitedMs)}. ${peer} now undoes the temporary changes made for it.`,
     facts: toMessageFacts(
       ['next', `look at the console of ${state.node}; once it is up the run goes on by itself`],
-      ...borrowed.map((loan): NameValuePair => ['temporary change', describeTemporaryChange(loan)]),
+      ...changes.map((change): NameValuePair => ['temporary change', describeTemporaryChange(change)]),
       ...listMachineFacts(state),
     ),
   };
 }
 
-/** What `proxroll notify test` sends. */
+/** Builds the message that `proxroll notify test` sends. */
 export function buildTestMessage(host: string, atMs: number): NotificationMessage {
   return {
     kind: 'test',
@@ -276,14 +284,14 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
   };
 }
 
-/** It was announced, and then held back at its gates for a person: now it comes after all. */
+/** Announces a reboot again when the run resumes, if a safety gate had paused the run after the first announcement. */
 function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
   const { paused, pauses } = state;
   if (paused?.step === undefined || getPauseTraits(paused.code).gate !== true || pauses.at(-1)?.endedAtMs !== atMs) return undefined;
   return buildRestartMessage(state, paused.step, atMs);
 }
 
-/** Machines that a run should have worked on and did not, though they have not failed: on hold, out of reach, not to be emptied. */
+/** Names the machines that were skipped without failing, for example because they were on hold, unreachable or could not be drained. */
 function summarizeSkipped({ plan, nodesDone }: RunState): readonly string[] {
   const names = new Set([
     ...(plan?.left ?? []).flatMap(({ subject, why }) => (isUpToDate(why) ? [] : [subject])),
@@ -300,10 +308,10 @@ function listRemarkFacts(after: FinalGuestState | undefined): readonly NameValue
   return after === undefined ? [] : listFinalGuestRemarks(after).map((text): NameValuePair => ['good to know', text]);
 }
 
-/** Without what is said of its node already. */
+/** Lists the remaining work, except for items that the lines of the individual machines already mention. */
 function listRemainingFacts(texts: readonly string[], { nodesDone }: RunState): readonly NameValuePair[] {
-  const told = new Set(nodesDone.flatMap(({ node, left }) => left.map((why) => `${node}: ${why}`)));
-  return texts.filter((text) => !told.has(text)).map((text) => ['remaining', text]);
+  const mentioned = new Set(nodesDone.flatMap(({ node, left }) => left.map((why) => `${node}: ${why}`)));
+  return texts.filter((text) => !mentioned.has(text)).map((text) => ['remaining', text]);
 }
 
 function listWarningFacts(state: RunState): readonly NameValuePair[] {

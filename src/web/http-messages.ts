@@ -1,21 +1,21 @@
-/** A request of a browser and its answer, as the page sees them. */
+/** Defines the HTTP requests and responses that the web page exchanges with its server adapter. */
 
 export interface PageRequest {
   readonly method: string;
   readonly path: string;
-  /** Names in lower case. */
+  /** Header names are in lower case. */
   readonly headers: Readonly<Record<string, string | undefined>>;
   readonly body: string;
-  /** The address of the browser. */
+  /** The IP address of the browser. */
   readonly from: string;
 }
 
 export type PageResponse =
   | { readonly status: number; readonly headers: Readonly<Record<string, string>>; readonly body: string }
-  /** Events that are sent as they happen, until the browser goes. */
+  /** A live response streams server-sent events until the browser disconnects. */
   | { readonly live: (send: (event: string, data: string) => void, gone: AbortSignal) => Promise<void> };
 
-/** Nothing from elsewhere gets in, no other page may show this one, and nothing of it is kept. */
+/** These headers forbid content from other origins, embedding in frames, and caching. */
 export const securityHeaders: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'content-security-policy':

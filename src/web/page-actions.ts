@@ -1,17 +1,17 @@
-/** What a person can ask for on the page: handed from the part that faces the network to the part that may do it. */
+/** Defines the messages between the unprivileged web server and the root helper that performs the page's actions. */
 import { z } from 'zod';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
-/** When the pause began that the person has seen: another one may accept something else. */
+/** Identifies the pause that the user saw. Resuming accepts the cause of a pause, so it must not apply to a later one. */
 const pausedAtMs = z.coerce.number().positive();
 
 const actionSchema = z.discriminatedUnion('wish', [
-  /** The list of nodes and guests, which only root can read. */
+  /** Lists all nodes and guests, which only root can do. */
   z.strictObject({ wish: z.literal('resources') }),
-  /** Facts that only root can read. */
+  /** Reads the holds, the approval and other facts that only root can read. */
   z.strictObject({ wish: z.literal('facts') }),
-  /** Looks at the cluster and makes a plan. */
+  /** Queries the cluster and makes a new plan. */
   z.strictObject({ wish: z.literal('look') }),
   z.strictObject({ wish: z.literal('pause'), run }),
   z.strictObject({ wish: z.literal('resume'), run, pausedAtMs }),
@@ -27,14 +27,14 @@ const actionSchema = z.discriminatedUnion('wish', [
 
 export type PageAction = Readonly<z.infer<typeof actionSchema>>;
 
-/** @returns nothing for anything else */
+/** Returns `undefined` if the fields are not a valid action. */
 export function parsePageAction(fields: unknown): PageAction | undefined {
   return actionSchema.safeParse(fields).data;
 }
 
 const requestSchema = z.strictObject({ ticket: z.string().max(4096), from: z.string().max(64), wish: actionSchema });
 
-/** One line from the part that faces the network. The ticket is checked again by the part that acts. */
+/** The web server sends this to the root helper as one line of JSON. The helper verifies the ticket again. */
 export type PageActionRequest = Readonly<z.infer<typeof requestSchema>>;
 
 export function parsePageActionRequest(line: string): PageActionRequest | undefined {
@@ -46,14 +46,14 @@ export function parsePageActionRequest(line: string): PageActionRequest | undefi
 }
 
 const factsSchema = z.strictObject({
-  /** Holds that are in place now, in a line each. */
+  /** Each active hold is described in one line. */
   holds: z.array(z.string()),
-  /** The digest of the plan that is approved for the timer, and by whom. */
+  /** The digest of the plan that is approved for the timer, and who approved it. */
   approved: z.strictObject({ digest: z.string(), by: z.string().optional() }).optional(),
   nextRunAtMs: z.number().optional(),
-  /** What the run that goes on was asked for at that moment, and has not done yet. */
+  /** A request to pause or cancel that the active run has not acted on yet. */
   asked: z.strictObject({ wish: z.enum(['pause', 'cancel']), by: z.string().optional(), atMs: z.number() }).optional(),
-  /** They can be reached while this node reboots. */
+  /** The other nodes of the cluster. The page links to them while this node reboots. */
   others: z.array(z.strictObject({ name: z.string(), address: z.string() })).optional(),
 });
 
@@ -75,8 +75,8 @@ export type PageActionResult = Readonly<z.infer<typeof resultSchema>>;
 
 export function parsePageActionResult(line: string): PageActionResult {
   try {
-    const read = resultSchema.safeParse(JSON.parse(line));
-    if (read.success) return read.data;
+    const parsed = resultSchema.safeParse(JSON.parse(line));
+    if (parsed.success) return parsed.data;
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }

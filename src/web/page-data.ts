@@ -1,4 +1,4 @@
-/** What the page shows, read from what runs have left on this node. */
+/** Reads the runs and plans that the web page shows from this node's state directory. */
 import type { JournalEntry } from '../model/run/event.ts';
 import { emptyPackageSet } from '../model/packages/package-set.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
@@ -12,38 +12,42 @@ import type { RootOnlyFacts, PageActionResult } from './page-actions.ts';
 
 export interface DisplayedRun {
   readonly state: RunState;
-  /** Its last entries. */
-  readonly newest: readonly JournalEntry[];
-  /** Runs before it, oldest first. */
-  readonly earlier: readonly RunState[];
+  /** The most recent entries of the run's journal. */
+  readonly recentEntries: readonly JournalEntry[];
+  /** The runs before this one, oldest first. */
+  readonly earlierRuns: readonly RunState[];
 }
 
 export interface StoredPageData {
-  /** The newest run; it may be over. */
+  /** The latest run, which may have ended. */
   readonly run?: DisplayedRun;
-  /** The newest run instead, if its journal cannot be read. */
+  /** This is set instead of `run` if the journal of the latest run cannot be read. */
   readonly damaged?: { readonly run: string; readonly why: string };
-  /** The plan that was made last, if that run began before it. */
+  /** The latest plan. It is missing if a run has started since the plan was made. */
   readonly planned?: SavedPlan & { readonly digest: string };
-  /** Names of runs and plans, and the end of the journal: all is as it was while they are. */
-  readonly mark?: string;
+  /** The names of all runs and plans plus the tail of the journal. While this value stays the same, nothing needs to be read again. */
+  readonly changeMarker?: string;
 }
 
 const maxRecentEntries = 20;
 const changeMarkerBytes = 4096;
 
-/** @param before what was read last: it is asked each second, and mostly nothing is new */
-export async function readStoredPageData(store: StateStore, before: StoredPageData = {}): Promise<StoredPageData> {
-  const mark = await readChangeMarker(store);
-  if (mark === before.mark) return addStepProgress(store, before);
+/**
+ * Reads the latest run and plan.
+ *
+ * @param previous - The previous result. It is reused if nothing has changed, because the page polls every second.
+ */
+export async function readStoredPageData(store: StateStore, previous: StoredPageData = {}): Promise<StoredPageData> {
+  const changeMarker = await readChangeMarker(store);
+  if (changeMarker === previous.changeMarker) return addStepProgress(store, previous);
   const name = (await listRuns(store)).at(-1);
-  const newest = name === undefined ? {} : await readDisplayedRun(store, name, before.run);
-  const seen = await readNewestFullPlan(store);
-  const isNews = seen !== undefined && !((newest.run?.state.beganAtMs ?? 0) > seen.plan.takenAtMs);
+  const latest = name === undefined ? {} : await readDisplayedRun(store, name, previous.run);
+  const latestPlan = await readNewestFullPlan(store);
+  const isNewerThanRun = latestPlan !== undefined && !((latest.run?.state.beganAtMs ?? 0) > latestPlan.plan.takenAtMs);
   return addStepProgress(store, {
-    mark,
-    ...newest,
-    ...(isNews ? { planned: { ...seen, digest: computePlanDigest(seen.plan) } } : {}),
+    changeMarker,
+    ...latest,
+    ...(isNewerThanRun ? { planned: { ...latestPlan, digest: computePlanDigest(latestPlan.plan) } } : {}),
   });
 }
 
@@ -57,30 +61,30 @@ export async function readChangeMarker(store: StateStore): Promise<string> {
 async function readDisplayedRun(
   store: StateStore,
   name: string,
-  before: StoredPageData['run'],
+  previous: StoredPageData['run'],
 ): Promise<Pick<StoredPageData, 'run' | 'damaged'>> {
   try {
-    const earlier = before?.state.run === name ? before.earlier : (await readEarlierRuns(store, name)).map(stripRunDetails);
+    const earlierRuns = previous?.state.run === name ? previous.earlierRuns : (await readEarlierRuns(store, name)).map(stripRunDetails);
     const { state, entries } = parseJournal(name, (await store.read(getJournalPath(name))) ?? '');
-    return { run: { state, newest: entries.slice(-maxRecentEntries), earlier } };
+    return { run: { state, recentEntries: entries.slice(-maxRecentEntries), earlierRuns } };
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     return { damaged: { run: name, why: error.detail } };
   }
 }
 
-/** Its end and its times, without what takes most of the memory. */
+/** Drops the package lists, waves and guest moves of an earlier run to save memory. The page needs only its outcome and step times. */
 function stripRunDetails(state: RunState): RunState {
   const { plan } = state;
-  const tracks = plan?.tracks.map((track) => ({ ...track, set: emptyPackageSet }));
+  const tracks = plan?.tracks.map((nodePlan) => ({ ...nodePlan, set: emptyPackageSet }));
   const steps = new Map(
-    [...state.steps].map(([id, known]) => [
+    [...state.steps].map(([id, stepState]) => [
       id,
-      known.step.kind === 'upgrade' ? { ...known, step: { ...known.step, set: emptyPackageSet } } : known,
+      stepState.step.kind === 'upgrade' ? { ...stepState, step: { ...stepState.step, set: emptyPackageSet } } : stepState,
     ]),
   );
-  const light = { steps, waves: [], findings: [], guests: [], returned: [] };
-  return { ...state, ...light, ...(plan === undefined || tracks === undefined ? {} : { plan: { ...plan, tracks } }) };
+  const stripped = { steps, waves: [], findings: [], guests: [], returned: [] };
+  return { ...state, ...stripped, ...(plan === undefined || tracks === undefined ? {} : { plan: { ...plan, tracks } }) };
 }
 
 async function addStepProgress(store: StateStore, facts: StoredPageData): Promise<StoredPageData> {
@@ -89,31 +93,31 @@ async function addStepProgress(store: StateStore, facts: StoredPageData): Promis
   return { ...facts, run: { ...run, state: { ...run.state, doing: await readStepProgress(store, run.state.run) } } };
 }
 
-/** All that a view is made from. */
+/** Everything that the views need to render a page. */
 export interface PageViewData {
   readonly nowMs: number;
   readonly facts: StoredPageData;
-  /** Whether the service works on a run now. */
-  readonly isCarried: boolean;
-  /** What only root can read; missing until it has answered. */
-  readonly root?: RootOnlyFacts;
-  /** Somebody has asked for a new plan, and it is not there yet. */
-  readonly look?: PendingPlanRequest;
-  readonly whatIf?: RehearsalStatus;
+  /** Whether the proxroll service is working on a run right now. */
+  readonly isServiceActive: boolean;
+  /** Data that only root can read. It is missing until the root helper has answered. */
+  readonly rootFacts?: RootOnlyFacts;
+  /** This is set while a requested plan is being made, and after that has failed. */
+  readonly planRequest?: PendingPlanRequest;
+  readonly rehearsal?: RehearsalStatus;
 }
 
-/** The rehearsal of a node that does not come back. */
+/** The state of the rehearsal that simulates a node not coming back from its reboot. */
 export interface RehearsalStatus {
   readonly node: string;
-  /** Missing while it goes on. */
-  readonly answer?: PageActionResult;
+  /** The result is missing while the rehearsal is running. */
+  readonly result?: PageActionResult;
 }
 
 export interface PendingPlanRequest {
   readonly sinceMs: number;
   readonly by: string;
-  /** The account had partial visibility when it asked, so the root process names no node or guest in its answer. */
+  /** The account had partial visibility when it sent the request, so the root helper names no node or guest in its answer. */
   readonly isRedacted: boolean;
-  /** Why there is no plan. */
+  /** The reason why no plan could be made. */
   readonly failed?: Extract<PageActionResult, { refused: string }>;
 }

@@ -1,4 +1,4 @@
-/** What the page asks of the part that has power: facts that only root can read, and whatever a person wishes. */
+/** Talks to the root helper, which reads the data that only root can read and performs the actions of the web page. */
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { PendingPlanRequest, RehearsalStatus } from './page-data.ts';
@@ -7,81 +7,81 @@ import { getVisibility } from './auth/permissions.ts';
 import type { RootOnlyFacts, PageActionResult, PageActionRequest } from './page-actions.ts';
 
 const factsTtlMs = 5 * 60_000;
-/** What is wrong is often known without a look. */
+/** A refusal usually comes before the cluster is queried, so the page waits this long for one before it reports progress. */
 const quickAnswerTimeoutMs = 3000;
 
 export interface RootHelperClient {
-  /** Those of the last time, which may be none yet: nobody waits for them. */
-  facts(ticket: string, from: string): RootOnlyFacts | undefined;
-  /** The look at the cluster that goes on, or that has failed last. */
-  readonly look: PendingPlanRequest | undefined;
-  readonly whatIf: RehearsalStatus | undefined;
-  ask(request: PageActionRequest, by: WebAccount): Promise<PageActionResult>;
+  /** Returns the cached facts, if any, and refreshes them in the background when they are stale. */
+  getFacts(ticket: string, from: string): RootOnlyFacts | undefined;
+  /** The plan request that is in progress, or the last one if it failed. */
+  readonly planRequest: PendingPlanRequest | undefined;
+  readonly rehearsal: RehearsalStatus | undefined;
+  perform(request: PageActionRequest, account: WebAccount): Promise<PageActionResult>;
 }
 
 interface RootPorts {
-  readonly ask: (request: PageActionRequest) => Promise<PageActionResult>;
+  readonly sendAction: (request: PageActionRequest) => Promise<PageActionResult>;
   readonly clock: Clock;
 }
 
-export function createRootHelperClient({ ask, clock }: RootPorts): RootHelperClient {
-  let known: { readonly askedMs: number; readonly facts?: RootOnlyFacts } | undefined;
-  let look: PendingPlanRequest | undefined;
+export function createRootHelperClient({ sendAction, clock }: RootPorts): RootHelperClient {
+  let cached: { readonly askedMs: number; readonly facts?: RootOnlyFacts } | undefined;
+  let planRequest: PendingPlanRequest | undefined;
 
   const refresh = async (ticket: string, from: string): Promise<void> => {
-    const mine = { askedMs: clock.elapsed(), ...omitUndefined({ facts: known?.facts }) };
-    known = mine;
-    const answer = await ask({ ticket, from, wish: { wish: 'facts' } });
-    if (known === mine && 'facts' in answer) known = { ...mine, facts: answer.facts };
+    const current = { askedMs: clock.elapsed(), ...omitUndefined({ facts: cached?.facts }) };
+    cached = current;
+    const result = await sendAction({ ticket, from, wish: { wish: 'facts' } });
+    if (cached === current && 'facts' in result) cached = { ...current, facts: result.facts };
   };
 
-  /** It takes up to a minute with many nodes: nobody waits for that, and a second person does not start another one. */
-  const startLook = async (request: PageActionRequest, by: WebAccount): Promise<PageActionResult> => {
-    if (look !== undefined && look.failed === undefined)
-      return { refused: `proxroll looks at the cluster already, as ${look.by} has asked for`, next: 'wait for the plan' };
-    const mine = { sinceMs: clock.now(), by: by.name, isRedacted: getVisibility(by.permissions) !== 'full' };
-    look = mine;
-    const asked = ask(request);
-    const soon = await Promise.race([asked, clock.sleep(quickAnswerTimeoutMs)]);
-    if (soon !== undefined) {
-      look = undefined;
-      return soon;
+  /** Planning takes up to a minute on a large cluster, so it continues in the background, and only one request runs at a time. */
+  const requestPlan = async (request: PageActionRequest, account: WebAccount): Promise<PageActionResult> => {
+    if (planRequest !== undefined && planRequest.failed === undefined)
+      return { refused: `proxroll looks at the cluster already, as ${planRequest.by} has asked for`, next: 'wait for the plan' };
+    const current = { sinceMs: clock.now(), by: account.name, isRedacted: getVisibility(account.permissions) !== 'full' };
+    planRequest = current;
+    const pending = sendAction(request);
+    const quickResult = await Promise.race([pending, clock.sleep(quickAnswerTimeoutMs)]);
+    if (quickResult !== undefined) {
+      planRequest = undefined;
+      return quickResult;
     }
-    void asked.then((answer) => {
-      look = 'refused' in answer ? { ...mine, failed: answer } : undefined;
+    void pending.then((result) => {
+      planRequest = 'refused' in result ? { ...current, failed: result } : undefined;
     });
-    const then = request.wish.wish === 'look' ? 'The plan will be here in a minute' : 'The run starts if the plan has not changed';
-    return { said: `Looking at the cluster. ${then}` };
+    const nextStep = request.wish.wish === 'look' ? 'The plan will be here in a minute' : 'The run starts if the plan has not changed';
+    return { said: `Looking at the cluster. ${nextStep}` };
   };
 
-  let whatIf: RehearsalStatus | undefined;
+  let rehearsal: RehearsalStatus | undefined;
   const rehearse = (request: PageActionRequest, node: string): PageActionResult => {
-    if (whatIf !== undefined && whatIf.answer === undefined)
+    if (rehearsal !== undefined && rehearsal.result === undefined)
       return { refused: 'proxroll rehearses already', next: 'wait until that is over' };
-    whatIf = { node };
-    void ask(request).then((answer) => (whatIf = { node, answer }));
+    rehearsal = { node };
+    void sendAction(request).then((result) => (rehearsal = { node, result }));
     return { said: 'What would happen will be here in a moment' };
   };
 
   return {
-    get look() {
-      return look;
+    get planRequest() {
+      return planRequest;
     },
-    get whatIf() {
-      return whatIf;
+    get rehearsal() {
+      return rehearsal;
     },
-    facts: (ticket, from) => {
-      if (known === undefined || clock.elapsed() - known.askedMs >= factsTtlMs) void refresh(ticket, from);
-      return known?.facts;
+    getFacts: (ticket, from) => {
+      if (cached === undefined || clock.elapsed() - cached.askedMs >= factsTtlMs) void refresh(ticket, from);
+      return cached?.facts;
     },
-    ask: async (request, by) => {
-      if (request.wish.wish === 'look' || request.wish.wish === 'start') return startLook(request, by);
+    perform: async (request, account) => {
+      if (request.wish.wish === 'look' || request.wish.wish === 'start') return requestPlan(request, account);
       if (request.wish.wish === 'what-if') return rehearse(request, request.wish.node);
-      const answer = await ask(request);
+      const result = await sendAction(request);
       // Only an account with full visibility may read the facts; otherwise the next such account refreshes them.
-      if (getVisibility(by.permissions) === 'full') void refresh(request.ticket, request.from);
-      else known &&= { ...known, askedMs: -Infinity };
-      return answer;
+      if (getVisibility(account.permissions) === 'full') void refresh(request.ticket, request.from);
+      else cached &&= { ...cached, askedMs: -Infinity };
+      return result;
     },
   };
 }

@@ -1,4 +1,4 @@
-/** Answers browsers. Nothing here can change anything: what a person asks for is handed to the part that may. */
+/** Handles the HTTP requests of the web page. This process is unprivileged, so it forwards every action to the root helper. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { Clock } from '../ports/clock.ts';
@@ -34,40 +34,40 @@ export interface PageDependencies {
   readonly store: StateStore;
   readonly http: Http;
   readonly clock: Clock;
-  /** Only this page knows it, and it outlives a restart. */
+  /** The key from which CSRF tokens are derived. Only this process knows it, and it survives restarts. */
   readonly secret: string;
-  /** Hands a wish to the part that may fulfil it. */
-  readonly ask: (request: PageActionRequest) => Promise<PageActionResult>;
-  readonly isCarried: () => Promise<boolean>;
-  /** Another address in tests. */
+  /** Sends an action to the root helper, which checks the permissions again and performs it. */
+  readonly sendAction: (request: PageActionRequest) => Promise<PageActionResult>;
+  readonly isServiceActive: () => Promise<boolean>;
+  /** Tests replace the address of the Proxmox VE API. */
   readonly api?: string;
 }
 
 /** There is one set of views for accounts that may audit the whole cluster, and one for all others. */
 interface Views {
-  readonly home: (seen: PageViewData, viewer: PageViewer) => HomePageSections;
-  readonly plan: (seen: PageViewData, viewer: PageViewer) => SafeHtml | Promise<SafeHtml>;
+  readonly home: (data: PageViewData, viewer: PageViewer) => HomePageSections;
+  readonly plan: (data: PageViewData, viewer: PageViewer) => SafeHtml | Promise<SafeHtml>;
   readonly headline: (state: RunState) => string;
-  readonly report: (run: string, seen: PageViewData, viewer: PageViewer) => Promise<PageResponse | undefined>;
+  readonly report: (run: string, data: PageViewData, viewer: PageViewer) => Promise<PageResponse | undefined>;
 }
 
-/** How long something takes is shown anew. */
+/** The live view is rendered at least this often, so that elapsed times keep advancing. */
 const refreshIntervalMs = 2000;
-/** Whether something was written is looked at. */
+/** The state directory is polled for changes this often. */
 const pollIntervalMs = 500;
-/** A browser that hears nothing for long takes this node for gone. */
+/** The live stream sends an event at least this often, because the browser treats a long silence as a lost connection. */
 const keepAliveMs = 10_000;
 const maxLiveStreams = 20;
 
-export function createPageHandler(world: PageDependencies): (request: PageRequest) => Promise<PageResponse> {
-  const { store, clock, secret } = world;
-  const listResources = cacheClusterResources(clock, world.ask);
-  const getLogin = cacheLogins(clock, (ticket, from) => verifyLogin(world, ticket, from, () => listResources(ticket, from)));
-  const root = createRootHelperClient(world);
+export function createPageHandler(dependencies: PageDependencies): (request: PageRequest) => Promise<PageResponse> {
+  const { store, clock, secret } = dependencies;
+  const listResources = cacheClusterResources(clock, dependencies.sendAction);
+  const getLogin = cacheLogins(clock, (ticket, from) => verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)));
+  const root = createRootHelperClient(dependencies);
   let facts: StoredPageData = {};
-  let looked: { readonly atMs: number; readonly mark: string; readonly seen: Promise<PageViewData> } | undefined;
-  let marked: { readonly atMs: number; readonly mark: Promise<string> } | undefined;
-  let watchers = 0;
+  let cachedData: { readonly atMs: number; readonly mark: string; readonly seen: Promise<PageViewData> } | undefined;
+  let cachedMarker: { readonly atMs: number; readonly mark: Promise<string> } | undefined;
+  let liveStreams = 0;
 
   return async (request) => {
     const { method, path } = request;
@@ -83,154 +83,154 @@ export function createPageHandler(world: PageDependencies): (request: PageReques
     if (login.kind !== 'person') return buildHtmlResponse(401, renderAccessDeniedPage(login.kind, host, ''));
     const { person } = login;
     if (getVisibility(person.permissions) === 'none') return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, person.name));
-    if (method === 'GET' && path === '/live') return live(ticket, request.from, person);
-    const { seen, viewer, views } = await openView(person, ticket, request.from);
-    if (method === 'POST' && path === '/wish') return fulfil(request, viewer, ticket);
+    if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, person);
+    const { seen: data, viewer, views } = await openView(person, ticket, request.from);
+    if (method === 'POST' && path === '/wish') return handleAction(request, viewer, ticket);
     if (method !== 'GET') return buildHtmlResponse(405, renderNotFound(viewer));
-    if (path === '/') return buildHtmlResponse(200, renderHomePage(views.home(seen, viewer), viewer));
-    if (path === '/plan') return buildHtmlResponse(200, renderAccountPage('The plan', viewer, await views.plan(seen, viewer), path));
-    if (path === '/runs') return buildHtmlResponse(200, renderAccountPage('Runs', viewer, renderRunList(seen.facts, views.headline), path));
+    if (path === '/') return buildHtmlResponse(200, renderHomePage(views.home(data, viewer), viewer));
+    if (path === '/plan') return buildHtmlResponse(200, renderAccountPage('The plan', viewer, await views.plan(data, viewer), path));
+    if (path === '/runs') return buildHtmlResponse(200, renderAccountPage('Runs', viewer, renderRunList(data.facts, views.headline), path));
     const [, run] = /^\/runs\/(\d{8}-\d{4}-[0-9a-f]{1,8})$/.exec(path) ?? [];
-    const report = run === undefined ? undefined : await views.report(run, seen, viewer);
+    const report = run === undefined ? undefined : await views.report(run, data, viewer);
     return report ?? buildHtmlResponse(404, renderNotFound(viewer));
   };
 
   /** Every route gets its data and its views here, so that none of them decides for itself what an account may see. */
   async function openView(
-    person: WebAccount,
+    account: WebAccount,
     ticket: string,
     from: string,
   ): Promise<{ seen: PageViewData; viewer: PageViewer; views: Views }> {
-    const shared = await seenNow();
+    const shared = await getViewData();
     const viewer: PageViewer = {
-      ...person,
-      token: createHmac('sha256', secret).update(person.name).digest('hex').slice(0, 32),
-      findMissing: (action) => findMissingPrivileges(person.permissions, action, getShownScope(action, shared.facts)),
+      ...account,
+      token: createHmac('sha256', secret).update(account.name).digest('hex').slice(0, 32),
+      findMissing: (action) => findMissingPrivileges(account.permissions, action, getShownScope(action, shared.facts)),
     };
-    if (getVisibility(person.permissions) !== 'full')
+    if (getVisibility(account.permissions) !== 'full')
       return {
-        seen: { ...shared, ...omitUndefined({ look: root.look }) },
+        seen: { ...shared, ...omitUndefined({ look: root.planRequest }) },
         viewer,
-        views: { home: renderPartialHome, plan: renderPartialPlan, headline: describeRunPhase, report: partialReport },
+        views: { home: renderPartialHome, plan: renderPartialPlan, headline: describeRunPhase, report: servePartialReport },
       };
     return {
-      seen: { ...shared, ...omitUndefined({ root: root.facts(ticket, from), look: root.look, whatIf: root.whatIf }) },
+      seen: { ...shared, ...omitUndefined({ root: root.getFacts(ticket, from), look: root.planRequest, whatIf: root.rehearsal }) },
       viewer,
-      views: { home: renderHomeSections, plan: thePlan, headline: formatRunHeadline, report: fullReport },
+      views: { home: renderHomeSections, plan: renderLatestPlan, headline: formatRunHeadline, report: serveFullReport },
     };
   }
 
-  /** Shared by all who watch. */
-  async function seenNow(): Promise<PageViewData> {
-    const mark = await markNow();
-    if (looked?.mark === mark && clock.elapsed() - looked.atMs < refreshIntervalMs / 2) return looked.seen;
-    const seen = look();
-    looked = { atMs: clock.elapsed(), mark, seen };
-    return seen;
+  /** Returns the current page data. It is cached briefly and shared by all connected browsers. */
+  async function getViewData(): Promise<PageViewData> {
+    const marker = await getChangeMarker();
+    if (cachedData?.mark === marker && clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2) return cachedData.seen;
+    const data = loadViewData();
+    cachedData = { atMs: clock.elapsed(), mark: marker, seen: data };
+    return data;
   }
 
-  function markNow(): Promise<string> {
-    if (marked === undefined || clock.elapsed() - marked.atMs >= pollIntervalMs / 2)
-      marked = { atMs: clock.elapsed(), mark: readChangeMarker(store) };
-    return marked.mark;
+  function getChangeMarker(): Promise<string> {
+    if (cachedMarker === undefined || clock.elapsed() - cachedMarker.atMs >= pollIntervalMs / 2)
+      cachedMarker = { atMs: clock.elapsed(), mark: readChangeMarker(store) };
+    return cachedMarker.mark;
   }
 
-  /** Ends as soon as something is written, or when it is time to show how long it takes. */
-  async function news(mark: string | undefined, gone: AbortSignal): Promise<void> {
-    for (let waitedMs = 0; waitedMs < refreshIntervalMs && !gone.aborted; waitedMs += pollIntervalMs) {
-      await clock.sleep(pollIntervalMs, gone);
-      if ((await markNow()) !== mark) return;
+  /** Resolves when the state directory changes, or when the elapsed times on the page need a refresh. */
+  async function waitForChange(marker: string | undefined, disconnected: AbortSignal): Promise<void> {
+    for (let waitedMs = 0; waitedMs < refreshIntervalMs && !disconnected.aborted; waitedMs += pollIntervalMs) {
+      await clock.sleep(pollIntervalMs, disconnected);
+      if ((await getChangeMarker()) !== marker) return;
     }
   }
 
-  async function look(): Promise<PageViewData> {
+  async function loadViewData(): Promise<PageViewData> {
     facts = await readStoredPageData(store, facts);
     const isUnfinished = facts.run !== undefined && !isRunOver(facts.run.state);
-    const isCarried = isUnfinished && (await world.isCarried());
-    return { nowMs: clock.now(), facts, isCarried };
+    const isServiceActive = isUnfinished && (await dependencies.isServiceActive());
+    return { nowMs: clock.now(), facts, isServiceActive };
   }
 
-  /** Beside the one that is approved, or else the one before it. */
-  async function thePlan(seen: PageViewData, viewer: PageViewer): Promise<SafeHtml> {
+  /** Renders the latest plan and compares it with the approved plan or, if none is approved, with the previous plan. */
+  async function renderLatestPlan(data: PageViewData, viewer: PageViewer): Promise<SafeHtml> {
     const {
       facts: { planned, run },
-      root: { approved } = {},
-    } = seen;
+      rootFacts: { approved } = {},
+    } = data;
     const isSame = approved !== undefined && approved.digest === planned?.digest;
-    if (planned === undefined || isSame) return renderPlanView(seen, viewer);
-    if (approved !== undefined) return renderPlanView(seen, viewer, await findPlanByDigest(store, approved.digest));
-    const before = (await readNewestFullPlan(store, planned.plan.takenAtMs))?.plan;
-    const isOfThisTime = before !== undefined && !((run?.state.beganAtMs ?? 0) > before.takenAtMs);
-    return renderPlanView(seen, viewer, isOfThisTime ? before : undefined);
+    if (planned === undefined || isSame) return renderPlanView(data, viewer);
+    if (approved !== undefined) return renderPlanView(data, viewer, await findPlanByDigest(store, approved.digest));
+    const previous = (await readNewestFullPlan(store, planned.plan.takenAtMs))?.plan;
+    const isSinceLastRun = previous !== undefined && !((run?.state.beganAtMs ?? 0) > previous.takenAtMs);
+    return renderPlanView(data, viewer, isSinceLastRun ? previous : undefined);
   }
 
-  async function fulfil({ headers, body, from }: PageRequest, viewer: PageViewer, ticket: string): Promise<PageResponse> {
+  async function handleAction({ headers, body, from }: PageRequest, viewer: PageViewer, ticket: string): Promise<PageResponse> {
     const { token = '', ...fields } = Object.fromEntries(new URLSearchParams(body));
-    const isOurs = headers['origin'] === `https://${headers['host'] ?? ''}` && isSameSecret(token, viewer.token);
-    const wish = isOurs ? parsePageAction(fields) : undefined;
-    if (wish === undefined || wish.wish === 'facts' || wish.wish === 'resources')
+    const passesCsrfCheck = headers['origin'] === `https://${headers['host'] ?? ''}` && isSameSecret(token, viewer.token);
+    const action = passesCsrfCheck ? parsePageAction(fields) : undefined;
+    if (action === undefined || action.wish === 'facts' || action.wish === 'resources')
       return buildActionResponse(viewer, 400, { refused: 'this did not come from a button of this page', next: 'go back and reload it' });
-    const missing = viewer.findMissing(wish.wish);
+    const missing = viewer.findMissing(action.wish);
     if (missing.length > 0) {
-      const seen = `it needs ${formatMissingPrivileges(missing)}`;
-      return buildActionResponse(viewer, 403, { refused: `${viewer.name} may not do that`, seen, next: 'ask an administrator' });
+      const data = `it needs ${formatMissingPrivileges(missing)}`;
+      return buildActionResponse(viewer, 403, { refused: `${viewer.name} may not do that`, seen: data, next: 'ask an administrator' });
     }
-    const answer = await root.ask({ ticket, from, wish }, viewer);
-    looked = undefined;
-    return buildActionResponse(viewer, 'refused' in answer ? 409 : 200, answer);
+    const result = await root.perform({ ticket, from, wish: action }, viewer);
+    cachedData = undefined;
+    return buildActionResponse(viewer, 'refused' in result ? 409 : 200, result);
   }
 
-  function live(ticket: string, from: string, person: WebAccount): PageResponse {
-    if (watchers >= maxLiveStreams) {
+  function openLiveStream(ticket: string, from: string, account: WebAccount): PageResponse {
+    if (liveStreams >= maxLiveStreams) {
       const text = markup`<h1>${maxLiveStreams} others watch already</h1><p>Reload the page to see what is new.</p>`;
-      return buildHtmlResponse(503, renderAccountPage('Too many watch', person, text), { 'retry-after': '60' });
+      return buildHtmlResponse(503, renderAccountPage('Too many watch', account, text), { 'retry-after': '60' });
     }
     return {
-      live: async (send, gone) => {
-        watchers += 1;
+      live: async (send, disconnected) => {
+        liveStreams += 1;
         try {
-          let before: Partial<Record<string, string>> = {};
-          let { permissions } = person;
+          let sentSections: Partial<Record<string, string>> = {};
+          let { permissions } = account;
           let sentMs = clock.elapsed();
-          const tell = (event: string, data: string) => {
+          const sendEvent = (event: string, data: string) => {
             sentMs = clock.elapsed();
             send(event, data);
           };
-          while (!gone.aborted) {
+          while (!disconnected.aborted) {
             const login = await getLogin(ticket, from);
             // The browser reloads on this event, which also removes what the account may no longer see.
             if (login.kind !== 'person' || hasLostVisibility(permissions, login.person.permissions)) return send('login', '');
             ({ permissions } = login.person);
-            const { seen, viewer, views } = await openView(login.person, ticket, from);
-            const parts = Object.entries(views.home(seen, viewer)).map(([id, { source }]) => [id, source] as const);
-            for (const [id, source] of parts) if (before[id] !== source) tell(id, source);
-            if (clock.elapsed() - sentMs >= keepAliveMs) tell('alive', '');
-            before = Object.fromEntries(parts);
-            await news(seen.facts.mark, gone);
+            const { seen: data, viewer, views } = await openView(login.person, ticket, from);
+            const parts = Object.entries(views.home(data, viewer)).map(([id, { source }]) => [id, source] as const);
+            for (const [id, source] of parts) if (sentSections[id] !== source) sendEvent(id, source);
+            if (clock.elapsed() - sentMs >= keepAliveMs) sendEvent('alive', '');
+            sentSections = Object.fromEntries(parts);
+            await waitForChange(data.facts.changeMarker, disconnected);
           }
         } finally {
-          watchers -= 1;
+          liveStreams -= 1;
         }
       },
     };
   }
 
-  async function fullReport(run: string, { facts: { run: shown } }: PageViewData): Promise<PageResponse | undefined> {
-    const now = shown?.state.run === run && !isRunOver(shown.state) ? shown : undefined;
-    const written = now === undefined ? await store.read(`runs/${run}/report.html`) : undefined;
-    const body = written ?? (await reportNow(run, now?.earlier ?? []));
-    // It has its styles in itself, and no scripts.
+  async function serveFullReport(run: string, { facts: { run: shown } }: PageViewData): Promise<PageResponse | undefined> {
+    const activeRun = shown?.state.run === run && !isRunOver(shown.state) ? shown : undefined;
+    const storedReport = activeRun === undefined ? await store.read(`runs/${run}/report.html`) : undefined;
+    const body = storedReport ?? (await renderReportFromJournal(run, activeRun?.earlierRuns ?? []));
+    // The HTML report has inline styles and no scripts, so it needs its own content security policy.
     const policy = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
     return body === undefined ? undefined : buildHtmlResponse(200, body, { 'content-security-policy': policy });
   }
 
-  /** Of a run that is not over, or that an older release has left without a page. */
-  async function reportNow(run: string, earlier: readonly RunState[]): Promise<string | undefined> {
+  /** Renders the report from the journal, for a run that is still active or that an older release left without an HTML report. */
+  async function renderReportFromJournal(run: string, earlierRuns: readonly RunState[]): Promise<string | undefined> {
     const journal = await readJournal(run);
-    return journal === undefined ? undefined : renderHtmlReport(buildRunReport(journal.entries, earlier));
+    return journal === undefined ? undefined : renderHtmlReport(buildRunReport(journal.entries, earlierRuns));
   }
 
-  async function partialReport(run: string, _seen: PageViewData, viewer: PageViewer): Promise<PageResponse | undefined> {
+  async function servePartialReport(run: string, _seen: PageViewData, viewer: PageViewer): Promise<PageResponse | undefined> {
     const journal = await readJournal(run);
     return journal === undefined
       ? undefined
@@ -249,30 +249,30 @@ export function createPageHandler(world: PageDependencies): (request: PageReques
   }
 }
 
-/** The scope of an action on the plan or run that the page shows. The root process checks the one that the request names. */
+/** Returns the scope of an action on the plan or run that the page shows. The root helper checks the one that the request names. */
 function getShownScope(action: PageAction['wish'], { planned, run }: StoredPageData): PermissionScope {
   if (action === 'start' || action === 'approve') return getPlanScope(planned?.plan);
   return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunScope(run?.state) : 'cluster';
 }
 
-function renderHomePage(all: HomePageSections, viewer: PageViewer): string {
-  const parts = Object.entries(all).map(([id, part]) => markup`<section id="${id}" data-live>${part}</section>\n`);
+function renderHomePage(sections: HomePageSections, viewer: PageViewer): string {
+  const parts = Object.entries(sections).map(([id, part]) => markup`<section id="${id}" data-live>${part}</section>\n`);
   return renderAccountPage('proxroll', viewer, markup`${parts}`, '/');
 }
 
 function renderAccountPage(title: string, { name }: WebAccount, content: SafeHtml, at?: string): string {
-  return renderPageLayout({ title, who: name, ...omitUndefined({ at }) }, content);
+  return renderPageLayout({ title, accountName: name, ...omitUndefined({ at }) }, content);
 }
 
 function renderNotFound(viewer: PageViewer): string {
   return renderAccountPage('Not found', viewer, markup`<h1>There is no such page</h1><p><a href="/">To the run</a></p>`);
 }
 
-function buildActionResponse(viewer: PageViewer, status: number, answer: PageActionResult): PageResponse {
+function buildActionResponse(viewer: PageViewer, status: number, result: PageActionResult): PageResponse {
   const [title, text] =
-    'refused' in answer
-      ? [answer.refused, [answer.seen, answer.next].filter(Boolean).join('; ')]
-      : ['said' in answer ? answer.said : '', ''];
+    'refused' in result
+      ? [result.refused, [result.seen, result.next].filter(Boolean).join('; ')]
+      : ['said' in result ? result.said : '', ''];
   return buildHtmlResponse(
     status,
     renderAccountPage(
@@ -290,14 +290,14 @@ function isSameSecret(a: string, b: string): boolean {
   return first.length === second.length && timingSafeEqual(first, second);
 }
 
-/** The name by which this page was opened, for links to Proxmox VE beside it. */
+/** Returns the host name under which the browser opened this page. Links to the Proxmox VE web interface use the same name. */
 function parseHostHeader(header = ''): string {
   return /^([A-Za-z0-9.-]{1,253}|\[[0-9a-f:]{2,45}\])(:\d{1,5})?$/i.exec(header)?.[1] ?? 'localhost';
 }
 
-/** Runs of the past, newest first, each with its report. */
+/** Renders the list of runs, newest first, with links to their reports. */
 function renderRunList({ run }: StoredPageData, headline: Views['headline']): SafeHtml {
-  const states = run === undefined ? [] : [run.state, ...[...run.earlier].reverse()];
+  const states = run === undefined ? [] : [run.state, ...[...run.earlierRuns].reverse()];
   if (states.length === 0) return markup`<h1>There has been no run yet</h1>`;
   return markup`<h1>Runs</h1>
     <ol class="runs">

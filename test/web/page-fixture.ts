@@ -71,13 +71,13 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
     http: createHttpClient(),
     clock: { ...clock, now, elapsed: () => clock.elapsed() + skippedMs },
     secret: 'secret',
-    ask: (request) => {
+    sendAction: (request) => {
       if (request.wish.wish === 'facts') return Promise.resolve({ facts: options.root ?? { holds: [] } });
       if (request.wish.wish === 'resources') return Promise.resolve({ resources: { nodes, guests } });
       asked.push(request);
       return Promise.resolve(options.answer?.(request) ?? { said: 'Done' });
     },
-    isCarried: () => Promise.resolve(options.isCarried ?? true),
+    isServiceActive: () => Promise.resolve(options.isCarried ?? true),
     api: login.api,
   });
   const cookie = (name = 'root@pam') => encodeURIComponent(createTicket(name, now()));

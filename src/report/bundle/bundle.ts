@@ -1,4 +1,4 @@
-/** The files of a run for a bug report, without private data. What was removed is counted and listed, never shown. */
+/** Collects the files of a run for a bug report, with private data removed. The removed values are counted but never shown. */
 import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { createAnonymiser, type RedactionCount } from './anonymiser.ts';
@@ -11,30 +11,30 @@ export interface SupportBundle {
 
 export interface SupportBundleInput {
   readonly run: string;
-  /** The run's files by their name in its folder. */
+  /** The contents of the run's files, keyed by file name. */
   readonly files: Readonly<Record<string, string>>;
   readonly config: Config;
   readonly version: string;
-  /** Takes out what is known as a secret. */
+  /** Replaces the configured secrets in a text. */
   readonly redact: (text: string) => string;
 }
 
 export function buildSupportBundle({ run, files, config, version, redact }: SupportBundleInput): SupportBundle {
   const anonymiser = createAnonymiser(files, config, redact);
-  const kept = Object.entries(files).map(([name, text]) => ({
+  const runFiles = Object.entries(files).map(([name, text]) => ({
     path: `${run}/${anonymiser.anonymiseFileName(name)}`,
     text: anonymiser.anonymiseFile(name, text),
   }));
-  const settings = { path: `${run}/config.json`, text: `${JSON.stringify(anonymiser.getAnonymisedConfig(), null, 2)}\n` };
-  const about = { path: `${run}/version.txt`, text: `proxroll ${version}\n` };
-  const taken = anonymiser.getRedactionCounts();
-  // A journal that was changed does not verify any more; that is how it is known for a copy.
-  return { files: [...kept, settings, about, { path: `${run}/taken-out.txt`, text: formatRedactionCounts(taken) }], taken };
+  const configFile = { path: `${run}/config.json`, text: `${JSON.stringify(anonymiser.getAnonymisedConfig(), null, 2)}\n` };
+  const versionFile = { path: `${run}/version.txt`, text: `proxroll ${version}\n` };
+  const counts = anonymiser.getRedactionCounts();
+  // An anonymised journal fails verification, so it cannot be mistaken for the original.
+  return { files: [...runFiles, configFile, versionFile, { path: `${run}/taken-out.txt`, text: formatRedactionCounts(counts) }], taken: counts };
 }
 
-export function formatRedactionCounts(taken: SupportBundle['taken']): string {
-  if (taken.length === 0) return 'Nothing had to be taken out.\n';
-  return taken
+export function formatRedactionCounts(counts: SupportBundle['taken']): string {
+  if (counts.length === 0) return 'Nothing had to be taken out.\n';
+  return counts
     .map(
       ({ what, times, different }) =>
         `taken out: ${what}, ${pluralize(different, 'different one', 'different ones')}, in ${pluralize(times, 'place')}\n`,

@@ -1,14 +1,19 @@
 /** Writes tar archives. */
 
 export interface ArchiveFile {
-  /** With `/` between names; at most 100 bytes. */
+  /** The path uses `/` as its separator and is at most 100 bytes long. */
   readonly path: string;
   readonly text: string;
 }
 
 const blockBytes = 512;
 
-/** An archive (POSIX ustar) without anything of the machine that made it. @param atMs when the files are said to be from @throws for a path that does not fit */
+/**
+ * Creates a POSIX ustar archive that contains no metadata about the machine that made it.
+ *
+ * @param atMs - The modification time of all files.
+ * @throws If a path is longer than 100 bytes.
+ */
 export function createTarArchive(files: readonly ArchiveFile[], atMs: number): Uint8Array {
   const parts = files.flatMap(({ path, text }) => {
     const content = Buffer.from(text, 'utf8');

@@ -1,6 +1,8 @@
 /**
- * When each node should be done: the sum of what its steps usually take. A step that has run for far longer than that has no expected
- * end any more, and neither has what comes after it: no figure is better than a wrong one.
+ * Estimates end times and guest downtimes by adding up the typical durations of steps.
+ *
+ * A step that has run far longer than usual has no estimate, and neither has anything after it, because a wrong estimate is worse than
+ * none.
  */
 import type { Plan } from '../../model/plan/plan.ts';
 import { findStepTraits } from '../../model/plan/step-traits.ts';
@@ -18,92 +20,93 @@ import {
   type StepDurationStats,
 } from './step-durations.ts';
 
-/** In seconds. Steps that take so long decide how long a run takes: they are estimated only once they were measured. */
+/** Steps that take at least this many seconds dominate a run, so they are estimated only from measurements and never guessed. */
 const longStepS = 60;
 
-/** In milliseconds since the epoch: as likely before as after, and what nineteen of twenty such runs keep. */
+/** The median and the 95th percentile of an end time, in milliseconds since the epoch. */
 export type EstimatedEndTime = DurationPercentiles;
 
 /**
- * @param earlier runs to learn from; the run at hand is always learned from
- * @returns by node; a node without an entry has no honest figure
+ * Estimates when each machine will be done.
+ *
+ * @param earlierRuns - Their step times are used together with those of the current run.
+ * @returns The end times by machine name. A machine without a reliable estimate has no entry.
  */
 export function estimateEndTimes(
   state: RunState,
   rows: readonly MachineStatusRow[],
   nowMs: number,
-  earlier: readonly RunState[] = [],
+  earlierRuns: readonly RunState[] = [],
 ): ReadonlyMap<string, EstimatedEndTime> {
   const ends = new Map<string, EstimatedEndTime>();
-  // Before the first turn the lists and packages of all nodes are fetched, for as long as a mirror likes.
+  // Until there is a plan, the nodes are fetching from their mirrors, which takes an unpredictable time.
   if (state.phase !== 'running' || state.plan === undefined) return ends;
-  const usual = buildStepDurationStats([...earlier, state]);
-  let middle = 0;
-  // Steps are late independently of each other, so their spreads add up as squares.
+  const stats = buildStepDurationStats([...earlierRuns, state]);
+  let medianMs = 0;
+  // The delays of steps are independent, so their variances add up.
   let variance = 0;
   for (const row of rows) {
     if (row.done !== undefined) continue;
-    const left = estimateRemainingTime(state, row, nowMs, usual);
-    if (left === undefined) return ends;
-    middle += left.middle;
-    variance += left.variance;
-    ends.set(row.node, { p50: nowMs + middle, p95: nowMs + middle + Math.sqrt(variance) });
+    const remaining = estimateRemainingTime(state, row, nowMs, stats);
+    if (remaining === undefined) return ends;
+    medianMs += remaining.middle;
+    variance += remaining.variance;
+    ends.set(row.node, { p50: nowMs + medianMs, p95: nowMs + medianMs + Math.sqrt(variance) });
   }
   return ends;
 }
 
-/** @returns how long a node's turn was to take by its plan, before it began; nothing where that cannot be said */
-export function estimateTurnDurationMs(state: Pick<RunState, 'plan'>, node: string, earlier: readonly RunState[]): number | undefined {
-  const track = state.plan?.tracks.find((other) => other.node === node);
-  return track === undefined ? undefined : sumMedianDurations(track.steps, state, buildStepDurationStats(earlier));
+/** Estimates the duration of a node's turn from its plan, or returns `undefined` if there is too little data. */
+export function estimateTurnDurationMs(state: Pick<RunState, 'plan'>, node: string, earlierRuns: readonly RunState[]): number | undefined {
+  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  return nodePlan === undefined ? undefined : sumMedianDurations(nodePlan.steps, state, buildStepDurationStats(earlierRuns));
 }
 
-function sumMedianDurations(steps: readonly Step[], state: Pick<RunState, 'plan'>, usual: StepDurationStats): number | undefined {
-  const spreads = steps.map((step) => estimateStep(state, step, usual));
-  if (spreads.includes(undefined)) return undefined;
-  return spreads.reduce((sum, spread) => sum + (spread?.p50 ?? 0), 0);
+function sumMedianDurations(steps: readonly Step[], state: Pick<RunState, 'plan'>, stats: StepDurationStats): number | undefined {
+  const estimates = steps.map((step) => estimateStep(state, step, stats));
+  if (estimates.includes(undefined)) return undefined;
+  return estimates.reduce((sum, estimate) => sum + (estimate?.p50 ?? 0), 0);
 }
 
-/** @returns how long a run of this plan takes; nothing where a step that counts was never measured */
-export function estimateRunDurationMs(plan: Plan, earlier: readonly RunState[]): number | undefined {
-  const usual = buildStepDurationStats(earlier);
-  const steps = [...plan.tracks, ...(plan.machines ?? [])].flatMap((track): readonly Step[] => track.steps);
-  const turnsMs = sumMedianDurations(steps, { plan }, usual);
-  // All nodes fetch their packages side by side, before the first turn.
-  const [refresh, fetch] = (['refresh', 'fetch'] as const).map((kind) => usual.estimate('', kind)?.p50 ?? 0);
+/** Estimates the duration of a run, or returns `undefined` if one of its long steps has never been measured. */
+export function estimateRunDurationMs(plan: Plan, earlierRuns: readonly RunState[]): number | undefined {
+  const stats = buildStepDurationStats(earlierRuns);
+  const steps = [...plan.tracks, ...(plan.machines ?? [])].flatMap((nodePlan): readonly Step[] => nodePlan.steps);
+  const turnsMs = sumMedianDurations(steps, { plan }, stats);
+  // All nodes refresh and download in parallel before the first turn, so these steps count only once.
+  const [refresh, fetch] = (['refresh', 'fetch'] as const).map((kind) => stats.estimate('', kind)?.p50 ?? 0);
   return turnsMs === undefined ? undefined : turnsMs + (refresh ?? 0) + (fetch ?? 0);
 }
 
-/** A guest that does not run for a while. */
 export interface EstimatedDowntime {
   readonly title: string;
-  /** `restart`: only for a moment. Otherwise how long, in milliseconds; `unknown` until such a turn was measured. */
+  /** The downtime in milliseconds, `restart` for a brief restart, or `unknown` if the steps involved have never been measured. */
   readonly for: number | 'restart' | 'unknown';
 }
 
-/** @param earlier runs to learn from @returns each guest that a run of this plan interrupts */
-export function estimateGuestDowntimes(plan: Plan, earlier: readonly RunState[]): readonly EstimatedDowntime[] {
-  const usual = buildStepDurationStats(earlier);
-  const between = (steps: readonly Step[], from: number, to: number) =>
-    sumMedianDurations(steps.slice(from, to), { plan }, usual) ?? 'unknown';
-  const ofNodes = plan.tracks.flatMap(({ steps, guests, rebootReasons }) => {
+/** Lists each guest that the plan interrupts, with its downtime as estimated from earlier runs. */
+export function estimateGuestDowntimes(plan: Plan, earlierRuns: readonly RunState[]): readonly EstimatedDowntime[] {
+  const stats = buildStepDurationStats(earlierRuns);
+  const estimateRange = (steps: readonly Step[], from: number, to: number) =>
+    sumMedianDurations(steps.slice(from, to), { plan }, stats) ?? 'unknown';
+  const nodeDowntimes = plan.tracks.flatMap(({ steps, guests, rebootReasons }) => {
     const stopped = Math.max(findStepIndex(steps, 'drain'), findStepIndex(steps, 'stop-guests')) + 1;
     return guests.flatMap(({ title, way, restarts }): readonly EstimatedDowntime[] => {
-      if (isShutdownMethod(way)) return [{ title, for: between(steps, stopped, findStepIndex(steps, 'return')) }];
+      if (isShutdownMethod(way)) return [{ title, for: estimateRange(steps, stopped, findStepIndex(steps, 'return')) }];
       if (way === 'leave' && rebootReasons.length > 0)
-        return [{ title, for: between(steps, findStepIndex(steps, 'reboot'), findStepIndex(steps, 'return')) }];
+        return [{ title, for: estimateRange(steps, findStepIndex(steps, 'reboot'), findStepIndex(steps, 'return')) }];
       return restarts === true ? [{ title, for: 'restart' }] : [];
     });
   });
-  const ofMachines = (plan.machines ?? []).flatMap(({ node, steps }) =>
+  const machineDowntimes = (plan.machines ?? []).flatMap(({ node, steps }) =>
     steps.flatMap(({ kind, guest, dependants = [] }, index): readonly EstimatedDowntime[] => {
       if (getShortStepKind(kind) === 'restart' && guest !== undefined) return [{ title: node, for: 'restart' }];
       if (getShortStepKind(kind) !== 'shut-guests') return [];
-      return dependants.map(({ title }) => ({ title, for: between(steps, index + 1, findStepIndex(steps, 'start-guests')) }));
+      return dependants.map(({ title }) => ({ title, for: estimateRange(steps, index + 1, findStepIndex(steps, 'start-guests')) }));
     }),
   );
-  const all = [...ofNodes, ...ofMachines];
-  const longestFirst = [...all.filter((one) => one.for !== 'restart'), ...all.filter((one) => one.for === 'restart')];
+  const all = [...nodeDowntimes, ...machineDowntimes];
+  const longestFirst = [...all.filter((item) => item.for !== 'restart'), ...all.filter((item) => item.for === 'restart')];
   return longestFirst.filter(({ title }, index) => longestFirst.findIndex((other) => other.title === title) === index);
 }
 
@@ -115,29 +118,29 @@ function estimateRemainingTime(
   state: RunState,
   row: MachineStatusRow,
   nowMs: number,
-  usual: StepDurationStats,
+  stats: StepDurationStats,
 ): { readonly middle: number; readonly variance: number } | undefined {
-  let middle = 0;
+  let medianMs = 0;
   let variance = 0;
   for (const step of row.steps) {
-    const now = state.steps.get(step.id);
-    if (now?.status === 'done') continue;
-    const whole = estimateStep(state, step, usual);
-    if (whole === undefined) return undefined;
-    const gone = now?.status === 'in-flight' ? getActiveDurationMs(now.startedAtMs, nowMs, state.pauses) : 0;
-    if (gone > Math.max(2 * whole.p50, whole.p95)) return undefined;
-    middle += Math.max(0, whole.p50 - gone);
-    variance += (whole.p95 - whole.p50) ** 2;
+    const stepState = state.steps.get(step.id);
+    if (stepState?.status === 'done') continue;
+    const typical = estimateStep(state, step, stats);
+    if (typical === undefined) return undefined;
+    const elapsedMs = stepState?.status === 'in-flight' ? getActiveDurationMs(stepState.startedAtMs, nowMs, state.pauses) : 0;
+    if (elapsedMs > Math.max(2 * typical.p50, typical.p95)) return undefined;
+    medianMs += Math.max(0, typical.p50 - elapsedMs);
+    variance += (typical.p95 - typical.p50) ** 2;
   }
-  return { middle, variance };
+  return { middle: medianMs, variance };
 }
 
-function estimateStep(state: Pick<RunState, 'plan'>, step: Step, usual: StepDurationStats): DurationPercentiles | undefined {
+function estimateStep(state: Pick<RunState, 'plan'>, step: Step, stats: StepDurationStats): DurationPercentiles | undefined {
   const usuallyS = isMachineStep(step) ? step.usuallyS : findStepTraits(step.kind)?.usuallyS;
-  if (!usual.isMeasured(getTimedStepKind(step)))
+  if (!stats.isMeasured(getTimedStepKind(step)))
     return usuallyS === undefined || usuallyS >= longStepS ? undefined : guessPercentiles(usuallyS);
-  if (step.kind !== 'drain' && step.kind !== 'return') return usual.estimate(step.node, getTimedStepKind(step));
+  if (step.kind !== 'drain' && step.kind !== 'return') return stats.estimate(step.node, getTimedStepKind(step));
   const bytes = getEvacuatedMemoryBytes(state, step.node);
-  // A node without guests that leave it is empty at once.
-  return bytes === 0 ? { p50: 0, p95: 0 } : usual.estimate(step.node, step.kind, bytes);
+  // Draining takes no time if no guest has to leave the node.
+  return bytes === 0 ? { p50: 0, p95: 0 } : stats.estimate(step.node, step.kind, bytes);
 }

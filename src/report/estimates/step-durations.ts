@@ -1,16 +1,16 @@
-/** What steps usually take, learned from earlier runs and from what the run at hand has done already. */
+/** Computes the typical duration of each kind of step from earlier runs and from the finished steps of the current run. */
 import { listGuestsLeavingBeforeUpgrade } from '../../model/plan/plan.ts';
 import { findStepTraits } from '../../model/plan/step-traits.ts';
 import { getFastRebootMethod, type FastRebootMethod, type Step, type StepKind } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 
-/** The middle of what was measured, and what nineteen of twenty stayed below. Milliseconds. */
+/** The median and the 95th percentile of a duration, in milliseconds. */
 export interface DurationPercentiles {
   readonly p50: number;
   readonly p95: number;
 }
 
-/** Soft reboots and quick boots take none of the time of firmware and boot loader. */
+/** Soft reboots and quick boots are timed separately from normal reboots, because they skip the firmware and the boot loader. */
 export type TimedStepKind = StepKind | FastRebootMethod;
 
 export function getTimedStepKind(step: Step): TimedStepKind {
@@ -18,9 +18,13 @@ export function getTimedStepKind(step: Step): TimedStepKind {
 }
 
 export interface StepDurationStats {
-  /** Nothing where nothing was measured, and nothing is usual: a node that has never been emptied. @param movedBytes memory of the guests that leave */
+  /**
+   * Returns the typical duration of a step, or `undefined` if it was never measured and has no default, as with a first drain.
+   *
+   * @param movedBytes - The total memory of the guests that leave the node.
+   */
   readonly estimate: (node: string, kind: TimedStepKind, movedBytes?: number) => DurationPercentiles | undefined;
-  /** Whether it was measured at least once; otherwise it is a plain guess. */
+  /** Whether this kind of step was measured at least once. Otherwise its estimate is only a default value. */
   readonly isMeasured: (kind: TimedStepKind) => boolean;
 }
 
@@ -28,14 +32,14 @@ interface Sample {
   readonly node: string;
   readonly kind: TimedStepKind;
   readonly ms: number;
-  /** Of a drain or return: memory of the guests that went. */
+  /** The total memory of the guests that were moved. It matters only for the drain and return steps. */
   readonly bytes: number;
 }
 
-/** A node that has been seen so often is judged by itself alone: a server with a slow memory test is always slow. */
+/** A node with this many samples is estimated from its own samples only, because some servers always boot slower than others. */
 const minOwnSamples = 3;
 
-/** @param runs earlier runs and the one at hand, in any order */
+/** Builds the statistics from earlier runs and the current one, which may be given in any order. */
 export function buildStepDurationStats(runs: readonly RunState[]): StepDurationStats {
   const byKind = new Map<TimedStepKind, Sample[]>();
   for (const sample of runs.flatMap(getSamples)) {
@@ -43,17 +47,17 @@ export function buildStepDurationStats(runs: readonly RunState[]): StepDurationS
     if (same === undefined) byKind.set(sample.kind, [sample]);
     else same.push(sample);
   }
-  // They take no longer than a normal boot.
-  const ofKind = (kind: TimedStepKind) =>
+  // A soft reboot or quick boot that was never measured is assumed to take as long as a normal reboot.
+  const getSamplesByKind = (kind: TimedStepKind) =>
     byKind.get(kind) ?? (kind === 'soft' || kind === 'quick' ? byKind.get('reboot') : undefined) ?? [];
   return {
-    isMeasured: (kind) => ofKind(kind).length > 0,
+    isMeasured: (kind) => getSamplesByKind(kind).length > 0,
     estimate: (node, kind, movedBytes) => {
-      const all = ofKind(kind);
+      const all = getSamplesByKind(kind);
       const own = all.filter((sample) => sample.node === node);
-      const known = own.length >= minOwnSamples ? own : all;
-      if (kind === 'drain' || kind === 'return') return estimateMigrations(known, movedBytes);
-      if (known.length > 0) return computePercentiles(known.map(({ ms }) => ms));
+      const relevant = own.length >= minOwnSamples ? own : all;
+      if (kind === 'drain' || kind === 'return') return estimateMigrations(relevant, movedBytes);
+      if (relevant.length > 0) return computePercentiles(relevant.map(({ ms }) => ms));
       const usuallyS = findStepTraits(kind)?.usuallyS;
       return usuallyS === undefined ? undefined : guessPercentiles(usuallyS);
     },
@@ -64,7 +68,7 @@ export function guessPercentiles(usuallyS: number): DurationPercentiles {
   return { p50: usuallyS * 1000, p95: 2 * usuallyS * 1000 };
 }
 
-/** How long it takes depends on how much memory goes; without memory it is told by its time alone. */
+/** Scales the measured migration speed by the amount of memory to move. There is no estimate if that amount is unknown or zero. */
 function estimateMigrations(samples: readonly Sample[], movedBytes: number | undefined): DurationPercentiles | undefined {
   if (movedBytes === undefined) return undefined;
   const rates = samples.filter(({ bytes }) => bytes > 0).map(({ ms, bytes }) => ms / bytes);
@@ -73,21 +77,21 @@ function estimateMigrations(samples: readonly Sample[], movedBytes: number | und
   return { p50: p50 * movedBytes, p95: p95 * movedBytes };
 }
 
-/** A view of a run asks for the same earlier ones each second. */
+/** The live view needs the samples of the same earlier runs every second. */
 const samplesCache = new WeakMap<RunState, readonly Sample[]>();
 
-/** Only steps that one process began and ended: a pause or a crash distorts the time. */
+/** Uses only steps that ran without interruption, because a pause or a crash distorts the duration. */
 function getSamples(state: RunState): readonly Sample[] {
-  const before = samplesCache.get(state);
-  if (before !== undefined) return before;
-  const samples = [...state.steps.values()].flatMap((known): readonly Sample[] =>
-    known.status === 'done' && known.how === 'ran' && known.firstAtMs === undefined && !known.step.id.startsWith('put-back/')
+  const cached = samplesCache.get(state);
+  if (cached !== undefined) return cached;
+  const samples = [...state.steps.values()].flatMap((stepState): readonly Sample[] =>
+    stepState.status === 'done' && stepState.how === 'ran' && stepState.firstAtMs === undefined && !stepState.step.id.startsWith('put-back/')
       ? [
           {
-            node: known.step.node,
-            kind: getTimedStepKind(known.step),
-            ms: known.tookMs,
-            bytes: getEvacuatedMemoryBytes(state, known.step.node) ?? 0,
+            node: stepState.step.node,
+            kind: getTimedStepKind(stepState.step),
+            ms: stepState.tookMs,
+            bytes: getEvacuatedMemoryBytes(state, stepState.step.node) ?? 0,
           },
         ]
       : [],
@@ -96,24 +100,24 @@ function getSamples(state: RunState): readonly Sample[] {
   return samples;
 }
 
-/** @returns memory of the guests that leave a node for its turn, as planned; nothing when it is not known of all of them */
+/** Returns the total memory of the guests that are planned to leave a node, or `undefined` if it is unknown for any of them. */
 export function getEvacuatedMemoryBytes(state: Pick<RunState, 'plan'>, node: string): number | undefined {
-  const track = state.plan?.tracks.find((other) => other.node === node);
-  if (track === undefined || !track.drained) return undefined;
-  const bytes = listGuestsLeavingBeforeUpgrade(track).map((guest) => guest.memoryBytes);
-  return bytes.includes(undefined) ? undefined : bytes.reduce<number>((sum, one) => sum + (one ?? 0), 0);
+  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  if (nodePlan === undefined || !nodePlan.drained) return undefined;
+  const bytes = listGuestsLeavingBeforeUpgrade(nodePlan).map((guest) => guest.memoryBytes);
+  return bytes.includes(undefined) ? undefined : bytes.reduce<number>((sum, item) => sum + (item ?? 0), 0);
 }
 
-/** @param values at least one */
+/** The list of values must not be empty. */
 export function computePercentiles(values: readonly number[]): DurationPercentiles {
   const sorted = [...values].sort((a, b) => a - b);
   return { p50: percentile(sorted, 0.5), p95: percentile(sorted, 0.95) };
 }
 
-/** Between two values it is interpolated. @param sorted at least one, ascending */
-function percentile(sorted: readonly number[], part: number): number {
-  const place = (sorted.length - 1) * part;
-  const below = sorted[Math.floor(place)] ?? 0;
-  const above = sorted[Math.ceil(place)] ?? below;
-  return below + (above - below) * (place - Math.floor(place));
+/** Interpolates linearly between the two nearest values. The list must be in ascending order and not empty. */
+function percentile(sorted: readonly number[], fraction: number): number {
+  const position = (sorted.length - 1) * fraction;
+  const below = sorted[Math.floor(position)] ?? 0;
+  const above = sorted[Math.ceil(position)] ?? below;
+  return below + (above - below) * (position - Math.floor(position));
 }

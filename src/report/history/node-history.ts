@@ -1,4 +1,4 @@
-/** When a node was patched, by which run, and from what to what. */
+/** Reports when a node was patched, by which run, and which versions changed. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isSecurityUpdate, type PackageChange } from '../../model/packages/package-set.ts';
@@ -11,10 +11,10 @@ import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
 
-/** One run's work on one node. */
+/** Records what one run changed on one node. */
 export interface NodePatchRecord {
   readonly run: string;
-  /** When its packages were seen installed, or it was back from a reboot that needed none. */
+  /** The time when the upgrade finished or, if there was no upgrade, when the reboot finished. */
   readonly atMs: number;
   readonly packages: readonly PackageChange[];
   readonly removed: readonly string[];
@@ -22,17 +22,17 @@ export interface NodePatchRecord {
   readonly kernelBefore?: string;
   readonly kernelAfter?: string;
   readonly pveVersionBefore?: string;
-  /** Missing where its turn was not ended. */
+  /** This is missing if the node's turn did not end. */
   readonly tookMs?: number;
   readonly left: readonly string[];
 }
 
-/** @returns what was done to the node, newest first; runs that did nothing to it are not in it */
+/** Lists the changes to a node, newest first. Runs that did not change it are omitted. */
 export function getNodePatchHistory(runs: readonly RunState[], node: string): readonly NodePatchRecord[] {
   return runs.flatMap((state) => getNodePatchRecord(state, node) ?? []).sort((a, b) => b.atMs - a.atMs);
 }
 
-/** @returns nothing where its packages were not seen installed and it was not seen back from a reboot */
+/** Returns `undefined` if the run finished neither an upgrade nor a reboot on the node. */
 export function getNodePatchRecord(state: RunState, node: string): NodePatchRecord | undefined {
   const row = buildMachineStatusRows(state).find((other) => other.node === node);
   if (row?.stage !== undefined) return getMachinePatchRecord(state, row);
@@ -58,24 +58,28 @@ export function getNodePatchRecord(state: RunState, node: string): NodePatchReco
   };
 }
 
-/** A machine that is no node is told by its turn alone. */
+/** Machines other than Proxmox VE nodes get a record only if their whole turn succeeded. */
 function getMachinePatchRecord({ run, plan }: RunState, { node, status, done, tookMs }: MachineStatusRow): NodePatchRecord | undefined {
   if (status !== 'done' || done === undefined) return undefined;
-  const set = plan?.machines?.find((track) => track.node === node)?.set;
+  const set = plan?.machines?.find((nodePlan) => nodePlan.node === node)?.set;
   const { atMs, rebooted, left } = done;
   return { run, atMs, packages: set?.changes ?? [], removed: set?.removals ?? [], rebooted, ...omitUndefined({ tookMs }), left };
 }
 
-/** @param known whether any run knows the node by name @returns text that ends in a line break */
+/**
+ * Formats the patch history of a node. The text ends with a newline.
+ *
+ * @param isKnownNode - Whether any stored run mentions a node with this name.
+ */
 export function formatNodePatchHistory(
   node: string,
-  works: readonly NodePatchRecord[],
-  known: boolean,
+  records: readonly NodePatchRecord[],
+  isKnownNode: boolean,
   { width, colour }: TextOutputOptions,
 ): string {
-  const [last, ...earlier] = works;
+  const [last, ...older] = records;
   if (last === undefined)
-    return known
+    return isKnownNode
       ? `No run that is kept has patched ${node}. What was done to it by hand is not known here.\n`
       : `No run that is kept knows a node ${node}.\n`;
   const kernels = last.kernelAfter === undefined ? [] : [`kernel ${last.kernelBefore ?? 'unknown'} → ${last.kernelAfter}`];
@@ -93,15 +97,15 @@ export function formatNodePatchHistory(
     ...(rows.length === 0 ? [] : formatTable(columns, rows, width - 2).map((line) => `  ${line}`)),
     ...(last.removed.length === 0 ? [] : wrapWithIndent('  removed: ', last.removed.join(', '), width)),
     ...last.left.flatMap((left) => wrapWithIndent('  left: ', left, width)),
-    ...(earlier.length === 0 ? [] : ['', 'before that']),
-    ...earlier.flatMap((work) =>
-      wrapWithIndent(`  ${formatDateTime(work.atMs)}  `, `run ${work.run}: ${formatNodePatchRecord(work)}`, width),
+    ...(older.length === 0 ? [] : ['', 'before that']),
+    ...older.flatMap((record) =>
+      wrapWithIndent(`  ${formatDateTime(record.atMs)}  `, `run ${record.run}: ${formatNodePatchRecord(record)}`, width),
     ),
     '',
   ].join('\n');
 }
 
-/** `11 packages, 2 of them security, rebooted, 5 min 26 s`. */
+/** Formats a summary such as `11 packages, 2 of them security, rebooted, 5 min 26 s`. */
 export function formatNodePatchRecord({ packages, rebooted, tookMs }: NodePatchRecord): string {
   const security = packages.filter(isSecurityUpdate).length;
   return [

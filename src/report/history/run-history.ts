@@ -1,4 +1,4 @@
-/** Runs of the past: a line each, one of them event by event, or two side by side. */
+/** Formats past runs for `proxroll history`: as a list, as the log of one run, or as a comparison of two runs. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
@@ -13,12 +13,12 @@ import { createColourizer } from '../terminal/terminal.ts';
 import { formatRunLogLines } from '../../logging/run-log.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
 
-/** A run on disk; one whose journal cannot be read is listed and says why. */
+/** A run with a damaged journal is still listed, along with the reason why it cannot be read. */
 export type PastRun =
   | { readonly kind: 'read'; readonly state: RunState }
   | { readonly kind: 'damaged'; readonly run: string; readonly detail: string };
 
-/** @param runs oldest first */
+/** Formats one line for each run. The runs must be ordered oldest first. */
 export function formatRunHistory(runs: readonly PastRun[]): string {
   if (runs.length === 0) return 'There has been no run on this node yet.\n';
   return runs.map((run) => `${run.kind === 'read' ? formatRunLine(run.state) : `${run.run}  cannot be read: ${run.detail}`}\n`).join('');
@@ -48,7 +48,7 @@ export function buildRunHistoryJson(runs: readonly PastRun[]): readonly object[]
   });
 }
 
-/** The log of one run, each line with its day and time. */
+/** Formats the log of one run, with the date and time on each line. */
 export function formatFullRunLog(entries: readonly JournalEntry[], debug = false): string {
   let state: RunState | undefined;
   return entries
@@ -62,11 +62,10 @@ export function formatFullRunLog(entries: readonly JournalEntry[], debug = false
     .join('');
 }
 
-/** What two runs did differently. */
 interface RunComparison {
   readonly runs: readonly [RunOverview, RunOverview];
   readonly nodes: readonly NodeDiff[];
-  /** Kinds of steps whose middle time differs, those that changed most first. */
+  /** The kinds of steps whose median duration differs, with the largest difference first. */
   readonly times: readonly { readonly kind: string; readonly ms: readonly [number, number] }[];
 }
 
@@ -79,11 +78,11 @@ interface RunOverview {
 
 interface NodeDiff {
   readonly node: string;
-  /** Missing on the side that did nothing to it. */
+  /** An element is `undefined` if that run did not change the node. */
   readonly works: readonly [NodePatchRecord | undefined, NodePatchRecord | undefined];
-  /** Packages that both touched: which version each left behind. */
+  /** The packages that both runs upgraded, but to different versions. */
   readonly versions: readonly { readonly name: string; readonly to: readonly [string, string] }[];
-  /** Packages that only one of them touched. */
+  /** The packages that only the first run upgraded, and those that only the second did. */
   readonly only: readonly [readonly string[], readonly string[]];
 }
 
@@ -103,7 +102,7 @@ function toRunOverview({ run, beganAtMs, lastAtMs, phase }: RunState): RunOvervi
 }
 
 function compareNodeWork(node: string, a: NodePatchRecord | undefined, b: NodePatchRecord | undefined): NodeDiff {
-  const [toA, toB] = [a, b].map((work) => new Map((work?.packages ?? []).map((change) => [change.name, change.to]))) as [
+  const [toA, toB] = [a, b].map((record) => new Map((record?.packages ?? []).map((change) => [change.name, change.to]))) as [
     Map<string, string>,
     Map<string, string>,
   ];
@@ -111,11 +110,11 @@ function compareNodeWork(node: string, a: NodePatchRecord | undefined, b: NodePa
     const other = toB.get(name);
     return other === undefined || other === to ? [] : [{ name, to: [to, other] as const }];
   });
-  const lone = (mine: Map<string, string>, other: Map<string, string>) => [...mine.keys()].filter((name) => !other.has(name));
-  return { node, works: [a, b], versions: both, only: [lone(toA, toB), lone(toB, toA)] };
+  const listMissingFrom = (mine: Map<string, string>, other: Map<string, string>) => [...mine.keys()].filter((name) => !other.has(name));
+  return { node, works: [a, b], versions: both, only: [listMissingFrom(toA, toB), listMissingFrom(toB, toA)] };
 }
 
-/** Less is chance. */
+/** Smaller differences are treated as noise. */
 const minTimeDifferenceMs = 1000;
 
 function compareStepTimes(a: RunState, b: RunState): RunComparison['times'] {
@@ -136,23 +135,23 @@ function getMedianStepTimes(state: RunState): ReadonlyMap<string, number> {
 }
 
 export function formatRunComparison({ runs: [a, b], nodes, times: changed }: RunComparison, { width, colour }: TextOutputOptions): string {
-  const paint = createColourizer(colour);
-  const runText = ({ run, beganAtMs, phase, tookMs }: RunOverview) =>
+  const colourize = createColourizer(colour);
+  const formatOverview = ({ run, beganAtMs, phase, tookMs }: RunOverview) =>
     `run ${run}, ${formatDateTime(beganAtMs)}, ${phase} after ${formatDuration(tookMs)}`;
   const name = Math.max(0, ...nodes.map(({ node }) => node.length), ...changed.map(({ kind }) => kind.length)) + 2;
   return [
-    ...wrapWithIndent('- ', runText(a), width),
-    ...wrapWithIndent('+ ', runText(b), width),
-    ...nodes.flatMap(({ node, works, versions, only }) => [
+    ...wrapWithIndent('- ', formatOverview(a), width),
+    ...wrapWithIndent('+ ', formatOverview(b), width),
+    ...nodes.flatMap(({ node, works: records, versions, only }) => [
       '',
-      paint('bold', node),
-      ...wrapWithIndent('  - ', works[0] === undefined ? 'nothing was done' : formatNodePatchRecord(works[0]), width),
-      ...wrapWithIndent('  + ', works[1] === undefined ? 'nothing was done' : formatNodePatchRecord(works[1]), width),
+      colourize('bold', node),
+      ...wrapWithIndent('  - ', records[0] === undefined ? 'nothing was done' : formatNodePatchRecord(records[0]), width),
+      ...wrapWithIndent('  + ', records[1] === undefined ? 'nothing was done' : formatNodePatchRecord(records[1]), width),
       ...versions.flatMap((change) => wrapWithIndent('  ', `${change.name}: ${change.to[0]}, then ${change.to[1]}`, width)),
-      ...(works[1] === undefined || only[0].length === 0 ? [] : wrapWithIndent('  - only: ', only[0].join(', '), width)),
-      ...(works[0] === undefined || only[1].length === 0 ? [] : wrapWithIndent('  + only: ', only[1].join(', '), width)),
+      ...(records[1] === undefined || only[0].length === 0 ? [] : wrapWithIndent('  - only: ', only[0].join(', '), width)),
+      ...(records[0] === undefined || only[1].length === 0 ? [] : wrapWithIndent('  + only: ', only[1].join(', '), width)),
     ]),
-    ...(changed.length === 0 ? [] : ['', paint('bold', 'middle time of a step')]),
+    ...(changed.length === 0 ? [] : ['', colourize('bold', 'middle time of a step')]),
     ...changed.map(({ kind, ms }) => `  ${kind.padEnd(name)}${formatDuration(ms[0])}, then ${formatDuration(ms[1])}`),
     '',
   ].join('\n');

@@ -1,6 +1,6 @@
 /**
- * The report as one page: everything is in it, nothing is loaded, and it is read without a script. Its policy forbids both, so that not even
- * a guest's name could bring one in.
+ * Renders the report of a run as a self-contained HTML file. Its content security policy forbids scripts and external resources, so that
+ * a malicious guest name cannot load any.
  */
 import { capitalizeSentence } from '../terminal/text-layout.ts';
 import { chooseMachineNoun, formatRunMetadata, listPauseDetails, formatPauseTitle } from '../status/results.ts';
@@ -19,7 +19,7 @@ import { renderCollapsible, markup, emptyHtml, renderHtmlSection, renderHtmlTabl
 import { reportStylesheet } from './stylesheet.ts';
 import { renderTimeline } from './timeline.ts';
 
-/** @returns a whole HTML document */
+/** Returns a complete HTML document. */
 export function renderHtmlReport(report: RunReport): string {
   return markup`<!doctype html>
     <html lang="en">
@@ -55,7 +55,7 @@ function renderHeader(report: RunReport): SafeHtml {
   const { phase, totals, nodes } = report;
   const lostMs = report.lost.reduce((sum, { ms }) => sum + ms, 0);
   const tone = phase === 'finished' && report.incomplete !== true ? 'good' : phase === 'running' ? 'warn' : 'bad';
-  const figure = (what: string, value: string) =>
+  const renderStatistic = (what: string, value: string) =>
     markup`<div>
       <dt>${what}</dt>
       <dd>${value}</dd>
@@ -64,7 +64,7 @@ function renderHeader(report: RunReport): SafeHtml {
     { id: 'timeline', title: 'Timeline' },
     ...buildReportSections(report).filter(({ id, tables }) => id !== 'packages' || tables.length > 0),
   ];
-  const figures: readonly (readonly [value: string, what: string])[] = [
+  const statistics: readonly (readonly [value: string, what: string])[] = [
     [`${totals.nodesDone} of ${nodes.length}`, `${chooseMachineNoun(nodes)}s done`],
     [String(totals.packages), totals.security === 0 ? 'packages installed' : `packages installed, ${totals.security} security`],
     [String(totals.reboots), totals.reboots === 1 ? 'reboot' : 'reboots'],
@@ -82,7 +82,7 @@ function renderHeader(report: RunReport): SafeHtml {
     </p>
     ${report.settings === undefined ? emptyHtml : markup`<p class="soft">${capitalizeSentence(formatChangedSettings(report.settings))}</p>`}
     <dl class="figures">
-      ${figures.map(([value, what]) => figure(what, value))}
+      ${statistics.map(([value, what]) => renderStatistic(what, value))}
     </dl>
     <nav aria-label="Parts of this report">
       <ul>
@@ -130,7 +130,7 @@ function renderReportTable({ caption, columns, rows, summary, isFolded, below = 
 
 function renderCell(cell: ReportCell, isLong: boolean): SafeHtml | string {
   if (typeof cell === 'string') return isLong ? markup`<span class="why">${cell}</span>` : cell;
-  // One element: on a phone it is shown beside its title.
+  // The parts are wrapped in one element, because the phone layout puts each cell in a grid next to its column title.
   return markup`<span>${cell.map((part) => {
     if (typeof part === 'string') return markup`${part} `;
     if (part.as === 'line') return markup`<span class="way">${part.text}</span>`;

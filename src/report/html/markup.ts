@@ -1,4 +1,4 @@
-/** HTML in which whatever comes from outside is text: a value can only get in through `markup`, which escapes it. */
+/** Builds HTML that is safe by default. Values can only be inserted through the `markup` template tag, which escapes them. */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 
 export interface SafeHtml {
@@ -9,7 +9,7 @@ type Value = string | number | SafeHtml | readonly SafeHtml[];
 
 export const emptyHtml: SafeHtml = { source: '' };
 
-/** A template: strings and numbers are escaped, markup is not. */
+/** This template tag escapes interpolated strings, and inserts `SafeHtml` values unchanged. */
 export function markup(parts: TemplateStringsArray, ...values: readonly Value[]): SafeHtml {
   return { source: parts.map((part, index) => `${part}${index < values.length ? renderValue(values[index] ?? '') : ''}`).join('') };
 }
@@ -20,7 +20,7 @@ function renderValue(value: Value): string {
   return 'source' in value ? value.source : value.map(({ source }) => source).join('');
 }
 
-/** For text and for attributes in double quotes. Control characters go: they are no part of any text of ours. */
+/** Escapes a value for use as text or in a double-quoted attribute. Control characters are removed. */
 function escapeHtml(text: string): string {
   const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
   return toSingleLine(text).replaceAll(/[&<>"']/g, (mark) => entities[mark] ?? '');
@@ -28,13 +28,13 @@ function escapeHtml(text: string): string {
 
 export interface HtmlTableColumn {
   readonly title: string;
-  /** Figures stand under each other at the right. */
+  /** Numeric columns are right-aligned. */
   readonly isNumeric?: boolean;
 }
 
 /**
- * A table whose first column names its row. On a phone each row stands alone, with its titles beside the cells; the roles keep it a table for
- * those who hear it, whatever its looks.
+ * Renders a table whose first column contains the row headers. On a phone, CSS stacks the cells of each row, so explicit ARIA roles keep
+ * it a table for screen readers.
  */
 export function renderHtmlTable(
   caption: string,
@@ -58,7 +58,6 @@ ${rows.map(row)}</tbody>
   </div>\n`;
 }
 
-/** A part of the page, under its own heading. */
 export function renderHtmlSection(id: string, title: string, ...content: readonly SafeHtml[]): SafeHtml {
   return markup`<section id="${id}" aria-labelledby="${id}-title">
     <h2 id="${id}-title">${title}</h2>
@@ -66,7 +65,7 @@ export function renderHtmlSection(id: string, title: string, ...content: readonl
   </section> `;
 }
 
-/** What is long is folded away; on paper it is open. */
+/** Renders a `<details>` element. The print stylesheet always expands it. */
 export function renderCollapsible(summary: string, open: boolean, content: SafeHtml): SafeHtml {
   return markup`<details${open ? markup` open` : emptyHtml}><summary>${summary}</summary>
 ${content}</details>\n`;

@@ -1,4 +1,4 @@
-/** In light and dark. They repeat only what words say. */
+/** Defines the light and the dark colour scheme. Colour never carries information that the text does not. */
 export const cssColourVariables = `
 :root { color-scheme: light dark;
   --paper: #fbfaf7; --card: #ffffff; --ink: #1f2630; --soft: #525c69; --line: #e2dfd8; --accent: #2d5a87;
@@ -9,7 +9,7 @@ export const cssColourVariables = `
   --good: #7fd0a3; --good-back: #17352a; --warn: #e6bb6a; --warn-back: #372c14; --bad: #f29a91; --bad-back: #3f1f1c;
   --lists: #76818f; --settings: #8f8468; --moves: #5b93c7; --upgrade: #46a578; --reboot: #9a7fc0; --rejoin: #b8933f; --pause: #cf6258; } }`;
 
-/** The report on a screen, on a phone and on paper. */
+/** The stylesheet covers desktop screens, phones and printing. */
 export const reportStylesheet = `${cssColourVariables}
 * { box-sizing: border-box; }
 html { -webkit-text-size-adjust: 100%; }

@@ -1,4 +1,4 @@
-/** The run as lanes over time: one for each node, and one for what went over all of them. */
+/** Renders the timeline of the HTML report, with one lane for each machine and one for the cluster-wide steps. */
 import { formatTimeOfDay } from '../terminal/time-format.ts';
 import { formatStepName } from '../status/results.ts';
 import type { RunReport } from '../run-report/run-report.ts';
@@ -8,7 +8,7 @@ import { listActiveIntervals } from '../../model/time/active-duration.ts';
 import { findStepTraits, type StepCategory } from '../../model/plan/step-traits.ts';
 import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts';
 
-/** Few colours, so that the timeline can be read at a glance. */
+/** The kinds of steps share a few colours, so that the timeline is easy to read. */
 const colourClasses: readonly [name: string, what: string, work: readonly StepCategory[]][] = [
   ['lists', 'lists and downloads', ['lists and downloads']],
   ['settings', 'settings of the cluster', []],
@@ -23,44 +23,48 @@ function getColourClass(kind: string): string {
   return colourClasses.find(([, , works]) => work !== undefined && works.includes(work))?.[0] ?? 'settings';
 }
 
-/** @param steps the table of every step */
-export function renderTimeline(report: RunReport, steps: SafeHtml): SafeHtml {
+/**
+ * Renders the timeline section.
+ *
+ * @param stepsTable - The table of all steps, which is shown below the lanes.
+ */
+export function renderTimeline(report: RunReport, stepsTable: SafeHtml): SafeHtml {
   const { nodes, shared } = report;
   const bar = (what: string, pieces: readonly SafeHtml[]) => markup`<div class="bar" role="img" aria-label="${what}">${pieces}</div>\n`;
-  const piece = (hue: string, fromMs: number, toMs: number, text: string) =>
-    markup`<i class="${hue}" style="left:${getOffsetPercent(fromMs, report)}%;width:${getWidthPercent(fromMs, toMs, report)}%" title="${text}"></i>`;
+  const renderSegment = (colourClass: string, fromMs: number, toMs: number, text: string) =>
+    markup`<i class="${colourClass}" style="left:${getOffsetPercent(fromMs, report)}%;width:${getWidthPercent(fromMs, toMs, report)}%" title="${text}"></i>`;
   const lane = (name: string, spans: readonly StepTimeSpan[]) => [
     markup`<div class="lane">${name}</div>\n`,
     bar(
       `${name}: ${spans.length === 0 ? 'nothing yet' : spans.map((span) => describeSpan(span, report)).join(', ')}`,
       spans.flatMap((span) =>
         listActiveIntervals(span.startedAtMs, span.endedAtMs ?? span.leftAtMs ?? report.lastAtMs, report.pauses).map(([fromMs, toMs]) =>
-          piece(getColourClass(span.kind), fromMs, toMs, describeSpan(span, report)),
+          renderSegment(getColourClass(span.kind), fromMs, toMs, describeSpan(span, report)),
         ),
       ),
     ),
   ];
-  const waits = report.pauses.filter((pause) => (pause.endedAtMs ?? report.lastAtMs) > pause.startedAtMs);
-  const waitText = (pause: PauseTimeSpan) =>
+  const pauses = report.pauses.filter((pause) => (pause.endedAtMs ?? report.lastAtMs) > pause.startedAtMs);
+  const describePause = (pause: PauseTimeSpan) =>
     `paused for ${formatDuration((pause.endedAtMs ?? report.lastAtMs) - pause.startedAtMs)}: ${pause.what}`;
-  const stood = waits.map((pause) => piece('pause', pause.startedAtMs, pause.endedAtMs ?? report.lastAtMs, waitText(pause)));
+  const pauseSegments = pauses.map((pause) => renderSegment('pause', pause.startedAtMs, pause.endedAtMs ?? report.lastAtMs, describePause(pause)));
   const lanes = [
     ...(shared.length === 0 ? [] : lane('all nodes', shared)),
     ...nodes.flatMap((node) => lane(node.node, node.spans)),
-    ...(waits.length === 0 ? [] : [markup`<div class="lane">paused</div>\n`, bar(waits.map(waitText).join('; '), stood)]),
+    ...(pauses.length === 0 ? [] : [markup`<div class="lane">paused</div>\n`, bar(pauses.map(describePause).join('; '), pauseSegments)]),
   ];
   const used = new Set([...shared, ...nodes.flatMap((node) => node.spans)].map((span) => getColourClass(span.kind)));
-  const entry = (hue: string, what: string) => markup`<li><i class="${hue}"></i>${what}</li>`;
+  const entry = (colourClass: string, what: string) => markup`<li><i class="${colourClass}"></i>${what}</li>`;
   const legend = [
     ...colourClasses.filter(([name]) => used.has(name)).map(([name, what]) => entry(name, what)),
-    ...(waits.length === 0 ? [] : [entry('pause', 'paused')]),
+    ...(pauses.length === 0 ? [] : [entry('pause', 'paused')]),
   ];
   return renderHtmlSection(
     'timeline',
     'Timeline',
     markup`<div class="lanes">\n<div class="lane"></div>\n<div class="axis" aria-hidden="true">${renderTicks(report)}</div>\n${lanes}</div>\n`,
     markup`<ul class="legend">${legend}</ul>\n`,
-    steps,
+    stepsTable,
   );
 }
 
@@ -84,11 +88,11 @@ function getWidthPercent(fromMs: number, toMs: number, report: RunReport): strin
   return (Number(getOffsetPercent(toMs, report)) - Number(getOffsetPercent(fromMs, report))).toFixed(2);
 }
 
-/** Minutes between two times on the axis; the finest that gives at most six. */
+/** The time axis uses the smallest of these intervals (in minutes) that yields at most `maxTicks` ticks. */
 const tickIntervalsMin = [1, 2, 5, 10, 15, 30, 60, 120, 180, 240, 360, 720, 1440, 2880, 10_080] as const;
 const maxTicks = 6;
 
-/** The beginning, and round times after it that do not run into it or over the edge. */
+/** Labels the start, the end, and the round times in between that are far enough from both not to overlap them. */
 function renderTicks(report: RunReport): readonly SafeHtml[] {
   const { beganAtMs, lastAtMs } = report;
   const wholeMs = lastAtMs - beganAtMs;

@@ -1,4 +1,4 @@
-/** Findings as a person reads them: what keeps a run from starting first, each with what was seen and what to do. */
+/** Formats the findings of the pre-flight checks for the terminal and the log. Blockers come first, each with its evidence and its fix. */
 import { defaultConfigFile } from '../../config/source.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding, type FindingSeverity } from '../../model/run/finding.ts';
@@ -11,7 +11,7 @@ import type { RunLogLine } from '../../logging/run-log.ts';
 export interface TextOutputOptions {
   readonly width: number;
   readonly colour: boolean;
-  /** The one that lines of advice belong into; the usual one when missing. */
+  /** The configuration file that suggested settings should be added to. If it is missing, the default path is shown. */
   readonly configFile?: string;
 }
 
@@ -24,32 +24,36 @@ const severityColours: Readonly<Record<FindingSeverity, TerminalColour>> = {
 };
 const labelWidth = 9;
 
-/** @param ready what a run would do, if it can start @returns the whole answer of `check`, ending in a line break */
-export function formatFindings(findings: readonly Finding[], options: TextOutputOptions, ready = 'a run can start'): string {
-  const paint = createColourizer(options.colour);
+/**
+ * Formats the output of `proxroll check`. The text ends with a newline.
+ *
+ * @param readySummary - What the first line says if nothing blocks a run.
+ */
+export function formatFindings(findings: readonly Finding[], options: TextOutputOptions, readySummary = 'a run can start'): string {
+  const colourize = createColourizer(options.colour);
   const groups = groupSimilarFindings(sortBySeverity(findings));
-  const told = groups.map(([first, ...same]) => formatFinding(first, same, options, paint));
+  const paragraphs = groups.map(([first, ...similar]) => formatFinding(first, similar, options, colourize));
   return [
     formatVerdict(
       groups.map(([first]) => first),
-      ready,
-      paint,
+      readySummary,
+      colourize,
     ),
-    ...told,
+    ...paragraphs,
   ].join('\n');
 }
 
 /**
- * Findings that differ in nothing but the machine's name, together: a cluster of sixty nodes would print hundreds. Where the way out
- * names the machine, each has its own command to copy.
+ * Groups findings that differ only in the machine's name, because a cluster of sixty nodes would otherwise print hundreds. Findings
+ * whose fix names the machine stay separate, so that each command can be copied.
  */
 export function groupSimilarFindings(findings: readonly Finding[]): readonly (readonly [first: Finding, ...same: readonly Finding[]])[] {
   const groups = new Map<string, [Finding, ...Finding[]]>();
   for (const finding of findings) {
     const { check, severity, subject, what, seen, next, fixes } = finding;
-    const nameless = (text: string) => text.replaceAll(/[\w-]+/g, (word) => (word === subject ? '\0' : word));
+    const maskSubject = (text: string) => text.replaceAll(/[\w-]+/g, (word) => (word === subject ? '\0' : word));
     const key = JSON.stringify(
-      nameless(next) === next ? [check, severity, nameless(what), nameless(seen), next, fixes] : [groups.size, finding],
+      maskSubject(next) === next ? [check, severity, maskSubject(what), maskSubject(seen), next, fixes] : [groups.size, finding],
     );
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [finding]);
@@ -58,40 +62,40 @@ export function groupSimilarFindings(findings: readonly Finding[]): readonly (re
   return [...groups.values()];
 }
 
-/** Severe ones first; within one severity as the checks gave them. */
+/** Sorts the most severe findings first, and keeps the original order within each severity. */
 export function sortBySeverity(findings: readonly Finding[]): readonly Finding[] {
   return severityOrder.flatMap((severity) => findings.filter((finding) => finding.severity === severity));
 }
 
-function formatVerdict(findings: readonly Finding[], ready: string, paint: Colourize): string {
+function formatVerdict(findings: readonly Finding[], readySummary: string, colourize: Colourize): string {
   const blocking = findings.filter(isBlockingFinding).length;
   const warnings = findings.filter((finding) => finding.severity === 'warning').length;
-  const aside = warnings === 0 ? '' : `, ${pluralize(warnings, 'warning')}`;
-  if (blocking === 0) return `${paint('green', 'Ready')}: ${ready}${aside}.\n`;
-  return `${paint('red', `A run cannot start: ${pluralize(blocking, 'reason')}`)}${aside}.\n`;
+  const warningCount = warnings === 0 ? '' : `, ${pluralize(warnings, 'warning')}`;
+  if (blocking === 0) return `${colourize('green', 'Ready')}: ${readySummary}${warningCount}.\n`;
+  return `${colourize('red', `A run cannot start: ${pluralize(blocking, 'reason')}`)}${warningCount}.\n`;
 }
 
-/** With its subject, where the sentence does not name it. */
+/** Prefixes the title with the finding's subject, unless the text already mentions it. */
 export function formatFindingTitle({ check, subject, what }: Finding): string {
   return `${subject === 'cluster' || what.includes(subject) ? '' : `${subject}: `}${what} [${check}]`;
 }
 
-function formatFinding(finding: Finding, same: readonly Finding[], options: TextOutputOptions, paint: Colourize): string {
+function formatFinding(finding: Finding, similar: readonly Finding[], options: TextOutputOptions, colourize: Colourize): string {
   const { severity, seen } = finding;
   const { width } = options;
   const indent = ' '.repeat(labelWidth + 2);
   const [first = '', ...more] = wrapWithIndent(`  ${severity.padEnd(labelWidth)}`, formatFindingTitle(finding), width);
   const lines = [
-    first.replace(severity, paint(severityColours[severity], severity)),
+    first.replace(severity, colourize(severityColours[severity], severity)),
     ...more,
     ...(seen === '' ? [] : wrapWithIndent(`${indent}seen: `, seen, width)),
     ...formatFixes(finding, indent, options),
-    ...(same.length === 0 ? [] : wrapWithIndent(`${indent}same: `, same.map((other) => other.subject).join(', '), width)),
+    ...(similar.length === 0 ? [] : wrapWithIndent(`${indent}same: `, similar.map((other) => other.subject).join(', '), width)),
   ];
   return `${lines.join('\n')}\n`;
 }
 
-/** Lines for the configuration stand alone, so that they can be copied. */
+/** Configuration snippets are printed on their own lines, so that they can be copied. */
 function formatFixes(
   { next, fixes }: Finding,
   indent: string,
@@ -108,7 +112,7 @@ function formatFixes(
   });
 }
 
-/** One line each, for the log of the service. */
+/** Formats each finding as a single line for the service log. */
 export function formatFindingLogLines(findings: readonly Finding[]): readonly RunLogLine[] {
   return sortBySeverity(findings).map((finding) => ({
     level: isBlockingFinding(finding) ? 'err' : finding.severity === 'warning' ? 'warning' : 'info',
@@ -122,23 +126,27 @@ export function formatFindingLogLines(findings: readonly Finding[]): readonly Ru
   }));
 }
 
-/** Why something is skipped, with what would lift it. */
+/** Explains why a machine is skipped and how to change that. */
 interface SkipExplanation {
   readonly subject: string;
   readonly why: string;
   readonly lift: string;
 }
 
-/** @param asked what was asked about; everything when missing @returns text that ends in a line break */
+/**
+ * Formats the output of `proxroll why-not`. The text ends with a newline.
+ *
+ * @param target - The machine that the user asked about, or `undefined` for all machines.
+ */
 export function formatSkipReasons(
   reasons: readonly SkipExplanation[],
-  asked: string | undefined,
+  target: string | undefined,
   { width, colour }: TextOutputOptions,
 ): string {
-  if (reasons.length === 0) return `Nothing is in the way${asked === undefined ? '' : ` of ${asked}`}.\n`;
-  const linesOf = ({ why, lift }: SkipExplanation) => [
+  if (reasons.length === 0) return `Nothing is in the way${target === undefined ? '' : ` of ${target}`}.\n`;
+  const formatReason = ({ why, lift }: SkipExplanation) => [
     ...wrapWithIndent('  ', why, width),
     ...(lift === '' ? [] : wrapWithIndent('    fix: ', lift, width)),
   ];
-  return formatGroupedByHeading(reasons, ({ subject }) => subject, linesOf, colour);
+  return formatGroupedByHeading(reasons, ({ subject }) => subject, formatReason, colour);
 }

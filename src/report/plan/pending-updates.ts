@@ -1,4 +1,7 @@
-/** Guests and UniFi devices with their pending updates, and the lines of the configuration that enable patching. */
+/**
+ * Formats the tables of guests and UniFi devices with their pending updates, and the configuration snippets that enable patching for
+ * them.
+ */
 import { defaultConfigFile } from '../../config/source.ts';
 import { suggestValidName } from '../../config/sections/value-schemas.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -24,27 +27,26 @@ export function formatGuestUpdateTable(guests: readonly ListedGuest[], options: 
       guest.patchedAtMs === undefined ? '-' : formatDateTime(guest.patchedAtMs),
     ],
   }));
-  const closed = guests.flatMap((guest) =>
+  const unpatchable = guests.flatMap((guest) =>
     guest.why === undefined ? [] : wrapWithIndent(`  ${formatGuestTitle(guest)}: `, formatReasonWithFix(guest.why, guest.lift), width),
   );
-  const open = guests.filter(({ named, why }) => !named && why === undefined);
+  const unconfigured = guests.filter(({ named, why }) => !named && why === undefined);
   return [
     ...formatTable(columns, rows, width),
-    ...(closed.length === 0 ? [] : ['', 'These cannot be patched yet:', ...closed]),
-    ...formatConfigSnippet('patch', ['guests:', '  patch:'], open.map(formatGuestConfigLine), options),
+    ...(unpatchable.length === 0 ? [] : ['', 'These cannot be patched yet:', ...unpatchable]),
+    ...formatConfigSnippet('patch', ['guests:', '  patch:'], unconfigured.map(formatGuestConfigLine), options),
     '',
   ].join('\n');
 }
 
-/** What is pasted into the configuration. */
 function formatConfigSnippet(
-  what: string,
-  above: readonly string[],
+  verb: string,
+  parentKeys: readonly string[],
   lines: readonly string[],
   { configFile = defaultConfigFile }: TextOutputOptions,
 ): readonly string[] {
   if (lines.length === 0) return [];
-  return ['', `To ${what} the others as well, add the ones you want to ${configFile}:`, '', ...above, ...lines];
+  return ['', `To ${verb} the others as well, add the ones you want to ${configFile}:`, '', ...parentKeys, ...lines];
 }
 
 function formatReasonWithFix(why: string, lift = ''): string {
@@ -56,7 +58,7 @@ function formatPendingUpdates({ pending, security = 0, restartDue }: ListedGuest
   return [`${pending}${security === 0 ? '' : `, ${security} security`}`, ...(restartDue === true ? ['restart due'] : [])].join(', ');
 }
 
-/** A name may be a word that YAML reads as something else, such as `no`. */
+/** Quotes the guest's name if YAML would read it as something other than a string, such as `no`. */
 function formatGuestConfigLine({ vmid, name }: ListedGuest): string {
   return `    ${vmid}: ${/^[a-z][a-z0-9.-]*$/i.test(name) && !/^(y|n|yes|no|on|off|true|false|null)$/i.test(name) ? name : escapeControlCharacters(JSON.stringify(name))}`;
 }
@@ -81,13 +83,13 @@ export function formatDeviceUpdateTable(
   }));
   const controllers = [...new Set(devices.map(({ controller }) => controller))];
   const missing = controllers.flatMap((controller) => {
-    const open = devices.filter((device) => device.controller === controller && device.called === undefined);
-    return open.length === 0
+    const unconfigured = devices.filter((device) => device.controller === controller && device.called === undefined);
+    return unconfigured.length === 0
       ? []
       : [
           `  ${controller}:`,
           '    devices:',
-          ...open.map(({ mac, name }) => `      '${mac}': ${JSON.stringify(suggestValidName(name) || mac.replaceAll(':', '-'))}`),
+          ...unconfigured.map(({ mac, name }) => `      '${mac}': ${JSON.stringify(suggestValidName(name) || mac.replaceAll(':', '-'))}`),
         ];
   });
   return [

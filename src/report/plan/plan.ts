@@ -1,4 +1,4 @@
-/** A plan as the operator reads it, and as the tests compare it: which machines, in which order, what they get, and what is left out and why. */
+/** Formats a plan for the terminal: which machines are patched in which order, what each one gets, and which are skipped and why. */
 import { formatBytes, pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -27,60 +27,64 @@ import { createColourizer } from '../terminal/terminal.ts';
 import { buildStepDurationStats, type StepDurationStats } from '../estimates/step-durations.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
-/** @returns text that ends in a line break; the facts of a machine side by side where the width allows it, else below each other */
-export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, earlier: readonly RunState[] = []): string {
-  const paint = createColourizer(colour);
-  const usual = buildStepDurationStats(earlier);
+/** Prints one line per machine if all lines fit the width, and otherwise one line per fact. The text ends with a newline. */
+export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, earlierRuns: readonly RunState[] = []): string {
+  const colourize = createColourizer(colour);
+  const stats = buildStepDurationStats(earlierRuns);
   const { tracks, machines = [] } = plan;
-  const left = plan.left.filter(({ why }) => !isUpToDate(why));
-  const names = [...[...tracks, ...machines].map((track) => track.node), ...left.map(({ subject }) => subject)];
-  const name = Math.max(6, ...names.map(getDisplayWidth)) + 2;
-  const settled = formatUpToDateMachines(plan);
+  const skipped = plan.left.filter(({ why }) => !isUpToDate(why));
+  const names = [...[...tracks, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
+  const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
+  const upToDate = formatUpToDateMachines(plan);
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   const moves = describePlannedMigrations(plan.moves);
   return [
     ...(tracks.length === 0
       ? []
       : [
-          paint('bold', 'nodes, one at a time'),
+          colourize('bold', 'nodes, one at a time'),
           ...formatTurns(
-            tracks.map((track, at) => describeNodeTurn(track, at, tracks, usual)),
-            name,
+            tracks.map((nodePlan, index) => describeNodeTurn(nodePlan, index, tracks, stats)),
+            nameWidth,
             width,
           ),
         ]),
     ...stages.flatMap((stage) => [
-      paint('bold', stage),
-      ...formatTurns(machines.filter((track) => track.stage === stage).map(describeMachineTurn), name, width),
+      colourize('bold', stage),
+      ...formatTurns(machines.filter((nodePlan) => nodePlan.stage === stage).map(describeMachineTurn), nameWidth, width),
     ]),
-    ...(left.length === 0
+    ...(skipped.length === 0
       ? []
       : [
-          paint('bold', 'not planned'),
-          ...left.flatMap(({ subject, why }) => wrapWithIndent(`  ${padToWidth(subject, name)}`, why, width)),
+          colourize('bold', 'not planned'),
+          ...skipped.flatMap(({ subject, why }) => wrapWithIndent(`  ${padToWidth(subject, nameWidth)}`, why, width)),
         ]),
-    ...(settled === '' && !isEmptyPlan(plan)
+    ...(upToDate === '' && !isEmptyPlan(plan)
       ? []
-      : wrapWithIndent('', `${capitalizeSentence(settled === '' ? 'nothing to do' : settled)}.`, width)),
-    ...(moves.length === 0 ? [] : [paint('bold', 'moves'), ...moves.flatMap((sentence) => wrapWithIndent('  ', sentence, width))]),
+      : wrapWithIndent('', `${capitalizeSentence(upToDate === '' ? 'nothing to do' : upToDate)}.`, width)),
+    ...(moves.length === 0 ? [] : [colourize('bold', 'moves'), ...moves.flatMap((sentence) => wrapWithIndent('  ', sentence, width))]),
     '',
   ].join('\n');
 }
 
-/** What a machine gets, and what that means for others, in words. */
+/** Describes in words what a run will do to one machine and its guests. */
 export interface TurnDescription {
   readonly node: string;
   readonly facts: readonly string[];
 }
 
-/** @param usual without earlier runs it is not said how long a boot takes */
+/**
+ * Describes the turn of a node.
+ *
+ * @param stats - Without measured step times, the duration of a normal reboot is not mentioned.
+ */
 export function describeNodeTurn(
-  track: NodePlan,
+  nodePlan: NodePlan,
   index: number,
   tracks: readonly NodePlan[],
-  usual = buildStepDurationStats([]),
+  stats = buildStepDurationStats([]),
 ): TurnDescription {
-  return { node: track.node, facts: listNodeFacts(track, tracks[index - 1], usual) };
+  return { node: nodePlan.node, facts: listNodeFacts(nodePlan, tracks[index - 1], stats) };
 }
 
 export function describeMachineTurn({ node, steps, gets, note }: MachinePlan): TurnDescription {
@@ -93,8 +97,8 @@ export function describeMachineTurn({ node, steps, gets, note }: MachinePlan): T
   };
 }
 
-function formatTurns(turns: readonly TurnDescription[], name: number, width: number): readonly string[] {
-  const rows = turns.map(({ node, facts }) => ({ head: `  ${padToWidth(node, name)}`, facts: facts.map((fact) => toSingleLine(fact)) }));
+function formatTurns(turns: readonly TurnDescription[], nameWidth: number, width: number): readonly string[] {
+  const rows = turns.map(({ node, facts }) => ({ head: `  ${padToWidth(node, nameWidth)}`, facts: facts.map((fact) => toSingleLine(fact)) }));
   const flat = rows.map(({ head, facts }) => `${head}${facts.join('; ')}`.trimEnd());
   if (flat.every((line) => getDisplayWidth(line) <= width)) return flat;
   return rows.flatMap(({ head, facts: [first = '', ...others] }) => [
@@ -103,22 +107,22 @@ function formatTurns(turns: readonly TurnDescription[], name: number, width: num
   ]);
 }
 
-function listNodeFacts(track: NodePlan, before: NodePlan | undefined, usual: StepDurationStats): readonly string[] {
-  const reasons = track.rebootReasons.join('; ');
+function listNodeFacts(nodePlan: NodePlan, previous: NodePlan | undefined, stats: StepDurationStats): readonly string[] {
+  const reasons = nodePlan.rebootReasons.join('; ');
   return [
-    describePackages(track),
-    ...describeGuests(track, describeMigrationTargets(track)),
-    ...(reasons === '' ? [] : [`reboot: ${before?.rebootReasons.join('; ') === reasons ? 'the same reason' : reasons}`]),
-    ...describeRebootMethod(track, usual),
-    ...(track.note === undefined ? [] : [track.note]),
+    describePackages(nodePlan),
+    ...describeGuests(nodePlan, describeMigrationTargets(nodePlan)),
+    ...(reasons === '' ? [] : [`reboot: ${previous?.rebootReasons.join('; ') === reasons ? 'the same reason' : reasons}`]),
+    ...describeRebootMethod(nodePlan, stats),
+    ...(nodePlan.note === undefined ? [] : [nodePlan.note]),
   ];
 }
 
-/** How it reboots, where the config allows more than one way. */
-function describeRebootMethod({ node, steps }: NodePlan, usual: StepDurationStats): readonly string[] {
+/** Describes the reboot method, if the configuration allows something faster than a normal reboot. */
+function describeRebootMethod({ node, steps }: NodePlan, stats: StepDurationStats): readonly string[] {
   const reboot = steps.find((step) => step.kind === 'reboot');
   if (reboot?.by === undefined) return listFastRebootRefusals(reboot ?? {});
-  const boot = usual.isMeasured('reboot') ? usual.estimate(node, 'reboot') : undefined;
+  const boot = stats.isMeasured('reboot') ? stats.estimate(node, 'reboot') : undefined;
   return [`as a ${fastRebootLabels[reboot.by]}${boot === undefined ? '' : `, where a normal one takes ${formatDuration(boot.p50)}`}`];
 }
 
@@ -134,11 +138,14 @@ function describePackages({ set }: NodePlan): string {
   ].join('; ');
 }
 
-/** Guests that move live are counted; guests that are interrupted are named, because the operator agrees to that. */
+/**
+ * Guests that migrate live are only counted. Guests that are interrupted are named, because the administrator has to accept their
+ * downtime.
+ */
 function describeGuests({ guests, steps }: NodePlan, targets: readonly string[]): readonly string[] {
   if (guests.length === 0) return [];
   const moving = guests.filter((guest) => needsTargetNode(guest.way));
-  const titles = (...ways: readonly EvacuationMethod[]) => guests.filter((guest) => ways.includes(guest.way)).map((guest) => guest.title);
+  const titles = (...methods: readonly EvacuationMethod[]) => guests.filter((guest) => methods.includes(guest.way)).map((guest) => guest.title);
   const restarted = guests
     .filter(({ way, restarts }) => restarts === true || way === 'restart-migration' || way === 'restart-elsewhere')
     .map((guest) => guest.title);
@@ -155,7 +162,7 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
   ];
 }
 
-/** Nothing without names. */
+/** Returns an empty list if there are no names. */
 function formatLabelledNames(what: string, names: readonly string[]): readonly string[] {
   return names.length === 0 ? [] : [`${what}${names.join(', ')}`];
 }
@@ -163,17 +170,20 @@ function formatLabelledNames(what: string, names: readonly string[]): readonly s
 function formatGuestMemory(guests: readonly GuestEvacuation[]): string {
   const known = guests.flatMap((guest) => guest.memoryBytes ?? []);
   if (known.length === 0) return 'memory unknown';
-  const bytes = formatBytes(known.reduce((sum, one) => sum + one, 0));
+  const bytes = formatBytes(known.reduce((sum, item) => sum + item, 0));
   return known.length === guests.length ? bytes : `${bytes} and more`;
 }
 
-/** `3 nodes, 33 packages, 3 reboots, about 17 min`. @param earlier runs to learn from: without them it is not said how long it takes */
-export function formatPlanSummary(plan: Plan, earlier: readonly RunState[]): string {
+/**
+ * Formats a summary such as `3 nodes, 33 packages, 3 reboots, about 17 min`. The duration is estimated from earlier runs, if there are
+ * any.
+ */
+export function formatPlanSummary(plan: Plan, earlierRuns: readonly RunState[]): string {
   if (isEmptyPlan(plan)) return 'nothing to do';
   const { tracks, machines = [] } = plan;
   const packages = [...tracks, ...machines].reduce((sum, { set }) => sum + (set?.changes.length ?? 0), 0);
   const reboots = tracks.filter(({ rebootReasons }) => rebootReasons.length > 0).length;
-  const ms = estimateRunDurationMs(plan, earlier);
+  const ms = estimateRunDurationMs(plan, earlierRuns);
   return [
     ...formatMachineCountsByKind([...tracks, ...machines]),
     ...(packages === 0 ? [] : [pluralize(packages, 'package')]),
@@ -182,34 +192,34 @@ export function formatPlanSummary(plan: Plan, earlier: readonly RunState[]): str
   ].join(', ');
 }
 
-/** Every package with its versions and what is written about them. @returns text that ends in a line break */
+/** Formats every package with its versions and its changelog. The text ends with a newline. */
 export function formatPackageChangelogs(changes: readonly PackageChangeWithChangelog[], { width, colour }: TextOutputOptions): string {
   if (changes.length === 0) return 'No package changes.\n';
-  const paint = createColourizer(colour);
+  const colourize = createColourizer(colour);
   const lines = changes.flatMap(({ name, from, to, security, nodes, changelog }) => [
-    `${paint('bold', toSingleLine(name))} ${from === undefined ? 'new, ' : `${toSingleLine(from)} → `}${toSingleLine(to)}${security ? ', security' : ''} (${nodes.join(', ')})`,
+    `${colourize('bold', toSingleLine(name))} ${from === undefined ? 'new, ' : `${toSingleLine(from)} → `}${toSingleLine(to)}${security ? ', security' : ''} (${nodes.join(', ')})`,
     ...(changelog.known ? formatChangelogEntry(changelog.value) : wrapWithIndent('    no changelog: ', changelog.why, width)),
   ]);
   return `${lines.join('\n')}\n`;
 }
 
-/** As it was written: its lines are already broken and indented. */
+/** Keeps the line breaks and the indentation of the changelog. */
 function formatChangelogEntry(text: string): readonly string[] {
   if (text === '') return ['    nothing is written about it'];
   return text.split('\n').map((line) => (line.trim() === '' ? '' : `    ${/^ */.exec(line)?.[0] ?? ''}${toSingleLine(line)}`));
 }
 
-/** What is only in the first plan is marked `-`, what is only in the second `+`. @returns text that ends in a line break */
+/** Marks what is only in the first plan with `-`, and what is only in the second with `+`. The text ends with a newline. */
 export function formatPlanDifferences(differences: readonly PlanDifference[], { width, colour }: TextOutputOptions): string {
   if (differences.length === 0) return 'Both plans do the same.\n';
-  const linesOf = ({ change, what }: PlanDifference) => wrapWithIndent(change === 'gone' ? '  - ' : '  + ', what, width);
-  return formatGroupedByHeading(differences, ({ about }) => about, linesOf, colour);
+  const formatDifference = ({ change, what }: PlanDifference) => wrapWithIndent(change === 'gone' ? '  - ' : '  + ', what, width);
+  return formatGroupedByHeading(differences, ({ about }) => about, formatDifference, colour);
 }
 
-/** How many nodes and guests of a move are named before the rest is counted. */
+/** Longer lists of nodes or guests end with "and N more". */
 const maxListedNames = 4;
 
-/** What a plan moves, beside what no plan can undercut. @returns sentences; nothing for a plan that moves nobody */
+/** Describes how much guest memory the plan migrates and whether the cluster has enough capacity. The list is empty if no guest moves. */
 export function describePlannedMigrations(moves: MigrationPlanSummary | undefined): readonly string[] {
   if (moves === undefined) return [];
   if (moves.kind === 'planned') {
@@ -231,17 +241,17 @@ function describeSpareCapacity({ spare }: Extract<MigrationPlanSummary, { kind: 
   return [`if another node fails while ${away} is away, up to ${missing} of guest memory has no place`];
 }
 
-/** Where the guests of a node go, and who makes room for them. */
+/** Describes which nodes take this node's guests, and which other guests are moved to free capacity for them. */
 export function describeMigrationTargets({ node, out = [] }: NodePlan): readonly string[] {
   const targets = [...new Set(out.filter((move) => move.from === node && move.to !== node).map((move) => move.to))].sort(
     compareNamesNaturally,
   );
-  const giving = out.filter((move) => move.from !== node);
+  const displaced = out.filter((move) => move.from !== node);
   return [
     ...(targets.length === 0 ? [] : [`to ${formatShortList(targets)}`]),
-    ...(giving.length === 0
+    ...(displaced.length === 0
       ? []
-      : [`room is made by ${formatShortList(giving.map(({ title, from, to }) => `${title} (${from} to ${to})`))}`]),
+      : [`room is made by ${formatShortList(displaced.map(({ title, from, to }) => `${title} (${from} to ${to})`))}`]),
   ];
 }
 

@@ -1,4 +1,4 @@
-/** A rehearsal as a person reads it: what the twin lacks, the transcript with its times and margins, how it ends, and what each turn leaves. */
+/** Formats the result of a rehearsal: what could not be simulated, the log with its safety margins, a table of turns, and the outcome. */
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { TranscriptLine, SafetyMargin, RehearsalReport, RehearsalResult } from '../../model/run/rehearsal.ts';
@@ -10,28 +10,28 @@ import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour, type Colourize } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
-/** @returns the whole answer, ending in a line break; the end decides and comes last */
+/** Formats the output of `proxroll rehearse`. The outcome comes last, where it stays visible in a terminal. */
 export function formatRehearsalReport(report: RehearsalReport, options: RehearsalTextOptions): string {
-  const paint = createColourizer(options.colour);
+  const colourize = createColourizer(options.colour);
   const { rehearsed, singleFaults } = report;
   return [
-    ...formatHeader(report, options.width, paint),
-    ...formatLog(rehearsed.acts, paint),
+    ...formatHeader(report, options.width, colourize),
+    ...formatLog(rehearsed.acts, colourize),
     ...formatTurnTable(rehearsed, options.width),
     ...(singleFaults === undefined ? [] : ['', ...formatSingleFaultResults(singleFaults, options).trimEnd().split('\n')]),
     '',
-    ...formatConclusion(report, options, paint),
+    ...formatConclusion(report, options, colourize),
     '',
   ].join('\n');
 }
 
-function formatHeader({ cluster, takenAtMs, beginsAtMs, missing }: RehearsalReport, width: number, paint: Colourize): readonly string[] {
+function formatHeader({ cluster, takenAtMs, beginsAtMs, missing }: RehearsalReport, width: number, colourize: Colourize): readonly string[] {
   const what =
     takenAtMs === undefined
       ? `rehearsal of a scenario on ${cluster}`
       : `rehearsal on the twin of ${cluster}, as it was seen at ${formatDateTime(takenAtMs)}`;
   return [
-    paint('bold', what),
+    colourize('bold', what),
     ...(beginsAtMs === undefined
       ? []
       : wrapWithIndent('', `No maintenance window is open; it begins as the next one opens, at ${formatDateTime(beginsAtMs)}.`, width)),
@@ -46,14 +46,14 @@ const levelColours: Readonly<Record<TranscriptLine['level'], TerminalColour | un
   err: 'red',
 };
 
-function formatLog(acts: readonly TranscriptLine[], paint: Colourize): readonly string[] {
+function formatLog(acts: readonly TranscriptLine[], colourize: Colourize): readonly string[] {
   const subject = Math.max(8, ...acts.map((act) => getDisplayWidth(act.subject)));
   return acts.flatMap((act) => {
     const line = `T+${formatElapsed(act.atMs)}  ${padToWidth(act.subject, subject)}  `;
-    const hue = levelColours[act.level];
+    const colourName = levelColours[act.level];
     return [
-      `${line}${hue === undefined ? act.text : paint(hue, act.text)}`,
-      ...(act.margin === undefined ? [] : [`${' '.repeat(getDisplayWidth(line))}${paint('cyan', formatMargin(act.margin))}`]),
+      `${line}${colourName === undefined ? act.text : colourize(colourName, act.text)}`,
+      ...(act.margin === undefined ? [] : [`${' '.repeat(getDisplayWidth(line))}${colourize('cyan', formatMargin(act.margin))}`]),
     ];
   });
 }
@@ -73,7 +73,7 @@ function formatFreeMemory({ node, freeBytes }: NonNullable<SafetyMargin['memory'
 function formatTurnTable({ turns, margins }: RehearsalResult, width: number): readonly string[] {
   if (turns.length === 0) return [];
   const rows = turns.map((turn) => {
-    const margin = margins.find((one) => one.node === turn.node);
+    const margin = margins.find((item) => item.node === turn.node);
     return [
       turn.node,
       formatDuration(turn.beganMs),
@@ -93,18 +93,18 @@ function formatTurnTable({ turns, margins }: RehearsalResult, width: number): re
   ];
 }
 
-function formatConclusion({ rehearsed, problems }: RehearsalReport, options: TextOutputOptions, paint: Colourize): readonly string[] {
+function formatConclusion({ rehearsed, problems }: RehearsalReport, options: TextOutputOptions, colourize: Colourize): readonly string[] {
   const { width } = options;
   return [
-    ...formatOutcome(rehearsed, options, paint),
-    ...rehearsed.unstruck.flatMap((text) => wrapWithIndent(paint('yellow', 'not struck: '), text, width)),
+    ...formatOutcome(rehearsed, options, colourize),
+    ...rehearsed.unstruck.flatMap((text) => wrapWithIndent(colourize('yellow', 'not struck: '), text, width)),
     ...(problems.length === 0
       ? []
-      : [paint('red', 'Not as the scenario expects:'), ...problems.flatMap((text) => wrapWithIndent('  ', text, width))]),
+      : [colourize('red', 'Not as the scenario expects:'), ...problems.flatMap((text) => wrapWithIndent('  ', text, width))]),
     ...(rehearsed.broken.length === 0
       ? []
       : [
-          paint(
+          colourize(
             'red',
             `SOMETHING IS LOST: ${pluralize(rehearsed.broken.length, 'invariant')} broken. That is a defect of proxroll: do not start a run, report it.`,
           ),
@@ -113,7 +113,7 @@ function formatConclusion({ rehearsed, problems }: RehearsalReport, options: Tex
   ];
 }
 
-/** How it ends, and which guests stop with a node, each in a paragraph. */
+/** Returns the outcome and the list of guests that stop with their node, as unwrapped paragraphs. */
 export function summarizeRehearsalOutcome({ rehearsed }: Pick<RehearsalReport, 'rehearsed'>): readonly string[] {
   const { guestsDown } = rehearsed;
   return [
@@ -122,14 +122,14 @@ export function summarizeRehearsalOutcome({ rehearsed }: Pick<RehearsalReport, '
   ];
 }
 
-function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOptions, paint: Colourize): readonly string[] {
+function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOptions, colourize: Colourize): readonly string[] {
   const { width } = options;
   const after = formatDuration(tookMs);
-  const inRed = (text: string) => wrapWithIndent('', paint('red', text), width);
+  const inRed = (text: string) => wrapWithIndent('', colourize('red', text), width);
   switch (end.kind) {
     case 'finished':
     case 'goes-on':
-      return [paint('green', `A run would finish after about ${after}.`)];
+      return [colourize('green', `A run would finish after about ${after}.`)];
     case 'nothing-to-do':
       return ['A run would find nothing to do.'];
     case 'blocked':
@@ -161,13 +161,13 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
   }
 }
 
-/** `01:02:03`, as in the log of a scenario. */
+/** Formats an elapsed time as `01:02:03`, as the scenario logs do. */
 function formatElapsed(ms: number): string {
   const seconds = Math.floor(ms / 1000);
   return [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60, seconds % 60].map((part) => `${part}`.padStart(2, '0')).join(':');
 }
 
-/** The same as data. */
+/** Builds the output of `proxroll rehearse --json`. */
 export function buildRehearsalJson({ rehearsed, singleFaults, scenarioText: _saved, ...report }: RehearsalReport): object {
   return { ...report, ...rehearsed, ...omitUndefined({ singleFaults }) };
 }

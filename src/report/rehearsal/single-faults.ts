@@ -1,4 +1,7 @@
-/** What every single fault would come to, as a table: where it strikes, what the run does, what is lost, what a person does next. */
+/**
+ * Formats the results of rehearsing each possible fault on its own. The table shows where a fault occurs, how the run reacts, what is
+ * lost and what to do next.
+ */
 import { pluralize } from '../../model/text/format.ts';
 import type { FaultOutcome, SingleFaultResults } from '../../model/run/rehearsal.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
@@ -6,30 +9,30 @@ import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer, type Colourize } from '../terminal/terminal.ts';
 
-/** One entry of the table: faults that strike alike and come to the same. */
+/** One row combines the faults that occur at the same steps and have the same outcome. */
 export interface FaultTableRow {
   readonly who: string;
   readonly faults: readonly string[];
-  /** Steps at which they strike, in the order of a turn. */
+  /** The steps at which the faults occur, in the order of a turn. */
   readonly steps: readonly string[];
   readonly run: string;
   readonly lost: string;
   readonly next: string;
-  /** As `--fail` takes them, to see one by itself. */
+  /** The `--fail` arguments that reproduce each of these faults. */
   readonly words: readonly string[];
 }
 
-/** @property scenario the file that is rehearsed, missing for the twin of a cluster */
+/** `scenario` is the path of the rehearsed scenario file. It is missing if a copy of the real cluster was rehearsed. */
 export interface RehearsalTextOptions extends TextOutputOptions {
   readonly scenario?: string;
 }
 
-/** @returns the whole answer, ending in a line break */
+/** Formats the table of faults and its summary. The text ends with a newline. */
 export function formatSingleFaultResults(
   { outcomes, sampled, unreached }: SingleFaultResults,
   { width, colour, scenario }: RehearsalTextOptions,
 ): string {
-  const paint = createColourizer(colour);
+  const colourize = createColourizer(colour);
   const rows = buildFaultRows(outcomes);
   return [
     ...formatTable(
@@ -48,7 +51,7 @@ export function formatSingleFaultResults(
       ? []
       : wrapWithIndent(
           '',
-          paint('yellow', `NOT REHEARSED: ${unreached.join(', ')}. Without any fault the run does not come to them.`),
+          colourize('yellow', `NOT REHEARSED: ${unreached.join(', ')}. Without any fault the run does not come to them.`),
           width,
         )),
     ...(rows[0] === undefined
@@ -59,12 +62,12 @@ export function formatSingleFaultResults(
           width,
         )),
     '',
-    ...formatLosses(outcomes, width, paint),
+    ...formatLosses(outcomes, width, colourize),
     '',
   ].join('\n');
 }
 
-function formatLosses(outcomes: readonly FaultOutcome[], width: number, paint: Colourize): readonly string[] {
+function formatLosses(outcomes: readonly FaultOutcome[], width: number, colourize: Colourize): readonly string[] {
   const broken = outcomes.filter((outcome) => outcome.broken.length > 0);
   const stuck = outcomes.filter((outcome) => outcome.end.kind === 'stuck');
   const down = outcomes.filter((outcome) => outcome.guestsDown.length > 0);
@@ -76,41 +79,41 @@ function formatLosses(outcomes: readonly FaultOutcome[], width: number, paint: C
           `In ${down.length} of them a node loses power with guests on it, and they stop with it: that is the fault's own doing.`,
           width,
         );
-  if (broken.length + stuck.length === 0) return [...interrupted, paint('green', 'proxroll itself loses nothing in any of them.')];
+  if (broken.length + stuck.length === 0) return [...interrupted, colourize('green', 'proxroll itself loses nothing in any of them.')];
   return [
     ...interrupted,
     ...(broken.length === 0
       ? []
-      : [paint('red', `SOMETHING IS LOST in ${broken.length} of them. That is a defect of proxroll: do not start a run, report it.`)]),
+      : [colourize('red', `SOMETHING IS LOST in ${broken.length} of them. That is a defect of proxroll: do not start a run, report it.`)]),
     ...broken.flatMap(({ words, broken: texts }) => texts.flatMap((text) => wrapWithIndent(`  '${words}': `, text, width))),
-    ...(stuck.length === 0 ? [] : [paint('red', `The run hangs in ${stuck.length} of them. That is a defect of proxroll: report it.`)]),
+    ...(stuck.length === 0 ? [] : [colourize('red', `The run hangs in ${stuck.length} of them. That is a defect of proxroll: report it.`)]),
     ...stuck.flatMap(({ words }) => wrapWithIndent('  ', `'${words}'`, width)),
   ];
 }
 
-/** Names of nodes and guests do not count: the same fault of another is the same fault. */
+/** Merges the same fault on different nodes or guests into one row. */
 function buildFaultRows(outcomes: readonly FaultOutcome[]): readonly FaultTableRow[] {
   const bySteps = mergeRows(
     outcomes.map(toFaultRow),
     (row) => [row.who, ...row.faults, row.run, row.next],
-    (one, other) => ({ ...one, steps: [...new Set([...one.steps, ...other.steps])] }),
+    (first, other) => ({ ...first, steps: [...new Set([...first.steps, ...other.steps])] }),
   );
   return mergeRows(
     bySteps,
     (row) => [row.who, ...row.steps, row.run, row.next],
-    (one, other) => ({ ...one, faults: [...one.faults, ...other.faults] }),
+    (first, other) => ({ ...first, faults: [...first.faults, ...other.faults] }),
   );
 }
 
-/** In the order of the first of each. */
+/** Merges rows that have the same key, and keeps the order in which the keys first appear. */
 function mergeRows(
   rows: readonly FaultTableRow[],
-  alike: (row: FaultTableRow) => readonly string[],
-  join: (one: FaultTableRow, other: FaultTableRow) => FaultTableRow,
+  getKey: (row: FaultTableRow) => readonly string[],
+  join: (first: FaultTableRow, other: FaultTableRow) => FaultTableRow,
 ): readonly FaultTableRow[] {
   const byKey = new Map<string, FaultTableRow>();
   for (const row of rows) {
-    const key = [...alike(row), row.lost].join('\n');
+    const key = [...getKey(row), row.lost].join('\n');
     const before = byKey.get(key);
     byKey.set(key, before === undefined ? row : { ...join(before, row), words: [...before.words, ...row.words] });
   }
@@ -131,7 +134,7 @@ function toFaultRow(outcome: FaultOutcome): FaultTableRow {
   };
 }
 
-/** What the run does, and what a person does next. */
+/** Returns how the run reacts to the fault, and what the administrator should do next. */
 function describeOutcome(outcome: FaultOutcome): readonly [run: string, next: string] {
   const { end, step } = outcome;
   switch (end.kind) {
@@ -160,10 +163,10 @@ function describeOutcome(outcome: FaultOutcome): readonly [run: string, next: st
   }
 }
 
-/** The same advice for another node or guest is the same advice. */
+/** Replaces the names of nodes and guests with placeholders, so that the same advice for different machines can be merged. */
 function generalizeAdvice(next: string, { node, struck }: FaultOutcome): string {
-  const named = (text: string, name: string, word: string): string =>
+  const replaceName = (text: string, name: string, word: string): string =>
     text.replaceAll(new RegExp(`\\b${name.replaceAll(/[^\w-]/g, '\\$&')}\\b`, 'g'), word);
   const text = next.replaceAll(/\b(vm|ct) \d+( \([^)]*\))?/g, 'the guest').replaceAll(/\bby_vmid\.\d+/g, 'by_vmid.VMID');
-  return named(named(text, node, 'NODE'), struck, /^\d+$/.test(struck) ? 'VMID' : 'PEER');
+  return replaceName(replaceName(text, node, 'NODE'), struck, /^\d+$/.test(struck) ? 'VMID' : 'PEER');
 }

@@ -1,4 +1,4 @@
-/** How long guests did not run because of a run. */
+/** Computes how long each guest was down because of a run. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { isMachineStep, buildNodeStepId, getShortStepKind } from '../../model/plan/step.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
@@ -6,13 +6,13 @@ import type { RunState } from '../../engine/journal/run-state.ts';
 interface GuestDowntime {
   readonly vmid: number;
   readonly title: string;
-  /** At most: a container that moves is down for a part of that. Restarts by the HA manager are not measured. */
+  /** This is an upper bound, because a container is down for only part of its migration. Restarts by the HA manager are not measured. */
   readonly ms: number;
 }
 
 type Span = readonly [fromMs: number, toMs: number];
 
-/** @returns the longest first */
+/** Returns the guests that had any downtime, longest first. */
 export function computeGuestDowntimes(state: RunState): readonly GuestDowntime[] {
   const guests = new Map<number, { readonly title: string; readonly spans: Span[] }>();
   for (const { vmid, title, span } of [
@@ -30,10 +30,10 @@ export function computeGuestDowntimes(state: RunState): readonly GuestDowntime[]
     .sort((a, b) => b.ms - a.ms || a.vmid - b.vmid);
 }
 
-/** So many guests are named with their times. */
+/** If more guests were down, only the longest downtime is named. */
 const maxListedGuests = 3;
 
-/** `down meanwhile: vm 101 (home) for 2 min 6 s, ct 120 (dns) for 9 s`; nothing where all ran on. */
+/** Formats a line such as `downtime: vm 101 (home) for 2 min 6 s, ct 120 (dns) for 9 s`. The list is empty if no guest was down. */
 export function formatGuestDowntimes(state: RunState): readonly string[] {
   const times = computeGuestDowntimes(state);
   if (times.length === 0) return [];
@@ -49,7 +49,7 @@ interface Outage {
   readonly span: Span;
 }
 
-/** Shut down by an order, or moved with a restart. */
+/** Lists the outages of guests that proxroll shut down or migrated with a restart. */
 function listRequestedOutages(state: RunState): readonly Outage[] {
   return state.guests.flatMap(({ vmid, title, how, end, startedAtMs, endedAtMs = startedAtMs }): readonly Outage[] => {
     if (end !== 'arrived') return [];
@@ -58,9 +58,9 @@ function listRequestedOutages(state: RunState): readonly Outage[] {
   });
 }
 
-/** By policy they go down with their node, which starts them again. */
+/** Lists the outages of guests whose policy is to go down with their node, which starts them again when it boots. */
 function listNodeRebootOutages(state: RunState): readonly Outage[] {
-  const left = [...state.loans, ...state.returned.map(({ loan }) => loan)].filter((loan) => loan.kind === 'guest-left');
+  const left = [...state.loans, ...state.returned.map(({ loan }) => loan)].filter((change) => change.kind === 'guest-left');
   return left.flatMap(({ vmid, title, home }) => {
     const reboot = state.steps.get(buildNodeStepId(home, 'reboot'));
     if (reboot?.status !== 'done') return [];
@@ -68,7 +68,7 @@ function listNodeRebootOutages(state: RunState): readonly Outage[] {
   });
 }
 
-/** After they were patched themselves. */
+/** Lists the outages of guests that were restarted after their own upgrade. */
 function listPatchRestartOutages({ steps }: RunState): readonly Outage[] {
   return [...steps.values()].flatMap((known) => {
     const { step } = known;
@@ -77,16 +77,16 @@ function listPatchRestartOutages({ steps }: RunState): readonly Outage[] {
   });
 }
 
-/** @returns when it was seen to run after that; for a guest that is still down the last entry */
+/** Returns when the guest was next seen running, or the time of the last journal entry if it is still down. */
 function findRecoveryTimeMs(vmid: number, sinceMs: number, { guests, returned, lastAtMs }: RunState): number {
-  const starts = guests.flatMap((trip) =>
-    trip.vmid === vmid && trip.how === 'start' && trip.end === 'arrived' ? (trip.endedAtMs ?? []) : [],
+  const starts = guests.flatMap((move) =>
+    move.vmid === vmid && move.how === 'start' && move.end === 'arrived' ? (move.endedAtMs ?? []) : [],
   );
-  const back = returned.flatMap(({ loan, atMs }) => (loan.vmid === vmid ? atMs : []));
-  return Math.min(lastAtMs, ...[...starts, ...back].filter((atMs) => atMs >= sinceMs));
+  const reverts = returned.flatMap(({ loan, atMs }) => (loan.vmid === vmid ? atMs : []));
+  return Math.min(lastAtMs, ...[...starts, ...reverts].filter((atMs) => atMs >= sinceMs));
 }
 
-/** How long at least one of the spans lasted. */
+/** Returns the total time that the spans cover, counting overlaps only once. */
 export function getCoveredDurationMs(spans: readonly Span[]): number {
   let sum = 0;
   let until = Number.NEGATIVE_INFINITY;

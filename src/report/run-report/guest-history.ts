@@ -1,4 +1,4 @@
-/** What a run did to each guest, from its home and back, as data and in the words of the report. */
+/** Reconstructs and formats what happened to each guest during a run: its migrations, shutdowns and restarts. */
 import { formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { JournalEntry, GuestOperation } from '../../model/run/event.ts';
@@ -10,18 +10,19 @@ import { getCoveredDurationMs, computeGuestDowntimes } from './guest-downtime.ts
 
 export interface GuestHistoryEntry {
   /**
-   * Not ordered by proxroll, so its time is unknown: moved by the `ha-manager`, gone down `with-its-node`, and
-   * `up-again`, started by the node as that booted or by the HA manager. `restart`: its own, after it was patched.
+   * Three kinds were not requested by proxroll, so their duration is unknown: `ha-manager` (moved by the HA manager), `with-its-node`
+   * (went down with its node) and `up-again` (started at boot or by the HA manager). `restart` is the guest's restart after its own
+   * upgrade.
    */
   readonly how: GuestOperation | 'ha-manager' | 'with-its-node' | 'up-again' | 'restart';
   readonly from: string;
   readonly to?: string;
   readonly startedAtMs: number;
-  /** Until its end was seen. Missing while it lasts, and where it was not measured. */
+  /** The time until proxroll saw the operation finish. It is missing if the operation is still running or was not measured. */
   readonly tookMs?: number;
-  /** `left-to-ha`: where it went is not in the journal, as it is one of an older release. */
+  /** `left-to-ha` occurs in journals of older releases, which did not record where the HA manager moved a guest. */
   readonly end: 'arrived' | 'stayed' | 'under-way' | 'left-to-ha';
-  /** Why it stayed. */
+  /** The reason why the operation failed. */
   readonly detail?: string;
   /** The HA manager moves containers by stopping and starting them. */
   readonly restarted?: true;
@@ -30,114 +31,113 @@ export interface GuestHistoryEntry {
 export interface GuestHistory {
   readonly vmid: number;
   readonly title: string;
-  /** Where it was first. */
+  /** The node that the guest was on at first. */
   readonly home: string;
   readonly memoryBytes?: number;
   readonly legs: readonly GuestHistoryEntry[];
-  /** Where it was seen last; missing when it is gone, and where an older release left it to the HA manager. */
+  /** The node where the guest was last seen. It is missing if the guest was deleted, or if an older release left it to the HA manager. */
   readonly on?: string;
-  /** How long it did not run because of us, at most. */
+  /** An upper bound for the downtime that the run caused. */
   readonly interruptedMs: number;
 }
 
-/** @returns by vmid; guests that nothing happened to are not in it */
+/** Returns the histories ordered by VMID. Guests that the run did not affect are omitted. */
 export function buildGuestHistories(state: RunState, entries: readonly JournalEntry[]): readonly GuestHistory[] {
-  const parts = [...listMoveEvents(state, entries), ...listIndirectEvents(state, entries)];
-  const known = new Set(parts.map(({ vmid }) => vmid));
+  const events = [...listMoveEvents(state, entries), ...listIndirectEvents(state, entries)];
+  const known = new Set(events.map(({ vmid }) => vmid));
   const down = new Map(computeGuestDowntimes(state).map(({ vmid, ms }) => [vmid, ms]));
-  const all = [...parts, ...listLegacyHaEvents(state).filter(({ vmid }) => !known.has(vmid))].sort(
+  const all = [...events, ...listLegacyHaEvents(state).filter(({ vmid }) => !known.has(vmid))].sort(
     (a, b) => a.leg.startedAtMs - b.leg.startedAtMs,
   );
   return [...new Set(all.map(({ vmid }) => vmid))]
     .sort((a, b) => a - b)
     .flatMap((vmid) =>
       buildGuestHistory(
-        all.filter((part) => part.vmid === vmid),
+        all.filter((guestEvent) => guestEvent.vmid === vmid),
         state,
         down.get(vmid) ?? 0,
       ),
     );
 }
 
-/** One thing that happened to a guest. */
 interface GuestEvent {
   readonly vmid: number;
   readonly title: string;
   readonly memoryBytes?: number;
   readonly leg: GuestHistoryEntry;
-  /** Where it was then. */
+  /** The node that the guest was on after this event. */
   readonly on?: string;
 }
 
-/** @param parts of one guest, in their order @returns nothing where it only was what it had been */
-function buildGuestHistory(parts: readonly GuestEvent[], state: RunState, interruptedMs: number): readonly GuestHistory[] {
-  const legs: GuestHistoryEntry[] = [];
+/** Combines the events of one guest, given in chronological order. The list is empty if nothing really happened to the guest. */
+function buildGuestHistory(events: readonly GuestEvent[], state: RunState, interruptedMs: number): readonly GuestHistory[] {
+  const historyEntries: GuestHistoryEntry[] = [];
   let isDown = false;
   let on: string | undefined;
-  for (const { leg, ...part } of parts) {
-    const { how, end } = leg;
-    // Only a guest that was down has come up again.
+  for (const { leg: historyEntry, ...guestEvent } of events) {
+    const { how, end } = historyEntry;
+    // An `up-again` event only counts if the guest was down before.
     if (how === 'up-again' && !isDown) continue;
-    legs.push(leg);
-    on = part.on;
+    historyEntries.push(historyEntry);
+    on = guestEvent.on;
     if (end !== 'arrived') continue;
     if (how === 'shutdown' || how === 'halt' || how === 'with-its-node') isDown = true;
     if (how === 'start' || how === 'up-again') isDown = false;
   }
-  const [first] = parts;
-  if (first === undefined || legs[0] === undefined) return [];
+  const [first] = events;
+  if (first === undefined || historyEntries[0] === undefined) return [];
   const { vmid, title } = first;
-  const memoryBytes = parts.find((part) => part.memoryBytes !== undefined)?.memoryBytes ?? findPlannedMemoryBytes(state, vmid);
-  // The last look of a finished run knows better than any errand.
-  const seen = state.after?.elsewhere.find((guest) => guest.vmid === vmid);
+  const memoryBytes = events.find((guestEvent) => guestEvent.memoryBytes !== undefined)?.memoryBytes ?? findPlannedMemoryBytes(state, vmid);
+  // The final check of a finished run is more reliable than the result of the last move.
+  const observed = state.after?.elsewhere.find((guest) => guest.vmid === vmid);
   return [
     {
       vmid,
       title,
-      home: legs[0].from,
+      home: historyEntries[0].from,
       ...omitUndefined({ memoryBytes }),
-      legs,
-      ...omitUndefined({ on: seen === undefined ? on : seen.on }),
+      legs: historyEntries,
+      ...omitUndefined({ on: observed === undefined ? on : observed.on }),
       interruptedMs,
     },
   ];
 }
 
 function listMoveEvents(state: RunState, entries: readonly JournalEntry[]): readonly GuestEvent[] {
-  const refusals = collectFailureDetails(entries);
+  const failures = collectFailureDetails(entries);
   return state.guests.map(({ vmid, title, memoryBytes, attempt, how, from, to, startedAtMs, end, tookMs }) => {
     return {
       vmid,
       title,
       ...omitUndefined({ memoryBytes }),
-      leg: { how, from, to, startedAtMs, end, ...omitUndefined({ tookMs, detail: refusals.get(`${vmid}/${attempt}`) }) },
+      leg: { how, from, to, startedAtMs, end, ...omitUndefined({ tookMs, detail: failures.get(`${vmid}/${attempt}`) }) },
       on: end === 'arrived' ? to : from,
     };
   });
 }
 
 /**
- * Guests of the HA manager leave and come home without an errand of ours: the steps that waited for them have seen where they went. Others go
- * down with their node, or are started by it.
+ * Lists the events that proxroll did not request itself. These are moves by the HA manager, as observed by the steps that waited for
+ * them, and guests that stop and start with their node.
  */
 function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[]): readonly GuestEvent[] {
-  const places = new Map<number, string>();
+  const locations = new Map<number, string>();
   const began = new Map<string, number>();
   const left = new Map<number, TemporaryGuestChange>();
   const homes = new Map<number, string>();
-  const parts: GuestEvent[] = [];
-  const note = (guest: Pick<GuestEvent, 'vmid' | 'title'>, leg: Omit<GuestHistoryEntry, 'end'> & { readonly to: string }) =>
-    parts.push({ vmid: guest.vmid, title: guest.title, leg: { ...leg, end: 'arrived' }, on: leg.to });
+  const events: GuestEvent[] = [];
+  const addEvent = (guest: Pick<GuestEvent, 'vmid' | 'title'>, historyEntry: Omit<GuestHistoryEntry, 'end'> & { readonly to: string }) =>
+    events.push({ vmid: guest.vmid, title: guest.title, leg: { ...historyEntry, end: 'arrived' }, on: historyEntry.to });
   for (const { at, event } of entries) {
-    // After a pause a step begins again: guests that left before it left at the first time.
+    // A step starts again after a pause. Its first start time is kept, because guests may have left before the pause.
     if (event.type === 'step.started' && !began.has(event.step)) began.set(event.step, at);
-    if (event.type === 'guest.arrived') places.set(event.vmid, event.on);
+    if (event.type === 'guest.arrived') locations.set(event.vmid, event.on);
     if (event.type === 'loan.taken' && event.loan.kind === 'guest-left') left.set(event.loan.vmid, event.loan);
     if (event.type === 'loan.taken' && event.loan.kind === 'guest-stopped') homes.set(event.loan.vmid, event.loan.home);
     if (event.type === 'loan.returned' && 'vmid' in event.loan) {
       const { loan } = event;
-      const to = places.get(loan.vmid) ?? loan.home;
-      if (event.gone === undefined) note(loan, { how: 'up-again', from: to, to, startedAtMs: at });
+      const to = locations.get(loan.vmid) ?? loan.home;
+      if (event.gone === undefined) addEvent(loan, { how: 'up-again', from: to, to, startedAtMs: at });
       left.delete(loan.vmid);
     }
     if (event.type !== 'step.done') continue;
@@ -148,30 +148,30 @@ function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[
     if (kind === 'restart' && step !== undefined && isMachineStep(step) && step.guest !== undefined) {
       const { vmid } = step.guest;
       const on = homes.get(vmid) ?? '';
-      const leg = { how: 'restart', from: on, to: on, startedAtMs, tookMs: at - startedAtMs, end: 'arrived' } as const;
-      if (on !== '') parts.push({ vmid, title: node, leg, on });
+      const historyEntry = { how: 'restart', from: on, to: on, startedAtMs, tookMs: at - startedAtMs, end: 'arrived' } as const;
+      if (on !== '') events.push({ vmid, title: node, leg: historyEntry, on });
     }
     if (kind === 'reboot')
-      for (const loan of left.values()) if (loan.home === node) note(loan, { how: 'with-its-node', from: node, to: node, startedAtMs });
+      for (const change of left.values()) if (change.home === node) addEvent(change, { how: 'with-its-node', from: node, to: node, startedAtMs });
     for (const guest of event.managed ?? []) {
-      const from = places.get(guest.vmid) ?? node;
-      places.set(guest.vmid, guest.on);
+      const from = locations.get(guest.vmid) ?? node;
+      locations.set(guest.vmid, guest.on);
       if (from === guest.on) continue;
-      note(guest, { how: 'ha-manager', from, to: guest.on, startedAtMs, ...(guest.kind === 'lxc' ? { restarted: true } : {}) });
+      addEvent(guest, { how: 'ha-manager', from, to: guest.on, startedAtMs, ...(guest.kind === 'lxc' ? { restarted: true } : {}) });
     }
   }
-  return parts;
+  return events;
 }
 
-/** By vmid and attempt. */
+/** Returns the reasons of failed operations, keyed by `VMID/attempt`. */
 function collectFailureDetails(entries: readonly JournalEntry[]): ReadonlyMap<string, string> {
-  const refusals = new Map<string, string>();
+  const failures = new Map<string, string>();
   const attempts = new Map<number, number>();
   for (const { event } of entries) {
     if (event.type === 'guest.leaving') attempts.set(event.vmid, (attempts.get(event.vmid) ?? 0) + 1);
-    if (event.type === 'guest.stays') refusals.set(`${event.vmid}/${attempts.get(event.vmid) ?? 0}`, event.detail);
+    if (event.type === 'guest.stays') failures.set(`${event.vmid}/${attempts.get(event.vmid) ?? 0}`, event.detail);
   }
-  return refusals;
+  return failures;
 }
 
 function findPlannedMemoryBytes(state: RunState, vmid: number): number | undefined {
@@ -182,7 +182,7 @@ function findPlannedMemoryBytes(state: RunState, vmid: number): number | undefin
   return undefined;
 }
 
-/** In journals that do not say where the HA manager took them: that they left is known once their node was seen empty. */
+/** Older journals do not record where the HA manager moved a guest. A finished drain shows only that the guest left its node. */
 function listLegacyHaEvents(state: RunState): readonly GuestEvent[] {
   return (state.plan?.tracks ?? []).flatMap(({ node, guests }) => {
     const drain = state.steps.get(buildNodeStepId(node, 'drain'));
@@ -197,72 +197,71 @@ function listLegacyHaEvents(state: RunState): readonly GuestEvent[] {
   });
 }
 
-export function wasGuestInterrupted({ interruptedMs: ms, legs }: GuestHistory): boolean {
-  return ms > 0 || legs.some((leg) => leg.restarted);
+export function wasGuestInterrupted({ interruptedMs: ms, legs: historyEntries }: GuestHistory): boolean {
+  return ms > 0 || historyEntries.some((historyEntry) => historyEntry.restarted);
 }
 
 export interface MigrationTotals {
-  /** Guests that left their node, however. */
+  /** The number of guests that were migrated by any method. */
   readonly guests: number;
-  /** Memory that went over the network by our own moves, there and back. A guest whose memory is not known counts nothing. */
+  /** The memory that our own live migrations transferred in both directions. Guests whose memory size is unknown count as zero. */
   readonly bytes: number;
-  /** Of live migrations, while at least one was under way; missing before the first has arrived. */
+  /** The average speed while at least one live migration was running. It is missing until the first one has finished. */
   readonly bytesPerS?: number;
 }
 
-/** What has gone over the network by now. */
 export function computeMigrationTotals(state: RunState): MigrationTotals {
-  const moves = state.guests.filter((trip) => trip.end === 'arrived' && trip.how.endsWith('-migration'));
-  const live = moves.filter((trip) => trip.how === 'live-migration');
-  const bytesOf = (trips: typeof live) =>
-    trips.reduce((sum, trip) => sum + (trip.memoryBytes ?? findPlannedMemoryBytes(state, trip.vmid) ?? 0), 0);
-  // What arrived while the run stood still has no time of its own, and no speed.
-  const timed = live.filter((trip) => trip.tookMs !== undefined);
-  const busyMs = getCoveredDurationMs(timed.map((trip) => [trip.startedAtMs, trip.startedAtMs + (trip.tookMs ?? 0)]));
-  const timedBytes = busyMs === 0 ? 0 : bytesOf(timed);
+  const moves = state.guests.filter((move) => move.end === 'arrived' && move.how.endsWith('-migration'));
+  const live = moves.filter((move) => move.how === 'live-migration');
+  const sumMemory = (moves: typeof live) =>
+    moves.reduce((sum, move) => sum + (move.memoryBytes ?? findPlannedMemoryBytes(state, move.vmid) ?? 0), 0);
+  // A migration that finished while the run was paused has no measured duration, so it does not count towards the speed.
+  const timed = live.filter((move) => move.tookMs !== undefined);
+  const busyMs = getCoveredDurationMs(timed.map((move) => [move.startedAtMs, move.startedAtMs + (move.tookMs ?? 0)]));
+  const timedBytes = busyMs === 0 ? 0 : sumMemory(timed);
   return {
-    guests: new Set(moves.map((trip) => trip.vmid)).size,
-    bytes: bytesOf(live),
+    guests: new Set(moves.map((move) => move.vmid)).size,
+    bytes: sumMemory(live),
     ...(timedBytes === 0 ? {} : { bytesPerS: timedBytes / (busyMs / 1000) }),
   };
 }
 
-/** `04:01 pve2 → pve3, live, 30 s`. */
-export function formatGuestHistoryEntry(leg: GuestHistoryEntry): string {
-  const took = leg.tookMs === undefined ? '' : `, ${formatDuration(leg.tookMs)}`;
-  const stayed = leg.end === 'stayed' ? `, refused: ${leg.detail ?? 'no reason was given'}` : leg.end === 'under-way' ? ', under way' : '';
-  const when = formatTimeOfDay(leg.startedAtMs);
-  switch (leg.how) {
+/** Formats a line such as `04:01 pve2 → pve3, live, 30 s`. */
+export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string {
+  const took = historyEntry.tookMs === undefined ? '' : `, ${formatDuration(historyEntry.tookMs)}`;
+  const stayed = historyEntry.end === 'stayed' ? `, refused: ${historyEntry.detail ?? 'no reason was given'}` : historyEntry.end === 'under-way' ? ', under way' : '';
+  const when = formatTimeOfDay(historyEntry.startedAtMs);
+  switch (historyEntry.how) {
     case 'live-migration':
-      return `${when} ${leg.from} → ${leg.to ?? '?'}, live${took}${stayed}`;
+      return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, live${took}${stayed}`;
     case 'disk-migration':
-      return `${when} ${leg.from} → ${leg.to ?? '?'}, live with its disks${took}${stayed}`;
+      return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, live with its disks${took}${stayed}`;
     case 'offline-migration':
-      return `${when} ${leg.from} → ${leg.to ?? '?'}, while it was down${took}${stayed}`;
+      return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, while it was down${took}${stayed}`;
     case 'halt':
-      return `${when} shut down on ${leg.from}, to be started elsewhere${took}${stayed}`;
+      return `${when} shut down on ${historyEntry.from}, to be started elsewhere${took}${stayed}`;
     case 'restart-migration':
-      return `${when} ${leg.from} → ${leg.to ?? '?'}, with a restart${took}${stayed}`;
+      return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, with a restart${took}${stayed}`;
     case 'shutdown':
-      return `${when} shut down on ${leg.from}${took}${stayed}`;
+      return `${when} shut down on ${historyEntry.from}${took}${stayed}`;
     case 'start':
-      return `${when} started on ${leg.to ?? leg.from}${took}${stayed}`;
+      return `${when} started on ${historyEntry.to ?? historyEntry.from}${took}${stayed}`;
     case 'restart':
-      return `${when} restarted on ${leg.from}${took}`;
+      return `${when} restarted on ${historyEntry.from}${took}`;
     case 'with-its-node':
-      return `${when} down with ${leg.from}`;
+      return `${when} down with ${historyEntry.from}`;
     case 'up-again':
-      return `${when} runs again on ${leg.to ?? leg.from}`;
+      return `${when} runs again on ${historyEntry.to ?? historyEntry.from}`;
     case 'ha-manager':
-      if (leg.to === undefined) return `${when} left ${leg.from} by the HA manager`;
-      return `${when} ${leg.from} → ${leg.to}, by the HA manager${leg.restarted === true ? ' with a restart' : ''}`;
+      if (historyEntry.to === undefined) return `${when} left ${historyEntry.from} by the HA manager`;
+      return `${when} ${historyEntry.from} → ${historyEntry.to}, by the HA manager${historyEntry.restarted === true ? ' with a restart' : ''}`;
     default:
-      return leg.how satisfies never;
+      return historyEntry.how satisfies never;
   }
 }
 
-export function formatGuestLocation({ home, on, legs }: GuestHistory): string {
-  const last = legs.at(-1);
+export function formatGuestLocation({ home, on, legs: historyEntries }: GuestHistory): string {
+  const last = historyEntries.at(-1);
   if (on === undefined) return last?.end === 'left-to-ha' ? `away from ${home}, where the HA manager has it` : 'removed during the run';
   if (last?.end === 'under-way') return describeActiveEntry(last);
   if (last?.end === 'arrived' && ['shutdown', 'halt', 'offline-migration', 'with-its-node'].includes(last.how)) return `stopped on ${on}`;
@@ -274,7 +273,7 @@ function describeActiveEntry({ how, from, to = from }: GuestHistoryEntry): strin
   return how === 'start' ? `starting on ${to}` : `on its way from ${from} to ${to}`;
 }
 
-/** How long it did not run because of the run; nothing where it always did. */
+/** Describes the guest's downtime, or returns `undefined` if it kept running. */
 export function formatGuestInterruption(guest: GuestHistory): string | undefined {
   if (guest.interruptedMs > 0) return `at most ${formatDuration(guest.interruptedMs)}`;
   return wasGuestInterrupted(guest) ? 'for a restart by the HA manager' : undefined;

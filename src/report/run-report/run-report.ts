@@ -1,6 +1,6 @@
 /**
- * All that a run has to tell, as plain data: text, JSON and the page are made from it. It is a function of the journal, of the runs before
- * it and of nothing else, so it can be made again at any time.
+ * Builds the report of a run as plain data, from which the text, JSON and HTML versions are rendered. It depends only on the journals of
+ * this run and earlier ones, so it can be rebuilt at any time.
  */
 import { isIncomplete } from '../../gates/recovery.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -29,48 +29,48 @@ import { buildRunTimeSpans, type InterruptionTimeSpan, type PauseTimeSpan, type 
 import { computeTimeBreakdown, findRunDelays, type RunDelay, type ActivityDuration } from './time-breakdown.ts';
 
 export interface RunReport {
-  /** Raised when a field means something else than before. */
+  /** The format version is incremented when the meaning of a field changes. */
   readonly format: 1;
   readonly run: string;
   readonly cluster: string;
-  /** The node proxroll ran on last. */
+  /** The node that last executed the run. */
   readonly node: string;
   readonly version: string;
   readonly phase: RunState['phase'];
-  /** How it went, in one line. */
+  /** A one-line summary of the outcome. */
   readonly headline: string;
   readonly only: readonly string[];
-  /** Who started it, if known. */
+  /** The user who started the run, if known. */
   readonly by?: string;
-  /** What was not as it is by default, in words; missing in runs of early releases. */
+  /** The settings that differed from their defaults. Early releases did not record them. */
   readonly settings?: readonly string[];
   readonly beganAtMs: number;
-  /** Of its last entry: its end, its pause, or how far it has come. */
+  /** The time of the last journal entry. */
   readonly lastAtMs: number;
-  /** From the one to the other, without the time in which it was paused. */
+  /** The time from `beganAtMs` to `lastAtMs`, excluding pauses. */
   readonly workedMs: number;
   readonly paused?: RecordedPause;
-  /** Guests that do not run at its last entry because of it. */
+  /** The guests that were down because of the run at the time of its last entry. */
   readonly down: readonly string[];
   readonly totals: RunTotals;
   readonly nodes: readonly NodeReport[];
-  /** What the plan left out, and why. */
+  /** The machines that the plan skipped, with the reasons. */
   readonly left: readonly SkippedMachine[];
-  /** Steps over several nodes at once that belong to no node's turn. */
+  /** The cluster-wide steps, which are not part of any node's turn. */
   readonly shared: readonly StepTimeSpan[];
   readonly pauses: readonly PauseTimeSpan[];
   readonly orphaned: readonly InterruptionTimeSpan[];
   readonly guests: readonly GuestHistory[];
-  /** Guests that are not where the plan had them, or still run an old QEMU, at the end of a finished run. */
+  /** The guests that were not on their planned node, or still ran an old QEMU version, when the run finished. */
   readonly after?: FinalGuestState;
-  /** A machine failed, or something was not healthy at the end. */
+  /** This is set if a machine failed or the final health check found a problem. */
   readonly incomplete?: true;
   readonly findings: readonly Finding[];
   readonly warnings: RunState['warnings'];
   readonly loans: readonly TemporaryChangeRecord[];
   readonly shares: readonly ActivityDuration[];
   readonly lost: readonly RunDelay[];
-  /** How many earlier runs tell what is usual. */
+  /** The number of earlier runs that the estimates are based on. */
   readonly learnedFrom: number;
 }
 
@@ -78,12 +78,12 @@ export interface RunTotals {
   readonly nodesDone: number;
   readonly packages: number;
   readonly security: number;
-  /** Of nodes and of other machines. */
+  /** This counts the reboots of nodes and of all other machines. */
   readonly reboots: number;
-  /** Guests that were on the way at least once, those of the HA manager included. */
+  /** This counts the guests that were migrated at least once, including those moved by the HA manager. */
   readonly guestsMoved: number;
   readonly guestsInterrupted: number;
-  /** There and back, by live migration; at least this much. */
+  /** A lower bound for the memory that live migrations transferred in both directions. */
   readonly movedBytes: number;
   readonly loansOut: number;
 }
@@ -93,21 +93,21 @@ export interface PackageReport extends PackageChange {
 }
 
 export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'gets' | 'status' | 'beganAtMs' | 'tookMs'> {
-  /** It did not get through its turn, and the run went on without it. */
+  /** This is set if the machine's turn failed and the run continued without it. */
   readonly failed?: true;
   readonly result: MachineResult;
   readonly endedAtMs?: number;
   readonly spans: readonly StepTimeSpan[];
-  /** `installed` once the upgrade was seen to be done; before that it is what was planned. */
+  /** This is `installed` once the upgrade has finished, and `planned` until then. */
   readonly packagesAre: 'installed' | 'planned';
   readonly packages: readonly PackageReport[];
   readonly removed: readonly string[];
   readonly keptBack: readonly string[];
   readonly kernelBefore?: string;
   readonly kernelAfter?: string;
-  /** Missing where none was ordered. */
+  /** This is missing if no reboot was requested. */
   readonly reboot?: { readonly why: string; readonly atMs: number; readonly awayMs?: number };
-  /** What was left undone on it, and why. */
+  /** The work that remains on this machine, with the reasons. */
   readonly left: readonly string[];
   readonly planned?: PlannedTurn;
 }
@@ -115,28 +115,30 @@ export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'g
 export interface PlannedTurn {
   readonly packages: number;
   readonly rebootReasons: readonly string[];
-  /** How it was to reboot; missing for normally. */
+  /** The planned reboot method. It is missing for a normal reboot. */
   readonly rebootBy?: FastRebootMethod;
-  /** All that were not to run on it meanwhile. */
+  /** The number of guests that had to be migrated or stopped for this turn. */
   readonly guests: number;
   readonly guestsGoingDown: number;
-  /** What its turn was to take, by what was known when the run began; missing in a first run. */
+  /** The duration that was estimated when the run began. It is missing if there was no earlier run. */
   readonly expectedMs?: number;
   readonly note?: string;
 }
 
 /**
- * @param earlier runs before this one, to tell what is usual
- * @throws when the entries contradict each other: then the journal is not ours
+ * Builds the report from a run's journal.
+ *
+ * @param earlierRuns - The estimates and typical step times come from these runs.
+ * @throws If the entries contradict each other, which means that proxroll did not write them.
  */
-export function buildRunReport(entries: readonly JournalEntry[], earlier: readonly RunState[] = []): RunReport {
+export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: readonly RunState[] = []): RunReport {
   const state = replayJournalEntries(entries);
   if (state === undefined) throw new Error('a run without a beginning has nothing to tell');
   const spans = buildRunTimeSpans(entries);
   const guests = buildGuestHistories(state, entries);
-  const nodes = buildMachineStatusRows(state).map((row) => buildNodeReport(state, row, spans.steps, earlier));
+  const nodes = buildMachineStatusRows(state).map((row) => buildNodeReport(state, row, spans.steps, earlierRuns));
   const turns = new Set(nodes.flatMap((node) => node.spans));
-  const loans = listTemporaryChangeRecords(entries, state);
+  const changes = listTemporaryChangeRecords(entries, state);
   const installed = nodes.filter((node) => node.packagesAre === 'installed').flatMap((node) => node.packages);
   return {
     format: 1,
@@ -160,7 +162,7 @@ export function buildRunReport(entries: readonly JournalEntry[], earlier: readon
       guestsMoved: guests.filter((guest) => guest.legs.some(isMove)).length,
       guestsInterrupted: guests.filter(wasGuestInterrupted).length,
       movedBytes: computeMigrationTotals(state).bytes,
-      loansOut: loans.filter((loan) => loan.returnedAtMs === undefined).length,
+      loansOut: changes.filter((change) => change.returnedAtMs === undefined).length,
     },
     nodes,
     left: state.plan?.left ?? [],
@@ -172,27 +174,27 @@ export function buildRunReport(entries: readonly JournalEntry[], earlier: readon
     ...(isIncomplete(state) ? { incomplete: true as const } : {}),
     findings: state.findings,
     warnings: state.warnings,
-    loans,
+    loans: changes,
     shares: computeTimeBreakdown(state, spans),
-    lost: findRunDelays(state, spans, guests, earlier),
-    learnedFrom: earlier.length,
+    lost: findRunDelays(state, spans, guests, earlierRuns),
+    learnedFrom: earlierRuns.length,
   };
 }
 
-function isMove(leg: GuestHistory['legs'][number]): boolean {
-  return (leg.how === 'ha-manager' || leg.how.endsWith('-migration')) && (leg.end === 'arrived' || leg.end === 'left-to-ha');
+function isMove(entry: GuestHistory['legs'][number]): boolean {
+  return (entry.how === 'ha-manager' || entry.how.endsWith('-migration')) && (entry.end === 'arrived' || entry.end === 'left-to-ha');
 }
 
-/** Steps that go over all nodes before the first turn or after the last. */
+/** These steps run on all nodes before the first turn or after the last one. */
 const sharedKinds = new Set(['refresh', 'fetch', 'balancer-off', 'balancer-on']);
 
-function buildNodeReport(state: RunState, row: MachineStatusRow, all: readonly StepTimeSpan[], earlier: readonly RunState[]): NodeReport {
+function buildNodeReport(state: RunState, row: MachineStatusRow, all: readonly StepTimeSpan[], earlierRuns: readonly RunState[]): NodeReport {
   const { node } = row;
   const spans = all.filter((span) => span.node === node && !sharedKinds.has(span.kind));
-  const track = state.plan?.tracks.find((other) => other.node === node);
+  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
   const upgrade = state.steps.get(`pve/${node}/upgrade`);
   const machine = state.plan?.machines?.find((other) => other.node === node);
-  const set: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (track ?? machine)?.set;
+  const set: PackageSet | undefined = upgrade?.step.kind === 'upgrade' ? upgrade.step.set : (nodePlan ?? machine)?.set;
   const isInstalled = upgrade?.status === 'done' || (machine?.set !== undefined && row.status === 'done');
   const restart = spans.filter((span) => span.kind === 'reboot' && span.untouched !== true).at(-1);
   const before = state.waves.find((wave) => wave.wave === `before:${node}`)?.before;
@@ -209,7 +211,7 @@ function buildNodeReport(state: RunState, row: MachineStatusRow, all: readonly S
     keptBack: set?.keptBack ?? [],
     ...omitUndefined({ kernelBefore: before?.kernel, kernelAfter: restart?.kernel, reboot: restart && toRebootReport(restart) }),
     left: row.done?.left ?? [],
-    ...omitUndefined({ planned: track && buildPlannedTurn(state, track, earlier) }),
+    ...omitUndefined({ planned: nodePlan && buildPlannedTurn(state, nodePlan, earlierRuns) }),
   };
 }
 
@@ -217,15 +219,15 @@ function toRebootReport({ why, startedAtMs, endedAtMs, tookMs }: StepTimeSpan): 
   return { why, atMs: startedAtMs, ...(endedAtMs === undefined ? {} : { awayMs: tookMs }) };
 }
 
-function buildPlannedTurn(state: RunState, track: NodePlan, earlier: readonly RunState[]): PlannedTurn {
-  // Without a run to learn from it would be a guess, and a guess beside a measured time only misleads.
-  const expectedMs = earlier.length === 0 ? undefined : estimateTurnDurationMs(state, track.node, earlier);
+function buildPlannedTurn(state: RunState, nodePlan: NodePlan, earlierRuns: readonly RunState[]): PlannedTurn {
+  // Without earlier runs the estimate would be a guess, which would be misleading next to the measured time.
+  const expectedMs = earlierRuns.length === 0 ? undefined : estimateTurnDurationMs(state, nodePlan.node, earlierRuns);
   return {
-    packages: track.set.changes.length,
-    rebootReasons: track.rebootReasons,
-    ...omitUndefined({ rebootBy: track.steps.map(getFastRebootMethod).find((by) => by !== undefined) }),
-    guests: track.guests.length,
-    guestsGoingDown: track.guests.filter(({ way }) => !needsTargetNode(way)).length,
-    ...omitUndefined({ expectedMs, note: track.note }),
+    packages: nodePlan.set.changes.length,
+    rebootReasons: nodePlan.rebootReasons,
+    ...omitUndefined({ rebootBy: nodePlan.steps.map(getFastRebootMethod).find((by) => by !== undefined) }),
+    guests: nodePlan.guests.length,
+    guestsGoingDown: nodePlan.guests.filter(({ way }) => !needsTargetNode(way)).length,
+    ...omitUndefined({ expectedMs, note: nodePlan.note }),
   };
 }

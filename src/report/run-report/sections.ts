@@ -1,4 +1,4 @@
-/** The parts of a report after its head, once for the text and for the page. */
+/** Builds the sections of a run report as tables, which both the text and the HTML renderer use. */
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { compareNames } from '../../model/text/compare-names.ts';
 import { formatDisplacedGuest, formatOldQemuNotice, formatUnreachableNode } from '../../model/guests/final-guest-state.ts';
@@ -15,7 +15,7 @@ import { formatPercentage } from './time-breakdown.ts';
 
 export type StatusTone = 'good' | 'warn' | 'bad' | 'soft';
 
-/** Text that the page marks: as a coloured word, as code, or as a line of its own. */
+/** The HTML report shows this text as a coloured tag, as code, or on a line of its own. */
 export interface StyledText {
   readonly text: string;
   readonly as: StatusTone | 'code' | 'line';
@@ -25,12 +25,12 @@ export type ReportCell = string | readonly (string | StyledText)[];
 
 export interface ReportTable {
   readonly caption: string;
-  /** `figures` are aligned at the right, `long` texts need room. */
+  /** `figures` columns are right-aligned, and `long` columns get a minimum width. */
   readonly columns: readonly { readonly title: string; readonly kind?: 'figures' | 'long' }[];
   readonly rows: readonly (readonly ReportCell[])[];
-  /** Sentences rather than facts: the text has a paragraph for each row. */
+  /** The cells contain sentences, so the text report prints each row as a paragraph. */
   readonly isProse?: true;
-  /** Above the table; the page can fold it away under this line. */
+  /** This line is shown above the table. In the HTML report, clicking it collapses the table. */
   readonly summary?: string;
   readonly isFolded?: boolean;
   readonly below?: string;
@@ -41,7 +41,7 @@ export interface ReportSection {
   readonly title: string;
   readonly tables: readonly ReportTable[];
   readonly note?: string;
-  /** On the page, in place of tables. */
+  /** The HTML report shows this text if the section has no tables. */
   readonly empty?: string;
 }
 
@@ -50,7 +50,7 @@ export interface UnfinishedWork {
   readonly why: string;
 }
 
-/** What was not done, and why: what remains on a machine, what the run did not get to, and what the plan left out. */
+/** Lists the work that remains on each machine, the machines that the run did not reach, and those that the plan skipped. */
 export function listUnfinishedWork({ nodes, left }: RunReport): readonly UnfinishedWork[] {
   return [
     ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
@@ -64,7 +64,7 @@ function omitIfEmpty(table: ReportTable): readonly ReportTable[] {
   return table.rows.length === 0 ? [] : [table];
 }
 
-/** First what a person may have to act on. */
+/** Builds the sections that may require action, which are shown first. */
 export function buildUrgentReportSections(report: RunReport): readonly ReportSection[] {
   const { elsewhere = [], oldQemu = [], silent = [], unresponsive = [], unseen } = report.after ?? {};
   const guests = [
@@ -103,26 +103,26 @@ export function buildReportSections(report: RunReport): readonly ReportSection[]
 
 function buildNodesSection(report: RunReport): ReportSection {
   const { nodes, learnedFrom } = report;
-  const settled = formatUpToDateMachines(report);
-  const isExpected = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
+  const upToDate = formatUpToDateMachines(report);
+  const hasEstimates = nodes.some(({ planned }) => planned?.expectedMs !== undefined);
   const rows = nodes.map((node): readonly ReportCell[] => [
     node.node,
     [{ text: node.result.word, as: getResultTone(node) }],
     formatPlannedTurn(node),
     [...(node.result.what === '' ? [] : [node.result.what]), ...node.result.remaining].join('; ') || '–',
-    ...(isExpected ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
+    ...(hasEstimates ? [node.planned?.expectedMs === undefined ? '–' : formatRoundedMinutes(node.planned.expectedMs)] : []),
     node.tookMs === undefined ? '–' : formatDuration(node.tookMs),
   ]);
   const note = [
-    ...(settled === '' ? [] : [`${capitalizeSentence(settled)}.`]),
-    ...(isExpected ? [`The expected times were learned from ${pluralize(learnedFrom, 'earlier run')}.`] : []),
+    ...(upToDate === '' ? [] : [`${capitalizeSentence(upToDate)}.`]),
+    ...(hasEstimates ? [`The expected times were learned from ${pluralize(learnedFrom, 'earlier run')}.`] : []),
   ].join(' ');
   const columns = [
     { title: capitalizeSentence(chooseMachineNoun(nodes)) },
     { title: 'Result' },
     { title: 'Planned', kind: 'long' },
     { title: 'What happened', kind: 'long' },
-    ...(isExpected ? [{ title: 'Expected', kind: 'figures' } as const] : []),
+    ...(hasEstimates ? [{ title: 'Expected', kind: 'figures' } as const] : []),
     { title: 'Took', kind: 'figures' },
   ] as const;
   return {
@@ -151,15 +151,15 @@ export function formatPlannedTurn({ planned, gets }: Pick<NodeReport, 'planned' 
   ].join(', ');
 }
 
-/** Longer lists are folded. */
+/** Tables with more rows are collapsed in the HTML report. */
 const maxUnfoldedRows = 40;
 
 type Group = readonly [NodeReport, ...NodeReport[]];
 
-/** Machines that got the very same set are told together. */
+/** Groups the machines that have exactly the same package changes, so that they share one table. */
 function groupByPackageSet(nodes: readonly NodeReport[]): readonly Group[] {
   const groups = new Map<string, [NodeReport, ...NodeReport[]]>();
-  for (const node of nodes.filter((one) => one.packages.length > 0 || one.removed.length > 0 || one.keptBack.length > 0)) {
+  for (const node of nodes.filter((item) => item.packages.length > 0 || item.removed.length > 0 || item.keptBack.length > 0)) {
     const key = JSON.stringify([node.packagesAre, node.packages, node.removed, node.keptBack]);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [node]);
@@ -226,7 +226,7 @@ function buildGuestsSection({ guests, totals }: RunReport): ReportSection {
   const rows = guests.map((guest): readonly ReportCell[] => [
     guest.title,
     guest.memoryBytes === undefined ? '–' : formatBytes(guest.memoryBytes),
-    guest.legs.map((leg) => ({ text: formatGuestHistoryEntry(leg), as: 'line' })),
+    guest.legs.map((entry) => ({ text: formatGuestHistoryEntry(entry), as: 'line' })),
     formatGuestLocation(guest),
     formatGuestInterruption(guest) ?? 'no',
   ]);
@@ -309,7 +309,7 @@ function buildTimeSection({ shares, lost, beganAtMs, lastAtMs }: RunReport): Rep
   return { id: 'time', title: 'Time', tables: [spent, ...omitIfEmpty(losses)] };
 }
 
-/** Every step in its order. */
+/** Lists all steps in the order in which they started. */
 export function buildStepsTable({ nodes, shared, phase }: RunReport): ReportTable {
   const spans = [...shared, ...nodes.flatMap((node) => node.spans)].sort((a, b) => a.startedAtMs - b.startedAtMs);
   const took = ({ endedAtMs, leftAtMs, tookMs }: StepTimeSpan) =>

@@ -1,4 +1,4 @@
-/** The report of a run as plain lines, for a terminal and for a file. */
+/** Formats the report of a run as plain text for a terminal or a file. */
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { capitalizeSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
@@ -18,8 +18,8 @@ import { formatChangedSettings } from '../../logging/run-log.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
 export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
-  const paint = createColourizer(colour);
-  const hue = report.phase === 'finished' && report.incomplete !== true ? 'green' : report.phase === 'running' ? 'yellow' : 'red';
+  const colourize = createColourizer(colour);
+  const colourName = report.phase === 'finished' && report.incomplete !== true ? 'green' : report.phase === 'running' ? 'yellow' : 'red';
   const { paused, down } = report;
   const parts: readonly Omit<ReportSection, 'id'>[] = [
     ...buildUrgentReportSections(report),
@@ -27,13 +27,13 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
     { title: 'Steps', tables: [buildStepsTable(report)] },
   ];
   return [
-    ...wrapWithIndent('', `${report.cluster}: ${capitalizeSentence(report.headline)}`, width).map((line) => paint(hue, line)),
+    ...wrapWithIndent('', `${report.cluster}: ${capitalizeSentence(report.headline)}`, width).map((line) => colourize(colourName, line)),
     ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
     ...(report.settings === undefined ? [] : wrapWithIndent('  ', formatChangedSettings(report.settings), width)),
     ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
-    ...(paused === undefined ? [] : formatTitledBlock(paint('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width))),
+    ...(paused === undefined ? [] : formatTitledBlock(colourize('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width))),
     ...parts.flatMap(({ title, tables, note = '' }) =>
-      formatTitledBlock(paint('bold', title), [
+      formatTitledBlock(colourize('bold', title), [
         ...tables.flatMap((table) => formatReportTable(table, width)),
         ...(note === '' ? [] : wrapWithIndent('  ', note, width)),
       ]),
@@ -54,7 +54,7 @@ function formatTotals({ totals, nodes }: RunReport): string {
   ].join('; ');
 }
 
-/** Without a line of titles where two columns explain themselves. On a narrow screen each row is a paragraph. */
+/** Prints each row as a paragraph without column titles if the table has only two columns, contains prose or is too wide for the screen. */
 function formatReportTable({ summary, isProse, columns, rows, below = '' }: ReportTable, width: number): readonly string[] {
   if (rows.length === 0) return [];
   const cells = rows.map((row) => row.map(toPlainText));
@@ -64,14 +64,14 @@ function formatReportTable({ summary, isProse, columns, rows, below = '' }: Repo
     cells.map((row) => ({ cells: row })),
     width - indent.length,
   ).map((line) => `${indent}${line}`);
-  const isWide = lines.every((line) => getDisplayWidth(line) <= width);
-  const name = Math.min(28, Math.max(...cells.map(([head = '']) => getDisplayWidth(head))));
+  const fitsWidth = lines.every((line) => getDisplayWidth(line) <= width);
+  const nameWidth = Math.min(28, Math.max(...cells.map(([head = '']) => getDisplayWidth(head))));
   const paragraphs = cells.flatMap(([head = '', ...others]) =>
-    wrapWithIndent(`${indent}${padToWidth(head, name)}  `, others.filter((text) => text !== '' && text !== '–').join('; '), width),
+    wrapWithIndent(`${indent}${padToWidth(head, nameWidth)}  `, others.filter((text) => text !== '' && text !== '–').join('; '), width),
   );
   return [
     ...(summary === undefined ? [] : wrapWithIndent('  ', summary, width)),
-    ...(isWide && isProse !== true && columns.length > 2 ? lines : paragraphs),
+    ...(fitsWidth && isProse !== true && columns.length > 2 ? lines : paragraphs),
     ...(below === '' ? [] : wrapWithIndent('  ', below, width)),
   ];
 }

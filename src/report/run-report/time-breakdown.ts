@@ -1,4 +1,4 @@
-/** Where the time of a run went, and which of it need not have been. */
+/** Breaks down the duration of a run by activity, and finds the delays in it. */
 import { formatDuration } from '../../model/text/format.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { findStepTraits } from '../../model/plan/step-traits.ts';
@@ -14,7 +14,7 @@ export interface ActivityDuration {
   readonly ms: number;
 }
 
-/** Time that the run would not have taken on a good day. */
+/** Describes time that a run lost to a pause, a crash, a retry or an unusually slow step. */
 export interface RunDelay {
   readonly what: string;
   readonly why: string;
@@ -25,7 +25,7 @@ const pausedLabel = 'waiting for you';
 const interruptedLabel = 'proxroll was not running';
 const checkingLabel = 'checking the cluster';
 
-/** @returns every share that took time, the longest first; together they are the run's duration */
+/** Returns the time spent on each activity, longest first. The times add up to the duration of the run. */
 export function computeTimeBreakdown(state: RunState, { steps, pauses, orphaned }: RunTimeSpans): readonly ActivityDuration[] {
   const endMs = state.lastAtMs;
   const bounds = [
@@ -37,8 +37,8 @@ export function computeTimeBreakdown(state: RunState, { steps, pauses, orphaned 
   for (const [index, from] of bounds.entries()) {
     const to = bounds[index + 1] ?? from;
     if (to <= from) continue;
-    const during = (span: TimeSpan) => span.startedAtMs <= from && getSpanEndMs(span, endMs) >= to;
-    const what = pauses.some(during) ? pausedLabel : orphaned.some(during) ? interruptedLabel : getActivityLabel(steps.find(during));
+    const coversInterval = (span: TimeSpan) => span.startedAtMs <= from && getSpanEndMs(span, endMs) >= to;
+    const what = pauses.some(coversInterval) ? pausedLabel : orphaned.some(coversInterval) ? interruptedLabel : getActivityLabel(steps.find(coversInterval));
     sums.set(what, (sums.get(what) ?? 0) + to - from);
   }
   return [...sums].map(([what, ms]) => ({ what, ms })).sort((a, b) => b.ms - a.ms);
@@ -54,23 +54,22 @@ function getActivityLabel(step: StepTimeSpan | undefined): string {
   return step === undefined || step.untouched === true ? checkingLabel : (findStepTraits(step.kind)?.work ?? formatStepName(step.kind));
 }
 
-/** `65 %`; what took time is never nothing. */
-export function formatPercentage(ms: number, whole: number): string {
-  const percent = Math.round((ms / whole) * 100);
+/** Formats a share as `65 %`. A share that would round to zero is shown as `<1 %`. */
+export function formatPercentage(ms: number, totalMs: number): string {
+  const percent = Math.round((ms / totalMs) * 100);
   return percent === 0 && ms > 0 ? '<1 %' : `${percent} %`;
 }
 
-/** Less is not worth a line. */
 const minReportedDelayMs = 10_000;
-/** A step counts as slow from so much beyond what it usually takes. */
+/** A step counts as slow only if it exceeds its typical duration by at least this much. */
 const minSlowdownMs = 60_000;
 
-/** @param earlier runs that tell what is usual; the other nodes of this run tell it too @returns the longest first */
+/** Lists the delays of a run, longest first. Typical step times come from earlier runs or from the other nodes of this run. */
 export function findRunDelays(
   state: RunState,
   spans: RunTimeSpans,
   guests: readonly GuestHistory[],
-  earlier: readonly RunState[],
+  earlierRuns: readonly RunState[],
 ): readonly RunDelay[] {
   return [
     ...spans.pauses.map((pause) => ({
@@ -84,14 +83,14 @@ export function findRunDelays(
       ms: orphan.endedAtMs - orphan.startedAtMs,
     })),
     ...spans.steps.flatMap((span) => findRetryDelay(span, spans.pauses)),
-    ...spans.steps.flatMap((span) => findSlowStepDelay(state, span, spans, earlier)),
+    ...spans.steps.flatMap((span) => findSlowStepDelay(state, span, spans, earlierRuns)),
     ...guests.flatMap((guest) =>
       guest.legs
-        .filter((leg) => leg.end === 'stayed')
-        .map((leg) => ({
-          what: `${guest.title} did not ${leg.how === 'shutdown' || leg.how === 'halt' ? 'shut down' : leg.how === 'start' ? 'start' : `leave ${leg.from}`}`,
-          why: leg.detail ?? '',
-          ms: leg.tookMs ?? 0,
+        .filter((entry) => entry.end === 'stayed')
+        .map((entry) => ({
+          what: `${guest.title} did not ${entry.how === 'shutdown' || entry.how === 'halt' ? 'shut down' : entry.how === 'start' ? 'start' : `leave ${entry.from}`}`,
+          why: entry.detail ?? '',
+          ms: entry.tookMs ?? 0,
         })),
     ),
   ]
@@ -110,37 +109,40 @@ function findSlowStepDelay(
   state: RunState,
   span: StepTimeSpan,
   { steps }: RunTimeSpans,
-  earlier: readonly RunState[],
+  earlierRuns: readonly RunState[],
 ): readonly RunDelay[] {
   if (span.foundDone || span.retries.length > 0 || (span.endedAtMs === undefined && state.phase === 'running')) return [];
   const { tookMs } = span;
-  const usual = findTypicalDurationMs(state, span, steps, earlier);
-  const over = usual === undefined ? 0 : tookMs - usual;
-  if (usual === undefined || over < Math.max(minSlowdownMs, usual)) return [];
+  const typicalMs = findTypicalDurationMs(state, span, steps, earlierRuns);
+  const excessMs = typicalMs === undefined ? 0 : tookMs - typicalMs;
+  if (typicalMs === undefined || excessMs < Math.max(minSlowdownMs, typicalMs)) return [];
   const what = span.endedAtMs === undefined ? `${span.id} did not end` : `${span.id} was slow`;
   const took = span.endedAtMs === undefined ? 'it was waited for' : 'it took';
-  return [{ what, why: `${took} ${formatDuration(tookMs)}, usually ${formatDuration(usual)}`, ms: over }];
+  return [{ what, why: `${took} ${formatDuration(tookMs)}, usually ${formatDuration(typicalMs)}`, ms: excessMs }];
 }
 
-/** What was measured elsewhere: in earlier runs, else on the other nodes of this one. Nothing is slow by a guess. */
+/**
+ * Returns the median duration from earlier runs, or else from the other nodes of this run. Default estimates are never used to call a
+ * step slow.
+ */
 function findTypicalDurationMs(
   state: RunState,
   span: StepTimeSpan,
   steps: readonly StepTimeSpan[],
-  earlier: readonly RunState[],
+  earlierRuns: readonly RunState[],
 ): number | undefined {
   const step = state.steps.get(span.id)?.step;
-  // A container is no measure for a NAS, and neither for a node: a machine that is no node is measured by itself alone.
+  // Machines other than nodes vary too much (a container, a NAS), so each is compared only with its own earlier runs.
   if (step !== undefined && isMachineStep(step)) {
-    const own = earlier.flatMap(({ steps: known }) => {
+    const own = earlierRuns.flatMap(({ steps: known }) => {
       const same = known.get(span.id);
       return same?.status === 'done' && same.how === 'ran' && same.firstAtMs === undefined ? [same.tookMs] : [];
     });
     return own.length === 0 ? undefined : computePercentiles(own).p50;
   }
   const kind = span.kind as StepKind;
-  const learned = buildStepDurationStats(earlier);
-  if (learned.isMeasured(kind)) return learned.estimate(span.node, kind, getEvacuatedMemoryBytes(state, span.node))?.p50;
+  const stats = buildStepDurationStats(earlierRuns);
+  if (stats.isMeasured(kind)) return stats.estimate(span.node, kind, getEvacuatedMemoryBytes(state, span.node))?.p50;
   const others = steps.filter(
     (other) => other.id !== span.id && other.endedAtMs !== undefined && state.steps.get(other.id)?.step.kind === (step?.kind ?? kind),
   );

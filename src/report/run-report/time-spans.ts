@@ -1,44 +1,47 @@
-/** When what was going on in a run, told from its journal from the first entry to the last. */
+/** Reconstructs from a run's journal when each step, pause and interruption began and ended. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { getBootedKernel, type JournalEntry } from '../../model/run/event.ts';
 import { getPauseTraits, type PauseCode } from '../../model/run/pause.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import type { StepId } from '../../model/plan/step.ts';
 
-/** One time that a step was in flight; a step that is done once more has two. */
+/** Describes one execution of a step. A step that is executed again gets a second span. */
 export interface StepTimeSpan {
   readonly id: StepId;
   readonly node: string;
-  /** `reboot`, `drain`, …: the last word of the id. */
+  /** The last segment of the step id, such as `reboot` or `drain`. */
   readonly kind: string;
   readonly why: string;
   readonly startedAtMs: number;
-  /** Missing while it is in flight, and where it did not come to its end. */
+  /** This is missing if the step is still running or never finished. */
   readonly endedAtMs?: number;
-  /** When it was left unfinished: to be begun anew, because its node was passed over, or because the run was given up. */
+  /** The time when the step was abandoned, because it was restarted, its node was skipped or the run was cancelled. */
   readonly leftAtMs?: number;
-  /** Up to its end, to where it was left, or to the last entry. A pause that came meanwhile does not count; one in which something was put back does. */
+  /**
+   * The time until the step ended or was abandoned, or until the last journal entry. Pauses that began during the step are excluded. A
+   * revert step that ran during a pause counts in full.
+   */
   readonly tookMs: number;
-  /** A pause came before it had changed anything. */
+  /** This is set if the run paused before the step had changed anything. */
   readonly untouched?: true;
-  /** A new process found that it had happened. */
+  /** This is true if a resumed run found that the step had already completed. */
   readonly foundDone: boolean;
   readonly detail?: string;
-  /** After a reboot. */
+  /** The kernel that the node booted. Only reboot steps have it. */
   readonly kernel?: string;
   readonly retries: readonly { readonly atMs: number; readonly detail: string }[];
 }
 
 export interface PauseTimeSpan {
   readonly startedAtMs: number;
-  /** Missing while it lasts. */
+  /** This is missing while the run is still paused. */
   readonly endedAtMs?: number;
   readonly code: PauseCode;
   readonly what: string;
   readonly step?: StepId;
 }
 
-/** From the last word of a process that ended without one to the first of the next. */
+/** The time from the last journal entry of a process that crashed or was killed to the first entry of the next process. */
 export interface InterruptionTimeSpan {
   readonly startedAtMs: number;
   readonly endedAtMs: number;
@@ -56,14 +59,14 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
   const steps: OpenSpan[] = [];
   const pauses: PauseTimeSpan[] = [];
   const orphaned: InterruptionTimeSpan[] = [];
-  let carrier = '';
-  /** What is in flight of these steps goes on no more. Where the run was paused meanwhile, it ended with that. */
-  const leave = (at: number, isMeant: (span: OpenSpan) => boolean): void => {
+  let executingNode = '';
+  /** Marks the matching open spans as abandoned. If the run paused during a span, the span ends at the start of that pause. */
+  const abandonSpans = (at: number, matches: (span: OpenSpan) => boolean): void => {
     const paused = pauses.at(-1)?.startedAtMs ?? 0;
     for (const [index, span] of steps.entries())
-      if (isOpen(span) && isMeant(span)) steps[index] = { ...span, leftAtMs: paused >= span.startedAtMs ? paused : at };
+      if (isOpen(span) && matches(span)) steps[index] = { ...span, leftAtMs: paused >= span.startedAtMs ? paused : at };
   };
-  /** @returns whether there was one */
+  /** Ends the current pause, and returns whether there was one. */
   const endPause = (at: number): boolean => {
     const open = pauses.at(-1);
     if (open === undefined || open.endedAtMs !== undefined) return false;
@@ -73,11 +76,11 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
   for (const [index, { at, event }] of entries.entries()) {
     switch (event.type) {
       case 'run.began':
-        carrier = event.node;
+        executingNode = event.node;
         break;
       case 'step.started': {
         const [, node = '', kind = ''] = event.step.split('/');
-        leave(at, ({ id }) => id === event.step);
+        abandonSpans(at, ({ id }) => id === event.step);
         steps.push({ id: event.step, node, kind, why: event.why, startedAtMs: at, foundDone: false, retries: [] });
         break;
       }
@@ -95,14 +98,14 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
       }
       case 'steps.planned': {
         const ids = new Set(event.steps.map((step) => step.id));
-        leave(at, ({ id }) => ids.has(id));
+        abandonSpans(at, ({ id }) => ids.has(id));
         break;
       }
       case 'node.done':
-        leave(at, ({ node, id }) => node === event.node && !id.startsWith('put-back/'));
+        abandonSpans(at, ({ node, id }) => node === event.node && !id.startsWith('put-back/'));
         break;
       case 'run.paused': {
-        // Somebody tried to go on, and it did not get as far as that.
+        // A resume can fail before it is journaled, in which case the previous pause is still open.
         endPause(at);
         pauses.push({ startedAtMs: at, code: event.code, what: event.what, ...omitUndefined({ step: event.step }) });
         if (event.step !== undefined && getPauseTraits(event.code).gate === true)
@@ -111,16 +114,16 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
       }
       case 'run.resumed': {
         const before = entries[index - 1];
-        // The reboot of its own node is no interruption.
-        if (!endPause(at) && before !== undefined && !steps.some((span) => isOpen(span) && span.kind === 'reboot' && span.node === carrier))
+        // The planned reboot of the node that runs proxroll does not count as an interruption.
+        if (!endPause(at) && before !== undefined && !steps.some((span) => isOpen(span) && span.kind === 'reboot' && span.node === executingNode))
           orphaned.push({ startedAtMs: before.at, endedAtMs: at });
-        carrier = event.node;
-        // It is tried anew now, and what becomes of it is not known yet.
+        executingNode = event.node;
+        // Open steps are retried after a resume, so they may change something from now on.
         for (const [index, { untouched: _, ...span }] of steps.entries()) if (isOpen(span)) steps[index] = span;
         break;
       }
       case 'run.abandoned':
-        leave(at, () => true);
+        abandonSpans(at, () => true);
         endPause(at);
         break;
       default:
@@ -140,7 +143,6 @@ function isOpen(span: OpenSpan): boolean {
   return span.endedAtMs === undefined && span.leftAtMs === undefined;
 }
 
-/** The newest span of a step that is still open. */
 function updateLatestSpan(steps: OpenSpan[], id: StepId, change: (span: OpenSpan) => OpenSpan): void {
   for (let at = steps.length - 1; at >= 0; at -= 1) {
     const span = steps[at];

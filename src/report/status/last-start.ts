@@ -1,4 +1,4 @@
-/** What the log and `status` say about a start that has not led to a run. */
+/** Formats what the log and `proxroll status` say about an attempt to start a run that is still waiting or was refused. */
 import { formatDuration } from '../../model/text/format.ts';
 import type { Finding } from '../../model/run/finding.ts';
 import { formatDateTime } from '../terminal/time-format.ts';
@@ -6,7 +6,7 @@ import { groupSimilarFindings, formatFindingTitle, type TextOutputOptions } from
 import { wrapWithIndent, wrapText } from '../terminal/text-layout.ts';
 
 export interface LastStartAttempt {
-  /** `interrupted`: the service ended while it waited, for example because the node lost power. */
+  /** `interrupted` means that the service ended while it was waiting, for example because the node lost power. */
   readonly state: 'waiting' | 'refused' | 'interrupted';
   readonly trigger: 'timer' | 'operator';
   readonly atMs: number;

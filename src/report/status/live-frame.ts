@@ -1,4 +1,4 @@
-/** One picture of a run: a line for each node, temporary changes and the last events. */
+/** Renders one frame of the live view, with a row for each machine, the temporary changes and the latest events. */
 import { pluralize } from '../../model/text/format.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { getTemporaryChangeLabel } from '../../model/run/temporary-change.ts';
@@ -28,60 +28,65 @@ interface Cells {
   readonly end: string;
 }
 
-/** Below this the columns stand close together and the long words go. */
+/** Narrower terminals get tighter columns and shorter labels. */
 const minWideColumns = 60;
-/** Events shown below the table when there is room for them. */
+/** Up to this many events are shown below the table, if the screen is tall enough. */
 const maxEventLines = 5;
 
-/** @param events transcript lines, newest last @param earlier runs to learn from @returns lines that each fit in the width, together no higher than the screen */
+/**
+ * Renders a frame that fits the width and the height of the screen.
+ *
+ * @param events - The run's log lines, newest last.
+ * @param earlierRuns - End times are estimated from these runs.
+ */
 export function renderLiveFrame(
   state: RunState,
   events: readonly string[],
   nowMs: number,
   size: LiveFrameSize,
-  earlier: readonly RunState[] = [],
+  earlierRuns: readonly RunState[] = [],
 ): readonly string[] {
-  // One column stays free: some terminals break a line that is exactly full.
+  // The last column stays empty, because some terminals wrap a line that is exactly full.
   const width = Math.max(1, size.columns - 1);
-  const paint = createColourizer(size.colour);
-  const loans =
+  const colourize = createColourizer(size.colour);
+  const changes =
     state.loans.length === 0
       ? []
-      : [paint('dim', truncateToWidth(`temporary: ${state.loans.map(getTemporaryChangeLabel).join(', ')}`, width))];
-  const room = Math.max(3, size.rows - 1);
+      : [colourize('dim', truncateToWidth(`temporary: ${state.loans.map(getTemporaryChangeLabel).join(', ')}`, width))];
+  const height = Math.max(3, size.rows - 1);
   const rows = buildMachineStatusRows(state);
-  const whole = formatOverview(state, rows, nowMs, earlier)
+  const overview = formatOverview(state, rows, nowMs, earlierRuns)
     .flatMap((line) => wrapText(line, width).slice(0, 2))
-    .slice(0, Math.max(0, room - 6));
-  const shownNodes = Math.max(1, room - 3 - whole.length - loans.length - (room > 12 ? maxEventLines + 1 : 0));
-  const table = formatMachineTable(state, rows, nowMs, width, paint, shownNodes, earlier);
-  const above = [formatHeader(state, nowMs, width, paint), ...whole.map((line) => truncateToWidth(line, width)), '', ...table, ...loans];
-  const left = Math.min(maxEventLines, room - above.length - 1);
+    .slice(0, Math.max(0, height - 6));
+  const shownNodes = Math.max(1, height - 3 - overview.length - changes.length - (height > 12 ? maxEventLines + 1 : 0));
+  const table = formatMachineTable(state, rows, nowMs, width, colourize, shownNodes, earlierRuns);
+  const above = [formatHeader(state, nowMs, width, colourize), ...overview.map((line) => truncateToWidth(line, width)), '', ...table, ...changes];
+  const eventCount = Math.min(maxEventLines, height - above.length - 1);
   const below =
-    left < 1 || events.length === 0 ? [] : ['', ...events.slice(-left).map((event) => truncateToWidth(toSingleLine(event), width))];
-  return [...above, ...below].slice(0, room);
+    eventCount < 1 || events.length === 0 ? [] : ['', ...events.slice(-eventCount).map((event) => truncateToWidth(toSingleLine(event), width))];
+  return [...above, ...below].slice(0, height);
 }
 
-/** What it waits for comes first: on a low screen the others give way. */
+/** The current activity comes first, because the other lines are dropped on a short screen. */
 function formatOverview(
   state: RunState,
   rows: readonly MachineStatusRow[],
   nowMs: number,
-  earlier: readonly RunState[],
+  earlierRuns: readonly RunState[],
 ): readonly string[] {
   if (state.phase === 'finished' || state.phase === 'abandoned') return [];
-  const waits = formatCurrentActivity(state, nowMs);
-  if (rows.length === 0) return [waits];
-  const progress = computeRunProgress(state, rows, nowMs, earlier);
-  return [waits, formatRunProgress(progress), ...(state.phase === 'running' ? [formatExpectedEnd(progress)] : [])];
+  const activity = formatCurrentActivity(state, nowMs);
+  if (rows.length === 0) return [activity];
+  const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
+  return [activity, formatRunProgress(progress), ...(state.phase === 'running' ? [formatExpectedEnd(progress)] : [])];
 }
 
-function formatHeader(state: RunState, nowMs: number, width: number, paint: Colourize): string {
-  const over = state.phase !== 'running';
-  const hue = getRunColour(state);
-  const took = formatStopwatch(getActiveDurationMs(state.beganAtMs, over ? state.lastAtMs : nowMs, state.pauses));
-  return paint(
-    hue,
+function formatHeader(state: RunState, nowMs: number, width: number, colourize: Colourize): string {
+  const isStopped = state.phase !== 'running';
+  const colourName = getRunColour(state);
+  const took = formatStopwatch(getActiveDurationMs(state.beganAtMs, isStopped ? state.lastAtMs : nowMs, state.pauses));
+  return colourize(
+    colourName,
     truncateToWidth(
       `${state.cluster}: ${state.cancelling === undefined || isRunOver(state) ? state.phase : 'being cancelled'}, ${took} (run ${state.run})`,
       width,
@@ -94,11 +99,11 @@ function formatMachineTable(
   rows: readonly MachineStatusRow[],
   nowMs: number,
   width: number,
-  paint: Colourize,
-  most: number,
-  earlier: readonly RunState[],
+  colourize: Colourize,
+  maxRows: number,
+  earlierRuns: readonly RunState[],
 ): readonly string[] {
-  const ends = estimateEndTimes(state, rows, nowMs, earlier);
+  const ends = estimateEndTimes(state, rows, nowMs, earlierRuns);
   const wide = width >= minWideColumns;
   const title: Cells = {
     node: chooseMachineNoun(rows),
@@ -107,16 +112,16 @@ function formatMachineTable(
     guests: 'guests',
     end: wide ? 'expected end' : 'end',
   };
-  const { shown, more } = selectVisibleRows(rows, most);
+  const { shown, more } = selectVisibleRows(rows, maxRows);
   const cells = shown.map((row) => buildCells(row, state, ends.get(row.node)?.p50, nowMs, wide));
   const line = createRowFormatter([title, ...cells], width, wide ? 2 : 1);
   return [
-    paint('dim', line(title)),
+    colourize('dim', line(title)),
     ...cells.map((cell, index) => {
-      const hue = getStatusColour(shown[index]?.status);
-      return hue === undefined ? line(cell) : paint(hue, line(cell));
+      const colourName = getStatusColour(shown[index]?.status);
+      return colourName === undefined ? line(cell) : colourize(colourName, line(cell));
     }),
-    ...(more === 0 ? [] : [paint('dim', truncateToWidth(`and ${pluralize(more, 'more node')}`, width))]),
+    ...(more === 0 ? [] : [colourize('dim', truncateToWidth(`and ${pluralize(more, 'more node')}`, width))]),
   ];
 }
 
@@ -146,13 +151,13 @@ function getStatusColour(status: MachineStatusRow['status'] | undefined): Termin
   return status === 'working' ? 'cyan' : undefined;
 }
 
-/** Names and steps give way when the line is too long; figures never do. */
+/** If a row is too wide, the machine and step names are truncated, but the numbers never are. */
 function createRowFormatter(rows: readonly Cells[], width: number, gap: number): (cells: Cells) => string {
   const widest = (key: keyof Cells) => Math.max(...rows.map((row) => getDisplayWidth(row[key])));
-  const figures = widest('elapsed') + widest('guests') + widest('end') + 4 * gap;
-  const words = Math.max(2, width - figures);
-  const node = Math.min(widest('node'), Math.max(6, Math.floor(words / 2)));
-  const step = Math.max(1, Math.min(widest('step'), words - node));
+  const numbersWidth = widest('elapsed') + widest('guests') + widest('end') + 4 * gap;
+  const textWidth = Math.max(2, width - numbersWidth);
+  const node = Math.min(widest('node'), Math.max(6, Math.floor(textWidth / 2)));
+  const step = Math.max(1, Math.min(widest('step'), textWidth - node));
   const space = ' '.repeat(gap);
   return (cells) =>
     truncateToWidth(
@@ -167,14 +172,14 @@ function createRowFormatter(rows: readonly Cells[], width: number, gap: number):
     );
 }
 
-/** The part of a long list in which something happens, from the node before it. */
+/** Selects the rows around the active machine if the list is too long, starting with the machine before it. */
 function selectVisibleRows(
   rows: readonly MachineStatusRow[],
-  most: number,
+  maxRows: number,
 ): { readonly shown: readonly MachineStatusRow[]; readonly more: number } {
-  if (rows.length <= most) return { shown: rows, more: 0 };
+  if (rows.length <= maxRows) return { shown: rows, more: 0 };
   const first = rows.findIndex((row) => row.done === undefined);
-  const from = Math.max(0, Math.min(first < 0 ? rows.length : first - 1, rows.length - (most - 1)));
-  const shown = rows.slice(from, from + Math.max(1, most - 1));
+  const from = Math.max(0, Math.min(first < 0 ? rows.length : first - 1, rows.length - (maxRows - 1)));
+  const shown = rows.slice(from, from + Math.max(1, maxRows - 1));
   return { shown, more: rows.length - shown.length };
 }

@@ -1,4 +1,4 @@
-/** The live view of a run in a terminal, redrawn in place; without a terminal, plain lines. */
+/** Shows the progress of a run. On a terminal the view is redrawn in place; otherwise plain log lines are printed. */
 import type { ProgressByStep } from '../../model/run/progress.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
@@ -9,36 +9,36 @@ import { formatExpectedEnd, computeRunProgress, formatRunProgress } from './prog
 import { createColourizer, type Terminal } from '../terminal/terminal.ts';
 import { formatRunLogLines } from '../../logging/run-log.ts';
 
-/** @returns the view that suits the terminal */
+/** Creates the live view for a terminal, and the plain log view for a pipe or a file. */
 export function createRunView(terminal: Terminal, debug: boolean): RunView {
   return terminal.isTerminal ? new LiveView(terminal, debug) : createPlainLogView(terminal, debug);
 }
 
-/** The lines of the log with their time, and between nodes how far the run is. */
+/** Prints timestamped log lines, and the overall progress after each machine. */
 export function createPlainLogView(terminal: Terminal, debug: boolean): RunView {
-  const paint = createColourizer(terminal.colour);
-  let earlier: readonly RunState[] = [];
+  const colourize = createColourizer(terminal.colour);
+  let earlierRuns: readonly RunState[] = [];
   return {
     showEntry({ event, at }, state) {
       for (const { level, text } of formatRunLogLines(event, state, debug))
-        terminal.write(`${formatTimeWithSeconds(at)}  ${level === 'info' ? text : paint(level === 'err' ? 'red' : 'yellow', text)}\n`);
+        terminal.write(`${formatTimeWithSeconds(at)}  ${level === 'info' ? text : colourize(level === 'err' ? 'red' : 'yellow', text)}\n`);
       if (event.type !== 'node.done') return;
-      const progress = computeRunProgress(state, buildMachineStatusRows(state), at, earlier);
+      const progress = computeRunProgress(state, buildMachineStatusRows(state), at, earlierRuns);
       if (progress.nodesDone < progress.nodes)
         terminal.write(`${formatTimeWithSeconds(at)}  ${formatRunProgress(progress)}; ${formatExpectedEnd(progress)}\n`);
     },
     setEarlierRuns: (runs) => {
-      earlier = runs;
+      earlierRuns = runs;
     },
     tick: () => undefined,
     end: () => undefined,
   };
 }
 
-/** Lines that are kept for the lower part of the frame: more than any screen shows. */
+/** This is more log lines than a frame ever shows. */
 const maxBufferedLines = 50;
 
-/** Redraws only what changed: at most one write for each event and each tick. */
+/** Writes at most once for each event or tick, and only if the frame has changed. */
 export class LiveView implements RunView {
   #state: RunState | undefined;
   #earlier: readonly RunState[] = [];
@@ -63,8 +63,8 @@ export class LiveView implements RunView {
     this.#draw(false);
   }
 
-  setEarlierRuns(earlier: readonly RunState[]): void {
-    this.#earlier = earlier;
+  setEarlierRuns(earlierRuns: readonly RunState[]): void {
+    this.#earlier = earlierRuns;
     this.#draw(false);
   }
 
@@ -73,8 +73,8 @@ export class LiveView implements RunView {
     this.#draw(false);
   }
 
-  setStepProgress(now: ProgressByStep): void {
-    this.#doing = now;
+  setStepProgress(progress: ProgressByStep): void {
+    this.#doing = progress;
   }
 
   end(): void {
@@ -92,8 +92,10 @@ export class LiveView implements RunView {
   }
 
   /**
-   * Back to the first line of what is shown and clears from there. On a screen of its own that is the top, wherever a change of size has left the
-   * cursor; elsewhere a terminal made narrower has broken our lines into more.
+   * Returns the escape sequence that erases the previous frame.
+   *
+   * On the alternate screen, the frame always starts at the top. On the normal screen, the cursor moves up by the frame's height, which
+   * grows if the terminal was narrowed and has wrapped our lines.
    */
   #upToTop(columns: number): string {
     if (this.terminal.hasAlternateScreen === true) return '\u001b[H\u001b[J';
@@ -104,15 +106,23 @@ export class LiveView implements RunView {
 }
 
 export interface RunView {
-  /** One more entry is in the journal. @param state with it */
+  /**
+   * Shows a new journal entry.
+   *
+   * @param state - The run's state after this entry was applied.
+   */
   showEntry(entry: JournalEntry, state: RunState): void;
-  /** Time has passed. @param nowMs by the clock that the run lives by, which in the demo is not ours */
+  /**
+   * Updates the elapsed times.
+   *
+   * @param nowMs - The time on the run's clock, which is simulated in the demo.
+   */
   tick(nowMs: number): void;
-  /** Runs before this one, that tell how long things usually take. */
-  setEarlierRuns?(earlier: readonly RunState[]): void;
-  /** What goes on within the steps; shown from the next tick on. */
-  setStepProgress?(now: ProgressByStep): void;
-  /** Nothing more will come; the screen is left as it is. */
+  /** Provides the earlier runs from which end times are estimated. */
+  setEarlierRuns?(earlierRuns: readonly RunState[]): void;
+  /** Provides the progress within the running steps. It is shown from the next tick on. */
+  setStepProgress?(progress: ProgressByStep): void;
+  /** Stops updating the view and leaves the screen as it is. */
   end(): void;
 }
 
@@ -120,8 +130,9 @@ const enterAlternateScreen = '\u001b[?1049h\u001b[H';
 const leaveAlternateScreen = '\u001b[?1049l';
 
 /**
- * A view on a screen of its own: once it ends, the terminal shows what was there before.
- * @returns the view itself where the terminal has no second screen
+ * Shows a view on the terminal's alternate screen, so that the previous contents come back when it ends.
+ *
+ * @returns The unchanged view if the terminal has no alternate screen.
  */
 export function withAlternateScreen(terminal: Terminal, view: RunView): RunView {
   if (terminal.hasAlternateScreen !== true) return view;
@@ -129,7 +140,7 @@ export function withAlternateScreen(terminal: Terminal, view: RunView): RunView 
   return {
     showEntry: (entry, state) => {
       if (stage === 'over') return;
-      // Not before there is something to see.
+      // The screen is switched only once there is something to show.
       if (stage === 'before') terminal.write(enterAlternateScreen);
       stage = 'on';
       view.showEntry(entry, state);
@@ -137,10 +148,10 @@ export function withAlternateScreen(terminal: Terminal, view: RunView): RunView 
     tick: (nowMs) => {
       if (stage !== 'over') view.tick(nowMs);
     },
-    setEarlierRuns: (earlier) => {
-      if (stage !== 'over') view.setEarlierRuns?.(earlier);
+    setEarlierRuns: (earlierRuns) => {
+      if (stage !== 'over') view.setEarlierRuns?.(earlierRuns);
     },
-    setStepProgress: (now) => view.setStepProgress?.(now),
+    setStepProgress: (progress) => view.setStepProgress?.(progress),
     end: () => {
       view.end();
       if (stage === 'on') terminal.write(leaveAlternateScreen);

@@ -1,4 +1,7 @@
-/** Where each node of a run is: the one reading of a state that `status`, the live view and the service's status line share. */
+/**
+ * Derives the status of each machine from a run's state. `proxroll status`, the live view and the systemd status line all use these
+ * rows.
+ */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isUpToDate, listGuestsLeavingBeforeUpgrade, type MachinePlan } from '../../model/plan/plan.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
@@ -14,39 +17,39 @@ import {
 
 export interface MachineStatusRow {
   readonly node: string;
-  /** Of a machine that is no node. */
+  /** The stage that handles this machine. It is missing for Proxmox VE nodes. */
   readonly stage?: string;
-  /** What such a machine gets, in words. */
+  /** The planned changes in words. They are missing for Proxmox VE nodes. */
   readonly gets?: readonly string[];
-  /** `left`: its turn is over, or the run is, and nothing was done to it or not all. */
+  /** `left` means that the machine's turn or the whole run ended before its work was complete. */
   readonly status: 'waiting' | 'working' | 'paused' | 'left' | 'done';
-  /** The step in flight, or the one that comes next while the node's turn goes on. */
+  /** The running step, or the next step if the turn is between two steps. */
   readonly step?: Step;
   readonly stepStartedAtMs?: number;
-  /** Steps of the node's turn, as far as they are known: whether it reboots is decided after its upgrade. */
+  /** This counts the finished ones among `steps`. That list can still change, because the reboot is decided after the upgrade. */
   readonly stepsDone: number;
   readonly steps: readonly Step[];
-  /** When its turn began; missing before. */
+  /** The start of the machine's turn. It is missing until the turn starts. */
   readonly beganAtMs?: number;
-  /** How long its turn took, without the time in which the run was paused; missing until it is over. */
+  /** The duration of the turn, excluding pauses. It is missing until the turn ends. */
   readonly tookMs?: number;
   readonly done?: FinishedTurn;
   readonly guestsMoved: number;
   readonly guests: number;
 }
 
-/** @returns the nodes and the machines after them in the order of the plan; before there is one, in the order of what has been done */
+/** Returns the nodes and then the other machines in plan order. Until there is a plan, they are ordered by their first step. */
 export function buildMachineStatusRows(state: RunState): readonly MachineStatusRow[] {
-  const planned = [...(state.plan?.tracks ?? []), ...(state.plan?.machines ?? [])].map((track) => track.node);
+  const planned = [...(state.plan?.tracks ?? []), ...(state.plan?.machines ?? [])].map((nodePlan) => nodePlan.node);
   const others = [...state.steps.values()].map(({ step }) => step).filter((step) => state.plan === undefined || isTurnStep(state, step));
   return [...new Set([...planned, ...others.map((step) => step.node)])].map((node) => buildRow(state, node));
 }
 
 function buildRow(state: RunState, node: string): MachineStatusRow {
   const steps = listTurnSteps(state, node);
-  const known = steps.flatMap((step) => state.steps.get(step.id) ?? []);
+  const stepStates = steps.flatMap((step) => state.steps.get(step.id) ?? []);
   const inFlight = [...state.steps.values()].find((step): step is InFlight => step.step.node === node && step.status === 'in-flight');
-  const began = known.flatMap((step) => step.firstAtMs ?? (step.status === 'waiting' ? [] : [step.startedAtMs]));
+  const began = stepStates.flatMap((step) => step.firstAtMs ?? (step.status === 'waiting' ? [] : [step.startedAtMs]));
   const beganAtMs = began.length === 0 ? undefined : Math.min(...began);
   const next = steps.find((step) => state.steps.get(step.id)?.status !== 'done');
   const done = state.nodesDone.find((other) => other.node === node);
@@ -58,25 +61,25 @@ function buildRow(state: RunState, node: string): MachineStatusRow {
     ...omitUndefined({ stage: machine?.stage, gets: machine?.gets }),
     status,
     ...omitUndefined({ step: status === 'done' ? undefined : current, stepStartedAtMs: inFlight?.startedAtMs }),
-    stepsDone: known.filter((step) => step.status === 'done').length,
+    stepsDone: stepStates.filter((step) => step.status === 'done').length,
     steps,
-    ...omitUndefined({ beganAtMs, tookMs: done && getTurnDurationMs(machine, known, beganAtMs, done, state), done }),
+    ...omitUndefined({ beganAtMs, tookMs: done && getTurnDurationMs(machine, stepStates, beganAtMs, done, state), done }),
     ...countEvacuatedGuests(state, node),
   };
 }
 
-/** A guest that its node restarts is patched before that, and proven long afterwards: what lies between is the time of others. */
+/** A guest can be patched before the nodes and verified only after its node has restarted it. The time in between is not counted. */
 function getTurnDurationMs(
   machine: MachinePlan | undefined,
-  known: readonly StepState[],
+  stepStates: readonly StepState[],
   beganAtMs: number | undefined,
   { atMs }: FinishedTurn,
   { pauses }: RunState,
 ): number | undefined {
   if (beganAtMs === undefined) return undefined;
-  const isInTwo = machine?.beforeNodes === true && known.every(({ status }) => status === 'done');
-  if (!isInTwo) return getActiveDurationMs(beganAtMs, atMs, pauses);
-  return known.reduce(
+  const isSplitTurn = machine?.beforeNodes === true && stepStates.every(({ status }) => status === 'done');
+  if (!isSplitTurn) return getActiveDurationMs(beganAtMs, atMs, pauses);
+  return stepStates.reduce(
     (sum, step) => sum + (step.status === 'done' ? getActiveDurationMs(step.firstAtMs ?? step.startedAtMs, step.endedAtMs, pauses) : 0),
     0,
   );
@@ -98,33 +101,36 @@ function getRowStatus(
   return state.phase === 'running' ? 'working' : 'paused';
 }
 
-/** Somebody held it, it would not be emptied, or nothing could be done to it: its turn is over, and it is as it was. */
+/**
+ * Checks whether a machine's turn failed, or ended without changes because it was on hold, could not be drained or was otherwise
+ * blocked.
+ */
 export function wasSkippedOrFailed({ packages, rebooted, left, failed }: Omit<FinishedTurn, 'atMs'>): boolean {
   if (failed) return true;
   return packages === 0 && !rebooted && left.some((why) => !isUpToDate(why));
 }
 
 function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefined {
-  return plan?.machines?.find((track) => track.node === node);
+  return plan?.machines?.find((nodePlan) => nodePlan.node === node);
 }
 
-/** What was planned for the node's turn so far, then what the plan foresees beyond that. */
+/** Lists the steps that have been scheduled for a machine so far, followed by the remaining steps of its plan. */
 function listTurnSteps(state: RunState, node: string): readonly Step[] {
-  const undo = state.waves.find(({ wave }) => wave === `undo:${node}`);
-  if (undo !== undefined) return [...listStepsBeforeRollback(undo, state), ...undo.steps];
+  const rollback = state.waves.find(({ wave }) => wave === `undo:${node}`);
+  if (rollback !== undefined) return [...listStepsBeforeRollback(rollback, state), ...rollback.steps];
   const waves = state.waves.filter(({ wave }) => wave === `before:${node}` || wave === `after:${node}` || wave === `turn:${node}`);
-  const decided = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
+  const scheduled = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
   // The wave after the upgrade of a guest or machine replaces the rest of its turn.
   if (waves.some(({ wave }) => wave === `after:${node}`))
-    return decided.filter((step, index) => !decided.slice(index + 1).some(({ id }) => id === step.id));
-  const ids = new Set(decided.map((step) => step.id));
-  const foreseen = (state.plan?.tracks.find((track) => track.node === node) ?? findMachinePlan(state, node))?.steps ?? [];
-  // Once its first half is decided, what the plan foresaw for that half no longer holds.
-  const open = waves.length === 0 ? foreseen : foreseen.slice(foreseen.findIndex((step) => step.kind === 'upgrade') + 1);
-  return [...decided, ...open.filter((step) => !ids.has(step.id))];
+    return scheduled.filter((step, index) => !scheduled.slice(index + 1).some(({ id }) => id === step.id));
+  const ids = new Set(scheduled.map((step) => step.id));
+  const planned = (state.plan?.tracks.find((nodePlan) => nodePlan.node === node) ?? findMachinePlan(state, node))?.steps ?? [];
+  // Once the steps up to the upgrade are scheduled, they replace that part of the plan.
+  const remaining = waves.length === 0 ? planned : planned.slice(planned.findIndex((step) => step.kind === 'upgrade') + 1);
+  return [...scheduled, ...remaining.filter((step) => !ids.has(step.id))];
 }
 
-/** Of a machine that is taken back: what was done to it until then. */
+/** Lists the steps that were finished before the machine's rollback began. */
 function listStepsBeforeRollback({ wave, steps }: PlannedWave, { waves, steps: done }: RunState): readonly Step[] {
   const turn = waves.find((planned) => planned.wave === wave.replace('undo:', 'turn:'))?.steps ?? [];
   return turn.filter(({ id }) => done.get(id)?.status === 'done' && !steps.some((step) => step.id === id));
@@ -134,21 +140,21 @@ function isTurnStep(state: RunState, step: Step): boolean {
   return state.waves.some(({ wave, steps }) => /^(before|after|turn|undo):/.test(wave) && steps.some((other) => other.id === step.id));
 }
 
-/** Counts only what left during the node's own drain: guests that come home later are on another journey. */
+/** Counts only the guests that left during this node's drain, and not those that return later. */
 function countEvacuatedGuests(state: RunState, node: string): { readonly guests: number; readonly guestsMoved: number } {
-  const track = state.plan?.tracks.find((other) => other.node === node);
-  const planned = track === undefined ? 0 : listGuestsLeavingBeforeUpgrade(track).length;
-  const trips = listEvacuationMoves(state, node);
-  const away = new Set(trips.filter((trip) => trip.end === 'arrived').map((trip) => trip.vmid));
-  const all = Math.max(planned, new Set(trips.map((trip) => trip.vmid)).size);
-  // Guests of the HA manager leave without an errand of ours: they are counted once the node is empty.
+  const nodePlan = state.plan?.tracks.find((other) => other.node === node);
+  const planned = nodePlan === undefined ? 0 : listGuestsLeavingBeforeUpgrade(nodePlan).length;
+  const moves = listEvacuationMoves(state, node);
+  const away = new Set(moves.filter((move) => move.end === 'arrived').map((move) => move.vmid));
+  const all = Math.max(planned, new Set(moves.map((move) => move.vmid)).size);
+  // The HA manager moves its guests without a recorded move, so they are counted when the drain is done.
   return { guests: all, guestsMoved: state.steps.get(buildNodeStepId(node, 'drain'))?.status === 'done' ? all : away.size };
 }
 
-/** Trips that left the node so that it could be patched. */
+/** Lists the moves that took guests off the node during its drain. */
 export function listEvacuationMoves(state: RunState, node: string): readonly GuestMove[] {
   const drain = state.steps.get(buildNodeStepId(node, 'drain'));
   const fromMs = drain?.firstAtMs ?? (drain === undefined || drain.status === 'waiting' ? Infinity : drain.startedAtMs);
   const untilMs = drain?.status === 'done' ? drain.endedAtMs : Infinity;
-  return state.guests.filter((trip) => trip.from === node && trip.startedAtMs >= fromMs && trip.startedAtMs <= untilMs);
+  return state.guests.filter((move) => move.from === node && move.startedAtMs >= fromMs && move.startedAtMs <= untilMs);
 }

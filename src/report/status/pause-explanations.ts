@@ -1,4 +1,7 @@
-/** What each pause means, what state the cluster is in, and how to continue. After each fix comes `proxroll resume`. */
+/**
+ * Explains for each pause code what happened, what state the cluster is in and how to fix it. Every fix is followed by `proxroll
+ * resume`.
+ */
 import type { Explanation } from '../../model/run/finding.ts';
 import type { PauseCode } from '../../model/run/pause.ts';
 

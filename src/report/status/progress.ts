@@ -1,4 +1,4 @@
-/** How far a run is as a whole, and what it waits for right now. */
+/** Computes and formats the overall progress of a run and its current activity. */
 import { upgradeUnitName } from '../../clients/linux/unit-names.ts';
 import { formatBytes, pluralize, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -17,37 +17,40 @@ import { getEvacuatedMemoryBytes } from '../estimates/step-durations.ts';
 export interface RunProgress {
   readonly nodesDone: number;
   readonly nodes: number;
-  /** Whether some of them are other machines than nodes. */
+  /** This is set if the run includes machines other than Proxmox VE nodes. */
   readonly mixed?: true;
   readonly stepsDone: number;
   readonly steps: number;
   readonly guestsMoved: number;
   readonly guests: number;
-  /** Memory of guests that have left their node, and of all that are to leave; missing where it is not known of all. */
+  /**
+   * The memory of the guests that have been evacuated so far, out of `bytes` in total. Both are missing if any guest's memory is
+   * unknown.
+   */
   readonly movedBytes?: number;
   readonly bytes?: number;
-  /** Of live migrations so far, there and back, while one was under way; missing before the first has arrived. */
+  /** The average speed of live migrations in both directions. It is missing until the first one has finished. */
   readonly bytesPerS?: number;
   readonly end?: EstimatedEndTime;
-  /** What apt is at. */
+  /** The package that apt is working on, for each machine. */
   readonly doing?: readonly (StepProgress & { readonly machine: string })[];
 }
 
-/** @param earlier runs to learn from */
+/** Computes the progress of a run, and estimates its end from the step times of earlier runs. */
 export function computeRunProgress(
   state: RunState,
   rows: readonly MachineStatusRow[],
   nowMs: number,
-  earlier: readonly RunState[],
+  earlierRuns: readonly RunState[],
 ): RunProgress {
-  const sum = (of: (row: MachineStatusRow) => number) => rows.reduce((all, row) => all + of(row), 0);
+  const sum = (getValue: (row: MachineStatusRow) => number) => rows.reduce((all, row) => all + getValue(row), 0);
   const leaving = rows.map((row) => getEvacuationBytes(state, row));
   const last = rows.at(-1);
   const doing = [...state.steps.values()].flatMap(({ status, step }) => {
-    const now = status === 'in-flight' ? state.doing?.[step.id] : undefined;
-    return now === undefined ? [] : [{ machine: step.node, ...now }];
+    const aptProgress = status === 'in-flight' ? state.doing?.[step.id] : undefined;
+    return aptProgress === undefined ? [] : [{ machine: step.node, ...aptProgress }];
   });
-  const end = last === undefined ? undefined : estimateEndTimes(state, rows, nowMs, earlier).get(last.node);
+  const end = last === undefined ? undefined : estimateEndTimes(state, rows, nowMs, earlierRuns).get(last.node);
   return {
     nodesDone: rows.filter((row) => row.status === 'done').length,
     nodes: rows.length,
@@ -59,58 +62,58 @@ export function computeRunProgress(
     ...(leaving.includes(undefined)
       ? {}
       : {
-          movedBytes: leaving.reduce((all, one) => all + (one?.gone ?? 0), 0),
-          bytes: leaving.reduce((all, one) => all + (one?.all ?? 0), 0),
+          movedBytes: leaving.reduce((all, item) => all + (item?.gone ?? 0), 0),
+          bytes: leaving.reduce((all, item) => all + (item?.all ?? 0), 0),
         }),
     ...omitUndefined({ bytesPerS: computeMigrationTotals(state).bytesPerS, end, doing: doing.length === 0 ? undefined : doing }),
   };
 }
 
-/** Memory that leaves one node for its turn. Nothing when it is not known of all its guests. */
+/** Returns how much guest memory has left a node and how much has to in total, or `undefined` if any guest's memory is unknown. */
 function getEvacuationBytes(state: RunState, row: MachineStatusRow): { readonly gone: number; readonly all: number } | undefined {
-  const track = state.plan?.tracks.find((other) => other.node === row.node);
-  if (track === undefined || !track.drained) return { gone: 0, all: 0 };
+  const nodePlan = state.plan?.tracks.find((other) => other.node === row.node);
+  if (nodePlan === undefined || !nodePlan.drained) return { gone: 0, all: 0 };
   const all = getEvacuatedMemoryBytes(state, row.node);
   if (all === undefined) return undefined;
   const drain = state.steps.get(`pve/${row.node}/drain`);
   if (drain === undefined || drain.status === 'waiting') return { gone: 0, all };
   if (drain.status === 'done') return { gone: all, all };
-  const gone = new Set(listEvacuationMoves(state, row.node).flatMap((trip) => (trip.end === 'arrived' ? [trip.vmid] : [])));
-  const bytes = track.guests.filter((guest) => gone.has(guest.vmid)).reduce((sum, guest) => sum + (guest.memoryBytes ?? 0), 0);
+  const gone = new Set(listEvacuationMoves(state, row.node).flatMap((move) => (move.end === 'arrived' ? [move.vmid] : [])));
+  const bytes = nodePlan.guests.filter((guest) => gone.has(guest.vmid)).reduce((sum, guest) => sum + (guest.memoryBytes ?? 0), 0);
   return { gone: bytes, all };
 }
 
-/** `1 of 4 nodes, 9 of 30 steps; 3 of 7 guests moved, 24 of 80 GiB, 650 MiB/s`. */
+/** Formats a line such as `1 of 4 nodes, 9 of 30 steps done; 3 of 7 guests moved, 24 of 80 GiB, 650 MiB/s`. */
 export function formatRunProgress(progress: RunProgress): string {
   const { nodesDone, nodes, mixed, stepsDone, steps } = progress;
   const machines = `${nodesDone} of ${pluralize(nodes, mixed ? 'machine' : 'node')}, ${stepsDone} of ${pluralize(steps, 'step')} done`;
   return [machines, ...formatMigrationProgress(progress)].join('; ');
 }
 
-/** `3 of 7 guests moved, 24 of 80 GiB, 650 MiB/s`; nothing where none has to. */
+/** Formats a phrase such as `3 of 7 guests moved, 24 of 80 GiB, 650 MiB/s`. The list is empty if no guest has to move. */
 export function formatMigrationProgress({ guestsMoved, guests, movedBytes, bytes, bytesPerS }: RunProgress): readonly string[] {
   const memory = movedBytes === undefined || bytes === undefined || bytes === 0 ? [] : [formatByteFraction(movedBytes, bytes)];
   const speed = bytesPerS === undefined ? [] : [`${formatBytes(bytesPerS)}/s`];
   return guests === 0 ? [] : [[`${guestsMoved} of ${pluralize(guests, 'guest')} moved`, ...memory, ...speed].join(', ')];
 }
 
-/** The unit is written once where it is the same. */
+/** Prints the unit only once if both amounts have the same one. */
 function formatByteFraction(part: number, whole: number): string {
   const [figure = '', unit] = formatBytes(part).split(' ');
   const all = formatBytes(whole);
   return unit === all.split(' ')[1] || part === 0 ? `${figure} of ${all}` : `${formatBytes(part)} of ${all}`;
 }
 
-/** `expected end 04:20, at the latest 04:31`. */
+/** Formats a phrase such as `expected end 04:20, at the latest 04:31`. */
 export function formatExpectedEnd({ end }: RunProgress): string {
   if (end === undefined) return 'no estimate of the end yet';
-  const [middle, late] = [formatTimeOfDay(end.p50), formatTimeOfDay(end.p95)];
-  return `expected end ${middle}${middle === late ? '' : `, at the latest ${late}`}`;
+  const [median, latest] = [formatTimeOfDay(end.p50), formatTimeOfDay(end.p95)];
+  return `expected end ${median}${median === latest ? '' : `, at the latest ${latest}`}`;
 }
 
 type InFlight = Extract<StepState, { status: 'in-flight' }>;
 
-/** What has to happen before anything else does, and how long it has been waited for. */
+/** Describes what the run is doing or waiting for right now, with the elapsed time. */
 export function formatCurrentActivity(state: RunState, nowMs: number): string {
   if (state.phase === 'paused')
     return `waiting for you (${formatStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.next ?? ''}`;
@@ -126,20 +129,20 @@ export function formatCurrentActivity(state: RunState, nowMs: number): string {
   );
 }
 
-/** Some packages take minutes, such as a kernel with its modules. */
+/** apt is reported as stalled only after this long, because some packages, such as a kernel with its modules, take minutes. */
 const stalledAfterMs = 10 * 60_000;
 
-/** `pve2: upgrading, 34 of 112, unpacking libc6 (4:10)`. */
+/** Formats a phrase such as `pve2: upgrading, 34 of 112, unpacking libc6 (4:10)`. */
 function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, pauses }: RunState, nowMs: number): readonly string[] {
-  const now = doing?.[step.id];
-  if (now === undefined) return [];
-  const { action, name = 'packages', count, of, sinceMs } = now;
-  const quietMs = getActiveDurationMs(sinceMs, nowMs, pauses);
-  if (action !== 'downloading' && quietMs >= stalledAfterMs)
+  const aptProgress = doing?.[step.id];
+  if (aptProgress === undefined) return [];
+  const { action, name = 'packages', count, of: getValue, sinceMs } = aptProgress;
+  const idleMs = getActiveDurationMs(sinceMs, nowMs, pauses);
+  if (action !== 'downloading' && idleMs >= stalledAfterMs)
     return [
-      `${step.node}: ${action} ${name}, nothing new for ${formatDuration(quietMs)}; its script may hang, see there: journalctl -u ${upgradeUnitName(run)}`,
+      `${step.node}: ${action} ${name}, nothing new for ${formatDuration(idleMs)}; its script may hang, see there: journalctl -u ${upgradeUnitName(run)}`,
     ];
-  const part = count === undefined ? '' : `${count} of ${of ?? count}, `;
+  const part = count === undefined ? '' : `${count} of ${getValue ?? count}, `;
   return [`${step.node}: upgrading, ${part}${action} ${name} (${formatStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`];
 }
 
@@ -148,11 +151,11 @@ function describeAwaitedEvent({ step }: InFlight): string {
   return getFastRebootMethod(step) === 'soft' ? 'its programs to start again' : traitsByStepKind[step.kind].awaited;
 }
 
-/** Guests that are on their way, each with its own time. */
+/** Lists the guests that are being moved, stopped or started, each with its elapsed time. */
 function describeActiveMoves({ step }: InFlight, state: RunState, nowMs: number): string | undefined {
   if (step.kind !== 'drain' && step.kind !== 'return') return undefined;
-  const trips = state.guests.filter((trip) => trip.end === 'under-way').map((trip) => describeActiveMove(trip, state, nowMs));
-  return trips.length > 0 ? trips.join(', ') : undefined;
+  const moves = state.guests.filter((move) => move.end === 'under-way').map((move) => describeActiveMove(move, state, nowMs));
+  return moves.length > 0 ? moves.join(', ') : undefined;
 }
 
 function describeActiveMove({ how, title, to, startedAtMs }: GuestMove, { pauses }: RunState, nowMs: number): string {

@@ -1,4 +1,6 @@
-/** What became of a machine and of a whole run, in the one wording that status, report, history, messages and the live view share. */
+/**
+ * Describes the result of a machine and of a whole run. Status, report, history, notifications and the live view all share this wording.
+ */
 import { pluralize, formatDuration, formatList } from '../../model/text/format.ts';
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
@@ -12,11 +14,11 @@ import { buildMachineStatusRows, wasSkippedOrFailed, type MachineStatusRow } fro
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 
 export interface MachineResult {
-  /** For a column: `done`, `skipped`, `paused at rejoin`. */
+  /** A short status for a table column, such as `done`, `skipped` or `paused at rejoin`. */
   readonly word: string;
-  /** What it got, or how far it has come; may be empty. */
+  /** The changes that were applied, or the progress so far. It may be empty. */
   readonly what: string;
-  /** What remains to be done there, and why. */
+  /** The work that remains on the machine, with the reasons. */
   readonly remaining: readonly string[];
 }
 
@@ -29,14 +31,14 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   return { word: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining: [] };
 }
 
-/** Of a machine whose turn is over. */
+/** Returns the result of a machine whose turn has ended. */
 export function getFinalMachineResult(done: Omit<FinishedTurn, 'atMs'>, state: RunState): MachineResult {
   const remaining = done.left.filter((why) => !isUpToDate(why));
   if (wasSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
   return { word: 'done', what: describeAppliedChanges(done, state), remaining };
 }
 
-/** `done, 12 packages, rebooted, 6 min 30 s; remaining: …`, or `skipped: on hold until Monday`. */
+/** Formats a result such as `done, 12 packages, rebooted, 6 min 30 s` or `skipped: on hold until Monday`. */
 export function formatMachineResult({ word, what, remaining }: MachineResult, tookMs?: number): string {
   if (what === '') return `${word}${remaining.length === 0 ? '' : `: ${remaining.join('; ')}`}`;
   return `${word}, ${what}${tookMs === undefined ? '' : `, ${formatDuration(tookMs)}`}${formatRemainingWork(remaining)}`;
@@ -46,31 +48,31 @@ export function formatRemainingWork(remaining: readonly string[]): string {
   return remaining.length === 0 ? '' : `; remaining: ${remaining.join('; ')}`;
 }
 
-/** `12 packages, rebooted`; of a machine that is no node what was planned for it, of a certificate until when the new one is valid. */
+/** Returns `12 packages, rebooted` for a node, the expiry date for a certificate, and the planned changes for any other machine. */
 function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<FinishedTurn, 'atMs'>, { steps, plan }: RunState): string {
   const issued = steps.get(`${stage ?? ''}/${node}/issue`);
   if (issued?.status === 'done' && issued.detail !== undefined) return `new certificate, ${issued.detail}`;
-  const machine = plan?.machines?.find((track) => track.node === node);
+  const machine = plan?.machines?.find((nodePlan) => nodePlan.node === node);
   const lateRestart = machine?.lateRestart === undefined ? undefined : steps.get(machine.lateRestart.id)?.step;
   if (machine !== undefined) return [...machine.gets, ...(lateRestart === undefined ? [] : [`restart (${lateRestart.why})`])].join(', ');
   if (packages === 0 && !rebooted) return 'nothing pending';
   return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
 }
 
-/** Of a machine whose turn has not come to its end. */
+/** Describes the state of the upgrade and the reboot on a machine whose turn has not ended. */
 function listPartialChanges(
   { node, stage = 'pve', steps }: MachineStatusRow,
-  { steps: known, phase, paused }: RunState,
+  { steps: stepStates, phase, paused }: RunState,
 ): readonly string[] {
-  const statusOf = (kind: string) => {
+  const getStatus = (kind: string) => {
     const id = `${stage}/${node}/${kind}`;
-    const status = known.get(id)?.status;
-    // A pause before an upgrade or a reboot comes before it is ordered.
+    const status = stepStates.get(id)?.status;
+    // A safety gate pauses the run before the upgrade or reboot command is issued, so the step has changed nothing yet.
     const isHeld = phase !== 'running' && paused?.step === id && getPauseTraits(paused.code).gate === true;
     return isHeld ? 'waiting' : status;
   };
-  const upgrade = steps.some(({ kind }) => getShortStepKind(kind) === 'upgrade') ? (statusOf('upgrade') ?? 'waiting') : undefined;
-  const reboot = statusOf('reboot');
+  const upgrade = steps.some(({ kind }) => getShortStepKind(kind) === 'upgrade') ? (getStatus('upgrade') ?? 'waiting') : undefined;
+  const reboot = getStatus('reboot');
   return [
     ...(upgrade === undefined
       ? []
@@ -79,7 +81,7 @@ function listPartialChanges(
   ];
 }
 
-/** What the machines of a stage are called, and what is done to them. */
+/** Each stage has its own noun for its machines and its own verb for finished work. */
 const stageWording: Readonly<Record<string, readonly [noun: string, done: string]>> = {
   guests: ['guest', 'patched'],
   unifi: ['network device', 'updated'],
@@ -93,18 +95,18 @@ function getStageWording({ stage }: Pick<StagedMachine, 'stage'>): readonly [nou
 
 type StagedMachine = { readonly node: string; readonly stage?: string };
 
-/** `3 nodes`, `2 guests`. */
+/** Returns one phrase for each kind of machine, such as `3 nodes` and `2 guests`. */
 export function formatMachineCountsByKind(machines: readonly StagedMachine[]): readonly string[] {
   const nouns = machines.map((machine) => getStageWording(machine)[0]);
   return [...new Set(nouns)].map((noun) => pluralize(nouns.filter((other) => other === noun).length, noun));
 }
 
-/** `3 nodes and 2 guests`. */
+/** Formats a phrase such as `3 nodes and 2 guests`. */
 export function formatMachineCounts(machines: readonly StagedMachine[]): string {
   return formatList(formatMachineCountsByKind(machines));
 }
 
-/** `1 of 3 nodes and 0 of 2 guests done`. */
+/** Formats a phrase such as `1 of 3 nodes and 0 of 2 guests done`. */
 export function formatDoneCounts(rows: readonly (StagedMachine & Pick<MachineStatusRow, 'status'>)[]): string {
   const nouns = [...new Set(rows.map((row) => getStageWording(row)[0]))];
   const parts = nouns.map((noun) => {
@@ -114,12 +116,12 @@ export function formatDoneCounts(rows: readonly (StagedMachine & Pick<MachineSta
   return `${formatList(parts)} done`;
 }
 
-/** The title of a column of machines. */
+/** Returns `node` if all machines are Proxmox VE nodes, and `machine` otherwise. */
 export function chooseMachineNoun(all: readonly StagedMachine[]): 'machine' | 'node' {
   return all.some(({ stage }) => stage !== undefined) ? 'machine' : 'node';
 }
 
-/** What a run installed and restarted so far, machines that failed later included. */
+/** Counts the installed packages and the reboots so far, including those on machines that failed later. */
 export function countPackagesAndReboots({ steps, nodesDone }: RunState): { readonly packages: number; readonly reboots: number } {
   const done = [...steps.values()].flatMap(({ step, status }) => (status === 'done' ? [step] : []));
   const onNodes = done.reduce((sum, step) => sum + (step.kind === 'upgrade' ? step.set.changes.length : 0), 0);
@@ -127,7 +129,7 @@ export function countPackagesAndReboots({ steps, nodesDone }: RunState): { reado
   return { packages: onNodes + elsewhere, reboots: done.filter(({ kind }) => /^(reboot|.*:restart)$/.test(kind)).length };
 }
 
-/** How a run went, for the subject of a message: `3 nodes patched`, `ct 111 (shop) failed, 2 nodes patched`. */
+/** Summarizes a run for the subject of a notification, for example `3 nodes patched` or `ct 111 (shop) failed, 2 nodes patched`. */
 export function formatRunOutcome(state: RunState): string {
   const rows = buildMachineStatusRows(state);
   switch (state.phase) {
@@ -154,16 +156,16 @@ export function formatRunOutcome(state: RunState): string {
   }
 }
 
-/** One part for each thing that was done: `3 nodes and 2 guests patched`, `1 certificate renewed`. */
+/** Returns one phrase for each kind of work, such as `3 nodes and 2 guests patched` and `1 certificate renewed`. */
 function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }: RunState): readonly string[] {
   const changed = rows.filter(
     ({ status, done, stage }) => status === 'done' && (stage !== undefined || done?.rebooted === true || (done?.packages ?? 0) > 0),
   );
-  const wordOf = (row: MachineStatusRow) => (rebootOnly !== undefined && row.stage === undefined ? 'rebooted' : getStageWording(row)[1]);
-  return [...new Set(changed.map(wordOf))].map((word) => `${formatMachineCounts(changed.filter((row) => wordOf(row) === word))} ${word}`);
+  const getVerb = (row: MachineStatusRow) => (rebootOnly !== undefined && row.stage === undefined ? 'rebooted' : getStageWording(row)[1]);
+  return [...new Set(changed.map(getVerb))].map((word) => `${formatMachineCounts(changed.filter((row) => getVerb(row) === word))} ${word}`);
 }
 
-/** The same with its time, for the first line of status and report: `2 nodes patched in 6 min 43 s`. */
+/** Formats the first line of the status and the report, for example `2 nodes patched in 6 min 43 s`. */
 export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): string {
   const { phase, beganAtMs, lastAtMs, pauses, paused, cancelling } = state;
   if (cancelling !== undefined && !isRunOver(state))
@@ -174,13 +176,13 @@ export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): stri
   return phase === 'finished' ? `${formatRunOutcome(state)} in ${took}` : `${formatRunOutcome(state)}, after ${took}`;
 }
 
-/** @returns nothing where all had work */
+/** Names the machines that needed no changes, or returns an empty string if there are none. */
 export function formatUpToDateMachines({ left }: Pick<Plan, 'left'>): string {
   const subjects = left.flatMap(({ subject, why }) => (isUpToDate(why) ? [subject] : []));
   return subjects.length === 0 ? '' : `nothing to do: ${subjects.join(', ')}`;
 }
 
-/** Where and when it ran. */
+/** Describes when, where and by whom a run was started, and when it ended. */
 export function formatRunMetadata({
   node,
   beganAtMs,
@@ -195,7 +197,7 @@ export function formatRunMetadata({
   return `began ${formatDateTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}, ${end} ${formatDateTime(lastAtMs)}, on ${node}, proxroll ${version}${part}`;
 }
 
-/** Steps as people read them. Their ids in the log keep the short word. */
+/** These labels replace step words that do not explain themselves. Step ids keep the original words. */
 const stepLabels: Readonly<Record<string, string>> = {
   'maintenance-on': 'HA maintenance on',
   'maintenance-off': 'HA maintenance off',
@@ -209,7 +211,7 @@ const stepLabels: Readonly<Record<string, string>> = {
   calm: 'wait for the network',
 };
 
-/** @param kind of a step, or the last word of its id */
+/** Returns the label for a step kind, or for the last segment of a step id. */
 export function formatStepName(kind: string): string {
   const word = getShortStepKind(kind);
   return stepLabels[word] ?? word;
@@ -219,10 +221,14 @@ export function formatPauseTitle({ code }: RecordedPause): string {
   return describePauseWaitsFor(code) === 'you' ? 'Your action is needed' : `The run waits for ${describePauseWaitsFor(code)}`;
 }
 
-/** @param down guests that do not run because of the run */
+/**
+ * Lists the details of a pause as pairs of a label and a text.
+ *
+ * @param guestsDown - The guests that are stopped because of the run.
+ */
 export function listPauseDetails(
   { what, code, step, atMs, seen, next, by, votes }: RecordedPause,
-  down: readonly string[],
+  guestsDown: readonly string[],
 ): readonly (readonly [name: string, text: string])[] {
   return [
     ['what', `${what} [${code}]${step === undefined ? '' : ` at ${step}`}`],
@@ -230,13 +236,12 @@ export function listPauseDetails(
     ['seen', seen],
     ['next', next],
     ...(votes === undefined ? [] : [['quorum', formatQuorumStatus(votes)] as const]),
-    ...(down.length === 0 ? [] : [['down', down.join(', ')] as const]),
+    ...(guestsDown.length === 0 ? [] : [['down', guestsDown.join(', ')] as const]),
   ];
 }
 
-/** The same for a terminal. */
-export function formatPauseDetails(paused: RecordedPause, down: readonly string[], width: number): readonly string[] {
-  return listPauseDetails(paused, down).flatMap(([name, text]) => wrapWithIndent(`  ${name.padEnd(7)}`, text, width));
+export function formatPauseDetails(paused: RecordedPause, guestsDown: readonly string[], width: number): readonly string[] {
+  return listPauseDetails(paused, guestsDown).flatMap(([name, text]) => wrapWithIndent(`  ${name.padEnd(7)}`, text, width));
 }
 
 export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes): string {
@@ -247,15 +252,15 @@ export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVote
 
 type GuestChangeState = Pick<RunState, 'loans' | 'guests' | 'steps'>;
 
-/** @returns `vm 304 (license) of pve3` */
+/** Lists the guests that are currently stopped because of the run, for example `vm 304 (license) of pve3`. */
 export function listGuestsDown(state: GuestChangeState): readonly string[] {
-  return state.loans.flatMap((loan) => ('vmid' in loan && isGuestDown(loan, state) ? [`${loan.title} of ${loan.home}`] : []));
+  return state.loans.flatMap((change) => ('vmid' in change && isGuestDown(change, state) ? [`${change.title} of ${change.home}`] : []));
 }
 
 function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps }: GuestChangeState): boolean {
-  // It goes down with its node, and comes back with it.
+  // Such a guest was left on its node, so it is down exactly while the node reboots.
   if (kind === 'guest-left') return steps.get(buildNodeStepId(home, 'reboot'))?.status === 'in-flight';
-  const last = guests.filter((trip) => trip.vmid === vmid).at(-1);
+  const last = guests.filter((move) => move.vmid === vmid).at(-1);
   if (last?.end === 'stayed') return last.down === true;
   return last?.end === 'arrived' && (last.how === 'shutdown' || last.how === 'halt' || last.how === 'offline-migration');
 }

@@ -1,4 +1,4 @@
-/** Where a run is, or how it ended: what `proxroll status` prints, and `proxroll run` at its end. */
+/** Formats the status of a run for `proxroll status`, for the end of `proxroll run`, and for systemd. */
 import { isIncomplete } from '../../gates/recovery.ts';
 import { formatHealthProblem } from '../../model/run/health.ts';
 import { pluralize, formatDuration } from '../../model/text/format.ts';
@@ -29,35 +29,39 @@ import {
 import { createColourizer, type TerminalColour } from '../terminal/terminal.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
-/** @param earlier runs to learn from, or `lost` for a run that was interrupted @returns text that ends in a line break */
+/**
+ * Formats the status for the terminal. The text ends with a newline.
+ *
+ * @param earlierRuns - The runs from which the end is estimated, or `lost` if this run was interrupted.
+ */
 export function formatRunStatus(
   state: RunState,
   nowMs: number,
   { width, colour }: TextOutputOptions,
-  earlier: readonly RunState[] | 'lost' = [],
+  earlierRuns: readonly RunState[] | 'lost' = [],
 ): string {
-  const paint = createColourizer(colour);
+  const colourize = createColourizer(colour);
   const rows = buildMachineStatusRows(state);
-  const left = (state.plan?.left ?? []).filter(({ why }) => !isUpToDate(why));
-  const name = Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...left.map(({ subject }) => getDisplayWidth(subject))) + 2;
-  const headline = earlier === 'lost' ? formatInterruptedHeadline(state) : formatRunHeadline(state, nowMs);
-  const again = state.resumes === 0 ? '' : `, resumed ${state.resumes === 1 ? 'once' : `${state.resumes} times`}`;
+  const skipped = (state.plan?.left ?? []).filter(({ why }) => !isUpToDate(why));
+  const nameWidth = Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
+  const headline = earlierRuns === 'lost' ? formatInterruptedHeadline(state) : formatRunHeadline(state, nowMs);
+  const resumeNote = state.resumes === 0 ? '' : `, resumed ${state.resumes === 1 ? 'once' : `${state.resumes} times`}`;
   return [
-    ...wrapWithIndent('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) => paint(getRunColour(state), line)),
-    ...wrapWithIndent('  ', `${formatRunMetadata(state)}${again}`, width),
-    ...(earlier === 'lost' || state.phase !== 'running' || rows.length === 0
+    ...wrapWithIndent('', `run ${state.run} of ${state.cluster}: ${headline}`, width).map((line) => colourize(getRunColour(state), line)),
+    ...wrapWithIndent('  ', `${formatRunMetadata(state)}${resumeNote}`, width),
+    ...(earlierRuns === 'lost' || state.phase !== 'running' || rows.length === 0
       ? []
-      : formatProgressLines(state, rows, nowMs, earlier, width)),
+      : formatProgressLines(state, rows, nowMs, earlierRuns, width)),
     ...(rows.length === 0 ? [] : ['']),
     ...rows.flatMap((row, index) => [
-      ...wrapWithIndent(`  ${padToWidth(row.node, name)}`, formatMachineRow(row, state, nowMs), width),
+      ...wrapWithIndent(`  ${padToWidth(row.node, nameWidth)}`, formatMachineRow(row, state, nowMs), width),
       ...(state.phase === 'running'
         ? []
-        : listMachineDetails(row, rows[index - 1], state).flatMap((text) => wrapWithIndent(' '.repeat(name + 2), text, width))),
+        : listMachineDetails(row, rows[index - 1], state).flatMap((text) => wrapWithIndent(' '.repeat(nameWidth + 2), text, width))),
     ]),
     ...formatTitledBlock(
       'not planned',
-      left.flatMap(({ subject, why }) => wrapWithIndent(`  ${padToWidth(subject, name)}`, why, width)),
+      skipped.flatMap(({ subject, why }) => wrapWithIndent(`  ${padToWidth(subject, nameWidth)}`, why, width)),
     ),
     ...formatClosingNotes(state, width),
     ...formatTitledBlock(
@@ -72,7 +76,7 @@ export function formatRunStatus(
   ].join('\n');
 }
 
-/** Of a run that should work, while nothing works on it. */
+/** Formats the headline of a run that is marked as running although no process is executing it. */
 export function formatInterruptedHeadline({ lastAtMs }: RunState): string {
   return `interrupted after ${formatDateTime(lastAtMs)}`;
 }
@@ -81,20 +85,20 @@ function formatProgressLines(
   state: RunState,
   rows: readonly MachineStatusRow[],
   nowMs: number,
-  earlier: readonly RunState[],
+  earlierRuns: readonly RunState[],
   width: number,
 ): readonly string[] {
-  const progress = computeRunProgress(state, rows, nowMs, earlier);
+  const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
   return [formatRunProgress(progress), formatCurrentActivity(state, nowMs), formatExpectedEnd(progress)].flatMap((text) =>
     wrapWithIndent('  ', text, width),
   );
 }
 
-/** Machines that needed nothing, and guests that did not run meanwhile, in a sentence each. */
+/** Lists the machines that needed no changes, the downtime of guests and any health problems. */
 function formatClosingNotes(state: RunState, width: number): readonly string[] {
-  const settled = state.plan === undefined ? '' : formatUpToDateMachines(state.plan);
+  const upToDate = state.plan === undefined ? '' : formatUpToDateMachines(state.plan);
   const texts = [
-    ...(settled === '' ? [] : [settled]),
+    ...(upToDate === '' ? [] : [upToDate]),
     ...(isRunOver(state) ? formatGuestDowntimes(state) : []),
     ...(state.unhealthy ?? []).map(formatHealthProblem),
   ];
@@ -114,17 +118,17 @@ function formatMachineRow(row: MachineStatusRow, state: RunState, nowMs: number)
   return `${formatStepName(step.kind)}${since} (${step.why}); ${row.stepsDone} of ${pluralize(row.steps.length, 'step')} done${guests}`;
 }
 
-/** What else is worth a line once the run is over or paused. */
+/** Lists the reboot reason and the guest moves of a machine, which are shown once the run has ended or paused. */
 function listMachineDetails(
   { node, guests, guestsMoved }: MachineStatusRow,
-  before: MachineStatusRow | undefined,
+  previousRow: MachineStatusRow | undefined,
   state: RunState,
 ): readonly string[] {
   const reboot = state.steps.get(buildNodeStepId(node, 'reboot'));
-  const last = before && state.steps.get(buildNodeStepId(before.node, 'reboot'));
-  const slowest = Math.max(0, ...listEvacuationMoves(state, node).flatMap((trip) => (trip.end === 'arrived' ? [trip.tookMs ?? 0] : [])));
+  const previousReboot = previousRow && state.steps.get(buildNodeStepId(previousRow.node, 'reboot'));
+  const slowest = Math.max(0, ...listEvacuationMoves(state, node).flatMap((move) => (move.end === 'arrived' ? [move.tookMs ?? 0] : [])));
   return [
-    ...(reboot?.status === 'done' ? [`rebooted because: ${last?.step.why === reboot.step.why ? 'the same reason' : reboot.step.why}`] : []),
+    ...(reboot?.status === 'done' ? [`rebooted because: ${previousReboot?.step.why === reboot.step.why ? 'the same reason' : reboot.step.why}`] : []),
     ...(guestsMoved === 0
       ? []
       : [`${guestsMoved} of ${pluralize(guests, 'guest')} moved${slowest === 0 ? '' : `, the slowest in ${formatDuration(slowest)}`}`]),
@@ -137,10 +141,10 @@ function formatPauseBlock(state: RunState, width: number): readonly string[] {
   return formatTitledBlock(formatPauseTitle(paused), formatPauseDetails(paused, listGuestsDown(state), width));
 }
 
-/** systemctl cuts nothing, but a terminal is 80 wide and the label takes ten. */
+/** systemctl does not truncate the status, so it is limited to about two lines of a terminal. */
 const maxStatusLineWidth = 160;
 
-/** A run in one short line, for `systemctl status` (STATUS= of sd_notify). */
+/** Summarizes a run in one line for `systemctl status` (the STATUS= field of sd_notify). */
 export function formatSystemdStatusLine(state: RunState): string {
   const { phase, paused, steps } = state;
   const [first, ...others] = [...steps.values()].filter(({ status }) => status === 'in-flight').map(({ step }) => step);
@@ -155,12 +159,12 @@ export function formatSystemdStatusLine(state: RunState): string {
   return truncateToWidth(toSingleLine(`${formatRunOutcome(state)}${more}`), maxStatusLineWidth);
 }
 
-/** The same as plain data. */
-export function buildRunStatusJson(state: RunState, nowMs?: number, earlier: readonly RunState[] = []): object {
+/** Builds the output of `proxroll status --json`. */
+export function buildRunStatusJson(state: RunState, nowMs?: number, earlierRuns: readonly RunState[] = []): object {
   return {
     ...(nowMs === undefined || state.phase !== 'running'
       ? {}
-      : { progress: computeRunProgress(state, buildMachineStatusRows(state), nowMs, earlier) }),
+      : { progress: computeRunProgress(state, buildMachineStatusRows(state), nowMs, earlierRuns) }),
     run: state.run,
     cluster: state.cluster,
     node: state.node,

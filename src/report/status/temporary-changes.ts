@@ -1,4 +1,4 @@
-/** Temporary changes of a run: which are in place, how to undo them by hand, and when each was made and undone. */
+/** Describes the temporary changes of a run: which are still in place, how to revert them manually, and when each was made and reverted. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import { getGuestCliTool } from '../../model/guests/guest.ts';
@@ -17,42 +17,42 @@ type GuestMoveState = Pick<RunState, 'guests' | 'steps'>;
 
 export interface TemporaryChangeStatus {
   readonly what: string;
-  /** How a person returns it without us. */
+  /** The instructions for reverting the change manually. */
   readonly byHand: string;
 }
 
-/** A guest is away only once it has arrived elsewhere; before that there is nothing to undo. */
-export function getTemporaryChangeStatus(loan: TemporaryChange, state: GuestMoveState): TemporaryChangeStatus {
-  const usual = { what: describeTemporaryChange(loan), byHand: formatRevertCommand(loan) };
-  if (!('vmid' in loan)) return usual;
-  const trip = state.guests.filter(({ vmid }) => vmid === loan.vmid).at(-1);
-  if (trip?.end === 'under-way') return { what: describeMoveInProgress(loan, trip), byHand: `when that is over: ${usual.byHand}` };
-  const { title, home, guest, vmid } = loan;
-  const on = trip === undefined ? home : getNodeAfterMove(trip);
-  if (trip !== undefined && hasIgnoredShutdown(trip))
+/** Describes a temporary change. For a guest, the text depends on its latest move, which may be in progress or may have failed. */
+export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMoveState): TemporaryChangeStatus {
+  const defaults = { what: describeTemporaryChange(change), byHand: formatRevertCommand(change) };
+  if (!('vmid' in change)) return defaults;
+  const move = state.guests.filter(({ vmid }) => vmid === change.vmid).at(-1);
+  if (move?.end === 'under-way') return { what: describeMoveInProgress(change, move), byHand: `when that is over: ${defaults.byHand}` };
+  const { title, home, guest, vmid } = change;
+  const on = move === undefined ? home : getNodeAfterMove(move);
+  if (move !== undefined && hasIgnoredShutdown(move))
     return {
       what: `${title} of ${home} runs on ${on}: it was asked to shut down and has not`,
       byHand:
-        loan.kind === 'ha-stopped' ? usual.byHand : `nothing while it runs; should it go down yet: ${formatStartCommand(on, guest, vmid)}`,
+        change.kind === 'ha-stopped' ? defaults.byHand : `nothing while it runs; should it go down yet: ${formatStartCommand(on, guest, vmid)}`,
     };
-  if (trip !== undefined && loan.kind === 'guest-moved' && isStoppedAfterMove(trip))
+  if (move !== undefined && change.kind === 'guest-moved' && isStoppedAfterMove(move))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };
-  const seen = loan.kind === 'ha-moved' ? findLastHaLocation(vmid, state) : undefined;
-  return seen === undefined ? usual : { ...usual, what: `${title} is away from ${home}, on ${seen}, moved by the HA manager` };
+  const observed = change.kind === 'ha-moved' ? findLastHaLocation(vmid, state) : undefined;
+  return observed === undefined ? defaults : { ...defaults, what: `${title} is away from ${home}, on ${observed}, moved by the HA manager` };
 }
 
-/** It may still shut down, so the change counts as in place. */
+/** A guest that ignored a shutdown request may still shut down later, so the temporary change stays in place. */
 function hasIgnoredShutdown({ how, end, begun }: GuestMove): boolean {
   return (how === 'shutdown' || how === 'halt') && end === 'stayed' && begun !== false;
 }
 
-/** It was shut down to run elsewhere, and has not been started since. */
+/** Checks whether the guest was shut down to be moved and has not been started since. */
 function isStoppedAfterMove({ how, end, down }: GuestMove): boolean {
   if (how === 'restart-migration') return down === true;
   return how === 'start' ? end === 'stayed' : how === 'halt' || how === 'offline-migration';
 }
 
-/** A guest that was moved and not started is at its target. */
+/** A guest that was migrated but failed to start is on the target node. */
 function getNodeAfterMove({ from, to, end, down }: GuestMove): string {
   return end === 'arrived' || down === true ? to : from;
 }
@@ -67,25 +67,25 @@ function describeMoveInProgress({ title, home }: TemporaryGuestChange, { how, fr
   return to === home ? `${title} is on its way home to ${home} from ${from}` : `${title} is on its way from ${from} to ${to}`;
 }
 
-/** Where the last step that waited for it has seen a guest of the HA manager. */
+/** Returns the node on which an HA-managed guest was last observed by a finished step. */
 function findLastHaLocation(vmid: number, { steps }: GuestMoveState): string | undefined {
-  const seen = [...steps.values()].flatMap((step) =>
+  const observed = [...steps.values()].flatMap((step) =>
     step.status === 'done'
       ? (step.managed ?? []).filter((guest) => guest.vmid === vmid).map(({ on }) => ({ on, atMs: step.endedAtMs }))
       : [],
   );
-  return seen.sort((a, b) => a.atMs - b.atMs).at(-1)?.on;
+  return observed.sort((a, b) => a.atMs - b.atMs).at(-1)?.on;
 }
 
 export function formatTemporaryChanges(state: RunState, width: number): readonly string[] {
   const { run, node, loans, loanedAtMs } = state;
   return formatTitledBlock(
     `temporary changes of run ${run} on ${node}`,
-    loans.flatMap((loan) => {
-      const { what, byHand } = getTemporaryChangeStatus(loan, state);
+    loans.flatMap((change) => {
+      const { what, byHand } = getTemporaryChangeStatus(change, state);
       return [
         ...wrapWithIndent('  ', what, width),
-        `    since: ${formatDateTime(loanedAtMs[getTemporaryChangeId(loan)] ?? 0)}`,
+        `    since: ${formatDateTime(loanedAtMs[getTemporaryChangeId(change)] ?? 0)}`,
         ...wrapWithIndent('    by hand: ', byHand, width),
       ];
     }),
@@ -94,13 +94,13 @@ export function formatTemporaryChanges(state: RunState, width: number): readonly
 
 export function buildTemporaryChangesJson(state: RunState): readonly object[] {
   const { run, node: by, loans, loanedAtMs } = state;
-  return loans.map((loan) => ({
-    id: getTemporaryChangeId(loan),
-    ...loan,
+  return loans.map((change) => ({
+    id: getTemporaryChangeId(change),
+    ...change,
     run,
     by,
-    sinceMs: loanedAtMs[getTemporaryChangeId(loan)],
-    ...getTemporaryChangeStatus(loan, state),
+    sinceMs: loanedAtMs[getTemporaryChangeId(change)],
+    ...getTemporaryChangeStatus(change, state),
   }));
 }
 
@@ -108,22 +108,26 @@ export interface TemporaryChangeRecord {
   readonly id: string;
   readonly what: string;
   readonly takenAtMs: number;
-  /** Missing while it is out. */
+  /** This is missing while the change is still in place. */
   readonly returnedAtMs?: number;
-  /** How it came back, where that needs saying: `at home`, `the guest is gone`. */
+  /** An optional note on how the change was reverted, such as `the guest is gone`. */
   readonly detail?: string;
-  /** The command that a person returns it with; only while it is out. */
+  /** The command that reverts the change manually. It is only set while the change is in place. */
   readonly byHand?: string;
 }
 
-/** @param state what the entries add up to @returns in the order they were taken; a loan that was taken twice is there twice */
+/**
+ * Lists the run's temporary changes in the order they were made. A change that was reverted and made again appears twice.
+ *
+ * @param state - The state that results from the entries.
+ */
 export function listTemporaryChangeRecords(entries: readonly JournalEntry[], state: RunState): readonly TemporaryChangeRecord[] {
-  const book: TemporaryChangeRecord[] = [];
+  const records: TemporaryChangeRecord[] = [];
   for (const { at, event } of entries) {
     if (event.type !== 'loan.taken' && event.type !== 'loan.returned') continue;
     const id = getTemporaryChangeId(event.loan);
-    const open = book.findIndex((record) => record.id === id && record.returnedAtMs === undefined);
-    const before = book[open];
+    const openIndex = records.findIndex((record) => record.id === id && record.returnedAtMs === undefined);
+    const before = records[openIndex];
     if (event.type === 'loan.taken') {
       const record = {
         id,
@@ -131,14 +135,14 @@ export function listTemporaryChangeRecords(entries: readonly JournalEntry[], sta
         takenAtMs: before?.takenAtMs ?? at,
         byHand: formatRevertCommand(event.loan),
       };
-      // Journaled again when it changes, as when a guest goes on to another node.
-      if (before === undefined) book.push(record);
-      else book[open] = record;
+      // A change is journaled again when it is modified, for example when a guest moves on to another node.
+      if (before === undefined) records.push(record);
+      else records[openIndex] = record;
     } else if (before !== undefined) {
-      const { byHand: _byHand, ...kept } = before;
-      book[open] = { ...kept, returnedAtMs: at, ...omitUndefined({ detail: event.detail }) };
+      const { byHand: _byHand, ...rest } = before;
+      records[openIndex] = { ...rest, returnedAtMs: at, ...omitUndefined({ detail: event.detail }) };
     }
   }
-  const now = new Map(state.loans.map((loan) => [getTemporaryChangeId(loan), getTemporaryChangeStatus(loan, state)]));
-  return book.map((record) => (record.returnedAtMs === undefined ? { ...record, ...now.get(record.id) } : record));
+  const statuses = new Map(state.loans.map((change) => [getTemporaryChangeId(change), getTemporaryChangeStatus(change, state)]));
+  return records.map((record) => (record.returnedAtMs === undefined ? { ...record, ...statuses.get(record.id) } : record));
 }

@@ -1,4 +1,4 @@
-/** A table for people: cells are wrapped at words. */
+/** Formats plain-text tables whose cells wrap at word boundaries. */
 import { wrapWithIndent, wrapText } from './text-layout.ts';
 import { createColourizer } from './terminal.ts';
 import { getDisplayWidth, padToWidth } from './text-width.ts';
@@ -11,18 +11,18 @@ export interface TextTableColumn {
 
 export interface TextTableRow {
   readonly cells: readonly string[];
-  /** What a person does next: under the row, over its whole width. */
+  /** Advice that is printed below the row, across the full width of the table. */
   readonly below?: string;
 }
 
 const gap = 2;
 
-/** @returns lines without trailing blanks */
+/** Returns the lines of the table, without trailing spaces. */
 export function formatTable(columns: readonly TextTableColumn[], rows: readonly TextTableRow[], width: number): readonly string[] {
   const titles = columns.map((column) => column.title);
   const all = [titles, ...rows.map((row) => row.cells)];
-  const wanted = columns.map((column, at) =>
-    Math.min(column.maxWidth ?? width, Math.max(...all.map((cells) => getDisplayWidth(cells[at] ?? '')))),
+  const wanted = columns.map((column, index) =>
+    Math.min(column.maxWidth ?? width, Math.max(...all.map((cells) => getDisplayWidth(cells[index] ?? '')))),
   );
   const widths = shrinkColumns(wanted, width);
   return [
@@ -34,11 +34,11 @@ export function formatTable(columns: readonly TextTableColumn[], rows: readonly 
   ];
 }
 
-/** Takes from the widest column until all fit; words longer than their column push the rest aside. */
+/** Narrows the widest column until the table fits. A word that is longer than its column shifts the following cells to the right. */
 function shrinkColumns(wanted: readonly number[], width: number): readonly number[] {
   const widths = [...wanted];
-  const over = () => widths.reduce((sum, one) => sum + one + gap, -gap) - width;
-  while (over() > 0) {
+  const getOverflow = () => widths.reduce((sum, item) => sum + item + gap, -gap) - width;
+  while (getOverflow() > 0) {
     const widest = widths.indexOf(Math.max(...widths));
     if ((widths[widest] ?? 0) <= 12) break;
     widths[widest] = (widths[widest] ?? 0) - 1;
@@ -47,26 +47,26 @@ function shrinkColumns(wanted: readonly number[], width: number): readonly numbe
 }
 
 function formatRow(cells: readonly string[], widths: readonly number[]): readonly string[] {
-  const columns = widths.map((width, at) => wrapText(cells[at] ?? '', width));
+  const columns = widths.map((width, index) => wrapText(cells[index] ?? '', width));
   const height = Math.max(...columns.map((lines) => lines.length));
   return Array.from({ length: height }, (_, line) =>
     widths
-      .map((width, at) => `${padToWidth(columns[at]?.[line] ?? '', width)}${' '.repeat(gap)}`)
+      .map((width, index) => `${padToWidth(columns[index]?.[line] ?? '', width)}${' '.repeat(gap)}`)
       .join('')
       .trimEnd(),
   );
 }
 
-/** Lines under a heading for each subject. @returns text that ends in a line break */
+/** Groups items under bold headings. The text ends with a newline. */
 export function formatGroupedByHeading<T>(
   all: readonly T[],
-  headingOf: (one: T) => string,
-  linesOf: (one: T) => readonly string[],
+  getHeading: (item: T) => string,
+  formatItem: (item: T) => readonly string[],
   colour: boolean,
 ): string {
-  const lines = [...new Set(all.map(headingOf))].flatMap((heading) => [
+  const lines = [...new Set(all.map(getHeading))].flatMap((heading) => [
     createColourizer(colour)('bold', heading),
-    ...all.filter((one) => headingOf(one) === heading).flatMap(linesOf),
+    ...all.filter((item) => getHeading(item) === heading).flatMap(formatItem),
   ]);
   return `${lines.join('\n')}\n`;
 }

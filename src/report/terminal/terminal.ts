@@ -1,23 +1,26 @@
-/** Where text for people goes, and its colours. `main.ts` makes one of stdout and one of stderr; tests and the demo's recorder make their own. */
+/**
+ * Defines the output stream for human-readable text, and its colours. `main.ts` wraps stdout and stderr; tests and the demo recorder
+ * have their own implementations.
+ */
 import { stripControlCharacters } from '../../model/text/untrusted-text.ts';
 
 export interface Terminal {
   write(text: string): void;
-  /** A screen that can be redrawn; false for a pipe, a file and the system's journal. */
+  /** This is true for a screen that can be redrawn, and false for a pipe, a file or journald. */
   readonly isTerminal: boolean;
-  /** It can show another screen for a while and then this one again. */
+  /** Whether the terminal can switch to an alternate screen and restore its contents afterwards. */
   readonly hasAlternateScreen?: boolean;
-  /** Whether colour is wanted: a terminal without NO_COLOR. */
+  /** Colour is enabled on a terminal unless NO_COLOR is set. */
   readonly colour: boolean;
-  /** 80 where it is unknown. May change; see `onResize`. */
+  /** Returns the current width, or 80 if it is unknown. */
   columns(): number;
-  /** 24 where it is unknown. */
+  /** Returns the current height, or 24 if it is unknown. */
   rows(): number;
-  /** @returns takes the listener away again */
+  /** Returns a function that removes the listener. */
   onResize(listener: () => void): () => void;
 }
 
-/** Words carry the meaning; colour only helps the eye. */
+/** Colour is only a visual aid. The text must be understandable without it. */
 export type TerminalColour = 'red' | 'yellow' | 'green' | 'cyan' | 'bold' | 'dim';
 
 const ansiCodes: Readonly<Record<TerminalColour, readonly [on: number, off: number]>> = {
@@ -29,15 +32,18 @@ const ansiCodes: Readonly<Record<TerminalColour, readonly [on: number, off: numb
   dim: [2, 22],
 };
 
-export type Colourize = (hue: TerminalColour, text: string) => string;
+export type Colourize = (colourName: TerminalColour, text: string) => string;
 
 export function createColourizer(colour: boolean): Colourize {
-  return (hue, text) => (colour ? `\u001b[${ansiCodes[hue][0]}m${text}\u001b[${ansiCodes[hue][1]}m` : text);
+  return (colourName, text) => (colour ? `\u001b[${ansiCodes[colourName][0]}m${text}\u001b[${ansiCodes[colourName][1]}m` : text);
 }
 
 const allowedSequences = new RegExp(`(\\n|\\t|\\u001b\\[(?:${Object.values(ansiCodes).flat().join('|')})m)`);
 
-/** The last door before a terminal: it obeys our colours and line breaks, whatever else a text has brought along. */
+/**
+ * Removes all control sequences except newlines, tabs and our own colours, so that output from other programs cannot control the
+ * terminal.
+ */
 export function sanitizeForTerminal(text: string): string {
   return text
     .split(allowedSequences)

@@ -1,11 +1,11 @@
-/** Plain text in lines of a given width. */
+/** Wraps, indents and truncates plain text for a terminal of a given width. */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { getDisplayWidth, sliceToWidth } from './text-width.ts';
 
-/** A figure and its unit are one word: `6 min`, `24 GiB`, `88 %`. */
+/** Lines never break between a number and its unit, as in `6 min`, `24 GiB` or `88 %`. */
 const betweenWords = / +(?<!\d +(?=(?:s|ms|min|h|d|%|B|[KMGTP]iB)(?![A-Za-z0-9])))/;
 
-/** Breaks between words; a word that is longer than a line keeps a line of its own, so that a command can still be copied. */
+/** Wraps text at spaces. A word that is longer than a line is not split, so that commands and paths can still be copied. */
 export function wrapText(text: string, width: number): readonly string[] {
   const lines: string[] = [];
   let lineWidth = 0;
@@ -19,10 +19,10 @@ export function wrapText(text: string, width: number): readonly string[] {
   return lines;
 }
 
-/** `head` on the first line, the text behind it, and every further line under the text. */
-export function wrapWithIndent(head: string, text: string, width: number): readonly string[] {
-  const indent = ' '.repeat(getDisplayWidth(head));
-  return wrapText(text, Math.max(20, width - indent.length)).map((line, index) => `${index === 0 ? head : indent}${line}`);
+/** Wraps text with a hanging indent: the first line starts with `prefix`, and the others are indented by its width. */
+export function wrapWithIndent(prefix: string, text: string, width: number): readonly string[] {
+  const indent = ' '.repeat(getDisplayWidth(prefix));
+  return wrapText(text, Math.max(20, width - indent.length)).map((line, index) => `${index === 0 ? prefix : indent}${line}`);
 }
 
 /** Shortens text to at most `width` columns, and marks the cut with an ellipsis. */
@@ -31,18 +31,18 @@ export function truncateToWidth(text: string, width: number): string {
   return width <= 1 ? sliceToWidth(text, width) : `${sliceToWidth(text, width - 1)}…`;
 }
 
-/** As a sentence begins. Names stay as they are: those given, and whatever has a figure. */
+/** Capitalizes the first letter, unless the first word is one of `names` or contains a digit, like `pve1` or `vm 101`. */
 export function capitalizeSentence(text: string, names: readonly string[] = []): string {
   const [first = ''] = /^((vm|ct) \d|\S+)/.exec(text) ?? [];
   return /\d/.test(first) || names.includes(first.replace(':', '')) ? text : `${text.slice(0, 1).toUpperCase()}${text.slice(1)}`;
 }
 
-/** Behind an empty line and its title; nothing where there are no lines. */
+/** Puts a blank line and a title before the lines. An empty block is omitted along with its title. */
 export function formatTitledBlock(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ['', title, ...lines];
 }
 
-/** So many names are told before the rest is counted. */
+/** Longer lists end with "and N more". */
 const maxListedNames = 12;
 
 export function formatTruncatedList(names: readonly string[]): string {

@@ -8,17 +8,17 @@ const ttlMs = 60_000;
 
 export function cacheClusterResources(
   clock: Pick<Clock, 'elapsed'>,
-  ask: (request: PageActionRequest) => Promise<PageActionResult>,
+  sendAction: (request: PageActionRequest) => Promise<PageActionResult>,
 ): (ticket: string, clientAddress: string) => ReturnType<ResourceSource> {
   let cached: { readonly atMs: number; readonly resources: ClusterResources } | undefined;
   let pending: ReturnType<ResourceSource> | undefined;
 
   async function load(ticket: string, from: string): ReturnType<ResourceSource> {
     const atMs = clock.elapsed();
-    const answer = await ask({ ticket, from, wish: { wish: 'resources' } });
-    if (!('resources' in answer)) return { unavailable: 'refused' in answer ? `${answer.refused}; ${answer.next}` : 'unexpected answer' };
-    cached = { atMs, resources: answer.resources };
-    return answer.resources;
+    const result = await sendAction({ ticket, from, wish: { wish: 'resources' } });
+    if (!('resources' in result)) return { unavailable: 'refused' in result ? `${result.refused}; ${result.next}` : 'unexpected answer' };
+    cached = { atMs, resources: result.resources };
+    return result.resources;
   }
 
   return (ticket, clientAddress) => {

@@ -1,4 +1,4 @@
-/** The only script: fills in what has changed, and answers a tap at once. Without it the page works by reloading. */
+/** The page's only script applies live updates and submits forms without reloading. The page also works without it. */
 export const browserScript = `'use strict';
 const main = document.querySelector('main');
 const put = (id, text) => { document.getElementById(id).textContent = text; };

@@ -1,4 +1,4 @@
-/** The first view. In this order: is anything down, can it wait, what happened, and what is there to do? */
+/** Renders the home page. It shows, in this order, what is down, whether action is needed, what happened and what to do. */
 import { isIncomplete } from '../../gates/recovery.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { listFinalGuestProblems } from '../../model/guests/final-guest-state.ts';
@@ -29,11 +29,11 @@ import type { PageViewData, DisplayedRun } from '../page-data.ts';
 import { renderMachineList } from './machine-list.ts';
 import { renderPlanRequestNotice, groupBlockingFindings } from './plan.ts';
 
-/** Each part is sent anew when it has changed. */
+/** The live stream sends each section separately, and only when it has changed. */
 export type HomePageSections = Readonly<Record<'now' | 'machines' | 'events', SafeHtml>>;
 
-export function renderHomeSections(seen: PageViewData, person: PageViewer): HomePageSections {
-  const { run, planned, damaged } = seen.facts;
+export function renderHomeSections(data: PageViewData, viewer: PageViewer): HomePageSections {
+  const { run, planned, damaged } = data.facts;
   if (damaged !== undefined)
     return {
       now: markup`${renderBadge('bad', 'damaged')}<h1>The journal of run ${damaged.run} cannot be used</h1>
@@ -42,19 +42,19 @@ export function renderHomeSections(seen: PageViewData, person: PageViewer): Home
       machines: emptyHtml,
       events: emptyHtml,
     };
-  const isNews = run !== undefined && (!isRunOver(run.state) || planned === undefined || planned.plan.takenAtMs < run.state.lastAtMs);
-  if (!isNews) return { now: renderIdleState(seen, person), machines: emptyHtml, events: emptyHtml };
-  const still = renderedSectionsCache.get(run.newest) ?? { machines: renderMachineList(run.state), events: renderEvents(run) };
-  renderedSectionsCache.set(run.newest, still);
-  return { now: renderRun(run, seen, person), ...still };
+  const showsRun = run !== undefined && (!isRunOver(run.state) || planned === undefined || planned.plan.takenAtMs < run.state.lastAtMs);
+  if (!showsRun) return { now: renderIdleState(data, viewer), machines: emptyHtml, events: emptyHtml };
+  const cached = renderedSectionsCache.get(run.recentEntries) ?? { machines: renderMachineList(run.state), events: renderEvents(run) };
+  renderedSectionsCache.set(run.recentEntries, cached);
+  return { now: renderRun(run, data, viewer), ...cached };
 }
 
-/** What changes only with the journal, by its newest entries: the same for all who watch, each second. */
-const renderedSectionsCache = new WeakMap<DisplayedRun['newest'], Pick<HomePageSections, 'machines' | 'events'>>();
+/** These sections change only when the journal does, so they are rendered once and shared by all connected browsers. */
+const renderedSectionsCache = new WeakMap<DisplayedRun['recentEntries'], Pick<HomePageSections, 'machines' | 'events'>>();
 
 type Tone = 'good' | 'live' | 'warn' | 'bad';
 
-/** Told to those who hear the page when it changes, and not each second. */
+/** The badge is a live region, so screen readers announce a change of status but not the timers that tick every second. */
 function renderBadge(tone: Tone, word: string, place = ''): SafeHtml {
   return markup`<p class="eyebrow" role="status"><span class="outcome ${tone}">${word}</span>${place}</p>`;
 }
@@ -63,18 +63,17 @@ type SummaryItem = readonly [question: string, answer: string, why?: string];
 
 function renderSummary(...all: readonly SummaryItem[]): SafeHtml {
   return markup`<dl class="answers">
-    ${all.map(([question, answer, why = '']) => markup`<div><dt>${question}</dt><dd>${answer}${why === '' ? emptyHtml : markup` <small>${why}</small>`}</dd></div>`)}
+    ${all.map(([question, answer, pause = '']) => markup`<div><dt>${question}</dt><dd>${answer}${pause === '' ? emptyHtml : markup` <small>${pause}</small>`}</dd></div>`)}
   </dl>`;
 }
 
-function renderRun(shown: DisplayedRun, seen: PageViewData, person: PageViewer): SafeHtml {
-  const { state } = shown;
-  if (isRunOver(state)) return renderEndedRun(state, seen, person);
-  if (state.phase === 'paused' && state.paused !== undefined) return renderPausedRun(state, state.paused, person);
-  return seen.isCarried ? renderActiveRun(shown, seen, person) : renderInterruptedRun(state, seen, person);
+function renderRun(displayedRun: DisplayedRun, data: PageViewData, viewer: PageViewer): SafeHtml {
+  const { state } = displayedRun;
+  if (isRunOver(state)) return renderEndedRun(state, data, viewer);
+  if (state.phase === 'paused' && state.paused !== undefined) return renderPausedRun(state, state.paused, viewer);
+  return data.isServiceActive ? renderActiveRun(displayedRun, data, viewer) : renderInterruptedRun(state, data, viewer);
 }
 
-/** So many names are read at a glance. */
 const maxListedNames = 3;
 
 function summarizeDowntime(state: RunState): SummaryItem {
@@ -98,28 +97,28 @@ function summarizeUrgency({ code, votes }: RecordedPause, down: readonly string[
   return [question, isLost || down.length > 0 ? 'no' : 'yes', quorum];
 }
 
-function renderPausedRun(state: RunState, why: RecordedPause, person: PageViewer): SafeHtml {
+function renderPausedRun(state: RunState, pause: RecordedPause, viewer: PageViewer): SafeHtml {
   const { run, cluster } = state;
-  const { what, seen, next, atMs, by, code } = why;
-  const isYours = describePauseWaitsFor(code) === 'you';
-  return markup`${isYours ? renderBadge('bad', 'needs you', cluster) : renderBadge('warn', 'paused', cluster)}
-    ${renderSummary(summarizeDowntime(state), summarizeUrgency(why, listGuestsDown(state)))}
+  const { what, seen: data, next, atMs, by, code } = pause;
+  const needsUser = describePauseWaitsFor(code) === 'you';
+  return markup`${needsUser ? renderBadge('bad', 'needs you', cluster) : renderBadge('warn', 'paused', cluster)}
+    ${renderSummary(summarizeDowntime(state), summarizeUrgency(pause, listGuestsDown(state)))}
     <h1>${toSentence(what, state)}</h1>
-    <p>${toSentence(seen, state)}</p>
+    <p>${toSentence(data, state)}</p>
     <p class="do">${toSentence(next, state)}</p>
-    ${renderButtons(person, createButton('resume', 'Resume', { run, pausedAtMs: String(atMs) }, isYours ? { isMain: true } : {}), createCancelButton(state))}
+    ${renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs: String(atMs) }, needsUser ? { isPrimary: true } : {}), createCancelButton(state))}
     <p class="soft">Paused since ${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}. ${capitalizeSentence(formatMachinesDone(state))}.</p>`;
 }
 
-/** How far it has come, whatever it does now. */
+/** Formats how many machines are done, even if the run is paused or interrupted. */
 function formatMachinesDone(state: RunState): string {
   return formatRunOutcome({ ...state, phase: 'running' });
 }
 
-function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, person: PageViewer): SafeHtml {
+function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, viewer: PageViewer): SafeHtml {
   const { run, cluster, node, lastAtMs } = state;
   const reboot = state.steps.get(buildNodeStepId(node, 'reboot'));
-  // It is continued by a unit of its own, a moment after the page is there again.
+  // After this node reboots, the web page is up shortly before `proxroll-resume.service` continues the run.
   if (reboot?.status === 'in-flight' && nowMs - reboot.startedAtMs < rebootGraceMs)
     return markup`${renderBadge('live', 'running', cluster)}
       ${renderSummary(['Down now', 'nothing'], ['Can it wait?', 'yes', 'it continues by itself'])}
@@ -129,19 +128,19 @@ function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, person: 
     ${renderSummary(summarizeDowntime(state), ['Can it wait?', listGuestsDown(state).length === 0 ? 'yes' : 'no', 'nothing works on the run now'])}
     <h1>The run was ${formatInterruptedHeadline(state)}</h1>
     <p>${capitalizeSentence(formatMachinesDone(state))}. It continues where it stopped.</p>
-    ${renderButtons(person, createButton('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isMain: true }), createCancelButton(state))}`;
+    ${renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isPrimary: true }), createCancelButton(state))}`;
 }
 
 const rebootGraceMs = 15 * 60_000;
 
-function renderActiveRun(shown: DisplayedRun, seen: PageViewData, person: PageViewer): SafeHtml {
-  const { state } = shown;
-  const { nowMs } = seen;
+function renderActiveRun(displayedRun: DisplayedRun, data: PageViewData, viewer: PageViewer): SafeHtml {
+  const { state } = displayedRun;
+  const { nowMs } = data;
   const rows = buildMachineStatusRows(state);
-  const progress = getCachedProgress(shown, rows, nowMs);
+  const progress = getCachedProgress(displayedRun, rows, nowMs);
   const { run, cluster } = state;
   const working = rows.find(({ status }) => status === 'working');
-  const asked = findPendingControlRequest(seen, state);
+  const request = findPendingControlRequest(data, state);
   const after = working?.node ?? 'this step';
   return markup`${renderBadge('live', 'running', cluster)}
     ${renderSummary(summarizeDowntime(state), ['Can it wait?', 'yes', 'it works by itself'])}
@@ -149,29 +148,29 @@ function renderActiveRun(shown: DisplayedRun, seen: PageViewData, person: PageVi
     <progress max="${Math.max(1, progress.steps)}" value="${progress.stepsDone}" aria-label="Steps done"></progress>
     <p>${toSentence(formatCurrentActivity(state, nowMs), state)}</p>
     <p class="soft">${rows.length === 0 ? emptyHtml : [formatExpectedEnd(progress), ...formatMigrationProgress(progress)].map((text) => markup`${capitalizeSentence(text)}. `)}</p>
-    ${asked === undefined ? emptyHtml : markup`<p class="note warn">${asked.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${asked.by === undefined ? '' : `, as ${asked.by} has asked`}.</p>`}
-    ${renderOwnRebootNotice(state, rows)}${renderOtherNodeLinks(seen)}
-    ${asked?.wish === 'cancel' ? emptyHtml : renderButtons(person, ...(asked === undefined ? [createButton('pause', `Pause after ${after}`, { run })] : []), createCancelButton(state))}`;
+    ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${request.by === undefined ? '' : `, as ${request.by} has asked`}.</p>`}
+    ${renderOwnRebootNotice(state, rows)}${renderOtherNodeLinks(data)}
+    ${request?.wish === 'cancel' ? emptyHtml : renderButtons(viewer, ...(request === undefined ? [createButton('pause', `Pause after ${after}`, { run })] : []), createCancelButton(state))}`;
 }
 
-/** Nothing if the run has been resumed since. */
-function findPendingControlRequest({ root }: PageViewData, { beganAtMs, resumedAtMs = beganAtMs }: RunState) {
-  return root?.asked !== undefined && root.asked.atMs >= resumedAtMs ? root.asked : undefined;
+/** Returns the pending request to pause or cancel, unless the run has been resumed since it was made. */
+function findPendingControlRequest({ rootFacts }: PageViewData, { beganAtMs, resumedAtMs = beganAtMs }: RunState) {
+  return rootFacts?.asked !== undefined && rootFacts.asked.atMs >= resumedAtMs ? rootFacts.asked : undefined;
 }
 
-/** Between two events the expected end hardly moves, and to work it out takes longer than all the rest. */
+/** Estimating the end time is the slowest part of rendering, and the estimate barely changes between two events. */
 const progressTtlMs = 10_000;
-const progressCache = new WeakMap<DisplayedRun['newest'], { readonly atMs: number; readonly progress: RunProgress }>();
+const progressCache = new WeakMap<DisplayedRun['recentEntries'], { readonly atMs: number; readonly progress: RunProgress }>();
 
-function getCachedProgress({ state, earlier, newest }: DisplayedRun, rows: readonly MachineStatusRow[], nowMs: number): RunProgress {
-  const last = progressCache.get(newest);
+function getCachedProgress({ state, earlierRuns, recentEntries }: DisplayedRun, rows: readonly MachineStatusRow[], nowMs: number): RunProgress {
+  const last = progressCache.get(recentEntries);
   if (last !== undefined && nowMs - last.atMs < progressTtlMs) return last.progress;
-  const progress = computeRunProgress(state, rows, nowMs, earlier);
-  progressCache.set(newest, { atMs: nowMs, progress });
+  const progress = computeRunProgress(state, rows, nowMs, earlierRuns);
+  progressCache.set(recentEntries, { atMs: nowMs, progress });
   return progress;
 }
 
-/** Said once its own node is next. */
+/** Warns that the page will be unavailable, once the node that serves it is the next to reboot. */
 function renderOwnRebootNotice({ node, steps }: RunState, rows: readonly MachineStatusRow[]): SafeHtml {
   const next = rows.find(({ done }) => done === undefined);
   const reboot = next?.node === node ? next.steps.find(({ kind }) => kind === 'reboot') : undefined;
@@ -179,9 +178,9 @@ function renderOwnRebootNotice({ node, steps }: RunState, rows: readonly Machine
   return markup`<p class="note warn" data-leaves="${node}">This page runs on ${node}. It goes away while ${node} reboots, and comes back by itself.</p>`;
 }
 
-/** Shown by the script while this node does not answer. */
-function renderOtherNodeLinks({ root }: PageViewData): SafeHtml {
-  const others = root?.others ?? [];
+/** The browser script reveals these links while this node is unreachable. */
+function renderOtherNodeLinks({ rootFacts }: PageViewData): SafeHtml {
+  const others = rootFacts?.others ?? [];
   if (others.length === 0) return emptyHtml;
   const links = others
     .slice(0, 4)
@@ -189,7 +188,7 @@ function renderOtherNodeLinks({ root }: PageViewData): SafeHtml {
   return markup`<p class="elsewhere">Meanwhile, Proxmox VE on the other nodes:${links}</p>`;
 }
 
-function renderEndedRun(state: RunState, seen: PageViewData, person: PageViewer): SafeHtml {
+function renderEndedRun(state: RunState, data: PageViewData, viewer: PageViewer): SafeHtml {
   const { run, phase, cluster, lastAtMs, warnings, after, loans } = state;
   const hasFailed = isIncomplete(state);
   const todo = [
@@ -203,18 +202,18 @@ function renderEndedRun(state: RunState, seen: PageViewData, person: PageViewer)
     ${todo.length === 0 ? emptyHtml : markup`<ul class="do">${todo.map((text) => markup`<li>${text}</li>`)}</ul>`}
     ${formatGuestDowntimes(state).map((text) => markup`<p>${capitalizeSentence(text)}.</p>`)}
     <p class="soft">Ended ${formatDateTime(lastAtMs)}. <a href="/runs/${run}">Its report</a></p>
-    ${renderSchedule(seen)}
-    ${renderButtons(person, createButton('look', 'Look for updates', {}), createHoldButton(seen))}`;
+    ${renderSchedule(data)}
+    ${renderButtons(viewer, createButton('look', 'Look for updates', {}), createHoldButton(data))}`;
 }
 
-/** Between runs. */
-function renderIdleState(seen: PageViewData, person: PageViewer): SafeHtml {
+/** Renders the home page for the time between runs. */
+function renderIdleState(data: PageViewData, viewer: PageViewer): SafeHtml {
   const {
     facts: { planned, run },
-  } = seen;
+  } = data;
   const last = run?.state;
-  const before = run === undefined ? [] : [...run.earlier, run.state];
-  const story =
+  const earlierRuns = run === undefined ? [] : [...run.earlierRuns, run.state];
+  const lastRunLink =
     last === undefined
       ? emptyHtml
       : markup`<p class="soft">Last run: <a href="/runs/${last.run}">${formatDateTime(last.lastAtMs)}, ${formatRunHeadline(last)}</a></p>`;
@@ -222,7 +221,7 @@ function renderIdleState(seen: PageViewData, person: PageViewer): SafeHtml {
     return markup`${renderBadge('good', 'no run yet')}
       <h1>Nothing has been patched from here yet</h1>
       <p>proxroll looks at the cluster and shows what a run would do. That changes nothing.</p>
-      ${renderSchedule(seen)}${renderButtons(person, createButton('look', 'Look for updates', {}, { isMain: true }), createHoldButton(seen))}`;
+      ${renderSchedule(data)}${renderButtons(viewer, createButton('look', 'Look for updates', {}, { isPrimary: true }), createHoldButton(data))}`;
   const reasons = groupBlockingFindings(planned.findings);
   const { plan } = planned;
   const isReady = reasons.length === 0;
@@ -240,31 +239,31 @@ function renderIdleState(seen: PageViewData, person: PageViewer): SafeHtml {
       ['Security updates', security === 0 ? 'none' : String(security)],
       ['Can a run start?', ...(isReady ? (['yes'] as const) : (['no', pluralize(reasons.length, 'reason')] as const))],
     )}
-    <h1>${capitalizeSentence(formatPlanSummary(plan, before))}</h1>
-    ${renderSchedule(seen)}
+    <h1>${capitalizeSentence(formatPlanSummary(plan, earlierRuns))}</h1>
+    ${renderSchedule(data)}
     <p class="buttons"><a class="button main" href="/plan">See the plan</a></p>
-    ${renderButtons(person, createButton('look', 'Look again', {}), createHoldButton(seen))}
-    <p class="soft">Seen ${formatDateTime(plan.takenAtMs)}.</p>${story}`;
+    ${renderButtons(viewer, createButton('look', 'Look again', {}), createHoldButton(data))}
+    <p class="soft">Seen ${formatDateTime(plan.takenAtMs)}.</p>${lastRunLink}`;
 }
 
-function createHoldButton({ root }: PageViewData) {
-  if ((root?.holds ?? []).length > 0) return createButton('unhold', 'End the hold', {});
+function createHoldButton({ rootFacts }: PageViewData) {
+  if ((rootFacts?.holds ?? []).length > 0) return createButton('unhold', 'End the hold', {});
   return createButton(
     'hold',
     'Put on hold',
     {},
-    { asks: 'The timer starts no run until you end the hold. A run that works already goes on.' },
+    { confirmation: 'The timer starts no run until you end the hold. A run that works already goes on.' },
   );
 }
 
-function renderSchedule(seen: PageViewData): SafeHtml {
-  const { holds = [], nextRunAtMs } = seen.root ?? {};
-  return markup`${renderPlanRequestNotice(seen)}${holds.map((text) => markup`<p class="note warn">${capitalizeSentence(text)}</p>`)}${
+function renderSchedule(data: PageViewData): SafeHtml {
+  const { holds = [], nextRunAtMs } = data.rootFacts ?? {};
+  return markup`${renderPlanRequestNotice(data)}${holds.map((text) => markup`<p class="note warn">${capitalizeSentence(text)}</p>`)}${
     nextRunAtMs === undefined ? emptyHtml : markup`<p>Next run: ${formatWeekdayTime(nextRunAtMs)}</p>`
   }`;
 }
 
-/** Names of machines keep their letters. */
+/** Capitalizes a text unless it starts with the name of a machine. */
 function toSentence(text: string, { plan }: RunState): string {
   return capitalizeSentence(
     text,
@@ -272,8 +271,8 @@ function toSentence(text: string, { plan }: RunState): string {
   );
 }
 
-function renderEvents({ newest, state }: DisplayedRun): SafeHtml {
-  const lines = newest
+function renderEvents({ recentEntries, state }: DisplayedRun): SafeHtml {
+  const lines = recentEntries
     .flatMap(({ event, at }) => formatRunLogLines(event, state).map(({ level, text }) => ({ level, text, at })))
     .reverse();
   return markup`<h2>Events</h2>

@@ -1,13 +1,13 @@
-/** What is around every view. */
+/** Renders the HTML document and the navigation that surround every view. */
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
 
 export interface PageLayoutOptions {
   readonly title: string;
-  readonly who?: string;
-  /** The path of this view. */
-  readonly at?: string;
-  /** Something is missing that may be there any moment: the browser asks again by itself. */
-  readonly waits?: boolean;
+  readonly accountName?: string;
+  /** The path of the current view, which is highlighted in the navigation. */
+  readonly currentPath?: string;
+  /** If this is set, the browser reloads the page periodically, for example until the user has logged in. */
+  readonly autoReload?: boolean;
 }
 
 const navigationLinks = [
@@ -16,30 +16,30 @@ const navigationLinks = [
   ['/runs', 'Runs'],
 ] as const;
 
-export function renderPageLayout({ title, who, at, waits = false }: PageLayoutOptions, ...content: readonly SafeHtml[]): string {
+export function renderPageLayout({ title, accountName, currentPath, autoReload = false }: PageLayoutOptions, ...content: readonly SafeHtml[]): string {
   return markup`<!doctype html>
     <html lang="en">
       <head>
         <meta charset="utf-8" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />
-        ${waits ? markup`<noscript><meta http-equiv="refresh" content="5" /></noscript>` : emptyHtml}
+        ${autoReload ? markup`<noscript><meta http-equiv="refresh" content="5" /></noscript>` : emptyHtml}
         <title>${title}</title>
         <link rel="stylesheet" href="/style.css" />
         <script src="/script.js" defer></script>
       </head>
       <body>
         <header>
-          ${(who === undefined ? navigationLinks.slice(0, 1) : navigationLinks).map(([path, name]) => markup`<a href="${path}"${path === at ? markup` aria-current="page"` : emptyHtml}>${name}</a>`)}
-          ${who === undefined ? emptyHtml : markup`<span class="soft who">${who}</span>`}
+          ${(accountName === undefined ? navigationLinks.slice(0, 1) : navigationLinks).map(([path, name]) => markup`<a href="${path}"${path === currentPath ? markup` aria-current="page"` : emptyHtml}>${name}</a>`)}
+          ${accountName === undefined ? emptyHtml : markup`<span class="soft who">${accountName}</span>`}
         </header>
-        <main${at === '/' ? markup` class="wide"` : emptyHtml}${waits ? markup` data-waits` : emptyHtml}>${content}</main>
+        <main${currentPath === '/' ? markup` class="wide"` : emptyHtml}${autoReload ? markup` data-waits` : emptyHtml}>${content}</main>
         <p id="said" role="status"></p>
         <p id="since" aria-hidden="true"></p>
       </body>
     </html> `.source;
 }
 
-/** For whoever cannot get in, with what to do next. */
+/** Renders the page that tells a visitor why access is denied and what to do about it. */
 export function renderAccessDeniedPage(
   login: 'none' | 'half' | 'over' | 'refused' | 'silent' | 'no-right',
   host: string,
@@ -58,9 +58,9 @@ export function renderAccessDeniedPage(
     'no-right': ['You may not audit any node or guest', markup`${detail} needs Sys.Audit on a node or VM.Audit on a guest in Proxmox VE.`],
   };
   const [title, text] = texts[login];
-  const waits = login !== 'refused' && login !== 'no-right';
+  const autoReload = login !== 'refused' && login !== 'no-right';
   return renderPageLayout(
-    { title, waits },
+    { title, autoReload },
     markup`<h1>${title}</h1>
       <p>${text}</p>`,
   );

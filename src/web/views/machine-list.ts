@@ -1,4 +1,4 @@
-/** The machines of a run: a line each, and only those at work with their steps. */
+/** Renders one line for each machine of a run, and the steps of the machine that is being worked on. */
 import { formatDuration } from '../../model/text/format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
@@ -6,21 +6,21 @@ import { capitalizeSentence, formatTruncatedList } from '../../report/terminal/t
 import { chooseMachineNoun, getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
 
-/** More of a kind that follow each other are folded away. */
+/** Longer sequences of machines with the same status are collapsed. */
 const maxUnfolded = { underWay: 3, over: 8 };
 
 export function renderMachineList(state: RunState): SafeHtml {
   const rows = buildMachineStatusRows(state);
   if (rows.length === 0) return emptyHtml;
-  const shown = isRunOver(state) ? maxUnfolded.over : maxUnfolded.underWay;
+  const limit = isRunOver(state) ? maxUnfolded.over : maxUnfolded.underWay;
   return markup`<h2>${capitalizeSentence(chooseMachineNoun(rows))}s</h2>
     <ol class="machines">
-      ${groupSimilarRows(rows).map((group) => (group.length > shown ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
+      ${groupSimilarRows(rows).map((group) => (group.length > limit ? renderFoldedGroup(group, state) : markup`${group.map((row) => renderMachine(row, state))}`))}
     </ol>
     ${isRunOver(state) ? emptyHtml : markup`<p class="soft"><a href="/runs/${state.run}">The report so far</a></p>`}`;
 }
 
-/** Neighbours that are done, or still wait. */
+/** Groups adjacent machines that are all waiting, or all done with nothing remaining. */
 function groupSimilarRows(rows: readonly MachineStatusRow[]): readonly (readonly MachineStatusRow[])[] {
   const groups: MachineStatusRow[][] = [];
   for (const row of rows) {
@@ -47,10 +47,10 @@ function renderMachine(row: MachineStatusRow, state: RunState): SafeHtml {
 
 function renderSteps({ steps, step: current }: MachineStatusRow, state: RunState): SafeHtml {
   const lines = steps.map((step) => {
-    const known = state.steps.get(step.id);
-    const took = known?.status === 'done' && known.tookMs !== undefined ? formatDuration(known.tookMs) : '';
-    const isNow = step.id === current?.id;
-    return markup`<li class="${known?.status === 'done' ? 'done' : isNow ? 'working now' : 'waiting'}">${formatStepName(step.kind)} <span class="soft">${took}</span></li>`;
+    const stepState = state.steps.get(step.id);
+    const took = stepState?.status === 'done' && stepState.tookMs !== undefined ? formatDuration(stepState.tookMs) : '';
+    const isCurrent = step.id === current?.id;
+    return markup`<li class="${stepState?.status === 'done' ? 'done' : isCurrent ? 'working now' : 'waiting'}">${formatStepName(step.kind)} <span class="soft">${took}</span></li>`;
   });
   return markup`<ol class="steps">${lines}</ol>`;
 }

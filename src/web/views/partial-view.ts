@@ -25,14 +25,14 @@ import { findPatchedGuest } from '../auth/scope.ts';
 const notice = markup`<p class="note warn">You see only the nodes and guests that you may audit. Logs, warnings and reasons are hidden: they need
   Sys.Audit on every node and VM.Audit on every guest.</p>`;
 
-export function renderPartialHome(seen: PageViewData, viewer: PageViewer): HomePageSections {
-  const { run, damaged } = seen.facts;
+export function renderPartialHome(data: PageViewData, viewer: PageViewer): HomePageSections {
+  const { run, damaged } = data.facts;
   if (run === undefined) {
     const title = damaged === undefined ? 'There has been no run yet' : 'The journal of the last run is damaged';
     return { now: markup`<h1>${title}</h1>${notice}`, machines: emptyHtml, events: emptyHtml };
   }
   const { state } = run;
-  const isInterrupted = state.phase === 'running' && !seen.isCarried;
+  const isInterrupted = state.phase === 'running' && !data.isServiceActive;
   return {
     now: markup`<h1>${isInterrupted ? 'The run was interrupted' : describeRunPhase(state)}</h1>
       ${renderRunTimes(state)}${notice}${renderRunButtons(state, isInterrupted, viewer)}`,
@@ -45,17 +45,17 @@ export function renderPartialReport(state: RunState, { permissions }: PageViewer
   return markup`<h1>${describeRunPhase(state)}</h1>${renderRunTimes(state)}${notice}${renderRunMachines(state, permissions)}`;
 }
 
-export function renderPartialPlan(seen: PageViewData, viewer: PageViewer): SafeHtml {
-  const { run, planned } = seen.facts;
+export function renderPartialPlan(data: PageViewData, viewer: PageViewer): SafeHtml {
+  const { run, planned } = data.facts;
   if (run !== undefined && !isRunOver(run.state))
     return markup`<h1>The plan of the current run</h1>
       <p><a href="/">To the run</a></p>
       ${notice}${run.state.plan === undefined ? emptyHtml : renderPlanMachines(run.state.plan, viewer.permissions)}`;
   if (planned === undefined) return markup`<h1>There is no plan</h1><p>None has been made since the last run.</p>${notice}`;
-  // The root process has already removed the details from its answers to this account, but not from those to other accounts.
-  const ownRequest = seen.look?.by === viewer.name && seen.look.isRedacted ? renderPlanRequestNotice(seen) : emptyHtml;
+  // The root helper has already removed the details from its answers to this account, but not from those to other accounts.
+  const ownRequest = data.planRequest?.by === viewer.name && data.planRequest.isRedacted ? renderPlanRequestNotice(data) : emptyHtml;
   return markup`<h1>The plan of ${formatDateTime(planned.plan.takenAtMs)}</h1>
-    ${notice}${ownRequest}${renderPlanButtons(planned, seen.nowMs, viewer)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
+    ${notice}${ownRequest}${renderPlanButtons(planned, data.nowMs, viewer)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
 }
 
 /** "Ended" makes no claim about the result, because the machines that failed may be hidden. */
@@ -76,8 +76,8 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: PageV
   if (phase === 'running' && !isInterrupted)
     return renderButtons(viewer, createButton('pause', 'Pause', { run }), createCancelButton(state));
   const pausedAtMs = String(phase === 'paused' ? (paused?.atMs ?? lastAtMs) : lastAtMs);
-  const asks = 'Resuming accepts what the run has paused for, and you cannot see the details. If in doubt, ask an administrator.';
-  return renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs }, { asks }), createCancelButton(state));
+  const confirmation = 'Resuming accepts what the run has paused for, and you cannot see the details. If in doubt, ask an administrator.';
+  return renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs }, { confirmation }), createCancelButton(state));
 }
 
 function renderPlanButtons(
@@ -173,10 +173,10 @@ function listMovedGuests(state: RunState, permissions: AccountPermissions): read
   return [...new Map(touched)]
     .filter(([vmid]) => mayAuditGuest(permissions, vmid))
     .map(([vmid, name]): Line => {
-      const loans = state.loans.filter((loan) => 'vmid' in loan && loan.vmid === vmid);
-      if (listGuestsDown({ ...state, loans }).length > 0) return { name, text: 'is down', status: 'left' };
-      if (state.guests.some((trip) => trip.vmid === vmid && trip.end === 'under-way'))
+      const changes = state.loans.filter((change) => 'vmid' in change && change.vmid === vmid);
+      if (listGuestsDown({ ...state, loans: changes }).length > 0) return { name, text: 'is down', status: 'left' };
+      if (state.guests.some((move) => move.vmid === vmid && move.end === 'under-way'))
         return { name, text: 'is being moved, stopped or started', status: 'working' };
-      return { name, text: loans.length > 0 ? 'has not been put back yet' : 'was moved or restarted' };
+      return { name, text: changes.length > 0 ? 'has not been put back yet' : 'was moved or restarted' };
     });
 }

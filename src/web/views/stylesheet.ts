@@ -1,4 +1,4 @@
-/** For a phone in the dark first; colours are those of the report. */
+/** The stylesheet is designed for phones first, and shares its colours with the HTML report. */
 import { cssColourVariables } from '../../report/html/stylesheet.ts';
 
 export const pageStylesheet = `${cssColourVariables}
