@@ -1,7 +1,7 @@
 /** Pictures of the terminal, as SVG that can be read on light and dark pages. */
 import { runDemo } from '../sim/rehearsal/demo.ts';
 import { homeLabWorld } from '../sim/world/presets.ts';
-import { LiveView } from '../src/report/status/live-view.ts';
+import { LiveView } from '../src/cli/live-view.ts';
 import { keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
 import { SimulatedProgram } from '../test/cli/simulated-program.ts';
 

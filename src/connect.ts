@@ -16,7 +16,7 @@ import { startWatchdogPings } from './adapters/systemd/watchdog.ts';
 import type { CliActions, GlobalOptions, ConnectionScope } from './cli/interfaces.ts';
 import { formatSecretProblem, type LoadedReceivers } from './cli/actions/loaded-receivers.ts';
 import { createNotProxmoxError, CommandRefusedError, createProxmoxTooOldError } from './cli/errors.ts';
-import { combineRunListeners, createNotificationListener, type RunListener } from './cli/actions/run-listeners.ts';
+import { combineRunListeners, createNotificationListener } from './cli/actions/run-listeners.ts';
 import { createCliActions, type CliActionDependencies } from './cli/actions/cli-actions.ts';
 import { CommandFailedError, type HostShell } from './clients/core/command.ts';
 import { pveVersionQuery } from './clients/linux/host.ts';
@@ -31,6 +31,7 @@ import type { Clock } from './ports/clock.ts';
 import { buildNodeDownCurlConfig } from './notifications/delivery.ts';
 import type { Runtime } from './engine/runtime.ts';
 import { allStages } from './stages/index.ts';
+import type { RunListener } from './notifications/run-listener.ts';
 
 interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly version: string;

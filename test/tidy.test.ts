@@ -45,7 +45,7 @@ const runState = 'src/engine/journal/run-state.ts';
 const maySee: Readonly<Record<string, readonly string[]>> = {
   'src/model/': [],
   'src/ports/': ['src/model/'],
-  'src/config/': ['src/model/', 'src/report/terminal/text-layout.ts'],
+  'src/config/': ['src/model/'],
   'src/clients/': ['src/model/', 'src/ports/'],
   // Gates are pure decisions, so they see no port and no client.
   'src/gates/': ['src/model/', 'src/config/'],
@@ -54,10 +54,10 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   // Whether a turn fits into a window is judged by the estimates that users see.
   'src/stages/': [...foundation, 'src/engine/', 'src/report/estimates/step-durations.ts', 'src/metrics/collect.ts'],
   // Output sees only the state that a run's journal adds up to.
-  'src/report/': [...foundation, runState, 'src/logging/run-log.ts'],
+  'src/report/': [...foundation, runState],
   'src/logging/': [...foundation, runState, 'src/report/'],
-  'src/notifications/': [...foundation, runState, 'src/report/', 'src/logging/'],
-  'src/metrics/': [...foundation, 'src/engine/', 'src/stages/', 'src/report/', 'src/cli/actions/run-listeners.ts'],
+  'src/notifications/': [...foundation, runState, 'src/engine/lifecycle/execute-run.ts', 'src/report/'],
+  'src/metrics/': [...foundation, 'src/engine/', 'src/stages/', 'src/notifications/run-listener.ts'],
   'src/web/': [...foundation, 'src/engine/', 'src/report/', 'src/logging/', 'src/notifications/'],
   'src/adapters/': ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', 'src/logging/', 'src/web/http-messages.ts'],
   'src/cli/': [...foundation, ...output, 'src/engine/', 'src/stages/', 'src/web/'],
@@ -140,14 +140,15 @@ test('each folder of the nodes must know only those that come before it', () => 
   );
 });
 
-test('the simulator must be readable from a beginning: none of its files may import in a circle', () => {
-  const left = new Map(sourcesIn('sim').map(({ path, imports }) => [path, imports.filter((other) => other.startsWith('sim/'))]));
-  for (let before = 0; before !== left.size;) {
-    before = left.size;
-    for (const [path, imports] of left) if (imports.every((other) => !left.has(other))) left.delete(path);
-  }
-  assert.deepEqual([...left.keys()], [], 'those of a circle, and who imports them');
-});
+for (const folder of ['sim', 'src/web', 'src/report', 'src/notifications', 'src/metrics', 'src/logging'])
+  test(`${folder} has no import cycles`, () => {
+    const left = new Map(sourcesIn(folder).map(({ path, imports }) => [path, imports.filter((other) => other.startsWith(`${folder}/`))]));
+    for (let before = 0; before !== left.size;) {
+      before = left.size;
+      for (const [path, imports] of left) if (imports.every((other) => !left.has(other))) left.delete(path);
+    }
+    assert.deepEqual([...left.keys()], [], 'those of a circle, and who imports them');
+  });
 
 test('every folder of src must have a rule', () => {
   const folders = new Set(sourcesIn('src').map((source) => source.path.split('/').slice(0, 2).join('/')));

@@ -16,7 +16,7 @@ import type { LoginResult, ResourceSource } from '../web/auth/login.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MachineKeys } from '../ports/machine-keys.ts';
 import type { UpcomingRun } from '../notifications/upcoming-run-message.ts';
-import type { RunView } from '../report/status/live-view.ts';
+import type { RunView } from './live-view.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
 import type { PlanApproval } from '../engine/planning/approval.ts';
 import type { RunOutcome as Conducted } from '../engine/lifecycle/execute-run.ts';

@@ -1,6 +1,6 @@
 /** Watching a run of the service: ^C ends the watching, not the run. */
 import type { Clock } from '../ports/clock.ts';
-import { withAlternateScreen, createRunView, type RunView } from '../report/status/live-view.ts';
+import { withAlternateScreen, createRunView, type RunView } from './live-view.ts';
 import { buildRunStatusJson, formatRunStatus } from '../report/status/status.ts';
 import type { Terminal } from '../report/terminal/terminal.ts';
 import type { RunState } from '../engine/journal/run-state.ts';

@@ -3,10 +3,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { pluralize } from '../model/text/format.ts';
 import { formatMaintenanceWindow } from '../model/time/maintenance-window.ts';
-import { formatTruncatedList } from '../report/terminal/text-layout.ts';
 import { listConfigKeys, isMapping, getValueAtPath } from './schema-keys.ts';
 import { listUnifiControllers, findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
 import { configSchema, type Config } from './schema.ts';
+import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 interface Setting {
   readonly path: readonly string[];

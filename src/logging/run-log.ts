@@ -4,15 +4,18 @@
  */
 import type { GuestBaseline } from '../model/run/health.ts';
 import { listFinalGuestProblems, listFinalGuestRemarks } from '../model/guests/final-guest-state.ts';
-import type { GuestOperation, RunEvent, Wave } from '../model/run/event.ts';
+import type { GuestOperation, JournalEntry, RunEvent, Wave } from '../model/run/event.ts';
 import { getShortStepKind, type Step } from '../model/plan/step.ts';
 import type { Plan } from '../model/plan/plan.ts';
-import type { RunState } from '../engine/journal/run-state.ts';
+import { applyJournalEntry, type RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
 import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
-import { formatRemainingWork, getFinalMachineResult, formatMachineResult } from '../report/status/results.ts';
+import { formatRemainingWork, getFinalMachineResult, formatMachineResult, formatChangedSettings } from '../report/status/results.ts';
+import { formatFindingTitle, sortBySeverity } from '../report/plan/findings.ts';
+import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
+import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-format.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -41,17 +44,6 @@ export function formatRunLogLines(event: RunEvent, state: RunState, debug = fals
   if (!debug && isRedundantLogEvent(event)) return [];
   const settings = event.type === 'run.began' || event.type === 'run.resumed' ? event.settings : undefined;
   return [formatRunEvent(event, state), ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))])];
-}
-
-/** This is about three lines of a terminal. */
-const maxSettingsLength = 320;
-
-/** Formats the settings that differ from their defaults, for example `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */
-export function formatChangedSettings(settings: readonly string[]): string {
-  if (settings.length === 0) return 'all settings have their defaults';
-  const shown = settings.filter((_, index) => settings.slice(0, index + 1).join('; ').length <= maxSettingsLength);
-  const more = settings.length - shown.length;
-  return `changed settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more, see: proxroll config show`}`;
 }
 
 /** A step that finishes without details needs no line, because the start of the next step implies it. */
@@ -231,4 +223,32 @@ function info(text: string): RunLogLine {
 
 function warning(text: string): RunLogLine {
   return { level: 'warning', text };
+}
+
+/** Formats each finding as a single line for the service log. */
+export function formatFindingLogLines(findings: readonly Finding[]): readonly RunLogLine[] {
+  return sortBySeverity(findings).map((finding) => ({
+    level: isBlockingFinding(finding) ? 'err' : finding.severity === 'warning' ? 'warning' : 'info',
+    text: toSingleLine(
+      [
+        `${finding.severity}: ${formatFindingTitle(finding)}`,
+        ...(finding.seen === '' ? [] : [`seen: ${finding.seen}`]),
+        ...(finding.next === '' ? [] : [`next: ${finding.next}`]),
+      ].join('; '),
+    ),
+  }));
+}
+
+/** Formats the log of one run, with the date and time on each line. */
+export function formatFullRunLog(entries: readonly JournalEntry[], debug = false): string {
+  let state: RunState | undefined;
+  return entries
+    .map((entry) => {
+      state = applyJournalEntry(state, entry);
+      const date = formatDateTime(entry.at).slice(0, 10);
+      return formatRunLogLines(entry.event, state, debug)
+        .map(({ text }) => `${date} ${formatTimeWithSeconds(entry.at)}  ${text}\n`)
+        .join('');
+    })
+    .join('');
 }

@@ -239,7 +239,9 @@ function buildAptMetrics({ steps, doing = {} }: RunState): readonly AptMetrics[]
 export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetrics {
   const hasFailed = state.phase === 'finished' && isIncomplete(state);
   const result: RunResult = state.phase === 'running' && !isRunActive ? 'failed' : hasFailed ? 'incomplete' : state.phase;
-  const memoryByVmid = new Map(state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? []);
+  const memoryByVmid = new Map(
+    state.plan?.tracks.flatMap(({ guests }) => guests.map((guest) => [guest.vmid, guest.memoryBytes ?? 0])) ?? [],
+  );
   const arrived = state.guests.filter(({ end }) => end === 'arrived');
   const moved = arrived.filter(({ how }) => how === 'live-migration' || how === 'restart-migration');
   const interrupted = arrived.filter(({ how }) => how === 'restart-migration' || how === 'shutdown');
@@ -256,6 +258,9 @@ export function buildRunMetrics(state: RunState, isRunActive: boolean): RunMetri
     movedBytes: moved.reduce((sum, { vmid }) => sum + (memoryByVmid.get(vmid) ?? 0), 0),
     guestsInterrupted: new Set([...interrupted.map(({ vmid }) => vmid), ...restarted]).size,
     ...(result === 'running' ? { apt: buildAptMetrics(state) } : {}),
-    loans: state.loans.map((change) => ({ kind: change.kind, takenAtMs: state.loanedAtMs[getTemporaryChangeId(change)] ?? state.beganAtMs })),
+    loans: state.loans.map((change) => ({
+      kind: change.kind,
+      takenAtMs: state.loanedAtMs[getTemporaryChangeId(change)] ?? state.beganAtMs,
+    })),
   };
 }

@@ -34,7 +34,7 @@ import type { Runtime } from '../engine/runtime.ts';
 import type { RunState } from '../engine/journal/run-state.ts';
 import { listGuestsWithUpdates } from '../stages/guests/list-guests.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
-import type { RunListener } from '../cli/actions/run-listeners.ts';
+import type { RunListener } from '../notifications/run-listener.ts';
 
 export interface MetricsOutput {
   /**
@@ -79,7 +79,11 @@ export function createMetricsListener(runtime: Runtime, { write, onError: onTrou
         if (JSON.stringify(after) !== JSON.stringify(before)) await writeMetricsHistory(store, after);
         const common = { version: runtime.version, web: runtime.config.web_address, machines, carried: true };
         const run = lastRun === undefined ? {} : { lastRun: { ...lastRun, doing: await readStepProgress(store, lastRun.run) } };
-        await write(await formatPrometheusMetrics(buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, coming: forecast }), ...run })));
+        await write(
+          await formatPrometheusMetrics(
+            buildMetrics(after, { ...common, ...omitUndefined({ snapshot: clusterState, coming: forecast }), ...run }),
+          ),
+        );
       })
       .catch(onTrouble);
   };

@@ -7,8 +7,8 @@ import type { NotificationMessage, NotificationFact } from '../model/notificatio
 import type { RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../report/status/machine-rows.ts';
-import { formatTruncatedList } from '../report/terminal/text-layout.ts';
 import { listGuestsDown, getMachineResult, formatMachineResult } from '../report/status/results.ts';
+import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 export type NameValuePair = readonly [name: string, value: string];
 

@@ -9,7 +9,8 @@ import { fastRebootLabels, buildNodeStepId, type RebootStep } from '../model/pla
 import { getStepMemo, type RunState } from '../engine/journal/run-state.ts';
 import { getTemporaryChangeStatus } from '../report/status/temporary-changes.ts';
 import { getMessageOrigin, buildFullAndBriefFacts, type NameValuePair } from './message-facts.ts';
-import { truncateToWidth, formatTruncatedList } from '../report/terminal/text-layout.ts';
+import { truncateToWidth } from '../report/terminal/text-layout.ts';
+import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 /** Uses only data from the journal. No node is queried, so the notification cannot delay the reboot. */
 export function buildRebootMessage(state: RunState, step: RebootStep, atMs: number): NotificationMessage {

@@ -8,8 +8,8 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { formatDateTime, formatRoundedMinutes, formatWeekdayTime } from '../report/terminal/time-format.ts';
 import { estimateGuestDowntimes } from '../report/estimates/estimates.ts';
 import { toMessageFacts, type NameValuePair } from './message-facts.ts';
-import { formatTruncatedList } from '../report/terminal/text-layout.ts';
 import { formatMachineCounts, chooseMachineNoun } from '../report/status/results.ts';
+import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
 export interface PlanApprovalStatus {
   /** This is missing if no plan has been approved. */
@@ -43,7 +43,9 @@ export function buildUpcomingRunMessage(
   const lines = [...listPlanFacts(plan, earlier), skip];
   if (blocker !== undefined) {
     const isOnlyBlocker = findings.every((finding) => !isBlockingFinding(finding) || finding.check === blocker.check);
-    const advice = [blocker.seen, blocker.next, ...(isOnlyBlocker ? [] : ['and more, see: proxroll check'])].filter((part) => part !== '').join('; ');
+    const advice = [blocker.seen, blocker.next, ...(isOnlyBlocker ? [] : ['and more, see: proxroll check'])]
+      .filter((part) => part !== '')
+      .join('; ');
     return {
       ...base,
       severity: 'warning',
@@ -56,7 +58,10 @@ export function buildUpcomingRunMessage(
   if (approval === undefined)
     return { ...base, severity: 'info', outcome: `planned for ${what}`, text: '', facts: toMessageFacts(...lines) };
   const { approval: approvedPlan, difference } = approval;
-  const approved = approvedPlan === undefined ? '' : `approved${approvedPlan.by === undefined ? '' : ` by ${approvedPlan.by}`} on ${formatDateTime(approvedPlan.atMs)}`;
+  const approved =
+    approvedPlan === undefined
+      ? ''
+      : `approved${approvedPlan.by === undefined ? '' : ` by ${approvedPlan.by}`} on ${formatDateTime(approvedPlan.atMs)}`;
   if (approvedPlan !== undefined && difference === undefined)
     return { ...base, severity: 'info', outcome: `approved for ${what}`, text: `This plan was ${approved}.`, facts: toMessageFacts(skip) };
   return {

@@ -19,12 +19,12 @@ export interface RootHelperClient {
   perform(request: PageActionRequest, account: WebAccount): Promise<PageActionResult>;
 }
 
-interface RootPorts {
+interface RootHelperPorts {
   readonly sendAction: (request: PageActionRequest) => Promise<PageActionResult>;
   readonly clock: Clock;
 }
 
-export function createRootHelperClient({ sendAction, clock }: RootPorts): RootHelperClient {
+export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): RootHelperClient {
   let cached: { readonly askedMs: number; readonly facts?: RootOnlyFacts } | undefined;
   let planRequest: PendingPlanRequest | undefined;
 

@@ -65,8 +65,8 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
   const getLogin = cacheLogins(clock, (ticket, from) => verifyLogin(dependencies, ticket, from, () => listResources(ticket, from)));
   const root = createRootHelperClient(dependencies);
   let facts: StoredPageData = {};
-  let cachedData: { readonly atMs: number; readonly mark: string; readonly seen: Promise<PageViewData> } | undefined;
-  let cachedMarker: { readonly atMs: number; readonly mark: Promise<string> } | undefined;
+  let cachedData: { readonly atMs: number; readonly marker: string; readonly data: Promise<PageViewData> } | undefined;
+  let cachedMarker: { readonly atMs: number; readonly marker: Promise<string> } | undefined;
   let liveStreams = 0;
 
   return async (request) => {
@@ -84,7 +84,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     const { person } = login;
     if (getVisibility(person.permissions) === 'none') return buildHtmlResponse(403, renderAccessDeniedPage('no-right', host, person.name));
     if (method === 'GET' && path === '/live') return openLiveStream(ticket, request.from, person);
-    const { seen: data, viewer, views } = await openView(person, ticket, request.from);
+    const { data, viewer, views } = await openView(person, ticket, request.from);
     if (method === 'POST' && path === '/wish') return handleAction(request, viewer, ticket);
     if (method !== 'GET') return buildHtmlResponse(405, renderNotFound(viewer));
     if (path === '/') return buildHtmlResponse(200, renderHomePage(views.home(data, viewer), viewer));
@@ -100,7 +100,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     account: WebAccount,
     ticket: string,
     from: string,
-  ): Promise<{ seen: PageViewData; viewer: PageViewer; views: Views }> {
+  ): Promise<{ data: PageViewData; viewer: PageViewer; views: Views }> {
     const shared = await getViewData();
     const viewer: PageViewer = {
       ...account,
@@ -109,12 +109,15 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     };
     if (getVisibility(account.permissions) !== 'full')
       return {
-        seen: { ...shared, ...omitUndefined({ look: root.planRequest }) },
+        data: { ...shared, ...omitUndefined({ planRequest: root.planRequest }) },
         viewer,
         views: { home: renderPartialHome, plan: renderPartialPlan, headline: describeRunPhase, report: servePartialReport },
       };
     return {
-      seen: { ...shared, ...omitUndefined({ root: root.getFacts(ticket, from), look: root.planRequest, whatIf: root.rehearsal }) },
+      data: {
+        ...shared,
+        ...omitUndefined({ rootFacts: root.getFacts(ticket, from), planRequest: root.planRequest, rehearsal: root.rehearsal }),
+      },
       viewer,
       views: { home: renderHomeSections, plan: renderLatestPlan, headline: formatRunHeadline, report: serveFullReport },
     };
@@ -123,16 +126,16 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
   /** Returns the current page data. It is cached briefly and shared by all connected browsers. */
   async function getViewData(): Promise<PageViewData> {
     const marker = await getChangeMarker();
-    if (cachedData?.mark === marker && clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2) return cachedData.seen;
+    if (cachedData?.marker === marker && clock.elapsed() - cachedData.atMs < refreshIntervalMs / 2) return cachedData.data;
     const data = loadViewData();
-    cachedData = { atMs: clock.elapsed(), mark: marker, seen: data };
+    cachedData = { atMs: clock.elapsed(), marker, data };
     return data;
   }
 
   function getChangeMarker(): Promise<string> {
     if (cachedMarker === undefined || clock.elapsed() - cachedMarker.atMs >= pollIntervalMs / 2)
-      cachedMarker = { atMs: clock.elapsed(), mark: readChangeMarker(store) };
-    return cachedMarker.mark;
+      cachedMarker = { atMs: clock.elapsed(), marker: readChangeMarker(store) };
+    return cachedMarker.marker;
   }
 
   /** Resolves when the state directory changes, or when the elapsed times on the page need a refresh. */
@@ -172,8 +175,8 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
       return buildActionResponse(viewer, 400, { refused: 'this did not come from a button of this page', next: 'go back and reload it' });
     const missing = viewer.findMissing(action.wish);
     if (missing.length > 0) {
-      const data = `it needs ${formatMissingPrivileges(missing)}`;
-      return buildActionResponse(viewer, 403, { refused: `${viewer.name} may not do that`, seen: data, next: 'ask an administrator' });
+      const seen = `it needs ${formatMissingPrivileges(missing)}`;
+      return buildActionResponse(viewer, 403, { refused: `${viewer.name} may not do that`, seen, next: 'ask an administrator' });
     }
     const result = await root.perform({ ticket, from, wish: action }, viewer);
     cachedData = undefined;
@@ -201,7 +204,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
             // The browser reloads on this event, which also removes what the account may no longer see.
             if (login.kind !== 'person' || hasLostVisibility(permissions, login.person.permissions)) return send('login', '');
             ({ permissions } = login.person);
-            const { seen: data, viewer, views } = await openView(login.person, ticket, from);
+            const { data, viewer, views } = await openView(login.person, ticket, from);
             const parts = Object.entries(views.home(data, viewer)).map(([id, { source }]) => [id, source] as const);
             for (const [id, source] of parts) if (sentSections[id] !== source) sendEvent(id, source);
             if (clock.elapsed() - sentMs >= keepAliveMs) sendEvent('alive', '');
@@ -230,7 +233,7 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     return journal === undefined ? undefined : renderHtmlReport(buildRunReport(journal.entries, earlierRuns));
   }
 
-  async function servePartialReport(run: string, _seen: PageViewData, viewer: PageViewer): Promise<PageResponse | undefined> {
+  async function servePartialReport(run: string, _data: PageViewData, viewer: PageViewer): Promise<PageResponse | undefined> {
     const journal = await readJournal(run);
     return journal === undefined
       ? undefined
@@ -260,8 +263,8 @@ function renderHomePage(sections: HomePageSections, viewer: PageViewer): string 
   return renderAccountPage('proxroll', viewer, markup`${parts}`, '/');
 }
 
-function renderAccountPage(title: string, { name }: WebAccount, content: SafeHtml, at?: string): string {
-  return renderPageLayout({ title, accountName: name, ...omitUndefined({ at }) }, content);
+function renderAccountPage(title: string, { name }: WebAccount, content: SafeHtml, currentPath?: string): string {
+  return renderPageLayout({ title, accountName: name, ...omitUndefined({ currentPath }) }, content);
 }
 
 function renderNotFound(viewer: PageViewer): string {

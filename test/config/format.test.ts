@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { loadConfig } from '../../src/config/load.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import { listChangedSettings, formatConfigAsYaml, summarizeConfig } from '../../src/config/format.ts';
-import { formatChangedSettings } from '../../src/logging/run-log.ts';
+import { formatChangedSettings } from '../../src/report/status/results.ts';
 
 const cases: readonly (readonly [obligation: string, config: object, settings: readonly string[]])[] = [
   ['nothing must be named where all have their defaults', {}, []],

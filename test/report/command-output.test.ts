@@ -3,9 +3,9 @@ import type { RunState } from '../../src/engine/journal/run-state.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Finding } from '../../src/model/run/finding.ts';
-import { formatFindingLogLines, formatFindings } from '../../src/report/plan/findings.ts';
+import { formatFindings } from '../../src/report/plan/findings.ts';
 import { formatGuestDowntimes } from '../../src/report/run-report/guest-downtime.ts';
-import { formatRunHistory, formatFullRunLog } from '../../src/report/history/run-history.ts';
+import { formatRunHistory } from '../../src/report/history/run-history.ts';
 import { capitalizeSentence, wrapWithIndent, wrapText } from '../../src/report/terminal/text-layout.ts';
 import { formatPlan } from '../../src/report/plan/plan.ts';
 import { formatSystemdStatusLine } from '../../src/report/status/status.ts';
@@ -22,6 +22,7 @@ import {
   untilReboot,
   type TimedEvent,
 } from './run-fixtures.ts';
+import { formatFindingLogLines, formatFullRunLog } from '../../src/logging/run-log.ts';
 
 const plain = { width: 80, colour: false };
 

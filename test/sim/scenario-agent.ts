@@ -2,9 +2,8 @@
 import { configSchema } from '../../src/config/schema.ts';
 import { isBlockingFinding } from '../../src/model/run/finding.ts';
 import { formatHoldStatus } from '../../src/model/cluster/hold.ts';
-import { formatFindingLogLines } from '../../src/report/plan/findings.ts';
 import { formatTimerWait } from '../../src/report/status/last-start.ts';
-import { formatRunEvent } from '../../src/logging/run-log.ts';
+import { formatRunEvent, formatFindingLogLines } from '../../src/logging/run-log.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
 import type { RunEventListener } from '../../src/engine/run-context.ts';
 import { buildSimulatedLogins } from '../../sim/services/unifi-controller.ts';

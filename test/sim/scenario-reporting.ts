@@ -1,12 +1,13 @@
 /** What a rehearsed run tells people and monitoring, as lines of its log; only where its config names receivers or figures. */
 import { createMetricsListener } from '../../src/metrics/export.ts';
-import { combineRunListeners, createNotificationListener, type RunListener } from '../../src/cli/actions/run-listeners.ts';
+import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { readSecrets } from '../../src/config/secrets.ts';
 import { formatNotificationSubject } from '../../src/model/notifications/message.ts';
 import { buildNodeDownCurlConfig } from '../../src/notifications/delivery.ts';
 import { createNotifier } from '../../src/notifications/notifier.ts';
 import type { Runtime } from '../../src/engine/runtime.ts';
 import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
+import type { RunListener } from '../../src/notifications/run-listener.ts';
 
 /** No secret is needed for what takes messages in a scenario. */
 const noSecretSources = {

@@ -30,7 +30,7 @@ interface Options {
   readonly answer?: (request: PageActionRequest) => PageActionResult;
   readonly root?: RootOnlyFacts;
   /** Whether the service works on the run. */
-  readonly isCarried?: boolean;
+  readonly isServiceActive?: boolean;
   /** How long the last entry is ago. */
   readonly sinceMs?: number;
 }
@@ -77,7 +77,7 @@ export async function answering(entries: readonly JournalEntry[], options: Optio
       asked.push(request);
       return Promise.resolve(options.answer?.(request) ?? { said: 'Done' });
     },
-    isServiceActive: () => Promise.resolve(options.isCarried ?? true),
+    isServiceActive: () => Promise.resolve(options.isServiceActive ?? true),
     api: login.api,
   });
   const cookie = (name = 'root@pam') => encodeURIComponent(createTicket(name, now()));

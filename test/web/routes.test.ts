@@ -175,7 +175,7 @@ test('each state of a run must say what is down, whether it can wait, what happe
       /needs you homelab Down now pve2, or not healthy yet Can it wait\? yes .* pve2 has not rejoined the cluster .* Resume/,
     ],
     [running, {}, /running homelab Down now pve2 Can it wait\? yes .* 0 of 2 nodes done .* Pause after pve2 Cancel run/],
-    [running, { isCarried: false }, /interrupted homelab .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
+    [running, { isServiceActive: false }, /interrupted homelab .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
     [
       toJournalEntries(untilFinished),
       {},

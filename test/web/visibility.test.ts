@@ -11,10 +11,10 @@ const run = '20261122-0400-3fa9';
 const user = 'eve@pve';
 const freeText = 'pve1 pve2 pve3, vm 101 (db), vm 102 (mail), ct 200 (web): FREE-TEXT';
 
-async function open(context: TestContext, entries: readonly JournalEntry[], acl: Acl, isCarried = true) {
+async function open(context: TestContext, entries: readonly JournalEntry[], acl: Acl, isServiceActive = true) {
   const accounts = { [user]: acl };
   const root = { holds: [freeText], others: [{ name: 'pve3', address: '192.0.2.13' }] };
-  const page = await answering(entries, { accounts, root, isCarried, answer: () => ({ refused: freeText, next: freeText }) });
+  const page = await answering(entries, { accounts, root, isServiceActive, answer: () => ({ refused: freeText, next: freeText }) });
   context.after(() => page.close());
   return { ...page, accounts };
 }
@@ -62,13 +62,13 @@ const accounts: readonly (readonly [title: string, acl: Acl, shown: readonly str
 
 for (const [title, acl, shown] of accounts)
   test(`shows an account with ${title} only what it may audit, in every state of a run`, async (context) => {
-    for (const [story, isCarried] of [
+    for (const [story, isServiceActive] of [
       [untilReboot, true],
       [untilReboot, false],
       [untilPaused, false],
       [untilFinished, false],
     ] as const) {
-      const page = await open(context, toJournalEntries(story), acl, isCarried);
+      const page = await open(context, toJournalEntries(story), acl, isServiceActive);
       await savePlan(page);
       await page.store.write(`runs/${run}/report.html`, freeText);
       const text = await readAllRoutes(page);

@@ -51,9 +51,9 @@ import { listClusterResources } from './list-resources.ts';
 import { readPageStatus, turnPageOn } from './page-on-off.ts';
 import { toReadOnlyRuntime, performDryRun, listClusterHoldFindings, discoverAndPlan, buildStartCheckScope } from './plan-cluster.ts';
 import { createUnknownNodeError, createUnknownRunError, CommandRefusedError, createAmbiguousRunError } from '../errors.ts';
-import type { RunListener } from './run-listeners.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 import { writeReportFiles } from './report-files.ts';
+import type { RunListener } from '../../notifications/run-listener.ts';
 
 export interface CliActionDependencies {
   /** Takes every secret that is known out of a text, before it lies where people read it. */

@@ -4,7 +4,7 @@ import type { JournalEntry } from '../../model/run/event.ts';
 import type { NotificationMessage } from '../../model/notifications/message.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Clock } from '../../ports/clock.ts';
-import { buildUpcomingRunMessage, type UpcomingRun } from '../../notifications/upcoming-run-message.ts';
+import { buildUpcomingRunMessage } from '../../notifications/upcoming-run-message.ts';
 import {
   buildRunBlockedMessage,
   buildRunFailedMessage,
@@ -13,28 +13,8 @@ import {
 } from '../../notifications/run-messages.ts';
 import { addMessageLinks } from '../../notifications/message-facts.ts';
 import type { Notifier } from '../../notifications/notifier.ts';
-import type { RunOutcome } from '../../engine/lifecycle/execute-run.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
-
-/** Nothing here throws, and only `settled` takes time. */
-export interface RunListener {
-  /** The site as it was just looked at. */
-  onClusterState(snapshot: ClusterState): void;
-  /** An entry is in the journal. @param state with it */
-  onEvent(entry: JournalEntry, state: RunState): void;
-  /** The run is over for this process. */
-  onEnd(outcome: RunOutcome): void;
-  /** The timer is about to start this run. */
-  onUpcomingRun(run: UpcomingRun, snapshot: ClusterState): void;
-  /** Nothing was started, because this run waits for a person. */
-  onOperatorNeeded(state: RunState): void;
-  /** It ended with an error. */
-  onError(error: unknown): void;
-  /** Resolves when all that was said until now has gone out, or does not within a minute. */
-  waitForPending(): Promise<void>;
-  /** Resolves when all was delivered or dropped. @param hurry whether the machine goes down, or a person waits for the end */
-  flush(hurry: boolean): Promise<void>;
-}
+import type { RunListener } from '../../notifications/run-listener.ts';
 
 /** How long the end of a run waits for messages. The run itself is over by then. */
 const flushTimeoutMs = 45_000;

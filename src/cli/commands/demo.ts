@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { withAlternateScreen, createRunView } from '../../report/status/live-view.ts';
+import { withAlternateScreen, createRunView } from '../live-view.ts';
 import { createColourizer } from '../../report/terminal/terminal.ts';
 import { parseWholeNumberOption } from '../options.ts';
 import { printRunOutcome } from '../run-outcome.ts';

@@ -1,15 +1,10 @@
 import type { Command } from 'commander';
-import {
-  buildRunHistoryJson,
-  formatRunHistory,
-  compareRuns,
-  formatRunComparison,
-  formatFullRunLog,
-} from '../../report/history/run-history.ts';
+import { buildRunHistoryJson, formatRunHistory, compareRuns, formatRunComparison } from '../../report/history/run-history.ts';
 import { getNodePatchHistory, formatNodePatchHistory } from '../../report/history/node-history.ts';
 import { Exit } from '../exit-codes.ts';
 import { hasJsonOption } from '../options.ts';
 import type { CliSession } from '../session.ts';
+import { formatFullRunLog } from '../../logging/run-log.ts';
 
 export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program

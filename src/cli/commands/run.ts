@@ -6,7 +6,7 @@ import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding, type SuggestedFix } from '../../model/run/finding.ts';
 import { computePlanDigest } from '../../model/plan/plan-facts.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
-import { createPlainLogView } from '../../report/status/live-view.ts';
+import { createPlainLogView } from '../live-view.ts';
 import { capitalizeSentence, wrapText } from '../../report/terminal/text-layout.ts';
 import { buildStepDurationStats } from '../../report/estimates/step-durations.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';

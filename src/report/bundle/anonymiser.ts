@@ -105,7 +105,10 @@ function createHoldTextRemover(
   // Text reports wrap long lines, so a space may have become any white space.
   const holdText = new RegExp(`(${pathPrefix}\\s+)(${texts.map((text) => escapeRegExp(text).replaceAll(' ', '\\s+')).join('|')})`, 'g');
   return (text) =>
-    text.replaceAll(holdText, (_, head: string, words: string) => head + placeholders.replace('text of a person', collapseWhitespace(words)));
+    text.replaceAll(
+      holdText,
+      (_, head: string, words: string) => head + placeholders.replace('text of a person', collapseWhitespace(words)),
+    );
 }
 
 function collapseWhitespace(text: string): string {
@@ -181,7 +184,10 @@ const privatePatterns: readonly (readonly [what: RedactionCategory, shape: RegEx
 ];
 
 function removePrivatePatterns(text: string, placeholders: Placeholders): string {
-  return privatePatterns.reduce((result, [category, pattern]) => result.replaceAll(pattern, (found) => placeholders.replace(category, found)), text);
+  return privatePatterns.reduce(
+    (result, [category, pattern]) => result.replaceAll(pattern, (found) => placeholders.replace(category, found)),
+    text,
+  );
 }
 
 /** JSON fields with these names contain text that a user wrote. */

@@ -29,7 +29,10 @@ export function buildSupportBundle({ run, files, config, version, redact }: Supp
   const versionFile = { path: `${run}/version.txt`, text: `proxroll ${version}\n` };
   const counts = anonymiser.getRedactionCounts();
   // An anonymised journal fails verification, so it cannot be mistaken for the original.
-  return { files: [...runFiles, configFile, versionFile, { path: `${run}/taken-out.txt`, text: formatRedactionCounts(counts) }], taken: counts };
+  return {
+    files: [...runFiles, configFile, versionFile, { path: `${run}/taken-out.txt`, text: formatRedactionCounts(counts) }],
+    taken: counts,
+  };
 }
 
 export function formatRedactionCounts(counts: SupportBundle['taken']): string {

@@ -85,7 +85,10 @@ function getSamples(state: RunState): readonly Sample[] {
   const cached = samplesCache.get(state);
   if (cached !== undefined) return cached;
   const samples = [...state.steps.values()].flatMap((stepState): readonly Sample[] =>
-    stepState.status === 'done' && stepState.how === 'ran' && stepState.firstAtMs === undefined && !stepState.step.id.startsWith('put-back/')
+    stepState.status === 'done' &&
+    stepState.how === 'ran' &&
+    stepState.firstAtMs === undefined &&
+    !stepState.step.id.startsWith('put-back/')
       ? [
           {
             node: stepState.step.node,

@@ -1,16 +1,14 @@
-/** Formats past runs for `proxroll history`: as a list, as the log of one run, or as a comparison of two runs. */
+/** Formats past runs for `proxroll history`: as a list, or as a comparison of two runs. */
 import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { compareNamesNaturally } from '../../model/text/compare-names.ts';
-import type { JournalEntry } from '../../model/run/event.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
-import { applyJournalEntry, type RunState } from '../../engine/journal/run-state.ts';
-import { formatDateTime, formatTimeWithSeconds } from '../terminal/time-format.ts';
+import { type RunState } from '../../engine/journal/run-state.ts';
+import { formatDateTime } from '../terminal/time-format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { getNodePatchRecord, formatNodePatchRecord, type NodePatchRecord } from './node-history.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { countPackagesAndReboots, formatMachineCounts } from '../status/results.ts';
 import { createColourizer } from '../terminal/terminal.ts';
-import { formatRunLogLines } from '../../logging/run-log.ts';
 import { computePercentiles } from '../estimates/step-durations.ts';
 
 /** A run with a damaged journal is still listed, along with the reason why it cannot be read. */
@@ -46,20 +44,6 @@ export function buildRunHistoryJson(runs: readonly PastRun[]): readonly object[]
       loans: state.loans.length,
     };
   });
-}
-
-/** Formats the log of one run, with the date and time on each line. */
-export function formatFullRunLog(entries: readonly JournalEntry[], debug = false): string {
-  let state: RunState | undefined;
-  return entries
-    .map((entry) => {
-      state = applyJournalEntry(state, entry);
-      const date = formatDateTime(entry.at).slice(0, 10);
-      return formatRunLogLines(entry.event, state, debug)
-        .map(({ text }) => `${date} ${formatTimeWithSeconds(entry.at)}  ${text}\n`)
-        .join('');
-    })
-    .join('');
 }
 
 interface RunComparison {

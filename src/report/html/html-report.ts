@@ -3,7 +3,7 @@
  * a malicious guest name cannot load any.
  */
 import { capitalizeSentence } from '../terminal/text-layout.ts';
-import { chooseMachineNoun, formatRunMetadata, listPauseDetails, formatPauseTitle } from '../status/results.ts';
+import { chooseMachineNoun, formatRunMetadata, listPauseDetails, formatPauseTitle, formatChangedSettings } from '../status/results.ts';
 import type { RunReport } from '../run-report/run-report.ts';
 import {
   buildReportSections,
@@ -13,7 +13,6 @@ import {
   type ReportSection,
   type ReportTable,
 } from '../run-report/sections.ts';
-import { formatChangedSettings } from '../../logging/run-log.ts';
 import { formatBytes, formatDuration } from '../../model/text/format.ts';
 import { renderCollapsible, markup, emptyHtml, renderHtmlSection, renderHtmlTable, type SafeHtml } from './markup.ts';
 import { reportStylesheet } from './stylesheet.ts';

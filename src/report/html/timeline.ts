@@ -47,7 +47,9 @@ export function renderTimeline(report: RunReport, stepsTable: SafeHtml): SafeHtm
   const pauses = report.pauses.filter((pause) => (pause.endedAtMs ?? report.lastAtMs) > pause.startedAtMs);
   const describePause = (pause: PauseTimeSpan) =>
     `paused for ${formatDuration((pause.endedAtMs ?? report.lastAtMs) - pause.startedAtMs)}: ${pause.what}`;
-  const pauseSegments = pauses.map((pause) => renderSegment('pause', pause.startedAtMs, pause.endedAtMs ?? report.lastAtMs, describePause(pause)));
+  const pauseSegments = pauses.map((pause) =>
+    renderSegment('pause', pause.startedAtMs, pause.endedAtMs ?? report.lastAtMs, describePause(pause)),
+  );
   const lanes = [
     ...(shared.length === 0 ? [] : lane('all nodes', shared)),
     ...nodes.flatMap((node) => lane(node.node, node.spans)),

@@ -1,12 +1,10 @@
-/** Formats the findings of the pre-flight checks for the terminal and the log. Blockers come first, each with its evidence and its fix. */
+/** Formats the findings of the pre-flight checks for the terminal. Blockers come first, each with its evidence and its fix. */
 import { defaultConfigFile } from '../../config/source.ts';
 import { pluralize } from '../../model/text/format.ts';
 import { isBlockingFinding, type Finding, type FindingSeverity } from '../../model/run/finding.ts';
-import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatGroupedByHeading } from '../terminal/table.ts';
 import { createColourizer, type TerminalColour, type Colourize } from '../terminal/terminal.ts';
-import type { RunLogLine } from '../../logging/run-log.ts';
 
 export interface TextOutputOptions {
   readonly width: number;
@@ -110,20 +108,6 @@ function formatFixes(
       ...lines.map((line) => `${indent}          ${line}`),
     ];
   });
-}
-
-/** Formats each finding as a single line for the service log. */
-export function formatFindingLogLines(findings: readonly Finding[]): readonly RunLogLine[] {
-  return sortBySeverity(findings).map((finding) => ({
-    level: isBlockingFinding(finding) ? 'err' : finding.severity === 'warning' ? 'warning' : 'info',
-    text: toSingleLine(
-      [
-        `${finding.severity}: ${formatFindingTitle(finding)}`,
-        ...(finding.seen === '' ? [] : [`seen: ${finding.seen}`]),
-        ...(finding.next === '' ? [] : [`next: ${finding.next}`]),
-      ].join('; '),
-    ),
-  }));
 }
 
 /** Explains why a machine is skipped and how to change that. */

@@ -98,7 +98,10 @@ export function describeMachineTurn({ node, steps, gets, note }: MachinePlan): T
 }
 
 function formatTurns(turns: readonly TurnDescription[], nameWidth: number, width: number): readonly string[] {
-  const rows = turns.map(({ node, facts }) => ({ head: `  ${padToWidth(node, nameWidth)}`, facts: facts.map((fact) => toSingleLine(fact)) }));
+  const rows = turns.map(({ node, facts }) => ({
+    head: `  ${padToWidth(node, nameWidth)}`,
+    facts: facts.map((fact) => toSingleLine(fact)),
+  }));
   const flat = rows.map(({ head, facts }) => `${head}${facts.join('; ')}`.trimEnd());
   if (flat.every((line) => getDisplayWidth(line) <= width)) return flat;
   return rows.flatMap(({ head, facts: [first = '', ...others] }) => [
@@ -145,7 +148,8 @@ function describePackages({ set }: NodePlan): string {
 function describeGuests({ guests, steps }: NodePlan, targets: readonly string[]): readonly string[] {
   if (guests.length === 0) return [];
   const moving = guests.filter((guest) => needsTargetNode(guest.way));
-  const titles = (...methods: readonly EvacuationMethod[]) => guests.filter((guest) => methods.includes(guest.way)).map((guest) => guest.title);
+  const titles = (...methods: readonly EvacuationMethod[]) =>
+    guests.filter((guest) => methods.includes(guest.way)).map((guest) => guest.title);
   const restarted = guests
     .filter(({ way, restarts }) => restarts === true || way === 'restart-migration' || way === 'restart-elsewhere')
     .map((guest) => guest.title);
@@ -230,13 +234,13 @@ export function describePlannedMigrations(moves: MigrationPlanSummary | undefine
   return [
     moves.kind === 'impossible'
       ? `impossible: ${missing}`
-      : `no way was found: ${missing}${moves.guests.length === 0 ? '' : `, no place for ${formatShortList(moves.guests)}`}`,
+      : `no way was found: ${missing}${moves.guests.length === 0 ? '' : `, no place for ${formatLimitedList(moves.guests)}`}`,
   ];
 }
 
 function describeSpareCapacity({ spare }: Extract<MigrationPlanSummary, { kind: 'planned' }>): readonly string[] {
   if (spare.length === 0) return ['if another node fails meanwhile, its guests still fit'];
-  const away = `${spare.length === 1 ? '' : 'one of '}${formatShortList(spare.map(({ node }) => node))}`;
+  const away = `${spare.length === 1 ? '' : 'one of '}${formatLimitedList(spare.map(({ node }) => node))}`;
   const missing = formatBytes(Math.max(...spare.map(({ missingBytes }) => missingBytes)));
   return [`if another node fails while ${away} is away, up to ${missing} of guest memory has no place`];
 }
@@ -248,14 +252,14 @@ export function describeMigrationTargets({ node, out = [] }: NodePlan): readonly
   );
   const displaced = out.filter((move) => move.from !== node);
   return [
-    ...(targets.length === 0 ? [] : [`to ${formatShortList(targets)}`]),
+    ...(targets.length === 0 ? [] : [`to ${formatLimitedList(targets)}`]),
     ...(displaced.length === 0
       ? []
-      : [`room is made by ${formatShortList(displaced.map(({ title, from, to }) => `${title} (${from} to ${to})`))}`]),
+      : [`room is made by ${formatLimitedList(displaced.map(({ title, from, to }) => `${title} (${from} to ${to})`))}`]),
   ];
 }
 
-function formatShortList(words: readonly string[]): string {
+function formatLimitedList(words: readonly string[]): string {
   if (words.length > maxListedNames) return `${words.slice(0, maxListedNames).join(', ')} and ${words.length - maxListedNames} more`;
   return formatList(words);
 }

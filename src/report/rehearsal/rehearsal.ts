@@ -25,7 +25,11 @@ export function formatRehearsalReport(report: RehearsalReport, options: Rehearsa
   ].join('\n');
 }
 
-function formatHeader({ cluster, takenAtMs, beginsAtMs, missing }: RehearsalReport, width: number, colourize: Colourize): readonly string[] {
+function formatHeader(
+  { cluster, takenAtMs, beginsAtMs, missing }: RehearsalReport,
+  width: number,
+  colourize: Colourize,
+): readonly string[] {
   const what =
     takenAtMs === undefined
       ? `rehearsal of a scenario on ${cluster}`

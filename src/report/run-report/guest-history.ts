@@ -152,7 +152,8 @@ function listIndirectEvents({ steps }: RunState, entries: readonly JournalEntry[
       if (on !== '') events.push({ vmid, title: node, leg: historyEntry, on });
     }
     if (kind === 'reboot')
-      for (const change of left.values()) if (change.home === node) addEvent(change, { how: 'with-its-node', from: node, to: node, startedAtMs });
+      for (const change of left.values())
+        if (change.home === node) addEvent(change, { how: 'with-its-node', from: node, to: node, startedAtMs });
     for (const guest of event.managed ?? []) {
       const from = locations.get(guest.vmid) ?? node;
       locations.set(guest.vmid, guest.on);
@@ -229,7 +230,12 @@ export function computeMigrationTotals(state: RunState): MigrationTotals {
 /** Formats a line such as `04:01 pve2 → pve3, live, 30 s`. */
 export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string {
   const took = historyEntry.tookMs === undefined ? '' : `, ${formatDuration(historyEntry.tookMs)}`;
-  const stayed = historyEntry.end === 'stayed' ? `, refused: ${historyEntry.detail ?? 'no reason was given'}` : historyEntry.end === 'under-way' ? ', under way' : '';
+  const stayed =
+    historyEntry.end === 'stayed'
+      ? `, refused: ${historyEntry.detail ?? 'no reason was given'}`
+      : historyEntry.end === 'under-way'
+        ? ', under way'
+        : '';
   const when = formatTimeOfDay(historyEntry.startedAtMs);
   switch (historyEntry.how) {
     case 'live-migration':

@@ -188,7 +188,12 @@ function isMove(entry: GuestHistory['legs'][number]): boolean {
 /** These steps run on all nodes before the first turn or after the last one. */
 const sharedKinds = new Set(['refresh', 'fetch', 'balancer-off', 'balancer-on']);
 
-function buildNodeReport(state: RunState, row: MachineStatusRow, all: readonly StepTimeSpan[], earlierRuns: readonly RunState[]): NodeReport {
+function buildNodeReport(
+  state: RunState,
+  row: MachineStatusRow,
+  all: readonly StepTimeSpan[],
+  earlierRuns: readonly RunState[],
+): NodeReport {
   const { node } = row;
   const spans = all.filter((span) => span.node === node && !sharedKinds.has(span.kind));
   const nodePlan = state.plan?.tracks.find((other) => other.node === node);

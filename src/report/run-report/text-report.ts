@@ -2,7 +2,7 @@
 import { formatBytes, pluralize } from '../../model/text/format.ts';
 import type { TextOutputOptions } from '../plan/findings.ts';
 import { capitalizeSentence, wrapWithIndent, formatTitledBlock } from '../terminal/text-layout.ts';
-import { formatDoneCounts, formatPauseDetails, formatRunMetadata, formatPauseTitle } from '../status/results.ts';
+import { formatDoneCounts, formatPauseDetails, formatRunMetadata, formatPauseTitle, formatChangedSettings } from '../status/results.ts';
 import type { RunReport } from './run-report.ts';
 import {
   buildReportSections,
@@ -14,7 +14,6 @@ import {
 } from './sections.ts';
 import { formatTable } from '../terminal/table.ts';
 import { createColourizer } from '../terminal/terminal.ts';
-import { formatChangedSettings } from '../../logging/run-log.ts';
 import { getDisplayWidth, padToWidth } from '../terminal/text-width.ts';
 
 export function formatRunReport(report: RunReport, { width, colour }: TextOutputOptions): string {
@@ -31,7 +30,9 @@ export function formatRunReport(report: RunReport, { width, colour }: TextOutput
     ...wrapWithIndent('  ', `run ${report.run}, ${formatRunMetadata(report)}`, width),
     ...(report.settings === undefined ? [] : wrapWithIndent('  ', formatChangedSettings(report.settings), width)),
     ...(report.nodes.length === 0 ? [] : wrapWithIndent('  ', formatTotals(report), width)),
-    ...(paused === undefined ? [] : formatTitledBlock(colourize('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width))),
+    ...(paused === undefined
+      ? []
+      : formatTitledBlock(colourize('bold', formatPauseTitle(paused)), formatPauseDetails(paused, down, width))),
     ...parts.flatMap(({ title, tables, note = '' }) =>
       formatTitledBlock(colourize('bold', title), [
         ...tables.flatMap((table) => formatReportTable(table, width)),

@@ -38,7 +38,11 @@ export function computeTimeBreakdown(state: RunState, { steps, pauses, orphaned 
     const to = bounds[index + 1] ?? from;
     if (to <= from) continue;
     const coversInterval = (span: TimeSpan) => span.startedAtMs <= from && getSpanEndMs(span, endMs) >= to;
-    const what = pauses.some(coversInterval) ? pausedLabel : orphaned.some(coversInterval) ? interruptedLabel : getActivityLabel(steps.find(coversInterval));
+    const what = pauses.some(coversInterval)
+      ? pausedLabel
+      : orphaned.some(coversInterval)
+        ? interruptedLabel
+        : getActivityLabel(steps.find(coversInterval));
     sums.set(what, (sums.get(what) ?? 0) + to - from);
   }
   return [...sums].map(([what, ms]) => ({ what, ms })).sort((a, b) => b.ms - a.ms);

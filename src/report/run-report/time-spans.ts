@@ -115,7 +115,11 @@ export function buildRunTimeSpans(entries: readonly JournalEntry[]): RunTimeSpan
       case 'run.resumed': {
         const before = entries[index - 1];
         // The planned reboot of the node that runs proxroll does not count as an interruption.
-        if (!endPause(at) && before !== undefined && !steps.some((span) => isOpen(span) && span.kind === 'reboot' && span.node === executingNode))
+        if (
+          !endPause(at) &&
+          before !== undefined &&
+          !steps.some((span) => isOpen(span) && span.kind === 'reboot' && span.node === executingNode)
+        )
           orphaned.push({ startedAtMs: before.at, endedAtMs: at });
         executingNode = event.node;
         // Open steps are retried after a resume, so they may change something from now on.

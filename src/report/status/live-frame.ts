@@ -60,10 +60,18 @@ export function renderLiveFrame(
     .slice(0, Math.max(0, height - 6));
   const shownNodes = Math.max(1, height - 3 - overview.length - changes.length - (height > 12 ? maxEventLines + 1 : 0));
   const table = formatMachineTable(state, rows, nowMs, width, colourize, shownNodes, earlierRuns);
-  const above = [formatHeader(state, nowMs, width, colourize), ...overview.map((line) => truncateToWidth(line, width)), '', ...table, ...changes];
+  const above = [
+    formatHeader(state, nowMs, width, colourize),
+    ...overview.map((line) => truncateToWidth(line, width)),
+    '',
+    ...table,
+    ...changes,
+  ];
   const eventCount = Math.min(maxEventLines, height - above.length - 1);
   const below =
-    eventCount < 1 || events.length === 0 ? [] : ['', ...events.slice(-eventCount).map((event) => truncateToWidth(toSingleLine(event), width))];
+    eventCount < 1 || events.length === 0
+      ? []
+      : ['', ...events.slice(-eventCount).map((event) => truncateToWidth(toSingleLine(event), width))];
   return [...above, ...below].slice(0, height);
 }
 

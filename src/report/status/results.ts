@@ -264,3 +264,14 @@ function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps
   if (last?.end === 'stayed') return last.down === true;
   return last?.end === 'arrived' && (last.how === 'shutdown' || last.how === 'halt' || last.how === 'offline-migration');
 }
+
+/** This is about three lines of a terminal. */
+const maxSettingsLength = 320;
+
+/** Formats the settings that differ from their defaults, for example `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */
+export function formatChangedSettings(settings: readonly string[]): string {
+  if (settings.length === 0) return 'all settings have their defaults';
+  const shown = settings.filter((_, index) => settings.slice(0, index + 1).join('; ').length <= maxSettingsLength);
+  const more = settings.length - shown.length;
+  return `changed settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more, see: proxroll config show`}`;
+}

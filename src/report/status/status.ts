@@ -43,7 +43,8 @@ export function formatRunStatus(
   const colourize = createColourizer(colour);
   const rows = buildMachineStatusRows(state);
   const skipped = (state.plan?.left ?? []).filter(({ why }) => !isUpToDate(why));
-  const nameWidth = Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
+  const nameWidth =
+    Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
   const headline = earlierRuns === 'lost' ? formatInterruptedHeadline(state) : formatRunHeadline(state, nowMs);
   const resumeNote = state.resumes === 0 ? '' : `, resumed ${state.resumes === 1 ? 'once' : `${state.resumes} times`}`;
   return [
@@ -128,7 +129,9 @@ function listMachineDetails(
   const previousReboot = previousRow && state.steps.get(buildNodeStepId(previousRow.node, 'reboot'));
   const slowest = Math.max(0, ...listEvacuationMoves(state, node).flatMap((move) => (move.end === 'arrived' ? [move.tookMs ?? 0] : [])));
   return [
-    ...(reboot?.status === 'done' ? [`rebooted because: ${previousReboot?.step.why === reboot.step.why ? 'the same reason' : reboot.step.why}`] : []),
+    ...(reboot?.status === 'done'
+      ? [`rebooted because: ${previousReboot?.step.why === reboot.step.why ? 'the same reason' : reboot.step.why}`]
+      : []),
     ...(guestsMoved === 0
       ? []
       : [`${guestsMoved} of ${pluralize(guests, 'guest')} moved${slowest === 0 ? '' : `, the slowest in ${formatDuration(slowest)}`}`]),

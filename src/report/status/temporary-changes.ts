@@ -33,12 +33,16 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
     return {
       what: `${title} of ${home} runs on ${on}: it was asked to shut down and has not`,
       byHand:
-        change.kind === 'ha-stopped' ? defaults.byHand : `nothing while it runs; should it go down yet: ${formatStartCommand(on, guest, vmid)}`,
+        change.kind === 'ha-stopped'
+          ? defaults.byHand
+          : `nothing while it runs; should it go down yet: ${formatStartCommand(on, guest, vmid)}`,
     };
   if (move !== undefined && change.kind === 'guest-moved' && isStoppedAfterMove(move))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };
   const observed = change.kind === 'ha-moved' ? findLastHaLocation(vmid, state) : undefined;
-  return observed === undefined ? defaults : { ...defaults, what: `${title} is away from ${home}, on ${observed}, moved by the HA manager` };
+  return observed === undefined
+    ? defaults
+    : { ...defaults, what: `${title} is away from ${home}, on ${observed}, moved by the HA manager` };
 }
 
 /** A guest that ignored a shutdown request may still shut down later, so the temporary change stays in place. */

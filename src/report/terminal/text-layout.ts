@@ -41,11 +41,3 @@ export function capitalizeSentence(text: string, names: readonly string[] = []):
 export function formatTitledBlock(title: string, lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ['', title, ...lines];
 }
-
-/** Longer lists end with "and N more". */
-const maxListedNames = 12;
-
-export function formatTruncatedList(names: readonly string[]): string {
-  if (names.length <= maxListedNames) return names.join(', ');
-  return `${names.slice(0, maxListedNames).join(', ')} and ${names.length - maxListedNames} more`;
-}

@@ -11,7 +11,7 @@ import { formatGuestDowntimes } from '../../report/run-report/guest-downtime.ts'
 import { summarizeTemporaryChangeFacts } from '../../notifications/message-facts.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { capitalizeSentence, formatTruncatedList } from '../../report/terminal/text-layout.ts';
+import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { formatPlanSummary } from '../../report/plan/plan.ts';
 import {
   formatExpectedEnd,
@@ -28,6 +28,7 @@ import { createButton, renderButtons, createCancelButton, type PageViewer } from
 import type { PageViewData, DisplayedRun } from '../page-data.ts';
 import { renderMachineList } from './machine-list.ts';
 import { renderPlanRequestNotice, groupBlockingFindings } from './plan.ts';
+import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 
 /** The live stream sends each section separately, and only when it has changed. */
 export type HomePageSections = Readonly<Record<'now' | 'machines' | 'events', SafeHtml>>;
@@ -162,7 +163,11 @@ function findPendingControlRequest({ rootFacts }: PageViewData, { beganAtMs, res
 const progressTtlMs = 10_000;
 const progressCache = new WeakMap<DisplayedRun['recentEntries'], { readonly atMs: number; readonly progress: RunProgress }>();
 
-function getCachedProgress({ state, earlierRuns, recentEntries }: DisplayedRun, rows: readonly MachineStatusRow[], nowMs: number): RunProgress {
+function getCachedProgress(
+  { state, earlierRuns, recentEntries }: DisplayedRun,
+  rows: readonly MachineStatusRow[],
+  nowMs: number,
+): RunProgress {
   const last = progressCache.get(recentEntries);
   if (last !== undefined && nowMs - last.atMs < progressTtlMs) return last.progress;
   const progress = computeRunProgress(state, rows, nowMs, earlierRuns);

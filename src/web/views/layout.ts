@@ -16,7 +16,10 @@ const navigationLinks = [
   ['/runs', 'Runs'],
 ] as const;
 
-export function renderPageLayout({ title, accountName, currentPath, autoReload = false }: PageLayoutOptions, ...content: readonly SafeHtml[]): string {
+export function renderPageLayout(
+  { title, accountName, currentPath, autoReload = false }: PageLayoutOptions,
+  ...content: readonly SafeHtml[]
+): string {
   return markup`<!doctype html>
     <html lang="en">
       <head>

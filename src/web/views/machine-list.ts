@@ -2,9 +2,10 @@
 import { formatDuration } from '../../model/text/format.ts';
 import { buildMachineStatusRows, type MachineStatusRow } from '../../report/status/machine-rows.ts';
 import { markup, emptyHtml, type SafeHtml } from '../../report/html/markup.ts';
-import { capitalizeSentence, formatTruncatedList } from '../../report/terminal/text-layout.ts';
+import { capitalizeSentence } from '../../report/terminal/text-layout.ts';
 import { chooseMachineNoun, getMachineResult, formatMachineResult, formatStepName } from '../../report/status/results.ts';
 import { isRunOver, type RunState } from '../../engine/journal/run-state.ts';
+import { formatTruncatedList } from '../../model/text/truncated-list.ts';
 
 /** Longer sequences of machines with the same status are collapsed. */
 const maxUnfolded = { underWay: 3, over: 8 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createNotificationListener, type RunListener } from '../../../src/cli/actions/run-listeners.ts';
+import { createNotificationListener } from '../../../src/cli/actions/run-listeners.ts';
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import { formatPlainTextBody, formatNotificationSubject, type NotificationMessage } from '../../../src/model/notifications/message.ts';
@@ -8,6 +8,7 @@ import { applyJournalEntry, type RunState } from '../../../src/engine/journal/ru
 import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 import { node, snapshot } from '../../builders.ts';
 import { toJournalEntries, toRunState, untilPaused, untilReboot, type TimedEvent } from '../../report/run-fixtures.ts';
+import type { RunListener } from '../../../src/notifications/run-listener.ts';
 
 const pausedThen: readonly TimedEvent[] = [
   ...untilReboot.filter(([seconds]) => seconds <= 20),

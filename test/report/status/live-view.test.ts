@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { renderLiveFrame } from '../../../src/report/status/live-frame.ts';
-import { LiveView, createRunView, type RunView } from '../../../src/report/status/live-view.ts';
+import { LiveView, createRunView, type RunView } from '../../../src/cli/live-view.ts';
 import { applyJournalEntry, type RunState } from '../../../src/engine/journal/run-state.ts';
 import {
   at,

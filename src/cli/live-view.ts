@@ -1,13 +1,13 @@
 /** Shows the progress of a run. On a terminal the view is redrawn in place; otherwise plain log lines are printed. */
-import type { ProgressByStep } from '../../model/run/progress.ts';
-import type { JournalEntry } from '../../model/run/event.ts';
-import type { RunState } from '../../engine/journal/run-state.ts';
-import { formatTimeWithSeconds } from '../terminal/time-format.ts';
-import { renderLiveFrame } from './live-frame.ts';
-import { buildMachineStatusRows } from './machine-rows.ts';
-import { formatExpectedEnd, computeRunProgress, formatRunProgress } from './progress.ts';
-import { createColourizer, type Terminal } from '../terminal/terminal.ts';
-import { formatRunLogLines } from '../../logging/run-log.ts';
+import type { ProgressByStep } from '../model/run/progress.ts';
+import type { JournalEntry } from '../model/run/event.ts';
+import type { RunState } from '../engine/journal/run-state.ts';
+import { formatTimeWithSeconds } from '../report/terminal/time-format.ts';
+import { renderLiveFrame } from '../report/status/live-frame.ts';
+import { buildMachineStatusRows } from '../report/status/machine-rows.ts';
+import { formatExpectedEnd, computeRunProgress, formatRunProgress } from '../report/status/progress.ts';
+import { createColourizer, type Terminal } from '../report/terminal/terminal.ts';
+import { formatRunLogLines } from '../logging/run-log.ts';
 
 /** Creates the live view for a terminal, and the plain log view for a pipe or a file. */
 export function createRunView(terminal: Terminal, debug: boolean): RunView {

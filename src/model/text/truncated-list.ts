@@ -1,0 +1,7 @@
+/** Longer lists end with "and N more". */
+const maxListedNames = 12;
+
+export function formatTruncatedList(names: readonly string[]): string {
+  if (names.length <= maxListedNames) return names.join(', ');
+  return `${names.slice(0, maxListedNames).join(', ')} and ${names.length - maxListedNames} more`;
+}

@@ -1,0 +1,30 @@
+/** Defines how notifications and metrics observe a run. */
+import type { RunState } from '../engine/journal/run-state.ts';
+import type { RunOutcome } from '../engine/lifecycle/execute-run.ts';
+import type { ClusterState } from '../model/cluster/cluster-state.ts';
+import type { JournalEntry } from '../model/run/event.ts';
+import type { UpcomingRun } from './upcoming-run-message.ts';
+
+/** No method throws, and only `waitForPending` and `flush` can make the caller wait. */
+export interface RunListener {
+  /** Receives each freshly discovered cluster state. */
+  onClusterState(clusterState: ClusterState): void;
+  /** Receives each journal entry once it is on disk, with the state that results from it. */
+  onEvent(entry: JournalEntry, state: RunState): void;
+  /** Reports that this process has stopped working on the run. */
+  onEnd(outcome: RunOutcome): void;
+  /** Reports that the timer will soon start this run. */
+  onUpcomingRun(run: UpcomingRun, clusterState: ClusterState): void;
+  /** Reports that no run was started, because this one is paused and needs an administrator. */
+  onOperatorNeeded(state: RunState): void;
+  /** Reports that the run ended with an error. */
+  onError(error: unknown): void;
+  /** Waits up to a minute until everything that was reported so far has been delivered. */
+  waitForPending(): Promise<void>;
+  /**
+   * Waits until everything has been delivered or dropped.
+   *
+   * @param isUrgent - Shortens the wait, because the machine is shutting down or a user is waiting.
+   */
+  flush(isUrgent: boolean): Promise<void>;
+}
