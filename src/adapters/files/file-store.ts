@@ -1,6 +1,6 @@
 /**
- * The state folder on a disk, for root only. Durable means fsync of the file and of its folder: otherwise a power cut could lose the name of a file
- * whose content is safe.
+ * Implements the state folder on disk, accessible only to root. A durable write calls fsync on both the file and its folder, because a
+ * power failure could otherwise lose the directory entry of a file whose content was saved.
  */
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { mkdir, open, readdir, rename, rm, stat, type FileHandle } from 'node:fs/promises';
@@ -12,35 +12,38 @@ import { COMMAND_ENV } from '../shell/environment.ts';
 
 const FOLDER_MODE = 0o700;
 const FILE_MODE = 0o600;
-/** Below a folder that its group may read: the page in the browser, where it is on. Folders inherit the group and the bit that makes them do so. */
+/**
+ * These modes apply below a group-readable folder, which exists while the web UI is enabled. Subfolders inherit the group and the setgid
+ * bit.
+ */
 const SHARED_FOLDER_MODE = 0o750;
 const SHARED_FILE_MODE = 0o640;
-/** The journal of a very large cluster has some tens of megabytes. */
+/** The journal of a very large cluster is a few tens of megabytes. */
 const MAX_FILE_BYTES = 256 * 1024 ** 2;
-// Files that are being replaced; a killed process may leave one.
+// Matches the temporary files used for atomic replacement. A killed process may leave one behind.
 const TEMPORARY = /^\..*\.tmp$/;
 
 /**
- * @param folder made, with the folders above it, at the first write
- * @param onLockLost called when a lock is lost because its holder process was killed
+ * @param folder The state folder. It is created, with its parents, on the first write.
+ * @param onLockLost Called if a lock is lost because the process holding it was killed.
  */
 export function createFileStore(folder: string, onLockLost: (name: string) => void = () => {}): StateStore {
-  const changes = new Map<string, Promise<void>>();
+  const pendingWrites = new Map<string, Promise<void>>();
 
-  /** One change of a file after the other, also after a failed one. */
-  const inTurn = (path: string, change: () => Promise<void>): Promise<void> => {
-    const mine = (changes.get(path) ?? Promise.resolve()).catch(() => {}).then(change);
-    changes.set(path, mine);
+  /** Runs the writes to one file in order. A failed write does not block the next one. */
+  const serialize = (path: string, change: () => Promise<void>): Promise<void> => {
+    const queued = (pendingWrites.get(path) ?? Promise.resolve()).catch(() => {}).then(change);
+    pendingWrites.set(path, queued);
     const forget = (): void => {
-      if (changes.get(path) === mine) changes.delete(path);
+      if (pendingWrites.get(path) === queued) pendingWrites.delete(path);
     };
-    mine.then(forget, forget);
-    return mine;
+    queued.then(forget, forget);
+    return queued;
   };
 
   return {
-    append: (path, text) => inTurn(path, () => append(resolveInside(folder, path), text)),
-    write: (path, text, passing) => inTurn(path, () => replaceFile(resolveInside(folder, path), text, passing === undefined)),
+    append: (path, text) => serialize(path, () => append(resolveInside(folder, path), text)),
+    write: (path, text, passing) => serialize(path, () => replaceFile(resolveInside(folder, path), text, passing === undefined)),
     read: (path) => defaultIfMissing(readFileUpTo(resolveInside(folder, path), MAX_FILE_BYTES).then(String), undefined),
     readPart: (path, part, bytes) => defaultIfMissing(readPart(resolveInside(folder, path), part, bytes), undefined),
     async list(path) {
@@ -55,14 +58,14 @@ export function createFileStore(folder: string, onLockLost: (name: string) => vo
     async lock(name) {
       const file = resolveInside(folder, `${name}.lock`);
       await makeFolder(dirname(file));
-      // flock would create it, too, but report a full disk in its own words.
+      // flock would also create the file, but its error for a full disk would not be recognised.
       await detectFullDisk(file, async () => (await open(file, 'a', FILE_MODE)).close());
       return lockFile(file, () => onLockLost(name));
     },
   };
 }
 
-/** @throws TypeError for a path that leads outside the folder, a bug of the caller */
+/** @throws TypeError if the path leads outside the folder, which is a bug in the caller. */
 function resolveInside(folder: string, path: string): string {
   const names = path.split('/');
   if (path.includes('\0') || names.some((name) => name === '' || name === '.' || name === '..'))
@@ -93,13 +96,13 @@ async function append(file: string, text: string): Promise<void> {
         await handle.writeFile(text);
         await handle.sync();
       } catch (error) {
-        // Half a line must not stay.
+        // A partly written line must not remain in the file.
         await cleanUpAndRethrow(error, () => truncateFile(handle, size));
       }
     } finally {
       await handle.close();
     }
-    // Also for an old file: the process that created it may have ended before this.
+    // The folder is synced even for an existing file, because the process that created it may have died before doing so.
     await syncFolder(dirname(file));
   });
 }
@@ -130,25 +133,28 @@ async function replaceFile(file: string, text: string, durable: boolean): Promis
   });
 }
 
-/** Cleans up after a failure and throws it again, with the failure of the clean-up, if there is one. */
+/** Cleans up after a failure and rethrows it. If the cleanup also fails, both errors are reported. */
 async function cleanUpAndRethrow(error: unknown, undo: () => Promise<void>): Promise<never> {
   try {
     await undo();
-  } catch (second) {
-    throw Object.assign(new AggregateError([error, second], `${String(error)}; cleaning up after that failed too: ${String(second)}`), {
-      code: (error as NodeJS.ErrnoException).code,
-    });
+  } catch (cleanupError) {
+    throw Object.assign(
+      new AggregateError([error, cleanupError], `${String(error)}; cleaning up after that failed too: ${String(cleanupError)}`),
+      {
+        code: (error as NodeJS.ErrnoException).code,
+      },
+    );
   }
   throw error;
 }
 
-/** Creates a folder and those above it, durably. */
+/** Creates a folder and its parents, and syncs them to disk. */
 async function makeFolder(folder: string): Promise<void> {
   await detectFullDisk(folder, async () => {
     const mode = (await isShared(dirname(folder))) ? SHARED_FOLDER_MODE : FOLDER_MODE;
     const first = await mkdir(folder, { recursive: true, mode });
     if (first === undefined) return;
-    for (let made = folder; made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
+    for (let created = folder; created.length >= first.length; created = dirname(created)) await syncFolder(dirname(created));
   });
 }
 
@@ -170,7 +176,7 @@ async function syncFolder(folder: string): Promise<void> {
   }
 }
 
-/** @throws DiskFullError if the disk or a quota is full */
+/** @throws DiskFullError if the disk is full or a quota is exceeded. */
 async function detectFullDisk<T>(path: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -181,26 +187,27 @@ async function detectFullDisk<T>(path: string, work: () => Promise<T>): Promise<
   }
 }
 
-async function defaultIfMissing<T, U>(work: Promise<T>, instead: U): Promise<T | U> {
+async function defaultIfMissing<T, U>(work: Promise<T>, fallback: U): Promise<T | U> {
   try {
     return await work;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return instead;
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return fallback;
     throw error;
   }
 }
 
-/** The exit code of `flock` when somebody else has the lock. */
+/** `flock` is told to exit with this code if another process holds the lock. */
 const BUSY_EXIT_CODE = 75;
 const HELD = 'held\n';
-// systemd sends SIGTERM to a whole service: the lock must outlive it for as long as we do.
+// systemd sends SIGTERM to all processes of a service, so the lock holder ignores it and keeps the lock until we exit.
 const LOCK_SCRIPT = `trap '' HUP INT TERM; exec flock --nonblock --conflict-exit-code ${BUSY_EXIT_CODE} "$1" cat`;
 
 /**
- * A lock on a file that the kernel releases when this process ends, however it ends. Node has no flock, so the `flock` tool holds it while a `cat`
- * runs whose stdin is a pipe from us.
- * @param onLost called when the holder was ended by somebody else: the lock is gone
- * @throws Error when flock cannot be run or cannot open the file
+ * Takes a file lock that the kernel releases when this process ends, even after a crash. Node.js has no flock call, so the `flock` program
+ * holds the lock while running a `cat` that reads from our pipe.
+ *
+ * @param onLost Called if someone else kills that process, which releases the lock.
+ * @throws Error if flock cannot be run or cannot open the file.
  */
 async function lockFile(file: string, onLost: () => void): Promise<StoreLock | 'busy'> {
   const holder = spawn('/bin/sh', ['-c', LOCK_SCRIPT, 'sh', file], { cwd: '/', env: COMMAND_ENV, detached: true, stdio: 'pipe' });
@@ -208,13 +215,13 @@ async function lockFile(file: string, onLost: () => void): Promise<StoreLock | '
     holder.once('error', reject);
     holder.once('close', (code) => resolve(code ?? -1));
   });
-  let complaint = '';
-  holder.stderr.on('data', (chunk: Buffer) => (complaint += chunk.toString()));
-  // The pipe breaks if the holder ends at once: its exit code says why.
-  holder.stdin.on('error', (error) => (complaint += error.message));
+  let errorOutput = '';
+  holder.stderr.on('data', (chunk: Buffer) => (errorOutput += chunk.toString()));
+  // The pipe breaks if flock exits immediately. Its exit code then gives the reason.
+  holder.stdin.on('error', (error) => (errorOutput += error.message));
   const outcome = await Promise.race([waitForEcho(holder), ended]);
   if (outcome === BUSY_EXIT_CODE) return 'busy';
-  if (outcome !== 'held') throw new Error(`cannot lock ${file}: flock ended with ${outcome}: ${complaint.trim()}`);
+  if (outcome !== 'held') throw new Error(`cannot lock ${file}: flock ended with ${outcome}: ${errorOutput.trim()}`);
   keepAlive(holder, false);
   let released = false;
   void ended.then(() => {
@@ -230,19 +237,19 @@ async function lockFile(file: string, onLost: () => void): Promise<StoreLock | '
   };
 }
 
-/** Resolves when a word comes back through `cat`, which flock starts only once it has the lock. */
+/** Resolves when `cat` echoes our line. That proves that the lock is held, because flock only starts `cat` after acquiring it. */
 function waitForEcho(holder: ChildProcessWithoutNullStreams): Promise<'held'> {
   return new Promise((resolve) => {
-    let heard = '';
+    let received = '';
     holder.stdout.on('data', (chunk: Buffer) => {
-      heard += chunk.toString();
-      if (heard === HELD) resolve('held');
+      received += chunk.toString();
+      if (received === HELD) resolve('held');
     });
     holder.stdin.write(HELD);
   });
 }
 
-/** Whether our process waits for the holder before it ends. */
+/** Sets whether the lock holder keeps our event loop alive. */
 function keepAlive(holder: ChildProcessWithoutNullStreams, wait: boolean): void {
   for (const handle of [holder, holder.stdin, holder.stdout, holder.stderr]) {
     if (wait) (handle as unknown as Socket).ref();

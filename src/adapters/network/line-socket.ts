@@ -1,11 +1,11 @@
-/** One line to a program behind a socket of this machine, and one line back. */
+/** Sends one line to a Unix socket and reads one line in response. */
 import { connect } from 'node:net';
 import type { Readable } from 'node:stream';
 
 /** The list of 10,000 guests takes up to 900 KB, depending on the length of the node names. */
 const maxLineLength = 1024 * 1024;
 
-/** @throws a Node.js system error when nothing listens there */
+/** @throws a Node.js system error if nothing listens on the socket. */
 export async function requestOverUnixSocket(path: string, line: string): Promise<string> {
   const socket = connect(path);
   await new Promise<void>((resolve, reject) => socket.once('connect', resolve).once('error', reject));
@@ -13,7 +13,7 @@ export async function requestOverUnixSocket(path: string, line: string): Promise
   return readFirstLine(socket);
 }
 
-/** @returns the line as far as it has come when the stream ends or the line is too long */
+/** @returns the partial line if the stream ends early or the line exceeds the limit. */
 export async function readFirstLine(stream: Readable): Promise<string> {
   stream.setEncoding('utf8');
   let text = '';

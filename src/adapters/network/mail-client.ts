@@ -1,19 +1,19 @@
-/** Mail by nodemailer, which is loaded with the first letter, or by sendmail. */
+/** Sends mail over SMTP with nodemailer, or through the local sendmail. nodemailer is only loaded when it is first needed. */
 import type { Transporter } from 'nodemailer';
 import { MailError, type MailMessage, type Mailer, type MailErrorKind, type MailTransport } from '../../ports/mail.ts';
 import { LocalProgramError, runLocalProgram } from '../process/local-program.ts';
 
-/** Where every MTA of Debian puts it. */
+/** Every mail transfer agent in Debian installs sendmail at this path. */
 const sendmailPath = '/usr/sbin/sendmail';
 
 export function createMailClient(sendmail = sendmailPath): Mailer {
   return {
-    async send(letter, way, deadlineMs) {
-      if (way.kind === 'sendmail') return sendWithSendmail(sendmail, letter, deadlineMs);
-      await withTransport(way, deadlineMs, (transport) => transport.sendMail(buildMailOptions(letter)));
+    async send(mail, transportConfig, deadlineMs) {
+      if (transportConfig.kind === 'sendmail') return sendWithSendmail(sendmail, mail, deadlineMs);
+      await withTransport(transportConfig, deadlineMs, (transport) => transport.sendMail(buildMailOptions(mail)));
     },
-    async probe(way, deadlineMs) {
-      if (way.kind === 'smtp') return withTransport(way, deadlineMs, (transport) => transport.verify());
+    async probe(transportConfig, deadlineMs) {
+      if (transportConfig.kind === 'smtp') return withTransport(transportConfig, deadlineMs, (transport) => transport.verify());
       const { access, constants } = await import('node:fs/promises');
       await access(sendmail, constants.X_OK).catch(() => {
         throw new MailError('refused', `there is no ${sendmail} on this node`);
@@ -58,14 +58,18 @@ async function withTransport(
     ...(login === undefined ? {} : { auth: { user: login.user, pass: login.password } }),
     ...(trusts === undefined ? {} : { tls: { ca: trusts } }),
   });
-  const late = AbortSignal.timeout(deadlineMs);
+  const timeoutSignal = AbortSignal.timeout(deadlineMs);
   try {
     await Promise.race([
       use(transport as Transporter),
       new Promise<never>((_resolve, reject) =>
-        late.addEventListener('abort', () => reject(new MailError('no-answer', `no answer within ${Math.round(deadlineMs / 1000)} s`)), {
-          once: true,
-        }),
+        timeoutSignal.addEventListener(
+          'abort',
+          () => reject(new MailError('no-answer', `no answer within ${Math.round(deadlineMs / 1000)} s`)),
+          {
+            once: true,
+          },
+        ),
       ),
     ]);
   } catch (error) {
@@ -85,7 +89,9 @@ function toSmtpFailure(error: unknown): MailError {
   return new MailError(classifySmtpError(code, message, responseCode), message.split('\n')[0] ?? '');
 }
 
-/** By the words of nodemailer and OpenSSL, and the server's code: 4xx may pass, 5xx does not (RFC 5321). */
+/**
+ * Uses the error codes and messages of nodemailer and OpenSSL, and the SMTP reply code: 4xx is temporary and 5xx is permanent (RFC 5321).
+ */
 function classifySmtpError(code: string, message: string, responseCode: number | undefined): MailErrorKind {
   if (code === 'ETLS' || /certificate|altname|self.signed|SSL routines|wrong version number/i.test(message)) return 'certificate';
   if (code === 'EAUTH' || code === 'ENOAUTH') return responseCode !== undefined && responseCode < 500 ? 'later' : 'login';
@@ -94,22 +100,25 @@ function classifySmtpError(code: string, message: string, responseCode: number |
   return code === 'EENVELOPE' || code === 'EMESSAGE' || code === 'ECONFIG' ? 'refused' : 'no-answer';
 }
 
-/** 75 is EX_TEMPFAIL of sysexits.h; 0 means queued, not delivered. */
-async function sendWithSendmail(program: string, letter: MailMessage, deadlineMs: number): Promise<void> {
+/** Exit code 0 only means that the mail was queued. Exit code 75 is a temporary failure (EX_TEMPFAIL in sysexits.h). */
+async function sendWithSendmail(program: string, mail: MailMessage, deadlineMs: number): Promise<void> {
   const { createTransport } = await import('nodemailer');
   const composer = createTransport({ streamTransport: true, buffer: true, newline: 'unix' });
-  const { message, envelope } = await composer.sendMail(buildMailOptions({ ...letter, to: [] }));
-  const from = typeof envelope.from === 'string' ? envelope.from : letter.from;
-  // -i: a line with a single dot must not end the letter.
-  const words = ['-i', '-B', '8BITMIME', '-f', from, '--', ...letter.to];
-  // nodemailer drops a name without a host, such as root, so the header is ours.
-  const input = `To: ${letter.to.join(', ')}\n${(message as Buffer).toString()}`;
-  const { exitCode, stderr } = await runLocalProgram([program, ...words], { input, timeoutMs: deadlineMs }).catch((error: unknown) => {
+  const { message, envelope } = await composer.sendMail(buildMailOptions({ ...mail, to: [] }));
+  const from = typeof envelope.from === 'string' ? envelope.from : mail.from;
+  // With -i, a line that contains only a dot does not end the message.
+  const args = ['-i', '-B', '8BITMIME', '-f', from, '--', ...mail.to];
+  // We write the To header ourselves, because nodemailer drops addresses without a domain, such as root.
+  const input = `To: ${mail.to.join(', ')}\n${(message as Buffer).toString()}`;
+  const { exitCode, stderr } = await runLocalProgram([program, ...args], { input, timeoutMs: deadlineMs }).catch((error: unknown) => {
     throw error instanceof LocalProgramError ? toMailFailure(error, program, deadlineMs) : error;
   });
   if (exitCode === 0) return;
-  const said = stderr.trim().split('\n').at(-1) ?? '';
-  throw new MailError(exitCode === 75 ? 'later' : 'refused', `sendmail ended with exit code ${exitCode}${said === '' ? '' : `: ${said}`}`);
+  const lastErrorLine = stderr.trim().split('\n').at(-1) ?? '';
+  throw new MailError(
+    exitCode === 75 ? 'later' : 'refused',
+    `sendmail ended with exit code ${exitCode}${lastErrorLine === '' ? '' : `: ${lastErrorLine}`}`,
+  );
 }
 
 function toMailFailure({ kind, detail }: LocalProgramError, program: string, timeoutMs: number): MailError {

@@ -1,4 +1,4 @@
-/** Connections and DNS questions by Node's sockets. Node's own resolver cannot be told to ask over TCP. */
+/** Probes TCP ports, DNS servers and TLS certificates. DNS queries use raw sockets, because Node's resolver cannot be forced to use TCP. */
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, isIPv6, type Socket } from 'node:net';
@@ -17,8 +17,8 @@ export function createNetworkClient(random: RandomSource): NetworkProbe {
         const id = Number.parseInt(random.hex(2), 16);
         const { name, type } = question;
         const packet: Packet = { type: 'query', id, flags: recursionDesiredFlag, questions: [{ type, name }] };
-        const answer = await (question.over === 'udp' ? queryOverUdp(question, packet, signal) : queryOverTcp(question, packet, signal));
-        return { code: (answer as { readonly rcode?: string }).rcode ?? 'NOERROR', records: answer.answers?.length ?? 0 };
+        const response = await (question.over === 'udp' ? queryOverUdp(question, packet, signal) : queryOverTcp(question, packet, signal));
+        return { code: (response as { readonly rcode?: string }).rcode ?? 'NOERROR', records: response.answers?.length ?? 0 };
       }),
     fetchCertificateChain: (name, server, deadlineMs) =>
       withTimeout(server, deadlineMs, async (signal) => {
@@ -30,22 +30,26 @@ export function createNetworkClient(random: RandomSource): NetworkProbe {
   };
 }
 
-/** In PEM. The root is its own issuer. */
-function formatCertificateChain(own: DetailedPeerCertificate): string {
+/** Returns the chain in PEM format. The loop ends at the root certificate, which is its own issuer. */
+function formatCertificateChain(leaf: DetailedPeerCertificate): string {
   const seen = new Set<DetailedPeerCertificate>();
-  for (let here: DetailedPeerCertificate | undefined = own; here !== undefined && !seen.has(here); here = here.issuerCertificate)
-    seen.add(here);
+  for (
+    let current: DetailedPeerCertificate | undefined = leaf;
+    current !== undefined && !seen.has(current);
+    current = current.issuerCertificate
+  )
+    seen.add(current);
   const lines = ({ raw }: DetailedPeerCertificate): string => (raw.toString('base64').match(/.{1,64}/g) ?? []).join('\n');
-  return [...seen].map((one) => `-----BEGIN CERTIFICATE-----\n${lines(one)}\n-----END CERTIFICATE-----\n`).join('');
+  return [...seen].map((certificate) => `-----BEGIN CERTIFICATE-----\n${lines(certificate)}\n-----END CERTIFICATE-----\n`).join('');
 }
 
-/** RFC 1035, section 4.1.1. */
+/** This is the RD bit of the DNS header (RFC 1035, section 4.1.1). */
 const recursionDesiredFlag = 1 << 8;
 
-async function withTimeout<T>({ host, port }: ServerAddress, deadlineMs: number, ask: (signal: AbortSignal) => Promise<T>): Promise<T> {
+async function withTimeout<T>({ host, port }: ServerAddress, deadlineMs: number, action: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const signal = AbortSignal.timeout(deadlineMs);
   try {
-    return await ask(signal);
+    return await action(signal);
   } catch (error) {
     const why = signal.aborted ? `no answer within ${Math.round(deadlineMs / 1000)} s` : toError(error).message;
     throw new NetworkProbeError(`${host} port ${port}: ${why}`, { cause: error });
@@ -56,7 +60,7 @@ function toError(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
-/** It is destroyed as soon as it is too late. */
+/** The socket is destroyed when the signal aborts. */
 async function openTcpSocket({ host, port }: ServerAddress, signal: AbortSignal): Promise<Socket> {
   const socket = connect({ host, port, signal });
   await once(socket, 'connect');
@@ -67,10 +71,11 @@ async function queryOverTcp({ server }: DnsQuestion, packet: Packet, signal: Abo
   const socket = await openTcpSocket(server, signal);
   try {
     socket.write(streamEncode(packet));
-    let heard = Buffer.alloc(0);
+    let received = Buffer.alloc(0);
     for await (const chunk of socket) {
-      heard = Buffer.concat([heard, chunk as Buffer]);
-      if (heard.length >= 2 && heard.length >= 2 + heard.readUInt16BE(0)) return assertMatchingResponse(packet, streamDecode(heard));
+      received = Buffer.concat([received, chunk as Buffer]);
+      if (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0))
+        return assertMatchingResponse(packet, streamDecode(received));
     }
     throw new Error('it hung up without an answer');
   } finally {
@@ -84,7 +89,7 @@ async function queryOverUdp({ server: { host, port } }: DnsQuestion, packet: Pac
     return await new Promise<Packet>((resolve, reject) => {
       signal.addEventListener('abort', () => reject(new Error('too late')), { once: true });
       socket.once('error', reject);
-      // A connected socket hears only the server, and reports a closed port.
+      // Connecting the UDP socket filters out other senders, and makes a closed port raise an error.
       socket.connect(port, host, (error?: Error) => (error === undefined ? socket.send(encode(packet)) : reject(error)));
       socket.on('message', (message) => {
         try {
@@ -99,7 +104,7 @@ async function queryOverUdp({ server: { host, port } }: DnsQuestion, packet: Pac
   }
 }
 
-function assertMatchingResponse({ id }: Packet, answer: Packet | null): Packet {
-  if (answer?.type !== 'response' || answer.id !== id) throw new Error('what came is no answer to the question');
-  return answer;
+function assertMatchingResponse({ id }: Packet, response: Packet | null): Packet {
+  if (response?.type !== 'response' || response.id !== id) throw new Error('what came is no answer to the question');
+  return response;
 }

@@ -9,9 +9,12 @@ import type { Socket } from 'node:net';
 export interface ConnectionLimits {
   readonly maxConnections: number;
   readonly maxConnectionsPerAddress: number;
-  /** From connecting, or from the end of the last response, until a request is complete. Sending single bytes does not extend it. */
+  /**
+   * This limits the time from connecting, or from the end of the last response, until a request is complete. Sending single bytes does not
+   * extend it.
+   */
   readonly requestTimeoutMs: number;
-  /** How long a client may take to read a response. */
+  /** This limits how long a client may take to read a response. */
   readonly responseTimeoutMs: number;
 }
 
@@ -24,10 +27,10 @@ export const defaultConnectionLimits: ConnectionLimits = {
 };
 
 interface Connection {
-  /** The TCP socket, and after the handshake the TLS socket on top of it. */
+  /** This is the TCP socket at first, and the TLS socket on top of it after the handshake. */
   socket: Socket;
   readonly address: string | undefined;
-  /** Complete requests that are still being answered. */
+  /** Counts the complete requests that are still being answered. */
   activeRequests: number;
   timer?: NodeJS.Timeout;
 }
@@ -75,13 +78,13 @@ export class ConnectionTracker {
   }
 
   /** Suspends the deadline while a complete request is answered, which for a live stream has no time limit. */
-  async whileAnswering(socket: Socket, answer: () => Promise<void>): Promise<void> {
+  async whileAnswering(socket: Socket, result: () => Promise<void>): Promise<void> {
     const connection = this.#connections.get(getKey(socket));
     if (connection === undefined) return;
     connection.activeRequests += 1;
     clearTimeout(connection.timer);
     try {
-      await answer();
+      await result();
     } finally {
       connection.activeRequests -= 1;
       setDeadline(connection, this.#limits.responseTimeoutMs);

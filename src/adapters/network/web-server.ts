@@ -1,69 +1,69 @@
-/** Serves the page over TLS, on the socket that systemd hands over. */
+/** Serves the web UI over TLS, on the socket that systemd passes to the process. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { PageResponse, PageRequest } from '../../web/http-messages.ts';
 import { ConnectionTracker, defaultConnectionLimits, type ConnectionLimits } from './web-connections.ts';
 
 const maxBodyBytes = 4096;
-/** The first byte of every TLS connection. */
+/** Every TLS connection starts with this byte, which distinguishes it from plain HTTP. */
 const tlsHandshakeByte = 22;
 
 export interface WebServer {
   readonly port: number;
-  /** Resolves once nobody has looked for so long. */
+  /** Resolves once there has been no request for `ms`. */
   idle(ms: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** @param socket a file descriptor that listens already, or where to listen */
+/** @param socket Either a file descriptor that is already listening, or the address to listen on. */
 export async function startWebServer(
   socket: { readonly fd: number } | { readonly host: string; readonly port: number },
   certificate: { readonly key: string; readonly cert: string },
-  answer: (request: PageRequest) => Promise<PageResponse>,
-  onBug: (error: unknown) => void,
+  handleRequest: (request: PageRequest) => Promise<PageResponse>,
+  onUnexpectedError: (error: unknown) => void,
   limits: ConnectionLimits = defaultConnectionLimits,
 ): Promise<WebServer> {
-  const [{ createServer }, { createServer: createPlain }, { createServer: createDoor }] = await Promise.all([
+  const [{ createServer }, { createServer: createHttpServer }, { createServer: createTcpServer }] = await Promise.all([
     import('node:https'),
     import('node:http'),
     import('node:net'),
   ]);
-  let underWay = 0;
-  let lastAtMs = performance.now();
+  let activeRequests = 0;
+  let lastRequestAtMs = performance.now();
   const connections = new ConnectionTracker(limits);
-  const secure = createServer({ ...certificate, minVersion: 'TLSv1.2' }, (request, response) => {
+  const httpsServer = createServer({ ...certificate, minVersion: 'TLSv1.2' }, (request, response) => {
     const { socket: client } = request;
-    underWay += 1;
+    activeRequests += 1;
     response.once('close', () => connections.awaitNextRequest(client));
     const handle = async (): Promise<void> => {
       const body = await readBody(request);
       if (body === 'too-long') response.writeHead(413, { connection: 'close' }).end();
-      else if (body !== 'aborted') await connections.whileAnswering(client, () => respond(request, body.text, response, answer));
+      else if (body !== 'aborted') await connections.whileAnswering(client, () => respond(request, body.text, response, handleRequest));
     };
     void handle()
       .catch((error: unknown) => {
-        onBug(error);
+        onUnexpectedError(error);
         if (!response.headersSent) response.writeHead(500, { 'content-type': 'text/plain' });
         response.end('This page has failed. The reason is in the log of its node: journalctl -u proxroll-page\n');
       })
       .finally(() => {
-        underWay -= 1;
-        lastAtMs = performance.now();
+        activeRequests -= 1;
+        lastRequestAtMs = performance.now();
       });
   });
-  secure.on('secureConnection', (client) => connections.upgradeToTls(client));
-  // People type http://, and some leave it away.
-  const plain = createPlain(({ headers: { host = '' }, url = '/' }, response) => {
+  httpsServer.on('secureConnection', (client) => connections.upgradeToTls(client));
+  // Plain HTTP is redirected to HTTPS, because users often type http:// or omit the scheme.
+  const redirectServer = createHttpServer(({ headers: { host = '' }, url = '/' }, response) => {
     const isAddress = /^[\w.:[\]-]+$/.test(host) && url.startsWith('/');
     response.writeHead(isAddress ? 301 : 400, { connection: 'close', ...(isAddress ? { location: `https://${host}${url}` } : {}) }).end();
   });
-  const server = createDoor((socket: Socket) => {
+  const server = createTcpServer((socket: Socket) => {
     socket.on('error', () => socket.destroy());
     if (!connections.admit(socket)) return;
     socket.once('data', (first: Buffer) => {
       socket.pause().unshift(first);
-      if (first[0] === tlsHandshakeByte) return secure.emit('connection', socket);
-      plain.emit('connection', socket);
+      if (first[0] === tlsHandshakeByte) return httpsServer.emit('connection', socket);
+      redirectServer.emit('connection', socket);
       return socket.resume();
     });
   });
@@ -77,7 +77,7 @@ export async function startWebServer(
       new Promise((resolve) => {
         const timer = setInterval(
           () => {
-            if (underWay > 0 || performance.now() - lastAtMs < ms) return;
+            if (activeRequests > 0 || performance.now() - lastRequestAtMs < ms) return;
             clearInterval(timer);
             resolve();
           },
@@ -95,26 +95,26 @@ async function respond(
   request: IncomingMessage,
   body: string,
   response: ServerResponse,
-  answer: (request: PageRequest) => Promise<PageResponse>,
+  handleRequest: (request: PageRequest) => Promise<PageResponse>,
 ): Promise<void> {
   const headers = Object.fromEntries(
     Object.entries(request.headers).map(([name, value]) => [name, Array.isArray(value) ? value.join(', ') : value]),
   );
-  const answered = await answer({
+  const reply = await handleRequest({
     method: request.method ?? '',
     path: (request.url ?? '').split('?')[0] ?? '',
     headers,
     body,
-    // One socket listens for both kinds of addresses.
+    // The socket accepts both IPv4 and IPv6, so IPv4 clients appear with the prefix `::ffff:`.
     from: request.socket.remoteAddress?.replace(/^::ffff:(?=\d+\.)/, '') ?? '',
   });
-  if (!('live' in answered)) {
-    response.writeHead(answered.status, answered.headers).end(answered.body);
+  if (!('live' in reply)) {
+    response.writeHead(reply.status, reply.headers).end(reply.body);
     return;
   }
-  const gone = new AbortController();
+  const disconnected = new AbortController();
   // A pipelined response gets no event of its own when the connection closes.
-  request.socket.once('close', () => gone.abort());
+  request.socket.once('close', () => disconnected.abort());
   // A client that has left during the login check causes no further event.
   if (request.socket.destroyed) return;
   response.writeHead(200, {
@@ -123,9 +123,9 @@ async function respond(
     'cache-control': 'no-store',
     'x-accel-buffering': 'no',
   });
-  await answered.live((event, data) => {
+  await reply.live((event, data) => {
     response.write(`event: ${event}\n${data.replaceAll(/^/gm, 'data: ')}\n\n`);
-  }, gone.signal);
+  }, disconnected.signal);
   response.end();
 }
 

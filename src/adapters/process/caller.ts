@@ -2,13 +2,16 @@ import { readFile } from 'node:fs/promises';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { runLocalProgram } from './local-program.ts';
 
-/** What a login without a person has (`audit_loginuid_unset` in Linux). */
+/** Linux reports this login uid for a process that no user has logged in to start (`audit_loginuid_unset`). */
 const unsetLoginUid = 4294967295;
 const maxNameLength = 100;
 
 /**
- * Who calls this command: the user behind `sudo`, else the one that logged in, and where from, if it was over ssh.
- * @param read a file @returns nothing for a service
+ * Identifies who ran this command: the user who invoked `sudo`, or else the logged-in user. For an SSH session, the client address is
+ * added.
+ *
+ * @param read Reads a file.
+ * @returns `undefined` if proxroll runs as a service.
  */
 export async function identifyInvokingUser(
   env: Readonly<Record<string, string | undefined>>,
@@ -21,7 +24,7 @@ export async function identifyInvokingUser(
 }
 
 async function readLoginName(read: (file: string) => Promise<string>): Promise<string | undefined> {
-  // A kernel without audit has no such file, and a user of a directory service is not in passwd.
+  // A kernel without audit support has no loginuid file, and users from a directory service are not in /etc/passwd.
   const [uid, users] = await Promise.all(['/proc/self/loginuid', '/etc/passwd'].map((file) => read(file).catch(() => '')));
   if (uid === undefined || uid.trim() === '' || Number(uid) === unsetLoginUid) return undefined;
   const line = users?.split('\n').find((user) => user.split(':')[2] === uid.trim());
@@ -31,9 +34,10 @@ async function readLoginName(read: (file: string) => Promise<string>): Promise<s
 type ReadUnitTimestamp = (unit: string, kind: 'Timer' | 'Unit', property: string) => Promise<number>;
 
 /**
- * Whether a timer has started this service, and not a person. `TRIGGER_UNIT` alone does not tell: once a timer has started a service, systemd gives it
- * to every later start, whoever asks for that. Source: `unit_start` in src/core/unit.c of systemd 257; seen in the lab.
- * @param read a time of systemd, in microseconds since boot
+ * Returns whether a timer started this service, as opposed to a user. `TRIGGER_UNIT` alone is not enough: once a timer has started a
+ * service, systemd also sets it for every later manual start. Source: `unit_start` in src/core/unit.c of systemd 257, confirmed in the lab.
+ *
+ * @param read Reads a systemd timestamp, in microseconds since boot.
  */
 export async function wasStartedByTimer(
   env: Readonly<Record<string, string | undefined>>,
@@ -45,15 +49,15 @@ export async function wasStartedByTimer(
     read(timer, 'Timer', 'LastTriggerUSecMonotonic'),
     read('proxroll.service', 'Unit', 'InactiveEnterTimestampMonotonic'),
   ] as const;
-  // Without an answer a run that waits for a person goes on waiting.
+  // If systemd does not answer, assume the timer, so that a run that is waiting for the administrator stays paused.
   const [triggered, ended] = await Promise.all(times).catch(() => [1, 0] as const);
   return triggered > ended;
 }
 
 async function readUnitTimestamp(unit: string, kind: 'Timer' | 'Unit', property: string): Promise<number> {
   const escaped = unit.replaceAll(/[^A-Za-z0-9]/g, (letter) => `_${letter.charCodeAt(0).toString(16).padStart(2, '0')}`);
-  const place = ['org.freedesktop.systemd1', `/org/freedesktop/systemd1/unit/${escaped}`, `org.freedesktop.systemd1.${kind}`];
-  const { stdout } = await runLocalProgram(['busctl', 'get-property', ...place, property], { timeoutMs: 10_000 });
+  const objectArgs = ['org.freedesktop.systemd1', `/org/freedesktop/systemd1/unit/${escaped}`, `org.freedesktop.systemd1.${kind}`];
+  const { stdout } = await runLocalProgram(['busctl', 'get-property', ...objectArgs, property], { timeoutMs: 10_000 });
   const [, digits] = /^t (\d+)$/.exec(stdout.trim()) ?? [];
   if (digits === undefined) throw new Error(`busctl printed no time: ${stdout}`);
   return Number(digits);

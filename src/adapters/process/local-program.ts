@@ -29,7 +29,7 @@ type FailureKind = 'not-found' | 'not-started' | 'timeout' | 'killed' | 'too-muc
 
 /** The program did not exit by itself. The error never quotes its arguments or output, because both may contain secrets. */
 export class LocalProgramError extends Error {
-  override readonly name = 'ProgramError';
+  override readonly name = 'LocalProgramError';
   constructor(
     program: string,
     readonly kind: FailureKind,

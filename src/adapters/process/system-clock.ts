@@ -4,7 +4,7 @@ import { setTimeout as after } from 'node:timers/promises';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
 
-// A longer timer fires at once (Node keeps the delay in a signed 32-bit number).
+// Node.js stores the delay as a signed 32-bit number, so a longer timer would fire immediately.
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 export function createSystemClock(): Clock {
@@ -12,9 +12,9 @@ export function createSystemClock(): Clock {
     now: () => Date.now(),
     elapsed: () => performance.now(),
     async sleep(ms, signal) {
-      for (let left = ms; left > 0 && signal?.aborted !== true; left -= MAX_TIMER_MS)
-        // It rejects when it is woken early, and for nothing else.
-        await after(Math.min(left, MAX_TIMER_MS), undefined, signal && { signal }).catch(() => undefined);
+      for (let remainingMs = ms; remainingMs > 0 && signal?.aborted !== true; remainingMs -= MAX_TIMER_MS)
+        // The promise only rejects if the signal aborts the sleep, which is not an error.
+        await after(Math.min(remainingMs, MAX_TIMER_MS), undefined, signal && { signal }).catch(() => undefined);
     },
   };
 }

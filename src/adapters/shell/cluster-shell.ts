@@ -1,4 +1,4 @@
-/** The shell for all machines: picks the way to each, and notes every command for the log. */
+/** Routes each command to the right shell for its host (local, SSH or guest), and reports it for the debug log. */
 import { limitConcurrentGuestCommands, limitConcurrentPvesh } from '../../ports/semaphore.ts';
 import { ShellError, type CommandResult, type ShellCommand, type CommandLogEntry, type Host, type Shell } from '../../ports/shell.ts';
 import type { Clock } from '../../ports/clock.ts';
@@ -6,7 +6,7 @@ import type { Clock } from '../../ports/clock.ts';
 interface ClusterShellOptions {
   readonly local: Shell;
   readonly ssh: Shell;
-  /** For hosts that are reached through a node. */
+  /** This shell is used for guests, which are reached through their node. */
   readonly guests: Shell;
   readonly machineSsh?: Shell;
   readonly clock: Clock;
@@ -14,18 +14,18 @@ interface ClusterShellOptions {
 }
 
 export function createClusterShell({ local, ssh, guests, machineSsh = guests, clock, onCommand }: ClusterShellOptions): Shell {
-  const own = limitConcurrentPvesh(local);
-  const inGuests = limitConcurrentGuestCommands(guests);
-  const shellOf = ({ own: isOwn, through, ssh: way }: Host): Shell => {
-    if (way !== undefined) return machineSsh;
-    return through !== undefined ? inGuests : isOwn ? own : ssh;
+  const limitedLocal = limitConcurrentPvesh(local);
+  const limitedGuests = limitConcurrentGuestCommands(guests);
+  const chooseShell = ({ own: isOwn, through, ssh: sshTarget }: Host): Shell => {
+    if (sshTarget !== undefined) return machineSsh;
+    return through !== undefined ? limitedGuests : isOwn ? limitedLocal : ssh;
   };
-  const answered = (host: Host, { argv }: ShellCommand, { tookMs, exitCode }: CommandResult): void =>
+  const logResult = (host: Host, { argv }: ShellCommand, { tookMs, exitCode }: CommandResult): void =>
     onCommand({ host: host.name, argv, tookMs, outcome: { kind: 'answered', exitCode } });
-  const noted = async <T>(host: Host, commands: readonly ShellCommand[], act: (shell: Shell) => Promise<T>): Promise<T> => {
+  const logFailures = async <T>(host: Host, commands: readonly ShellCommand[], action: (shell: Shell) => Promise<T>): Promise<T> => {
     const started = clock.elapsed();
     try {
-      return await act(shellOf(host));
+      return await action(chooseShell(host));
     } catch (error) {
       const [argv, why] = error instanceof ShellError ? [error.argv, error.kind] : [commands[0]?.argv, 'bug' as const];
       if (argv !== undefined) onCommand({ host: host.name, argv, tookMs: clock.elapsed() - started, outcome: { kind: 'failed', why } });
@@ -34,18 +34,18 @@ export function createClusterShell({ local, ssh, guests, machineSsh = guests, cl
   };
   return {
     async run(host, command) {
-      const answer = await noted(host, [command], (shell) => shell.run(host, command));
-      answered(host, command, answer);
-      return answer;
+      const result = await logFailures(host, [command], (shell) => shell.run(host, command));
+      logResult(host, command, result);
+      return result;
     },
     async runAll(host, commands) {
-      const answers = await noted(host, commands, (shell) => shell.runAll(host, commands));
+      const results = await logFailures(host, commands, (shell) => shell.runAll(host, commands));
       commands.forEach((command, index) => {
-        const answer = answers[index];
-        if (answer !== undefined) answered(host, command, answer);
+        const result = results[index];
+        if (result !== undefined) logResult(host, command, result);
       });
-      return answers;
+      return results;
     },
-    disconnect: (host) => shellOf(host).disconnect(host),
+    disconnect: (host) => chooseShell(host).disconnect(host),
   };
 }

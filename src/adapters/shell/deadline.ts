@@ -1,32 +1,32 @@
-/** A deadline with an abort signal, which can be extended when there was progress. */
+/** Provides a timeout with an abort signal. The timeout can be extended when there is progress. */
 import type { Clock } from '../../ports/clock.ts';
 
 export interface Deadline {
-  /** Aborted when the deadline passes, never by `stop`. */
+  /** The signal is aborted when the deadline passes. Calling `stop` does not abort it. */
   readonly signal: AbortSignal;
-  /** Restarts it: `ms` from now. Without effect after it has passed or was stopped. */
+  /** Moves the deadline to `ms` from now. This has no effect once it has passed or was stopped. */
   renew(ms: number): void;
-  /** Must be called in any case, or the timer keeps the process alive. */
+  /** Always call this, because the timer would otherwise keep the process alive. */
   stop(): void;
 }
 
 export function startDeadline(clock: Clock, ms: number): Deadline {
-  const passed = new AbortController();
+  const expired = new AbortController();
   let timer = new AbortController();
-  const start = (wait: number): void => {
-    const mine = (timer = new AbortController());
-    void clock.sleep(wait, mine.signal).then(() => {
-      if (!mine.signal.aborted) passed.abort();
+  const start = (delayMs: number): void => {
+    const current = (timer = new AbortController());
+    void clock.sleep(delayMs, current.signal).then(() => {
+      if (!current.signal.aborted) expired.abort();
     });
   };
   start(ms);
   let stopped = false;
   return {
-    signal: passed.signal,
-    renew(wait) {
-      if (stopped || passed.signal.aborted) return;
+    signal: expired.signal,
+    renew(delayMs) {
+      if (stopped || expired.signal.aborted) return;
       timer.abort();
-      start(wait);
+      start(delayMs);
     },
     stop() {
       stopped = true;

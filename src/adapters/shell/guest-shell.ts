@@ -1,6 +1,6 @@
 /**
- * Commands inside a guest, through its present node: `lxc-attach` for a container, the socket of the guest agent for a VM. `pct exec` and `qm guest
- * exec` do the same but cost a second of a core, so they are used only if that does not work.
+ * Runs commands inside a guest through the node it is on, with `lxc-attach` for a container and the guest agent's socket for a VM.
+ * `pct exec` and `qm guest exec` cost a second of CPU per call, so they are only a fallback.
  */
 import {
   parseQmGuestExec,
@@ -33,18 +33,21 @@ import {
 } from './marked-output.ts';
 import { buildBatchScript, buildSingleCommandScript } from './remote-script.ts';
 
-/** What the tool on the node needs besides the command, in milliseconds. */
+/** The tool on the node gets this much time in addition to the command's own timeout. */
 const toolOverheadMs = 15_000;
 
-/** A container hangs if no shell starts in it within this time. */
+/** A container is considered hung if no shell starts in it within this time. */
 const attachTimeoutS = 20;
 
 const maxQuoteLength = 300;
 
-/** A guest that hung is not asked again for so long: several stages look into the same one. */
+/**
+ * After a guest hangs, read-only commands fail immediately for this long. Otherwise each stage that inspects it would wait for its own
+ * timeout.
+ */
 const hungGuestBackoffMs = 60_000;
 
-/** First tries whether a shell starts at all, so that a container that hangs does not cost the whole deadline. */
+/** Checks first that a shell starts at all, so that a hung container does not use up the command's whole timeout. */
 const attachScript = `
 timeout -s KILL ${attachTimeoutS} lxc-attach -n "$0" -- /bin/sh -c : </dev/null >/dev/null 2>&1
 [ $? = 137 ] && { echo hangs; exit 1; }
@@ -58,158 +61,161 @@ interface GuestScript extends Omit<ShellCommand, 'argv'> {
 }
 
 /**
- * @param onNode runs a command on a node
- * @returns a shell for hosts with `through`. A guest that is down, gone or without its agent is unreachable
+ * Creates the shell for guests. A guest counts as unreachable if it is stopped, no longer exists or has no running agent.
+ *
+ * @param runOnNode Runs a command on the guest's node.
  */
 export function createGuestShell(
-  onNode: (node: Host, command: ShellCommand) => Promise<CommandResult>,
+  runOnNode: (node: Host, command: ShellCommand) => Promise<CommandResult>,
   random: RandomSource,
   clock: Clock,
 ): Shell {
-  /** Nodes on which only the tool of Proxmox VE works, by kind of guest. */
-  const longWay = new Set<string>();
+  /** Remembers the combinations of node and guest type for which only `pct exec` or `qm guest exec` works. */
+  const needsPveTool = new Set<string>();
   const hungAt = new Map<number, number>();
 
-  const failed = (host: Host, { argv }: GuestScript, kind: 'unreachable' | 'no-answer', detail: string) =>
+  const createError = (host: Host, { argv }: GuestScript, kind: 'unreachable' | 'no-answer', detail: string) =>
     new ShellError(kind, host.name, argv, detail);
 
-  const hangs = (host: Host, asked: GuestScript, detail: string): ShellError => {
+  const markHung = (host: Host, request: GuestScript, detail: string): ShellError => {
     hungAt.set(getGuestRoute(host).vmid, clock.elapsed());
-    return failed(host, asked, 'no-answer', detail);
+    return createError(host, request, 'no-answer', detail);
   };
 
-  /** @returns nothing if sudo does not allow this command: its rules may name others */
-  const shortly = async (node: Host, command: ShellCommand): Promise<CommandResult | undefined> => {
+  /** @returns `undefined` if sudo refuses the command. Its rules may still allow `pct` and `qm`. */
+  const tryDirectAccess = async (node: Host, command: ShellCommand): Promise<CommandResult | undefined> => {
     try {
-      return await onNode(node, command);
+      return await runOnNode(node, command);
     } catch (error) {
       if (error instanceof ShellError && error.kind === 'login') return undefined;
       throw error;
     }
   };
 
-  const inContainer = async (host: Host, { node, vmid }: GuestAccess, words: Argv, asked: GuestScript): Promise<CommandResult> => {
-    const { script, mark, argv: asCalled, ...rest } = asked;
-    const deadlineMs = asked.deadlineMs + toolOverheadMs;
+  const runInContainer = async (host: Host, { node, vmid }: GuestAccess, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
+    const { script, mark, argv: originalArgv, ...rest } = request;
+    const deadlineMs = request.deadlineMs + toolOverheadMs;
     const command = (argv: Argv): ShellCommand => ({
       ...rest,
       argv: node.own ? wrapToRunOutsideSandbox(argv, getRemoteTimeoutS(deadlineMs)) : argv,
       deadlineMs,
     });
-    const isBegun = (answer: CommandResult | undefined) => answer?.stdout.includes(`${mark} 0\n`) === true;
-    const way = `${node.name} lxc`;
-    if (!longWay.has(way)) {
-      const short = await shortly(node, command(['sh', '-c', attachScript, `${vmid}`, ...words]));
-      if (short !== undefined && isBegun(short)) return short;
-      if (short?.stdout === 'hangs\n') throw hangs(host, asked, `no shell starts in it within ${attachTimeoutS} s`);
+    const hasStarted = (result: CommandResult | undefined) => result?.stdout.includes(`${mark} 0\n`) === true;
+    const accessKey = `${node.name} lxc`;
+    if (!needsPveTool.has(accessKey)) {
+      const direct = await tryDirectAccess(node, command(['sh', '-c', attachScript, `${vmid}`, ...guestArgv]));
+      if (direct !== undefined && hasStarted(direct)) return direct;
+      if (direct?.stdout === 'hangs\n') throw markHung(host, request, `no shell starts in it within ${attachTimeoutS} s`);
     }
-    const answer = await onNode(node, command(['pct', 'exec', `${vmid}`, '--', ...words]));
-    if (isBegun(answer)) longWay.add(way);
-    return answer;
+    const result = await runOnNode(node, command(['pct', 'exec', `${vmid}`, '--', ...guestArgv]));
+    if (hasStarted(result)) needsPveTool.add(accessKey);
+    return result;
   };
 
-  const inVm = async (host: Host, { node, vmid }: GuestAccess, words: Argv, asked: GuestScript): Promise<CommandResult> => {
-    const { effect, stdin, deadlineMs, maxOutputBytes: mostBytes } = asked;
-    const way = `${node.name} qemu`;
-    let said: AgentExecResult | undefined;
-    if (!longWay.has(way)) {
-      const command = buildAgentSocketCommand(vmid, words, asked, mostBytes);
-      const short = await shortly(node, { ...command, deadlineMs: deadlineMs + toolOverheadMs });
-      said = short === undefined ? undefined : parseAgentSocketOutput(short);
+  const runInVm = async (host: Host, { node, vmid }: GuestAccess, guestArgv: Argv, request: GuestScript): Promise<CommandResult> => {
+    const { effect, stdin, deadlineMs, maxOutputBytes } = request;
+    const accessKey = `${node.name} qemu`;
+    let outcome: AgentExecResult | undefined;
+    if (!needsPveTool.has(accessKey)) {
+      const command = buildAgentSocketCommand(vmid, guestArgv, request, maxOutputBytes);
+      const direct = await tryDirectAccess(node, { ...command, deadlineMs: deadlineMs + toolOverheadMs });
+      outcome = direct === undefined ? undefined : parseAgentSocketOutput(direct);
     }
-    if (said === undefined) {
+    if (outcome === undefined) {
       const options = ['--timeout', `${Math.ceil(deadlineMs / 1000)}`, ...(stdin === undefined ? [] : ['--pass-stdin', '1'])];
       const input = stdin === undefined ? {} : { stdin };
-      const argv: Argv = ['qm', 'guest', 'exec', `${vmid}`, ...options, '--', ...words];
-      said = parseQmGuestExec(
-        await onNode(node, { argv, effect, deadlineMs: deadlineMs + toolOverheadMs, maxOutputBytes: 4 * mostBytes, ...input }),
+      const argv: Argv = ['qm', 'guest', 'exec', `${vmid}`, ...options, '--', ...guestArgv];
+      outcome = parseQmGuestExec(
+        await runOnNode(node, { argv, effect, deadlineMs: deadlineMs + toolOverheadMs, maxOutputBytes: 4 * maxOutputBytes, ...input }),
       );
-      if (said.kind === 'ended') longWay.add(way);
+      if (outcome.kind === 'ended') needsPveTool.add(accessKey);
     }
-    switch (said.kind) {
+    switch (outcome.kind) {
       case 'ended':
-        return said.answer;
+        return outcome.answer;
       case 'goes-on':
-        throw hangs(host, asked, `no answer within ${deadlineMs} ms; it is ended inside the VM`);
+        throw markHung(host, request, `no answer within ${deadlineMs} ms; it is ended inside the VM`);
       case 'forgotten':
-        throw failed(host, asked, 'no-answer', 'its guest agent does not say what became of it');
+        throw createError(host, request, 'no-answer', 'its guest agent does not say what became of it');
       case 'cut':
-        throw failed(host, asked, 'no-answer', 'printed more than the guest agent keeps');
+        throw createError(host, request, 'no-answer', 'printed more than the guest agent keeps');
       case 'refused':
-        throw failed(host, asked, 'unreachable', said.why);
+        throw createError(host, request, 'unreachable', outcome.why);
       default:
-        return said satisfies never;
+        return outcome satisfies never;
     }
   };
 
-  const inside = async (host: Host, asked: GuestScript): Promise<CommandResult> => {
+  const runInGuest = async (host: Host, request: GuestScript): Promise<CommandResult> => {
     const through = getGuestRoute(host);
-    const since = hungAt.get(through.vmid);
-    if (asked.effect === 'reads' && since !== undefined && clock.elapsed() - since < hungGuestBackoffMs)
-      throw failed(host, asked, 'no-answer', 'it gave no answer a moment ago');
-    const words: Argv = ['env', '-i', '/bin/sh', '-c', asked.script];
+    const hungSince = hungAt.get(through.vmid);
+    if (request.effect === 'reads' && hungSince !== undefined && clock.elapsed() - hungSince < hungGuestBackoffMs)
+      throw createError(host, request, 'no-answer', 'it gave no answer a moment ago');
+    const guestArgv: Argv = ['env', '-i', '/bin/sh', '-c', request.script];
     try {
-      const answer = await (through.kind === 'lxc' ? inContainer : inVm)(host, through, words, asked);
+      const result = await (through.kind === 'lxc' ? runInContainer : runInVm)(host, through, guestArgv, request);
       hungAt.delete(through.vmid);
-      return answer;
+      return result;
     } catch (error) {
-      // Names the guest and the command of the caller, not the node and the script.
+      // The error should name the guest and the caller's command, not the node and the wrapper script.
       if (!(error instanceof ShellError) || error.host === host.name) throw error;
-      throw new ShellError(error.kind, host.name, asked.argv, `on ${through.node.name}: ${error.detail}`, { cause: error });
+      throw new ShellError(error.kind, host.name, request.argv, `on ${through.node.name}: ${error.detail}`, { cause: error });
     }
   };
 
-  const batch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
+  const runBatch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
     const mark = createOutputMarker(random);
     const [{ argv }] = commands;
-    // Each command has its own deadline in the guest; all together may take no longer than the longest.
+    // Each command has its own timeout inside the guest, but the whole batch is limited to the longest of them.
     const deadlineMs = Math.max(...commands.map((command) => command.deadlineMs));
-    const mostBytes = Math.max(2 * DEFAULT_MAX_OUTPUT_BYTES, ...commands.map((command) => command.maxOutputBytes ?? 0));
+    const maxOutputBytes = Math.max(2 * DEFAULT_MAX_OUTPUT_BYTES, ...commands.map((command) => command.maxOutputBytes ?? 0));
     const script = buildBatchScript(commands.map(extendTimeout), 'none');
-    const answer = await inside(host, { argv, script, mark, stdin: `${mark}\n`, effect: 'reads', deadlineMs, maxOutputBytes: mostBytes });
+    const result = await runInGuest(host, { argv, script, mark, stdin: `${mark}\n`, effect: 'reads', deadlineMs, maxOutputBytes });
     const output = new BatchOutputParser(mark, commands);
-    const printed = [...output.push('stdout', Buffer.from(answer.stdout)), ...output.push('stderr', Buffer.from(answer.stderr))];
-    if (!output.begun) throw createNotStartedError(host, argv, answer);
-    const underWay = commands[printed.length];
-    if (underWay !== undefined && output.tooLong) printed.push(buildOutputLimitResult(underWay));
-    else if (underWay !== undefined) {
-      const detail = `the batch ended after ${printed.length} of ${commands.length} commands: ${output.complaint}`;
-      throw new ShellError('no-answer', host.name, underWay.argv, detail);
+    const results = [...output.push('stdout', Buffer.from(result.stdout)), ...output.push('stderr', Buffer.from(result.stderr))];
+    if (!output.hasStarted) throw createNotStartedError(host, argv, result);
+    const current = commands[results.length];
+    if (current !== undefined && output.tooLong) results.push(buildOutputLimitResult(current));
+    else if (current !== undefined) {
+      const detail = `the batch ended after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
+      throw new ShellError('no-answer', host.name, current.argv, detail);
     }
-    return printed.map((one) => ({ ...one, tookMs: answer.tookMs / printed.length }));
+    return results.map((item) => ({ ...item, tookMs: result.tookMs / results.length }));
   };
 
   return {
     async run(host, command) {
       const mark = createOutputMarker(random);
-      const { maxOutputBytes: mostBytes = DEFAULT_MAX_OUTPUT_BYTES } = command;
-      const answer = await inside(host, {
+      const { maxOutputBytes: maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES } = command;
+      const result = await runInGuest(host, {
         ...command,
         script: buildSingleCommandScript(extendTimeout(command), 'none', mark),
         mark,
-        maxOutputBytes: mostBytes,
+        maxOutputBytes,
       });
-      const [stdout, stderr] = [answer.stdout, answer.stderr].map((text) => {
-        const output = new MarkedOutputParser(mark, 1, () => mostBytes);
-        const begun = output.push(Buffer.from(text)).length > 0;
+      const [stdout, stderr] = [result.stdout, result.stderr].map((text) => {
+        const output = new MarkedOutputParser(mark, 1, () => maxOutputBytes);
+        const started = output.push(Buffer.from(text)).length > 0;
         if (output.tooLong) throw new ShellError('no-answer', host.name, command.argv, formatOutputLimitError(command));
-        return begun ? output.rest().toString('utf8') : undefined;
+        return started ? output.rest().toString('utf8') : undefined;
       });
-      if (stdout === undefined || stderr === undefined) throw createNotStartedError(host, command.argv, answer);
-      return { ...answer, stdout, stderr };
+      if (stdout === undefined || stderr === undefined) throw createNotStartedError(host, command.argv, result);
+      return { ...result, stdout, stderr };
     },
-    runAll: (host, commands) => runBatchesUntilComplete(commands, (some) => batch(host, some)),
+    runAll: (host, commands) => runBatchesUntilComplete(commands, (remaining) => runBatch(host, remaining)),
     disconnect: () => Promise.resolve(),
   };
 }
 
 function createNotStartedError(host: Host, argv: Argv, { stdout, stderr }: CommandResult): ShellError {
-  const [why, said] = [toSingleLine(stderr, maxQuoteLength), toSingleLine(stdout, maxQuoteLength)];
-  const detail = why || (said === '' ? 'it was not started, for an unknown reason' : `something else than a shell answers: ${said}`);
+  const [why, output] = [toSingleLine(stderr, maxQuoteLength), toSingleLine(stdout, maxQuoteLength)];
+  const detail = why || (output === '' ? 'it was not started, for an unknown reason' : `something else than a shell answers: ${output}`);
   return new ShellError('unreachable', host.name, argv, detail);
 }
 
-/** The guest ends a command later than the node gives up on it: otherwise that end would be taken for an answer. */
+/**
+ * The guest must kill a command only after the node has timed out. Otherwise the killed command's output would be mistaken for a result.
+ */
 function extendTimeout(command: ShellCommand): ShellCommand {
   return { ...command, deadlineMs: command.deadlineMs + toolOverheadMs };
 }

@@ -1,6 +1,6 @@
 /**
- * Commands on the own node. Each child leads a process group and session of its own: a ^C in our terminal does not reach it, and when a deadline
- * passes all that it started ends with it.
+ * Runs commands on the local node. Each child process gets its own process group and session, so that Ctrl-C in our terminal does not reach
+ * it and a timeout kills everything it started.
  */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
@@ -11,62 +11,65 @@ import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
 import { assertReadOnlyCommands, failureIfKilled, buildOutputLimitResult, formatOutputLimitError } from './marked-output.ts';
 import { killProcessGroup, signalProcessGroup } from '../process/process-group.ts';
 
-/** Runs commands here, whatever host it is given: `createClusterShell` sends it only the own node. Too much output is a ShellFailure. */
+/** Ignores the host argument, because `createClusterShell` only routes the local node here. Output beyond the limit causes a ShellError. */
 export function createLocalShell({ clock }: { readonly clock: Clock }): Shell {
   return {
     run: (host, command) => runCommand(clock, host, command, 'fails'),
     async runAll(host, commands) {
       assertReadOnlyCommands(commands);
-      const answers: CommandResult[] = [];
-      for (const command of commands) answers.push(await runCommand(clock, host, command, 'answers'));
-      return answers;
+      const results: CommandResult[] = [];
+      for (const command of commands) results.push(await runCommand(clock, host, command, 'answers'));
+      return results;
     },
     disconnect: () => Promise.resolve(),
   };
 }
 
-/** Process groups of commands that only read: they are ended with this process. */
+/** These process groups are killed when proxroll exits, which is safe because their commands change nothing. */
 const readOnlyProcessGroups = new Set<number>();
 process.on('exit', () => {
   for (const leader of readOnlyProcessGroups) signalProcessGroup(leader, 'SIGTERM');
 });
 
 type ProcessEnd =
-  | { readonly how: 'ended'; readonly exitCode: number | null; readonly signal: NodeJS.Signals | null }
-  | { readonly how: 'not-started'; readonly error: NodeJS.ErrnoException }
-  | { readonly how: 'late' | 'too-long' };
+  | { readonly kind: 'ended'; readonly exitCode: number | null; readonly signal: NodeJS.Signals | null }
+  | { readonly kind: 'not-started'; readonly error: NodeJS.ErrnoException }
+  | { readonly kind: 'timeout' | 'too-long' };
 
-/** @param ended whether a command that a signal or too much output ended fails, or answers as a shell would, so that a batch goes on */
-async function runCommand(clock: Clock, host: Host, command: ShellCommand, ended: 'fails' | 'answers'): Promise<CommandResult> {
+/**
+ * @param onKilled Decides what happens if the command is killed or prints too much. `fails` throws, while `answers` returns a result as a
+ *   shell would, so that a batch can continue.
+ */
+async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKilled: 'fails' | 'answers'): Promise<CommandResult> {
   const { argv, deadlineMs } = command;
   const started = clock.elapsed();
   const { end, stdout, stderr } = await spawnAndCollect(command, clock).catch((error: NodeJS.ErrnoException) => {
-    // Some errors are thrown at once, such as too long arguments.
+    // spawn throws some errors synchronously, for example if the arguments are too long.
     if (error.syscall === undefined) throw error;
-    return { end: { how: 'not-started', error } as const, stdout: '', stderr: '' };
+    return { end: { kind: 'not-started', error } as const, stdout: '', stderr: '' };
   });
-  const answer = (exitCode: number, errors = stderr): CommandResult => ({
+  const result = (exitCode: number, errors = stderr): CommandResult => ({
     exitCode,
     stdout,
     stderr: errors,
     tookMs: clock.elapsed() - started,
   });
   const fail = (kind: 'no-answer' | 'unreachable', detail: string) => new ShellError(kind, host.name, argv, detail);
-  switch (end.how) {
-    case 'late':
+  switch (end.kind) {
+    case 'timeout':
       throw fail('no-answer', `no answer within ${deadlineMs} ms; it was ended`);
     case 'too-long':
-      if (ended === 'answers') return { ...buildOutputLimitResult(command), tookMs: clock.elapsed() - started };
+      if (onKilled === 'answers') return { ...buildOutputLimitResult(command), tookMs: clock.elapsed() - started };
       throw fail('no-answer', formatOutputLimitError(command));
     case 'not-started':
-      if (end.error.code === 'ENOENT') return answer(127, `${argv[0]}: not found\n`);
-      if (end.error.code === 'EACCES') return answer(126, `${argv[0]}: cannot be executed\n`);
+      if (end.error.code === 'ENOENT') return result(127, `${argv[0]}: not found\n`);
+      if (end.error.code === 'EACCES') return result(126, `${argv[0]}: cannot be executed\n`);
       throw fail('unreachable', `could not be started: ${end.error.message}`);
     case 'ended': {
-      if (end.signal === null) return answer(end.exitCode ?? 1);
-      if (ended === 'fails') throw fail('no-answer', `was ended by ${end.signal}`);
+      if (end.signal === null) return result(end.exitCode ?? 1);
+      if (onKilled === 'fails') throw fail('no-answer', `was ended by ${end.signal}`);
       const exitCode = 128 + constants.signals[end.signal];
-      return { ...answer(exitCode), ...failureIfKilled(exitCode) };
+      return { ...result(exitCode), ...failureIfKilled(exitCode) };
     }
   }
 }
@@ -75,36 +78,36 @@ async function spawnAndCollect(
   { argv: [program, ...args], stdin, deadlineMs, effect, maxOutputBytes: mostBytes = DEFAULT_MAX_OUTPUT_BYTES }: ShellCommand,
   clock: Clock,
 ): Promise<{ readonly end: ProcessEnd; readonly stdout: string; readonly stderr: string }> {
-  const printed: Readonly<Record<'stdout' | 'stderr', Buffer[]>> = { stdout: [], stderr: [] };
-  // In `/`: nothing would start if our own folder is gone.
+  const chunks: Readonly<Record<'stdout' | 'stderr', Buffer[]>> = { stdout: [], stderr: [] };
+  // The command runs in `/`, because it could not start if our own working directory had been deleted.
   const child = spawn(program, args, { cwd: '/', env: COMMAND_ENV, detached: true, stdio: 'pipe' });
   const { pid } = child;
   if (pid !== undefined && effect === 'reads') readOnlyProcessGroups.add(pid);
-  const due = startDeadline(clock, deadlineMs);
+  const deadline = startDeadline(clock, deadlineMs);
   const end = await new Promise<ProcessEnd>((resolve) => {
-    due.signal.addEventListener('abort', () => resolve({ how: 'late' }));
-    child.on('error', (error) => resolve({ how: 'not-started', error }));
-    child.on('close', (exitCode, signal) => resolve({ how: 'ended', exitCode, signal }));
+    deadline.signal.addEventListener('abort', () => resolve({ kind: 'timeout' }));
+    child.on('error', (error) => resolve({ kind: 'not-started', error }));
+    child.on('close', (exitCode, signal) => resolve({ kind: 'ended', exitCode, signal }));
     for (const name of ['stdout', 'stderr'] as const) {
       let bytes = 0;
       child[name].on('data', (chunk: Buffer) => {
         bytes += chunk.length;
-        if (bytes <= mostBytes) printed[name].push(chunk);
-        else resolve({ how: 'too-long' });
+        if (bytes <= mostBytes) chunks[name].push(chunk);
+        else resolve({ kind: 'too-long' });
       });
     }
-    // It may end without having read its input.
+    // The command may exit without reading its input.
     child.stdin.on('error', () => undefined);
     child.stdin.end(stdin);
   });
-  due.stop();
+  deadline.stop();
   if (pid !== undefined) readOnlyProcessGroups.delete(pid);
-  if (end.how === 'late' || end.how === 'too-long') {
-    // A daemon that left the group may keep the other end open, and we would never exit.
+  if (end.kind === 'timeout' || end.kind === 'too-long') {
+    // A daemon that left the process group may hold the pipes open, which would prevent proxroll from exiting.
     child.stdout.destroy();
     child.stderr.destroy();
     await killProcessGroup(clock, pid);
   }
-  const text = (name: 'stdout' | 'stderr') => (end.how === 'ended' ? Buffer.concat(printed[name]).toString('utf8') : '');
+  const text = (name: 'stdout' | 'stderr') => (end.kind === 'ended' ? Buffer.concat(chunks[name]).toString('utf8') : '');
   return { end, stdout: text('stdout'), stderr: text('stderr') };
 }

@@ -1,4 +1,7 @@
-/** The output of a script that runs one or several commands, and prints a mark and an exit code as a line behind each. */
+/**
+ * Parses the output of a script that runs one or more commands. After each command, the script prints a line with a random marker and the
+ * exit code.
+ */
 import type { RandomSource } from '../../ports/ports.ts';
 import type { CommandResult, ShellCommand } from '../../ports/shell.ts';
 import { DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
@@ -13,42 +16,43 @@ interface Section {
 }
 
 const NEWLINE = 0x0a;
-/** Behind the mark: a blank, an exit code and the end of the line. */
-const MARK_END_BYTES = 5;
+/** The marker is followed by a space, up to three digits of exit code and a newline. */
+const MARKER_SUFFIX_BYTES = 5;
 
-/** One output stream, in sections. Works on bytes, as a piece may end inside a character. */
+/** Splits one output stream into sections at the markers. It works on bytes, because a chunk may end in the middle of a character. */
 export class MarkedOutputParser {
-  readonly #mark: Buffer;
-  readonly #marks: number;
-  readonly #mostBytes: (section: number) => number;
+  readonly #marker: Buffer;
+  readonly #markerCount: number;
+  readonly #getMaxBytes: (section: number) => number;
   #chunks: Buffer[] = [];
-  #held = 0;
-  #sections = 0;
+  #bufferedBytes = 0;
+  #sectionIndex = 0;
   #tooLong = false;
 
   /**
-   * @param marks how many there are: what follows the last one may contain the mark, such as a list of processes with the script in it
-   * @param mostBytes of each section, counted from 0
+   * @param markerCount The number of markers to expect. Later occurrences are ordinary output, for example a process list that shows the
+   *   script.
+   * @param getMaxBytes Returns the size limit of a section. Sections are numbered from 0.
    */
-  constructor(mark: string, marks: number, mostBytes: (section: number) => number) {
-    this.#marks = marks;
-    this.#mark = Buffer.from(`${mark} `);
-    this.#mostBytes = mostBytes;
+  constructor(marker: string, markerCount: number, getMaxBytes: (section: number) => number) {
+    this.#markerCount = markerCount;
+    this.#marker = Buffer.from(`${marker} `);
+    this.#getMaxBytes = getMaxBytes;
   }
 
-  /** The present section is longer than allowed; what comes after is dropped. */
+  /** This becomes true when the current section exceeds its limit. All further output is then dropped. */
   get tooLong(): boolean {
     return this.#tooLong;
   }
 
-  /** @returns the sections that end in this piece */
+  /** @returns the sections that this chunk completes. */
   push(chunk: Buffer): readonly Section[] {
     const found: Section[] = [];
     let rest: Buffer | undefined = chunk;
     while (rest !== undefined && !this.#tooLong) {
-      const ended = this.#take(rest);
+      const ended = this.#consume(rest);
       if (ended !== undefined) found.push(ended.section);
-      rest = ended?.behind;
+      rest = ended?.remainder;
     }
     return found;
   }
@@ -57,33 +61,33 @@ export class MarkedOutputParser {
     return Buffer.concat(this.#chunks);
   }
 
-  #take(chunk: Buffer): { readonly section: Section; readonly behind: Buffer } | undefined {
-    // A mark may have begun in an earlier piece: only that much of it is searched again.
-    const overlap = this.#lastBytes(this.#mark.length + MARK_END_BYTES);
-    const seen = Buffer.concat([overlap, chunk]);
-    const at = this.#sections < this.#marks ? seen.indexOf(this.#mark) : -1;
-    const end = at < 0 ? -1 : seen.indexOf(NEWLINE, at);
-    const length = this.#held - overlap.length + (at < 0 ? seen.length : at);
-    // The last bytes may be those of a mark.
-    if (length > this.#mostBytes(this.#sections) + (at < 0 ? this.#mark.length : 0)) {
+  #consume(chunk: Buffer): { readonly section: Section; readonly remainder: Buffer } | undefined {
+    // A marker may have started in an earlier chunk, so the end of the earlier data is searched again.
+    const overlap = this.#lastBytes(this.#marker.length + MARKER_SUFFIX_BYTES);
+    const searched = Buffer.concat([overlap, chunk]);
+    const index = this.#sectionIndex < this.#markerCount ? searched.indexOf(this.#marker) : -1;
+    const end = index < 0 ? -1 : searched.indexOf(NEWLINE, index);
+    const length = this.#bufferedBytes - overlap.length + (index < 0 ? searched.length : index);
+    // The last bytes may be the start of a marker, so they do not count towards the limit yet.
+    if (length > this.#getMaxBytes(this.#sectionIndex) + (index < 0 ? this.#marker.length : 0)) {
       this.#tooLong = true;
       return undefined;
     }
     this.#chunks.push(chunk);
-    this.#held += chunk.length;
+    this.#bufferedBytes += chunk.length;
     if (end < 0) return undefined;
     const bytes = Buffer.concat(this.#chunks).subarray(0, length);
-    const exitCode = Number(seen.subarray(at + this.#mark.length, end).toString('latin1'));
+    const exitCode = Number(searched.subarray(index + this.#marker.length, end).toString('latin1'));
     this.#chunks = [];
-    this.#held = 0;
-    this.#sections += 1;
-    return { section: { exitCode, bytes }, behind: seen.subarray(end + 1) };
+    this.#bufferedBytes = 0;
+    this.#sectionIndex += 1;
+    return { section: { exitCode, bytes }, remainder: searched.subarray(end + 1) };
   }
 
   #lastBytes(length: number): Buffer {
     const last: Buffer[] = [];
-    for (let at = this.#chunks.length - 1, missing = length; at >= 0 && missing > 0; at--) {
-      const part = this.#chunks[at]?.subarray(-missing) ?? Buffer.alloc(0);
+    for (let index = this.#chunks.length - 1, missing = length; index >= 0 && missing > 0; index--) {
+      const part = this.#chunks[index]?.subarray(-missing) ?? Buffer.alloc(0);
       last.unshift(part);
       missing -= part.length;
     }
@@ -93,19 +97,19 @@ export class MarkedOutputParser {
 
 export type UntimedCommandResult = Omit<CommandResult, 'tookMs'>;
 
-/** Both streams of several commands: gives an answer for each, as soon as both its outputs are there. */
+/** Parses stdout and stderr of a batch, and returns each command's result as soon as both of its streams are complete. */
 export class BatchOutputParser {
   readonly #streams: Readonly<Record<'stdout' | 'stderr', { readonly output: MarkedOutputParser; readonly sections: Section[] }>>;
-  /** The first section is what a login script printed. */
-  #told = 1;
+  /** Section 0 is skipped, because it holds whatever a login script printed. */
+  #nextSection = 1;
 
-  constructor(mark: string, commands: readonly ShellCommand[]) {
-    const most = (section: number) => commands[section - 1]?.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
-    const stream = () => ({ output: new MarkedOutputParser(mark, commands.length + 1, most), sections: [] });
+  constructor(marker: string, commands: readonly ShellCommand[]) {
+    const getLimit = (section: number) => commands[section - 1]?.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
+    const stream = () => ({ output: new MarkedOutputParser(marker, commands.length + 1, getLimit), sections: [] });
     this.#streams = { stdout: stream(), stderr: stream() };
   }
 
-  get begun(): boolean {
+  get hasStarted(): boolean {
     return this.#streams.stdout.sections.length > 0;
   }
 
@@ -113,43 +117,47 @@ export class BatchOutputParser {
     return this.#streams.stdout.output.tooLong || this.#streams.stderr.output.tooLong;
   }
 
-  /** What stderr has behind the last answer: why a script ended early. */
-  get complaint(): string {
+  /** Returns the stderr output after the last complete command, which explains why the script ended early. */
+  get trailingStderr(): string {
     return this.#streams.stderr.output.rest().toString('utf8').trim() || 'it printed no reason';
   }
 
   push(stream: 'stdout' | 'stderr', chunk: Buffer): readonly UntimedCommandResult[] {
     const { output, sections } = this.#streams[stream];
     sections.push(...output.push(chunk));
-    const answers: UntimedCommandResult[] = [];
+    const results: UntimedCommandResult[] = [];
     for (;;) {
-      const [out, err] = [this.#streams.stdout.sections[this.#told], this.#streams.stderr.sections[this.#told]];
-      if (out === undefined || err === undefined) return answers;
-      this.#told += 1;
+      const [out, err] = [this.#streams.stdout.sections[this.#nextSection], this.#streams.stderr.sections[this.#nextSection]];
+      if (out === undefined || err === undefined) return results;
+      this.#nextSection += 1;
       const { exitCode } = out;
-      answers.push({ exitCode, stdout: out.bytes.toString('utf8'), stderr: err.bytes.toString('utf8'), ...failureIfKilled(exitCode) });
+      results.push({ exitCode, stdout: out.bytes.toString('utf8'), stderr: err.bytes.toString('utf8'), ...failureIfKilled(exitCode) });
     }
   }
 }
 
-/** A reading command is killed if it takes too long or memory is short: that is no answer. */
+/** Exit code 137 (SIGKILL) means that the command timed out or the host ran out of memory, so its output must not be used. */
 export function failureIfKilled(exitCode: number): Pick<CommandResult, 'failure'> {
   return exitCode === 137 ? { failure: 'was ended by SIGKILL' } : {};
 }
 
-/** For a command of a batch that printed too much. */
+/** Creates the result for a command in a batch that exceeded its output limit. */
 export function buildOutputLimitResult(command: ShellCommand): UntimedCommandResult {
-  // 141: as a shell reports a program whose reader has gone.
+  // A shell reports exit code 141 (SIGPIPE) for a program whose reader has gone away.
   return { exitCode: 141, stdout: '', stderr: '', failure: formatOutputLimitError(command) };
 }
 
 export function formatOutputLimitError({
-  maxOutputBytes: mostBytes = DEFAULT_MAX_OUTPUT_BYTES,
+  maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES,
 }: Pick<ShellCommand, 'maxOutputBytes'>): string {
-  return `printed more than ${mostBytes} bytes`;
+  return `printed more than ${maxOutputBytes} bytes`;
 }
 
-/** The commands of a batch are sent at once, whatever the first ones answer. @throws TypeError, for a bug of the caller */
+/**
+ * A batch may only read, because all of its commands run regardless of how the earlier ones end.
+ *
+ * @throws TypeError otherwise, which is a bug in the caller.
+ */
 export function assertReadOnlyCommands(commands: readonly ShellCommand[]): void {
   for (const { argv, effect, stdin } of commands) {
     if (effect !== 'reads') throw new TypeError(`\`${argv.join(' ')}\` changes something and cannot be part of a batch`);
@@ -159,16 +167,16 @@ export function assertReadOnlyCommands(commands: readonly ShellCommand[]): void 
 
 export type NonEmptyCommandList = readonly [ShellCommand, ...ShellCommand[]];
 
-/** @param ask answers at least the first command; the rest is asked again */
+/** @param runBatch Must return a result for at least the first command. It is called again with the commands that remain. */
 export async function runBatchesUntilComplete(
   commands: readonly ShellCommand[],
-  ask: (some: NonEmptyCommandList) => Promise<readonly CommandResult[]>,
+  runBatch: (remaining: NonEmptyCommandList) => Promise<readonly CommandResult[]>,
 ): Promise<readonly CommandResult[]> {
   assertReadOnlyCommands(commands);
-  const answers: CommandResult[] = [];
+  const results: CommandResult[] = [];
   for (;;) {
-    const [first, ...others] = commands.slice(answers.length);
-    if (first === undefined) return answers;
-    answers.push(...(await ask([first, ...others])));
+    const [first, ...others] = commands.slice(results.length);
+    if (first === undefined) return results;
+    results.push(...(await runBatch([first, ...others])));
   }
 }

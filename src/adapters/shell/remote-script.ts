@@ -1,31 +1,31 @@
 /**
- * The shell scripts that run commands on another node. Output before the mark is dropped: a login script may print something. `exec` prevents
- * builtins and functions of that shell from running instead of the program.
+ * Builds the shell scripts that run commands on a remote host. Each script first prints a marker, so that output from login scripts can be
+ * discarded. `exec` ensures that the real program runs, not a shell builtin or function of the same name.
  */
 import { posixQuote, posixQuoteAll } from '../../model/text/posix-quote.ts';
 import type { ShellCommand } from '../../ports/shell.ts';
 import { COMMAND_ENV, getRemoteTimeoutS } from './environment.ts';
 
-/** How a command is run as root: the ssh user is root, or each command goes through sudo. */
+/** With `none`, commands run directly as the SSH user. With `sudo`, each command goes through sudo. */
 export type PrivilegeElevation = 'none' | 'sudo';
 
 const EXPORTS = `export ${posixQuoteAll(Object.entries(COMMAND_ENV).map(([name, value]) => `${name}=${value}`))}; cd /`;
 
 /**
- * Ends a command some time after its deadline, so that none is left running when the connection breaks. `timeout` is tried first, as small systems
- * have none or another one. Not with sudo, as only root may end what it started.
+ * Commands run under `timeout`, so that none is left running if the connection breaks. The script tests `timeout` first, because minimal
+ * systems have none or an incompatible one. It is not used with sudo, because only root could kill the command.
  */
 const DETECT_TIMEOUT = 'e=; timeout 9 true 2>/dev/null && e=timeout';
 
-/** Prints the mark as a line on stdout and stderr, then the command's output, and ends with its exit status or signal. */
-export function buildSingleCommandScript(command: ShellCommand, elevation: PrivilegeElevation, mark: string): string {
+/** The script prints a marker line on stdout and stderr, runs the command, and ends with the command's exit status or signal. */
+export function buildSingleCommandScript(command: ShellCommand, elevation: PrivilegeElevation, marker: string): string {
   const input = command.stdin === undefined ? ' </dev/null' : '';
-  return `echo ${mark} 0; echo ${mark} 0 >&2; ${buildPreamble(elevation)}; ${buildInvocation(command, elevation)}${input}`;
+  return `echo ${marker} 0; echo ${marker} 0 >&2; ${buildPreamble(elevation)}; ${buildInvocation(command, elevation)}${input}`;
 }
 
 /**
- * Several commands, one after the other; behind the output of each comes a line `<mark> <exit code>` on stdout and on stderr. The mark is the first
- * line of stdin: it must not be in the list of processes, which a command may print.
+ * The script runs the commands in order, and prints `<marker> <exit code>` on stdout and stderr after each. It reads the marker from stdin
+ * to keep it out of the process list, which one of the commands might print.
  */
 export function buildBatchScript(commands: readonly ShellCommand[], elevation: PrivilegeElevation): string {
   return [
@@ -41,11 +41,14 @@ function buildPreamble(elevation: PrivilegeElevation): string {
   return elevation === 'none' ? `${EXPORTS}; ${DETECT_TIMEOUT}` : EXPORTS;
 }
 
-/** sudo reports a missing program and a forbidden one alike if sudoers names the path (exit code 1), so it is checked first whether the program exists. */
+/**
+ * The script first checks that the program exists. If sudoers lists full paths, sudo reports a missing program in the same way as a
+ * forbidden one (exit code 1).
+ */
 function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: PrivilegeElevation): string {
   const name = posixQuote(argv[0]);
   const exists = `command -v ${name} >/dev/null || { printf '%s: not found\n' ${name} >&2; exit 127; }; `;
-  // A command that changes something may clean up before it ends.
+  // A mutating command gets SIGTERM instead of SIGKILL, so that it can clean up.
   const signal = effect === 'reads' ? '-s KILL ' : '';
   if (elevation === 'none') return `${exists}exec \${e:+$e ${signal}${getRemoteTimeoutS(deadlineMs)}} ${posixQuoteAll(argv)}`;
   return (
@@ -54,21 +57,22 @@ function buildInvocation({ argv, deadlineMs, effect }: ShellCommand, elevation: 
   );
 }
 
-/** The login shell may be any: it only has to start this one. */
+/** Makes the script independent of the user's login shell, which only has to start `/bin/sh`. */
 export function wrapInPosixShell(script: string): string {
   return `exec /bin/sh -c ${posixQuote(script)}`;
 }
 
 /**
- * The line in which sudo refused a command, which then was not run; nothing if the command itself answered. Otherwise the exit code 1 of sudo would
- * be taken for the command's own.
+ * Distinguishes a refusal by sudo from the command's own exit code 1.
+ *
+ * @returns sudo's error line, or `undefined` if the command did run.
  */
 export function findSudoRefusal(exitCode: number, stderr: string): string | undefined {
   if (exitCode !== 1) return undefined;
   return stderr.split('\n').find((line) => SUDO_REFUSALS.some((pattern) => pattern.test(line)));
 }
 
-// Fixed English texts, as LC_ALL=C is exported before: sudo 1.9 (plugins/sudoers) and sudo-rs.
+// These messages are always in English, because the script exports LC_ALL=C. They come from sudo 1.9 (plugins/sudoers) and sudo-rs.
 const SUDO_REFUSALS = [
   /^sudo(-rs)?: .*\brequired\b/i,
   /^sudo(-rs)?: sorry\b/i,

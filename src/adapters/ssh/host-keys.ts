@@ -1,6 +1,6 @@
 /**
- * Trusted ssh host keys: only those in the cluster's own files, never one seen for the first time. Keys are known by node names, as with ssh's
- * HostKeyAlias. `ssh-keygen -F` searches the files, as it also finds hashed names.
+ * Verifies SSH host keys against the cluster's own known_hosts files. A key is never trusted on first use. Keys are looked up by node name,
+ * like ssh's HostKeyAlias, using `ssh-keygen -F` because it also finds hashed names.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { runLocalProgram } from '../process/local-program.ts';
 
 export interface HostKey {
   readonly type: string;
-  /** The public key as it travels in the ssh protocol. */
+  /** This is the public key in the SSH wire format. */
   readonly blob: Buffer;
 }
 
@@ -18,28 +18,30 @@ export interface KnownHostKeys {
   readonly files: readonly string[];
   readonly trusted: readonly HostKey[];
   readonly revoked: readonly HostKey[];
-  /** An MD5 or SHA256 fingerprint from elsewhere; missing if a file knows the host. */
+  /**
+   * This MD5 or SHA256 fingerprint comes from another source, such as a UniFi controller. It is only set if no file has a key for the host.
+   */
   readonly reportedFingerprint?: string;
   readonly advice: Advice;
 }
 
-/** What a person can do if a machine shows another key, and if it refuses the login. */
+/** Tells the administrator what to do if a machine presents an unexpected host key or refuses the login. */
 interface Advice {
   readonly hostKey: (node: string) => string;
   readonly login: (node: string) => string;
 }
 
 export interface HostKeyFiles {
-  /** The file that a node writes about itself; if it exists, no other counts. */
+  /** Returns the path of the file that holds one host's own keys. If that file exists, the shared files are ignored. */
   readonly getHostFile: (node: string) => string;
   readonly shared: readonly string[];
-  /** If missing, the advice for nodes of the cluster. */
+  /** The default is the advice for cluster nodes. */
   readonly advice?: Advice;
 }
 
 const clusterAdvice: Advice = {
   hostKey: (node) => `run \`pvecm updatecerts\` on ${node}`,
-  // The keys that root may use lie on the cluster file system.
+  // root's authorized_keys file is stored on the cluster file system, which pve-cluster provides.
   login: (node) => `see whether ${node} has the key in authorized_keys and runs pve-cluster`,
 };
 
@@ -48,35 +50,43 @@ export const clusterHostKeyFiles: HostKeyFiles = {
   shared: ['/etc/ssh/ssh_known_hosts', '/root/.ssh/known_hosts'],
 };
 
-/** Reads the files at each call: `pvecm updatecerts` may have run in between. @throws Error when ssh-keygen fails */
-export async function readKnownHostKeys(node: string, files: HostKeyFiles = clusterHostKeyFiles, told?: string): Promise<KnownHostKeys> {
-  const own = files.getHostFile(node);
-  const pinned = existsSync(own);
-  const looked = pinned ? [own] : files.shared;
-  const lines = (await Promise.all(looked.map((file) => searchKnownHosts(node, file)))).flat();
+/**
+ * Reads the files on every call, because `pvecm updatecerts` may have changed them.
+ *
+ * @throws Error if ssh-keygen fails.
+ */
+export async function readKnownHostKeys(
+  node: string,
+  files: HostKeyFiles = clusterHostKeyFiles,
+  reportedFingerprint?: string,
+): Promise<KnownHostKeys> {
+  const hostFile = files.getHostFile(node);
+  const pinned = existsSync(hostFile);
+  const searchedFiles = pinned ? [hostFile] : files.shared;
+  const lines = (await Promise.all(searchedFiles.map((file) => searchKnownHosts(node, file)))).flat();
   const trusted = lines.filter(({ marker }) => marker === undefined);
   return {
     node,
-    files: pinned ? looked : [own, ...looked],
+    files: pinned ? searchedFiles : [hostFile, ...searchedFiles],
     trusted,
-    ...(told === undefined || trusted.length > 0 ? {} : { reportedFingerprint: told }),
+    ...(reportedFingerprint === undefined || trusted.length > 0 ? {} : { reportedFingerprint }),
     revoked: lines.filter(({ marker }) => marker === '@revoked'),
     advice: files.advice ?? clusterAdvice,
   };
 }
 
 /**
- * The algorithms to offer, so that the host shows a known key.
+ * Returns the algorithms to offer, so that the host presents a key that we know.
  *
- * @param allowSha1 also offers `ssh-rsa`, after the better RSA signatures. The firmware of older network devices knows nothing else.
+ * @param allowSha1 Also offers `ssh-rsa`, after the stronger RSA signatures. The firmware of older network devices supports nothing else.
  */
 export function listHostKeyAlgorithms(
-  { trusted, reportedFingerprint: told }: KnownHostKeys,
+  { trusted, reportedFingerprint }: KnownHostKeys,
   allowSha1 = false,
 ): readonly ServerHostKeyAlgorithm[] {
-  // Controllers tell the oldest key of a device.
+  // UniFi controllers report the fingerprint of a device's oldest key type, so that type is offered first.
   const types =
-    told === undefined
+    reportedFingerprint === undefined
       ? supportedHostKeyTypes.filter((type) => trusted.some((key) => key.type === type))
       : [...supportedHostKeyTypes].reverse();
   return types.flatMap((type) => [...(ALGORITHMS[type] ?? []), ...(allowSha1 && type === 'ssh-rsa' ? ([type] as const) : [])]);
@@ -92,30 +102,35 @@ const ALGORITHMS: Readonly<Record<string, readonly ServerHostKeyAlgorithm[]>> = 
 
 export const supportedHostKeyTypes: readonly string[] = Object.keys(ALGORITHMS);
 
-/** @returns nothing if the key is trusted, else why not and what to do */
-export function findHostKeyProblem(known: KnownHostKeys, shown: Buffer): string | undefined {
-  const { node, files, trusted, revoked, reportedFingerprint: told, advice } = known;
-  const where = files.join(', ');
-  if (revoked.some(({ blob }) => blob.equals(shown))) return `its host key ${getKeyFingerprint(shown)} is marked as revoked in ${where}`;
-  if (trusted.some(({ blob }) => blob.equals(shown))) return undefined;
-  if (told !== undefined) {
-    const md5 = createHash('md5').update(shown).digest('hex');
-    if (md5 === told.replaceAll(':', '').toLowerCase() || getKeyFingerprint(shown) === told.replace(/=$/, '')) return undefined;
-    return `it shows the host key ${getKeyFingerprint(shown)}, which is not the one that its controller knows; ${advice.hostKey(node)}`;
+/** @returns `undefined` if the key is trusted. Otherwise it returns the reason and what to do. */
+export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): string | undefined {
+  const { node, files, trusted, revoked, reportedFingerprint, advice } = known;
+  const fileList = files.join(', ');
+  if (revoked.some(({ blob }) => blob.equals(presentedKey)))
+    return `its host key ${getKeyFingerprint(presentedKey)} is marked as revoked in ${fileList}`;
+  if (trusted.some(({ blob }) => blob.equals(presentedKey))) return undefined;
+  if (reportedFingerprint !== undefined) {
+    const md5 = createHash('md5').update(presentedKey).digest('hex');
+    if (
+      md5 === reportedFingerprint.replaceAll(':', '').toLowerCase() ||
+      getKeyFingerprint(presentedKey) === reportedFingerprint.replace(/=$/, '')
+    )
+      return undefined;
+    return `it shows the host key ${getKeyFingerprint(presentedKey)}, which is not the one that its controller knows; ${advice.hostKey(node)}`;
   }
   const expected = trusted.map(({ type, blob }) => `${type} ${getKeyFingerprint(blob)}`).join(', ');
   return (
-    `it shows the host key ${getKeyFingerprint(shown)}, but ${where} has ${expected}. ` +
+    `it shows the host key ${getKeyFingerprint(presentedKey)}, but ${fileList} has ${expected}. ` +
     `If ${node} was reinstalled or got new host keys, ${advice.hostKey(node)}; if not, another machine answers in its place`
   );
 }
 
-/** Why there is no key to compare with, and what to do. */
+/** Explains why there is no usable key to compare with, and what to do about it. */
 export function explainUnknownHostKey({ node, files, trusted, advice }: KnownHostKeys): string {
   const types = trusted.map(({ type }) => type).join(', ');
-  const seen =
+  const problem =
     types === '' ? `no host key of ${node} is known` : `the known host keys of ${node} (${types}) are of no type that can be checked`;
-  return `${seen}; looked in ${files.join(', ')}; ${advice.hostKey(node)}`;
+  return `${problem}; looked in ${files.join(', ')}; ${advice.hostKey(node)}`;
 }
 
 export function getKeyFingerprint(blob: Buffer): string {
@@ -129,23 +144,23 @@ interface KnownHostsEntry extends HostKey {
 async function searchKnownHosts(node: string, file: string): Promise<readonly KnownHostsEntry[]> {
   if (!existsSync(file)) return [];
   const { exitCode, stdout, stderr } = await runLocalProgram(['ssh-keygen', '-F', node, '-f', file]);
-  // 1 without a message: no such name in the file.
+  // Exit code 1 without an error message means that the file has no entry for this name.
   if (exitCode === 1 && stderr === '') return [];
   if (exitCode !== 0) throw new Error(`ssh-keygen cannot search ${file}: ${stderr.trim()}`);
   return parseKnownHosts(stdout);
 }
 
-/** The lines of a `known_hosts` file, as `ssh-keygen -F` and `ssh-keyscan` print them. */
+/** Parses lines in `known_hosts` format, as `ssh-keygen -F` and `ssh-keyscan` print them. */
 export function parseKnownHosts(text: string): readonly KnownHostsEntry[] {
   return text.split('\n').flatMap(parseKnownHostsLine);
 }
 
-/** `[@marker] names type base64 [comment]`; lines that begin with `#` are comments of ssh-keygen. */
+/** The format is `[@marker] names type base64 [comment]`. ssh-keygen also prints comment lines that start with `#`. */
 function parseKnownHostsLine(line: string): readonly KnownHostsEntry[] {
   if (line === '' || line.startsWith('#')) return [];
-  const words = line.split(/\s+/);
-  const marker = words[0]?.startsWith('@') ? words.shift() : undefined;
-  const [, type, base64] = words;
+  const fields = line.split(/\s+/);
+  const marker = fields[0]?.startsWith('@') ? fields.shift() : undefined;
+  const [, type, base64] = fields;
   if (type === undefined || base64 === undefined) return [];
   return [{ marker, type, blob: Buffer.from(base64, 'base64') }];
 }

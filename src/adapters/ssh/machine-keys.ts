@@ -1,4 +1,6 @@
-/** proxroll's own ssh key, and the host keys and certificates that a person has accepted for machines outside the cluster. */
+/**
+ * Stores proxroll's own SSH key, and the host keys and certificates that the administrator has trusted for machines outside the cluster.
+ */
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -21,7 +23,7 @@ export function getPrivateKeyPath(folder: string): string {
   return join(folder, 'id_ed25519');
 }
 
-/** If a key was accepted with `proxroll trust`, it alone counts; otherwise those that root has accepted. */
+/** A key accepted with `proxroll trust` overrides all others. Without one, root's and the system's known_hosts files apply. */
 export function getMachineHostKeyFiles(folder: string): HostKeyFiles {
   return {
     getHostFile: (address) => join(folder, 'hosts', address),
@@ -49,19 +51,19 @@ export function createMachineKeyStore(folder: string, { port = 22, files = getMa
       const file = getPrivateKeyPath(folder);
       if (!existsSync(file)) {
         await mkdir(folder, { recursive: true, mode: 0o700 });
-        const fresh = `${file}.new`;
-        await Promise.all([fresh, `${fresh}.pub`].map((path) => rm(path, { force: true })));
-        await runSshKeygen('-q', '-t', 'ed25519', '-N', '', '-C', `proxroll@${hostname()}`, '-f', fresh);
-        await rm(`${fresh}.pub`);
-        await rename(fresh, file);
+        const temporary = `${file}.new`;
+        await Promise.all([temporary, `${temporary}.pub`].map((path) => rm(path, { force: true })));
+        await runSshKeygen('-q', '-t', 'ed25519', '-N', '', '-C', `proxroll@${hostname()}`, '-f', temporary);
+        await rm(`${temporary}.pub`);
+        await rename(temporary, file);
       }
       const line = (await runSshKeygen('-y', '-f', file)).trim();
       await writeFile(`${file}.pub`, `${line}\n`);
       return { line, file: `${file}.pub` };
     },
     async scanHostKeys(address) {
-      const [, host = address, behind = port] = /^\[(.+)\]:(\d+)$/.exec(address) ?? [];
-      const [shown, { trusted }] = await Promise.all([scanHostKeys(host, Number(behind)), readKnownHostKeys(address, files)]);
+      const [, host = address, targetPort = port] = /^\[(.+)\]:(\d+)$/.exec(address) ?? [];
+      const [shown, { trusted }] = await Promise.all([scanHostKeys(host, Number(targetPort)), readKnownHostKeys(address, files)]);
       return {
         shown: shown.map(({ type, blob }) => ({ type, key: blob.toString('base64'), fingerprint: getKeyFingerprint(blob) })),
         trusted: trusted.map(({ blob }) => getKeyFingerprint(blob)),
@@ -82,14 +84,18 @@ async function replaceFile(file: string, text: string): Promise<void> {
   await rename(`${file}.new`, file);
 }
 
-/** The keys that can be checked, the best first. @throws Error if there is none */
+/**
+ * Returns the host's keys of supported types, in order of preference.
+ *
+ * @throws Error if it offers none.
+ */
 async function scanHostKeys(address: string, port: number): Promise<readonly HostKey[]> {
-  // Its exit code is 1 also if a machine has no key of one of the types.
+  // The exit code is ignored, because ssh-keyscan also exits with 1 if the host lacks one of the key types.
   const { stdout, stderr } = await runLocalProgram(['ssh-keyscan', '-T', '10', '-p', `${port}`, '--', address]);
   const lines = parseKnownHosts(stdout);
   const keys = supportedHostKeyTypes.flatMap((wanted) => lines.filter(({ type }) => type === wanted));
   if (keys.length > 0) return keys;
-  // Comments on what it found begin with a hash.
+  // Lines that start with `#` are informational, not errors.
   const why = stderr.split('\n').find((line) => line !== '' && !line.startsWith('#'));
   throw new Error(why ?? `nothing answers as an ssh server at ${address} port ${port}`);
 }

@@ -1,4 +1,4 @@
-/** One ssh connection to one machine. It is not opened again after its end; `createSshShell` makes a new one. */
+/** Manages one SSH connection to one machine. A closed connection is never reopened; the connection pool creates a new one. */
 import { Socket } from 'node:net';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ParsedKey, PasswordAuthMethod, PublicKeyAuthMethod } from 'ssh2';
@@ -12,17 +12,17 @@ interface SshTarget {
   readonly user: string;
   readonly known: KnownHostKeys;
   readonly keys: PrivateKeys;
-  /** Tried after the keys. */
+  /** The password is tried after the private keys. */
   readonly password?: string;
   readonly allowSha1?: boolean;
   readonly connectTimeoutMs: number;
   readonly keepaliveMs: number;
-  /** Unanswered keepalives after which the connection counts as lost. */
+  /** The connection is considered lost after this many unanswered keepalives. */
   readonly keepaliveCount: number;
 }
 
 export class SshConnectError extends Error {
-  override readonly name = 'ConnectFailure';
+  override readonly name = 'SshConnectError';
   constructor(
     readonly kind: Extract<ShellErrorKind, 'unreachable' | 'host-key' | 'login'>,
     detail: string,
@@ -36,24 +36,24 @@ interface ChannelOptions {
   readonly stdin: string;
   readonly onStdout: (chunk: Buffer) => void;
   readonly onStderr: (chunk: Buffer) => void;
-  /** When aborted, the channel is closed, whatever the command does. */
+  /** Aborting this signal closes the channel, even if the command is still running. */
   readonly signal: AbortSignal;
 }
 
 type ChannelEnd =
-  | { readonly how: 'exit'; readonly exitCode: number }
-  | { readonly how: 'signal'; readonly signal: string }
-  /** The connection or the channel broke: the command may have run and may still be running. */
-  | { readonly how: 'lost'; readonly detail: string }
-  | { readonly how: 'not-started'; readonly detail: string }
-  | { readonly how: 'given-up' };
+  | { readonly kind: 'exit'; readonly exitCode: number }
+  | { readonly kind: 'signal'; readonly signal: string }
+  /** The connection or the channel broke. The command may have run, and may still be running. */
+  | { readonly kind: 'lost'; readonly detail: string }
+  | { readonly kind: 'not-started'; readonly detail: string }
+  | { readonly kind: 'aborted' };
 
 export class SshConnection {
   readonly #client: Client;
   readonly #socket: Socket;
   #open = true;
-  #trouble: string | undefined;
-  #uses = 0;
+  #errorMessage: string | undefined;
+  #activeCommands = 0;
   #endWhenIdle = false;
 
   static async open(target: SshTarget, signal: AbortSignal): Promise<SshConnection> {
@@ -67,7 +67,7 @@ export class SshConnection {
     const connection = new SshConnection(client, socket);
     await new Promise<void>((resolve, reject) => {
       let phase: Phase = 'connecting';
-      let refused: string | undefined;
+      let hostKeyProblem: string | undefined;
       const stopListening = (): void => {
         signal.removeEventListener('abort', abort);
         client.off('error', fail).off('close', closed);
@@ -75,7 +75,7 @@ export class SshConnection {
       const fail = (error: Error): void => {
         stopListening();
         socket.destroy();
-        reject(toConnectError(target, phase, refused, error));
+        reject(toConnectError(target, phase, hostKeyProblem, error));
       };
       const abort = (): void => fail(new Error('the connection is no longer wanted'));
       const closed = (): void => fail(new Error('the other side closed the connection'));
@@ -93,10 +93,10 @@ export class SshConnection {
         username,
         authHandler: [
           ...keys.usable.map(({ key }): PublicKeyAuthMethod => ({ type: 'publickey', username, key })),
-          ...[password ?? []].flat().map((one): PasswordAuthMethod => ({ type: 'password', username, password: one })),
+          ...[password ?? []].flat().map((item): PasswordAuthMethod => ({ type: 'password', username, password: item })),
         ],
         algorithms: { serverHostKey: [...algorithms] },
-        hostVerifier: (shown: Buffer) => (refused = findHostKeyProblem(known, shown)) === undefined,
+        hostVerifier: (presentedKey: Buffer) => (hostKeyProblem = findHostKeyProblem(known, presentedKey)) === undefined,
         readyTimeout: target.connectTimeoutMs,
         keepaliveInterval: target.keepaliveMs,
         keepaliveCountMax: target.keepaliveCount,
@@ -110,39 +110,39 @@ export class SshConnection {
     this.#client = client;
     this.#socket = socket;
     // Without a listener, an error on an idle connection would end the process.
-    client.on('error', (error) => (this.#trouble ??= error.message));
+    client.on('error', (error) => (this.#errorMessage ??= error.message));
     client.on('close', () => (this.#open = false));
     client.on('end', () => (this.#open = false));
   }
 
-  /** If true, it may still be dead. */
+  /** Even if this is true, the connection may have died without us noticing yet. */
   get usable(): boolean {
     return this.#open && !this.#endWhenIdle && this.#socket.writable;
   }
 
-  /** Runs one command on a channel of its own. Never rejects. */
-  async exec(script: string, use: ChannelOptions): Promise<ChannelEnd> {
-    this.#uses += 1;
+  /** Runs one command on its own channel. The promise never rejects. */
+  async exec(script: string, options: ChannelOptions): Promise<ChannelEnd> {
+    this.#activeCommands += 1;
     try {
-      return await this.#exec(script, use);
+      return await this.#exec(script, options);
     } finally {
-      this.#uses -= 1;
-      if (this.#uses === 0 && this.#endWhenIdle) this.end();
+      this.#activeCommands -= 1;
+      if (this.#activeCommands === 0 && this.#endWhenIdle) this.end();
     }
   }
 
-  /** No new commands; those under way go on, and the connection ends with the last. */
+  /** Stops accepting new commands, and closes the connection once the running ones have finished. */
   retire(): void {
     this.#endWhenIdle = true;
-    if (this.#uses === 0) this.end();
+    if (this.#activeCommands === 0) this.end();
   }
 
-  /** Ends it now. Commands under way are lost. */
+  /** Closes the connection immediately. The results of running commands are lost. */
   end(): void {
-    this.#trouble ??= 'the connection was closed by us';
+    this.#errorMessage ??= 'the connection was closed by us';
     this.#open = false;
     this.#client.end();
-    // `end` waits for the other side, which may be dead. The kernel still sends what it has.
+    // The socket is destroyed because `end` waits for the peer, which may be dead. The kernel still sends any buffered data.
     this.#socket.destroy();
   }
 
@@ -150,95 +150,98 @@ export class SshConnection {
     return new Promise((resolve) => {
       let channel: ClientChannel | undefined;
       const finish = (end: ChannelEnd): void => {
-        signal.removeEventListener('abort', giveUp);
+        signal.removeEventListener('abort', abortCommand);
         resolve(end);
       };
-      const giveUp = (): void => {
+      const abortCommand = (): void => {
         channel?.close();
-        finish({ how: 'given-up' });
+        finish({ kind: 'aborted' });
       };
-      if (signal.aborted) return giveUp();
-      signal.addEventListener('abort', giveUp);
-      const opened = (error: Error | undefined, fresh: ClientChannel): void => {
-        if (error !== undefined) return finish(this.#notOpened(error));
-        channel = fresh;
+      if (signal.aborted) return abortCommand();
+      signal.addEventListener('abort', abortCommand);
+      const opened = (error: Error | undefined, openedChannel: ClientChannel): void => {
+        if (error !== undefined) return finish(this.#classifyOpenError(error));
+        channel = openedChannel;
         if (signal.aborted) return channel.close();
         let end: ChannelEnd | undefined;
         channel.on('exit', (code: number | null, name?: string) => {
-          end = code === null ? { how: 'signal', signal: name ?? 'a signal' } : { how: 'exit', exitCode: code };
+          end = code === null ? { kind: 'signal', signal: name ?? 'a signal' } : { kind: 'exit', exitCode: code };
         });
-        channel.on('error', (cause: Error) => (this.#trouble ??= cause.message));
+        channel.on('error', (cause: Error) => (this.#errorMessage ??= cause.message));
         channel.on('data', onStdout);
         channel.stderr.on('data', onStderr);
-        channel.on('close', () => finish(end ?? { how: 'lost', detail: this.#trouble ?? 'the connection broke before the command ended' }));
+        channel.on('close', () =>
+          finish(end ?? { kind: 'lost', detail: this.#errorMessage ?? 'the connection broke before the command ended' }),
+        );
         channel.end(stdin);
       };
       try {
         this.#client.exec(script, opened);
       } catch (error) {
-        finish({ how: 'not-started', detail: (error as Error).message });
+        finish({ kind: 'not-started', detail: (error as Error).message });
       }
     });
   }
 
-  #notOpened(error: Error): ChannelEnd {
-    // The only error of ssh2 after the request was sent; all others come from opening the channel.
-    if (error.message === 'Unable to exec') return { how: 'lost', detail: this.#trouble ?? 'the ssh server did not start the command' };
-    return { how: 'not-started', detail: this.#trouble ?? error.message };
+  #classifyOpenError(error: Error): ChannelEnd {
+    // This is the only ssh2 error that occurs after the command was sent. All others occur while opening the channel.
+    if (error.message === 'Unable to exec')
+      return { kind: 'lost', detail: this.#errorMessage ?? 'the ssh server did not start the command' };
+    return { kind: 'not-started', detail: this.#errorMessage ?? error.message };
   }
 }
 
 type Phase = 'connecting' | 'logging in';
 
-function toConnectError(target: SshTarget, phase: Phase, refused: string | undefined, error: Error): SshConnectError {
+function toConnectError(target: SshTarget, phase: Phase, hostKeyProblem: string | undefined, error: Error): SshConnectError {
   const { address, port, user, known, keys } = target;
-  const because = { cause: error };
-  if (refused !== undefined) return new SshConnectError('host-key', refused, because);
+  const errorOptions = { cause: error };
+  if (hostKeyProblem !== undefined) return new SshConnectError('host-key', hostKeyProblem, errorOptions);
   if (error.message.includes('no matching host key format')) {
     const types = known.trusted.map(({ type }) => type).join(', ');
     return new SshConnectError(
       'host-key',
       `it has no host key of a type that is known for it (${types} in ${known.files.join(', ')})`,
-      because,
+      errorOptions,
     );
   }
   const level = 'level' in error ? error.level : undefined;
-  // A number is the reason of an SSH disconnect message, such as "Too many authentication failures".
+  // A numeric code is the reason from an SSH disconnect message, such as "Too many authentication failures".
   if (level === 'client-authentication' || (phase === 'logging in' && 'code' in error && typeof error.code === 'number')) {
     const files = [...keys.usable.map(({ file }) => file), ...(target.password === undefined ? [] : ['its password'])].join(', ');
-    const next = known.advice.login(known.node);
+    const advice = known.advice.login(known.node);
     return new SshConnectError(
       'login',
-      `${address} port ${port} does not let ${user} in with ${files} (${error.message}); ${next}`,
-      because,
+      `${address} port ${port} does not let ${user} in with ${files} (${error.message}); ${advice}`,
+      errorOptions,
     );
   }
   const detail = level === 'client-timeout' ? `no ssh login within ${target.connectTimeoutMs} ms` : getErrorMessage(error);
-  return new SshConnectError('unreachable', `no ssh connection to ${address} port ${port} (while ${phase}): ${detail}`, because);
+  return new SshConnectError('unreachable', `no ssh connection to ${address} port ${port} (while ${phase}): ${detail}`, errorOptions);
 }
 
-/** Node reports failures of several addresses in an error without a message. */
+/** If a host has several addresses and all fail, Node.js throws an AggregateError with an empty message. */
 function getErrorMessage(error: Error): string {
   if (error instanceof AggregateError)
-    return error.errors.map((one: unknown) => (one instanceof Error ? one.message : String(one))).join(', ');
+    return error.errors.map((item: unknown) => (item instanceof Error ? item.message : String(item))).join(', ');
   return error.message;
 }
 
-/** root's cluster key, which every node accepts, and one that people may add. */
+/** Every node accepts root's RSA key. The Ed25519 key exists only if an administrator has added it. */
 export const clusterPrivateKeyFiles: readonly string[] = ['/root/.ssh/id_rsa', '/root/.ssh/id_ed25519'];
 
 export interface PrivateKeys {
   readonly usable: readonly { readonly file: string; readonly key: ParsedKey }[];
-  /** The other files, each with the reason. */
+  /** Lists the key files that cannot be used, each with the reason. */
   readonly unusable: readonly string[];
 }
 
-/** Read for each new connection: they may be replaced while we run. */
+/** The keys are read for each new connection, because they may be replaced while proxroll runs. */
 export async function readPrivateKeys(files: readonly string[]): Promise<PrivateKeys> {
-  const read = await Promise.all(files.map(readPrivateKey));
+  const results = await Promise.all(files.map(readPrivateKey));
   return {
-    usable: read.flatMap((one) => ('key' in one ? [one] : [])),
-    unusable: read.flatMap((one) => ('why' in one ? [`${one.file} (${one.why})`] : [])),
+    usable: results.flatMap((item) => ('key' in item ? [item] : [])),
+    unusable: results.flatMap((item) => ('why' in item ? [`${item.file} (${item.why})`] : [])),
   };
 }
 

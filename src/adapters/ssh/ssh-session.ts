@@ -1,4 +1,4 @@
-/** Runs one script on another machine: place, connection, channel, deadline and failures. */
+/** Runs a script over a pooled SSH connection, and handles the concurrency limit, the timeout and reconnecting. */
 import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type Argv, type Host, type ShellErrorKind } from '../../ports/shell.ts';
 import { createSemaphore } from '../../ports/semaphore.ts';
@@ -8,13 +8,13 @@ import { SshConnectError, type SshConnection } from './ssh-connection.ts';
 interface SessionRequest {
   readonly host: Host;
   readonly script: string;
-  /** From the moment there is a place, the connection included; a receiver may extend it. */
+  /** The timeout starts once a channel slot is free, and includes connecting. An output handler may extend it. */
   readonly deadlineMs: number;
   readonly getCurrentArgv: () => Argv;
 }
 
-/** Takes a piece of output; `giveUp` ends the session as one without an answer. */
-export type OutputChunkHandler = (chunk: Buffer, giveUp: (reason: string) => void, due: Deadline) => void;
+/** Receives a chunk of output. Calling `abortSession` ends the session with a `no-answer` error. */
+export type OutputChunkHandler = (chunk: Buffer, abortSession: (reason: string) => void, deadline: Deadline) => void;
 
 export interface SshSessionStreams {
   readonly stdin: string;
@@ -22,64 +22,67 @@ export interface SshSessionStreams {
   readonly onStderr: OutputChunkHandler;
 }
 
-/** @returns the exit code of the script @throws ShellError */
+/**
+ * @returns the script's exit code.
+ * @throws ShellError if the script could not be started or did not finish.
+ */
 export async function runSshSession(
-  peers: SshConnectionPool,
+  pool: SshConnectionPool,
   clock: Clock,
-  order: SessionRequest,
-  use: SshSessionStreams,
+  request: SessionRequest,
+  streams: SshSessionStreams,
 ): Promise<number> {
-  const { host, script, deadlineMs, getCurrentArgv: underWay } = order;
-  const giveBack = await peers.acquireSlot(host);
-  const due = startDeadline(clock, deadlineMs);
+  const { host, script, deadlineMs, getCurrentArgv } = request;
+  const releaseSlot = await pool.acquireSlot(host);
+  const deadline = startDeadline(clock, deadlineMs);
   const stop = new AbortController();
-  let why = '';
-  const giveUp = (reason: string): void => {
-    why ||= reason;
+  let failureReason = '';
+  const abortSession = (reason: string): void => {
+    failureReason ||= reason;
     stop.abort();
   };
-  due.signal.addEventListener('abort', () => giveUp('no answer within its deadline'));
+  deadline.signal.addEventListener('abort', () => abortSession('no answer within its deadline'));
   const fail = (kind: ShellErrorKind, detail: string, cause?: unknown): ShellError =>
-    new ShellError(kind, host.name, underWay(), detail, { cause });
+    new ShellError(kind, host.name, getCurrentArgv(), detail, { cause });
   const attempt = async (connection: SshConnection): Promise<number | 'not-started'> => {
     const end = await connection.exec(script, {
-      stdin: use.stdin,
-      onStdout: (chunk) => use.onStdout(chunk, giveUp, due),
-      onStderr: (chunk) => use.onStderr(chunk, giveUp, due),
+      stdin: streams.stdin,
+      onStdout: (chunk) => streams.onStdout(chunk, abortSession, deadline),
+      onStderr: (chunk) => streams.onStderr(chunk, abortSession, deadline),
       signal: stop.signal,
     });
-    switch (end.how) {
+    switch (end.kind) {
       case 'exit':
         return end.exitCode;
       case 'signal':
         throw fail('no-answer', `was ended by ${end.signal}`);
       case 'lost':
         throw fail('no-answer', end.detail);
-      case 'given-up':
-        // The connection may be dead, so the next command makes a new one.
-        peers.retire(host, connection);
-        throw fail('no-answer', why);
+      case 'aborted':
+        // The connection may be dead, so the next command opens a new one.
+        pool.retire(host, connection);
+        throw fail('no-answer', failureReason);
       case 'not-started':
-        peers.retire(host, connection);
-        why = end.detail;
-        return end.how;
+        pool.retire(host, connection);
+        failureReason = end.detail;
+        return end.kind;
     }
   };
   try {
-    // Twice: a kept connection may have died while idle, and then the script was never sent.
-    for (let tries = 0; tries < 2; tries += 1) {
-      const connection = await raceWithAbort(peers.connect(host), stop.signal);
+    // A pooled connection may have died while idle. The script was then never sent, so it is safe to try once more.
+    for (let attempts = 0; attempts < 2; attempts += 1) {
+      const connection = await raceWithAbort(pool.connect(host), stop.signal);
       if (connection === undefined) throw fail('unreachable', 'no ssh connection within the deadline of the command');
       const ended = await attempt(connection);
       if (ended !== 'not-started') return ended;
     }
-    throw fail('unreachable', why);
+    throw fail('unreachable', failureReason);
   } catch (error) {
     if (error instanceof SshConnectError) throw fail(error.kind, error.message, error);
     throw error;
   } finally {
-    due.stop();
-    giveBack();
+    deadline.stop();
+    releaseSlot();
   }
 }
 
@@ -92,7 +95,7 @@ function raceWithAbort<T>(promise: Promise<T>, signal: AbortSignal): Promise<T |
   });
 }
 
-/** @param signal aborted when the connection is no longer wanted before it is there */
+/** @param signal Cancels a connection attempt that is no longer needed. */
 type OpenConnection = (node: string, address: string, signal: AbortSignal) => Promise<SshConnection>;
 
 interface PooledConnection {
@@ -102,66 +105,66 @@ interface PooledConnection {
   ready: SshConnection | undefined;
 }
 
-/** The kept connections, one for each machine, and the places for commands on them. */
+/** Keeps one connection per machine, and limits how many commands run on it at once. */
 export class SshConnectionPool {
   readonly #open: OpenConnection;
-  readonly #takers = new Map<string, () => Promise<() => void>>();
-  readonly #kept = new Map<string, PooledConnection>();
-  readonly #channels: number;
+  readonly #semaphores = new Map<string, () => Promise<() => void>>();
+  readonly #connections = new Map<string, PooledConnection>();
+  readonly #maxChannels: number;
 
-  /** @param channels commands at once on one node */
+  /** @param channels The maximum number of concurrent commands per machine. */
   constructor(channels: number, open: OpenConnection) {
     this.#open = open;
-    this.#channels = channels;
+    this.#maxChannels = channels;
   }
 
   acquireSlot({ name }: Host): Promise<() => void> {
-    let take = this.#takers.get(name);
-    if (take === undefined) {
-      take = createSemaphore(this.#channels).acquire;
-      this.#takers.set(name, take);
+    let acquire = this.#semaphores.get(name);
+    if (acquire === undefined) {
+      acquire = createSemaphore(this.#maxChannels).acquire;
+      this.#semaphores.set(name, acquire);
     }
-    return take();
+    return acquire();
   }
 
-  /** The kept connection, or a new one that simultaneous callers share. After a failure the next call tries again. */
+  /** Returns the pooled connection, or opens a new one that concurrent callers share. After a failure, the next call tries again. */
   connect(host: Host): Promise<SshConnection> {
     const address = host.address ?? host.name;
-    const current = this.#kept.get(host.name);
+    const current = this.#connections.get(host.name);
     if (current !== undefined && current.address === address && current.ready?.usable !== false) return current.opened;
-    this.#kept.delete(host.name);
+    this.#connections.delete(host.name);
     current?.ready?.retire();
     const abort = new AbortController();
-    const kept: PooledConnection = { address, opened: this.#open(host.name, address, abort.signal), abort, ready: undefined };
-    this.#kept.set(host.name, kept);
-    kept.opened.then(
+    const pooled: PooledConnection = { address, opened: this.#open(host.name, address, abort.signal), abort, ready: undefined };
+    this.#connections.set(host.name, pooled);
+    pooled.opened.then(
       (connection) => {
-        kept.ready = connection;
-        // It was dropped just before it was ready.
+        pooled.ready = connection;
+        // The connection was dropped from the pool just before it became ready.
         if (abort.signal.aborted) connection.end();
       },
       () => {
-        if (this.#kept.get(host.name) === kept) this.#kept.delete(host.name);
+        if (this.#connections.get(host.name) === pooled) this.#connections.delete(host.name);
       },
     );
-    return kept.opened;
+    return pooled.opened;
   }
 
-  /** Ends the connection after the commands that are under way. */
+  /** Closes the connection once its running commands have finished. */
   retire({ name }: Host, connection: SshConnection): void {
-    if (this.#kept.get(name)?.ready === connection) this.#kept.delete(name);
+    if (this.#connections.get(name)?.ready === connection) this.#connections.delete(name);
     connection.retire();
   }
 
-  /** Ends the connection now, also one that is still being made. */
+  /** Closes the connection immediately, even if it is still being established. */
   drop(name: string): void {
-    const current = this.#kept.get(name);
-    this.#kept.delete(name);
+    const current = this.#connections.get(name);
+    this.#connections.delete(name);
     current?.abort.abort();
     current?.ready?.end();
   }
 
   dropAll(): void {
-    for (const name of [...this.#kept.keys()]) this.drop(name);
+    for (const name of [...this.#connections.keys()]) this.drop(name);
   }
 }

@@ -1,4 +1,4 @@
-/** Commands on other machines over ssh: one kept connection for each, with several commands at once on it. */
+/** Runs commands on other machines over SSH. Each machine has one persistent connection that carries several commands at once. */
 import { formatKnownHostsName } from '../../model/network/address.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { DeviceLogin } from '../../model/guests/guest.ts';
@@ -32,12 +32,12 @@ import { runSshSession, SshConnectionPool, type OutputChunkHandler, type SshSess
 export interface SshShellOptions {
   readonly clock: Clock;
   readonly random: RandomSource;
-  /** `root` unless given. Another user runs every command through `sudo -n`. */
+  /** The default is `root`. Any other user runs every command through `sudo -n`. */
   readonly user?: string;
   readonly keyFiles?: readonly string[];
   readonly hostKeyFiles?: HostKeyFiles;
   readonly password?: string;
-  /** The fingerprint of a host key that somebody trustworthy told; files that know the host count more. */
+  /** A trusted source, such as a UniFi controller, reported this host key fingerprint. Entries in known_hosts files take precedence. */
   readonly reportedFingerprint?: string;
   /** Accepts a host key signature with SHA-1. This is only set for network devices. */
   readonly allowSha1?: boolean;
@@ -45,7 +45,7 @@ export interface SshShellOptions {
   readonly connectTimeoutMs?: number;
   readonly keepaliveMs?: number;
   readonly keepaliveCount?: number;
-  /** `sudo` for every user but root, unless given. */
+  /** The default is `sudo` for every user except root. */
   readonly elevation?: PrivilegeElevation;
 }
 
@@ -54,129 +54,136 @@ export interface SshShell extends Shell {
 }
 
 const connectionDefaults = { port: 22, connectTimeoutMs: 10_000, keepaliveMs: 15_000, keepaliveCount: 4 };
-/** sshd allows 10 sessions on a connection (MaxSessions). */
+/** By default, sshd allows 10 sessions per connection (MaxSessions). */
 const maxChannels = 8;
 
 /**
- * A deadline counts from the moment a command has its place and includes the connection; in a batch each command has its own, counted from the end of
- * the one before. A sudo that refuses is a failure of kind `login`.
+ * A command's timeout starts once it has a channel slot, and includes connecting. In a batch, each command's timeout starts when the
+ * previous command ends. A refusal by sudo is reported as an error of kind `login`.
  */
 export function createSshShell(options: SshShellOptions): SshShell {
   const { clock, random, user = 'root' } = options;
   const elevation = options.elevation ?? (user === 'root' ? 'none' : 'sudo');
-  const peers = new SshConnectionPool(maxChannels, (node, address, signal) => openConnection(options, node, address, user, signal));
+  const pool = new SshConnectionPool(maxChannels, (node, address, signal) => openConnection(options, node, address, user, signal));
 
-  /** @returns the answers up to the first command that printed too much, with its own @throws ShellError */
-  const batch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
+  /**
+   * @returns the results up to and including the first command that exceeded its output limit.
+   * @throws ShellError if the batch could not be started or ended early.
+   */
+  const runBatch = async (host: Host, commands: NonEmptyCommandList): Promise<readonly CommandResult[]> => {
     const [first] = commands;
-    const mark = createOutputMarker(random);
-    const output = new BatchOutputParser(mark, commands);
-    const answers: CommandResult[] = [];
+    const marker = createOutputMarker(random);
+    const output = new BatchOutputParser(marker, commands);
+    const results: CommandResult[] = [];
     let since = clock.elapsed();
-    const answered = (printed: UntimedCommandResult, due: Deadline): void => {
-      answers.push({ ...printed, tookMs: clock.elapsed() - since });
+    const recordResult = (commandResult: UntimedCommandResult, deadline: Deadline): void => {
+      results.push({ ...commandResult, tookMs: clock.elapsed() - since });
       since = clock.elapsed();
-      const next = commands[answers.length];
-      if (next !== undefined) due.renew(next.deadlineMs);
+      const next = commands[results.length];
+      if (next !== undefined) deadline.renew(next.deadlineMs);
     };
-    const underWay = (): ShellCommand => commands[answers.length] ?? first;
-    const take =
+    const getCurrentCommand = (): ShellCommand => commands[results.length] ?? first;
+    const createHandler =
       (stream: 'stdout' | 'stderr'): OutputChunkHandler =>
-      (chunk, giveUp, due) => {
-        for (const printed of output.push(stream, chunk)) answered(printed, due);
-        if (output.tooLong) giveUp(formatOutputLimitError(underWay()));
+      (chunk, abortSession, deadline) => {
+        for (const commandResult of output.push(stream, chunk)) recordResult(commandResult, deadline);
+        if (output.tooLong) abortSession(formatOutputLimitError(getCurrentCommand()));
       };
-    const order = {
+    const request = {
       host,
       deadlineMs: first.deadlineMs,
       script: wrapInPosixShell(buildBatchScript(commands, elevation)),
-      getCurrentArgv: () => underWay().argv,
+      getCurrentArgv: () => getCurrentCommand().argv,
     };
     try {
-      await runSshSession(peers, clock, order, { stdin: `${mark}\n`, onStdout: take('stdout'), onStderr: take('stderr') });
+      await runSshSession(pool, clock, request, {
+        stdin: `${marker}\n`,
+        onStdout: createHandler('stdout'),
+        onStderr: createHandler('stderr'),
+      });
     } catch (error) {
-      if (!output.tooLong || !output.begun) throw error;
-      return [...answers, { ...buildOutputLimitResult(underWay()), tookMs: clock.elapsed() - since }];
+      if (!output.tooLong || !output.hasStarted) throw error;
+      return [...results, { ...buildOutputLimitResult(getCurrentCommand()), tookMs: clock.elapsed() - since }];
     }
-    if (!output.begun) throw createNotStartedError(host, first.argv, user, output.complaint);
-    if (answers.length !== commands.length) {
-      const detail = `the batch ended after ${answers.length} of ${commands.length} commands: ${output.complaint}`;
-      throw new ShellError('no-answer', host.name, underWay().argv, detail);
+    if (!output.hasStarted) throw createNotStartedError(host, first.argv, user, output.trailingStderr);
+    if (results.length !== commands.length) {
+      const detail = `the batch ended after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
+      throw new ShellError('no-answer', host.name, getCurrentCommand().argv, detail);
     }
-    return answers;
+    return results;
   };
 
   return {
     async run(host, command) {
       const started = clock.elapsed();
-      const mark = createOutputMarker(random);
-      const mostBytes = () => command.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
-      const [stdout, stderr] = [new MarkedOutputParser(mark, 1, mostBytes), new MarkedOutputParser(mark, 1, mostBytes)];
-      const begun = new Set<MarkedOutputParser>();
-      const keep =
+      const marker = createOutputMarker(random);
+      const getMaxBytes = () => command.maxOutputBytes ?? DEFAULT_MAX_OUTPUT_BYTES;
+      const [stdout, stderr] = [new MarkedOutputParser(marker, 1, getMaxBytes), new MarkedOutputParser(marker, 1, getMaxBytes)];
+      const startedStreams = new Set<MarkedOutputParser>();
+      const createHandler =
         (output: MarkedOutputParser): OutputChunkHandler =>
-        (chunk, giveUp) => {
-          if (output.push(chunk).length > 0) begun.add(output);
-          if (output.tooLong) giveUp(formatOutputLimitError(command));
+        (chunk, abortSession) => {
+          if (output.push(chunk).length > 0) startedStreams.add(output);
+          if (output.tooLong) abortSession(formatOutputLimitError(command));
         };
-      const script = wrapInPosixShell(buildSingleCommandScript(command, elevation, mark));
-      const use: SshSessionStreams = { stdin: command.stdin ?? '', onStdout: keep(stdout), onStderr: keep(stderr) };
+      const script = wrapInPosixShell(buildSingleCommandScript(command, elevation, marker));
+      const streams: SshSessionStreams = { stdin: command.stdin ?? '', onStdout: createHandler(stdout), onStderr: createHandler(stderr) };
       const exitCode = await runSshSession(
-        peers,
+        pool,
         clock,
         { host, deadlineMs: command.deadlineMs, script, getCurrentArgv: () => command.argv },
-        use,
+        streams,
       );
       const [out, err] = [stdout.rest().toString('utf8'), stderr.rest().toString('utf8')];
-      if (begun.size < 2) throw createNotStartedError(host, command.argv, user, `${out}${err}`.trim() || 'it printed no reason');
-      const answer: CommandResult = { exitCode, stdout: out, stderr: err, tookMs: clock.elapsed() - started };
-      assertSudoAllowed(host, command, answer, elevation, user);
-      return answer;
+      if (startedStreams.size < 2) throw createNotStartedError(host, command.argv, user, `${out}${err}`.trim() || 'it printed no reason');
+      const result: CommandResult = { exitCode, stdout: out, stderr: err, tookMs: clock.elapsed() - started };
+      assertSudoAllowed(host, command, result, elevation, user);
+      return result;
     },
 
     async runAll(host, commands) {
-      const answers = await runBatchesUntilComplete(commands, (some) => batch(host, some));
+      const results = await runBatchesUntilComplete(commands, (remaining) => runBatch(host, remaining));
       commands.forEach((command, index) => {
-        const answer = answers[index];
-        if (answer !== undefined) assertSudoAllowed(host, command, answer, elevation, user);
+        const result = results[index];
+        if (result !== undefined) assertSudoAllowed(host, command, result, elevation, user);
       });
-      return answers;
+      return results;
     },
 
     disconnect(host) {
-      peers.drop(host.name);
+      pool.drop(host.name);
       return Promise.resolve();
     },
 
     close() {
-      peers.dropAll();
+      pool.dropAll();
     },
   };
 }
 
-/** For machines outside the cluster, each with the user, address and port that the configuration names. */
+/** Creates the shell for machines outside the cluster. Each is reached with the user, address and port from the configuration. */
 export function createMachineSshShell(options: Omit<SshShellOptions, 'user'>, logins: CredentialsByConfigKey = {}): Shell {
   const shells = new Map<string, Shell>();
-  const to = <T>({ name, ssh: way }: Host, act: (shell: Shell, there: Host) => Promise<T>): Promise<T> => {
-    if (way === undefined) throw new Error(`${name} is not reached over ssh`);
-    const { user, port, address, device } = way;
+  const withShell = <T>({ name, ssh: sshTarget }: Host, action: (shell: Shell, sshHost: Host) => Promise<T>): Promise<T> => {
+    if (sshTarget === undefined) throw new Error(`${name} is not reached over ssh`);
+    const { user, port, address, device } = sshTarget;
     const key = JSON.stringify([user, port, device]);
     const shell = shells.get(key) ?? createSshShell({ ...options, user, ...omitUndefined({ port }), ...getDeviceOptions(device, logins) });
     shells.set(key, shell);
-    // Its host key is known by its address and port.
-    return act(shell, { name: formatKnownHostsName(way), address, own: false });
+    // The machine is named by its address and port here, because its host key is stored under that name.
+    return action(shell, { name: formatKnownHostsName(sshTarget), address, own: false });
   };
   return {
-    run: async (host, command) => to(host, (shell, there) => shell.run(there, command)),
-    runAll: async (host, commands) => to(host, (shell, there) => shell.runAll(there, commands)),
-    disconnect: async (host) => to(host, (shell, there) => shell.disconnect(there)),
+    run: async (host, command) => withShell(host, (shell, sshHost) => shell.run(sshHost, command)),
+    runAll: async (host, commands) => withShell(host, (shell, sshHost) => shell.runAll(sshHost, commands)),
+    disconnect: async (host) => withShell(host, (shell, sshHost) => shell.disconnect(sshHost)),
   };
 }
 
 function getDeviceOptions(device: DeviceLogin | undefined, logins: CredentialsByConfigKey): Partial<SshShellOptions> {
   if (device === undefined) return {};
   const login = logins[device.password ?? ''];
-  // A few wrong keys, and a small server lets nobody in.
+  // No keys are offered if there is a password, because small SSH servers disconnect after a few rejected keys.
   const password = login !== undefined && 'password' in login ? { password: login.password, keyFiles: [] } : {};
   return { elevation: 'none', allowSha1: true, ...password, ...omitUndefined({ reportedFingerprint: device.hostKey }) };
 }
@@ -197,12 +204,12 @@ async function openConnection(
   return SshConnection.open({ ...connectionDefaults, ...options, address, user, known, keys }, signal);
 }
 
-function createNotStartedError(host: Host, argv: Argv, user: string, seen: string): ShellError {
-  return new ShellError('login', host.name, argv, `the login shell of ${user} did not start it: ${seen}`);
+function createNotStartedError(host: Host, argv: Argv, user: string, output: string): ShellError {
+  return new ShellError('login', host.name, argv, `the login shell of ${user} did not start it: ${output}`);
 }
 
-function assertSudoAllowed(host: Host, command: ShellCommand, answer: CommandResult, elevation: PrivilegeElevation, user: string): void {
-  const refusal = elevation === 'sudo' ? findSudoRefusal(answer.exitCode, answer.stderr) : undefined;
+function assertSudoAllowed(host: Host, command: ShellCommand, result: CommandResult, elevation: PrivilegeElevation, user: string): void {
+  const refusal = elevation === 'sudo' ? findSudoRefusal(result.exitCode, result.stderr) : undefined;
   if (refusal === undefined) return;
   const next = `sudo on ${host.name} must let it run everything without asking, as the rule does that \`proxroll config sudoers\` prints`;
   throw new ShellError('login', host.name, command.argv, `sudo does not let ${user} run it (${refusal}); ${next}`);

@@ -3,9 +3,9 @@ import { COMMAND_ENV } from '../shell/environment.ts';
 import { runLocalProgram } from '../process/local-program.ts';
 
 export interface SystemdNotifyOptions {
-  /** The value of NOTIFY_SOCKET. Nothing is sent without it. */
+  /** This is the value of NOTIFY_SOCKET. Nothing is sent if it is unset. */
   readonly socket: string | undefined;
-  /** Called for the first failure only: a missed message is no reason to stop a run or to fill the log. */
+  /** This is called for the first failure only, because a missed message is no reason to stop a run or to fill the log. */
   readonly onFailure: (error: Error) => void;
 }
 

@@ -1,38 +1,41 @@
-/** Command lines of apt-get, and what its answers mean. */
+/** Builds apt-get command lines and interprets their output. */
 import { isValidPackageName } from '../../model/text/untrusted-text.ts';
 import type { RepositoryFacts } from '../../model/cluster/node.ts';
 import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, assertNotOption, splitArgv, commandTimeoutsMs } from '../core/command.ts';
 import { nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
 
-/** Refreshes the package lists. Fails if one repository fails. Safe to repeat. */
+/** Refreshes the package lists, and fails if any repository fails. It is safe to repeat. */
 export function aptUpdateArgv(): Argv {
-  // Without error-on=any apt calls a failed download a warning and exits 0.
+  // Without --error-on=any, apt reports a failed download as a warning and exits with 0.
   return ['apt-get', '-q', '--error-on=any', 'update'];
 }
 
 /**
- * `locked` passes by itself. `unauthorised`: the repository needs a subscription. `renamed`: it changed a field of its release file, which a person
- * has to accept.
+ * Classifies why apt failed.
+ *
+ * - `locked`: Another process holds the lock, which is temporary.
+ * - `unauthorised`: The repository requires a subscription.
+ * - `renamed`: The repository changed a field of its release file, and the administrator has to accept the change.
  */
 export type AptFailure =
   | { readonly kind: 'locked'; readonly by: string }
   | { readonly kind: 'interrupted' }
   | { readonly kind: 'unauthorised'; readonly repository: string }
   | { readonly kind: 'no-space' }
-  /** `field` in apt's words: `Label`, `Origin`, `Codename`, `Suite`, `Version`. */
+  /** `field` uses apt's spelling: `Label`, `Origin`, `Codename`, `Suite` or `Version`. */
   | { readonly kind: 'renamed'; readonly repository: string; readonly field: string; readonly from: string; readonly to: string }
   | { readonly kind: 'other' };
 
-/** Source: apt's messages under `LC_ALL=C`, as an answer or in the log of its unit. */
-export function classifyAptFailure(answer: Pick<CommandResult, 'stdout' | 'stderr'>): AptFailure {
-  const text = `${answer.stdout}\n${answer.stderr}`;
+/** Matches apt's messages under `LC_ALL=C`, either in a command's output or in the log of its unit. */
+export function classifyAptFailure(result: Pick<CommandResult, 'stdout' | 'stderr'>): AptFailure {
+  const text = `${result.stdout}\n${result.stderr}`;
   if (lockErrorPattern.test(text)) return { kind: 'locked', by: findLockHolder(text) ?? 'another process' };
   if (/dpkg was interrupted/.test(text)) return { kind: 'interrupted' };
   const [, refused] = /^(?:[EW]: (?:Failed to fetch )?|Err:\d+ )(\S+) .*\b401 +Unauthorized/m.exec(text) ?? [];
   if (refused !== undefined || /401 +Unauthorized/.test(text))
     return { kind: 'unauthorised', repository: stripCredentials(refused ?? 'unnamed') };
-  // apt prints a notice instead for a change that it accepts.
+  // For a change that it accepts, apt prints a notice instead of this error.
   const [, repository, field, from, to] =
     /^E: Repository '([^'\n]+)' changed its '(\w+)' value from '([^'\n]*)' to '([^'\n]*)'$/m.exec(text) ?? [];
   if (repository !== undefined && field !== undefined && from !== undefined && to !== undefined)
@@ -41,7 +44,7 @@ export function classifyAptFailure(answer: Pick<CommandResult, 'stdout' | 'stder
   return { kind: 'other' };
 }
 
-/** Only final errors of apt and dpkg: while apt waits for a lock it says so in a line without `E:`, and may get it. */
+/** Matches only fatal lock errors. While apt waits for a lock it prints a similar line without `E:`, and it may still get the lock. */
 const lockErrorPattern =
   /^(?:E: (?:Could not get lock|Unable to acquire the dpkg frontend lock|Unable to lock directory)|dpkg: error: dpkg \S+ lock was locked by)/m;
 
@@ -51,10 +54,13 @@ function findLockHolder(text: string): string | undefined {
   return byApt ?? byDpkg;
 }
 
-/** Fields of `man apt-get`, indextargets. */
+/** These fields are documented in `man apt-get`, under indextargets. */
 const targetFormat = '$(REPO_URI)|$(RELEASE) $(CODENAME)|$(COMPONENT)|$(TRUSTED)|$(ORIGIN)';
 
-/** Repositories that apt has lists of, sorted, without logins in their addresses. Source: `man apt-get`, seen with apt 2.6. */
+/**
+ * Lists the repositories whose package lists apt has downloaded, sorted and without credentials in their URLs. Source: `man apt-get`, seen
+ * with apt 2.6.
+ */
 export const fetchedRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'apt-get', 'indextargets', '--format', targetFormat, 'Created-By: Packages'),
   (text, source) =>
@@ -65,8 +71,8 @@ export const fetchedRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQ
 );
 
 /**
- * All configured repositories. Without `--no-release-info` apt leaves out those that it could never read, such as the enterprise repository of a
- * node without a key. With it, apt does not tell which are trusted, nor their origin.
+ * Lists all configured repositories. Without `--no-release-info`, apt omits those that it has never fetched, such as the enterprise
+ * repository on a node without a subscription. With that option, apt reports neither their origin nor whether they are trusted.
  */
 export const configuredRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'apt-get', 'indextargets', '--no-release-info', '--format', targetFormat, 'Created-By: Packages'),
@@ -77,8 +83,8 @@ export function mergeRepositoryLists(
   configured: readonly RepositoryFacts[],
   fetched: readonly RepositoryFacts[],
 ): readonly RepositoryFacts[] {
-  const known = new Map(fetched.map((repository) => [getRepositoryKey(repository), repository]));
-  return configured.map((repository) => known.get(getRepositoryKey(repository)) ?? repository);
+  const fetchedByKey = new Map(fetched.map((repository) => [getRepositoryKey(repository), repository]));
+  return configured.map((repository) => fetchedByKey.get(getRepositoryKey(repository)) ?? repository);
 }
 
 function parseRepositories(
@@ -86,54 +92,54 @@ function parseRepositories(
   source: OutputOrigin,
   releaseInfo: (trusted: string, origin: string) => Pick<RepositoryFacts, 'trusted' | 'origin'>,
 ): readonly RepositoryFacts[] {
-  const found = nonEmptyLines(text).map((line): RepositoryFacts => {
+  const repositories = nonEmptyLines(text).map((line): RepositoryFacts => {
     const [uri, release, component, trusted, ...origin] = line.split('|');
     if (uri === undefined || uri === '' || release === undefined || component === undefined || trusted === undefined || origin.length === 0)
       throw unparsableOutput(source, 'a repository', line);
     const [suite = '', codename = ''] = release.split(' ').map(emptyIfUnexpanded);
-    const meant = codename === '' || codename === suite ? {} : { codename };
-    // A flat repository has no component; apt then prints the field's name.
+    const codenameField = codename === '' || codename === suite ? {} : { codename };
+    // A flat repository has no component, so apt prints the unexpanded field name.
     return {
       uri: stripCredentials(uri),
       suite,
       component: emptyIfUnexpanded(component),
-      ...meant,
+      ...codenameField,
       ...releaseInfo(trusted, origin.join('|')),
     };
   });
-  const byText = new Map(found.map((repository) => [getRepositoryKey(repository), repository]));
-  return [...byText].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, repository]) => repository);
+  const byKey = new Map(repositories.map((repository) => [getRepositoryKey(repository), repository]));
+  return [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, repository]) => repository);
 }
 
 function getRepositoryKey({ uri, suite, component }: RepositoryFacts): string {
   return `${uri} ${suite} ${component}`;
 }
 
-/** Packages on hold, sorted. Source: `man apt-mark`. */
+/** Lists the packages that are held with `apt-mark hold`, sorted by name. */
 export const heldPackagesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'apt-mark', 'showhold'),
   (text, source) => {
     const names = nonEmptyLines(text).map((line) => line.trim());
-    const odd = names.find((name) => !isValidPackageName(name));
-    if (odd !== undefined) throw unparsableOutput(source, 'the name of a package', odd);
+    const invalid = names.find((name) => !isValidPackageName(name));
+    if (invalid !== undefined) throw unparsableOutput(source, 'the name of a package', invalid);
     return names.sort();
   },
 );
 
-/** No questions, no pager, and needrestart only lists. */
+/** These variables disable prompts and pagers, and make needrestart list services instead of restarting them. */
 export const aptUpgradeEnvironment = {
   LC_ALL: 'C',
   DEBIAN_FRONTEND: 'noninteractive',
   APT_LISTCHANGES_FRONTEND: 'none',
   DEBIAN_PRIORITY: 'critical',
   NEEDRESTART_MODE: 'l',
-  // ucf handles files that dpkg does not know, and has its own questions.
+  // ucf manages configuration files that dpkg does not track, and has its own prompts.
   UCF_FORCE_CONFFOLD: '1',
 } as const;
 
 /**
- * Which machines get a phased update depends on the machine's id, but apt installs it everywhere if it believes to be in a chroot, as in the
- * service's sandbox (seen with apt 3.0). All nodes must get the same packages, and those that were simulated.
+ * Excludes phased updates, so that all nodes install the same packages that were simulated. Normally the machine id decides who gets a
+ * phased update, but apt always installs it if it detects a chroot, as it does in the service's sandbox (seen with apt 3.0).
  */
 export const skipPhasedUpdatesOptions: readonly string[] = ['-o', 'APT::Get::Never-Include-Phased-Updates=true'];
 
@@ -141,53 +147,58 @@ const nonInteractiveAptArgv = splitArgv(
   [
     'apt-get -q -y -o DPkg::Lock::Timeout=300',
     '-o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold -o Dpkg::Use-Pty=0',
-    // Even if the configuration of the host allows it.
+    // Unauthenticated packages and downgrades are refused even if the host's apt configuration allows them.
     '-o APT::Get::AllowUnauthenticated=false -o APT::Get::allow-downgrades=false',
     ...skipPhasedUpdatesOptions,
   ].join(' '),
 );
 
 /**
- * Installs one package with what it depends on, and removes nothing for it. @param again it was interrupted while it was unpacked, and apt takes it
- * for installed
+ * Installs one package and its dependencies without removing anything.
+ *
+ * @param reinstall Set this if unpacking was interrupted, because apt then considers the package installed.
  */
-export function aptInstallArgv(name: string, again = false): Argv {
+export function aptInstallArgv(name: string, reinstall = false): Argv {
   return [
     ...nonInteractiveAptArgv,
     '--no-install-recommends',
     '--no-remove',
-    ...(again ? ['--reinstall'] : []),
+    ...(reinstall ? ['--reinstall'] : []),
     'install',
     assertNotOption(name),
   ];
 }
 
 /**
- * apt marks packages named on its command line as manually installed, so `autoremove` would never remove them. With this option the mark stays as it
- * was. Source: pkgDepCache::MarkInstall_StateChange; apt before 2.1 ignores it.
+ * apt marks packages named on its command line as manually installed, so `autoremove` would never remove them. This option keeps the
+ * existing mark. Source: pkgDepCache::MarkInstall_StateChange; apt before 2.1 ignores it.
  */
 const keepAutoMarkOptions = ['-o', 'APT::Get::Mark-Auto=true'] as const;
 
 /**
- * Configuration files that the administrator changed are kept. @param chosen `name=version`: only these, with what they need; everything if missing
- * @param again `name=version`: reinstalled even if apt takes them for installed
+ * Upgrades packages and keeps configuration files that the administrator has changed.
+ *
+ * @param chosen Limits the upgrade to these `name=version` entries and their dependencies. By default everything is upgraded.
+ * @param reinstall These `name=version` entries are reinstalled even if apt considers them installed.
  */
-export function distUpgradeArgv(what: 'everything' | 'download-only', chosen?: readonly string[], again: readonly string[] = []): Argv {
+export function distUpgradeArgv(mode: 'everything' | 'download-only', chosen?: readonly string[], reinstall: readonly string[] = []): Argv {
   return [
     ...nonInteractiveAptArgv,
-    ...(what === 'download-only' ? ['--download-only'] : []),
-    ...(again.length === 0 ? [] : ['--reinstall']),
-    ...(chosen === undefined && again.length === 0 ? [] : keepAutoMarkOptions),
-    ...(chosen === undefined ? ['dist-upgrade', ...again.map(assertNotOption)] : buildOnlyUpgradeArgs([...new Set([...chosen, ...again])])),
+    ...(mode === 'download-only' ? ['--download-only'] : []),
+    ...(reinstall.length === 0 ? [] : ['--reinstall']),
+    ...(chosen === undefined && reinstall.length === 0 ? [] : keepAutoMarkOptions),
+    ...(chosen === undefined
+      ? ['dist-upgrade', ...reinstall.map(assertNotOption)]
+      : buildOnlyUpgradeArgs([...new Set([...chosen, ...reinstall])])),
   ];
 }
 
-/** Upgrades installed packages only, and installs what their new versions need. */
+/** Upgrades only packages that are already installed, plus any new dependencies they need. */
 export function buildOnlyUpgradeArgs(chosen: readonly string[]): readonly string[] {
   return ['--only-upgrade', 'install', ...chosen.map(assertNotOption)];
 }
 
-/** Keeps their configuration files. */
+/** Removes packages but keeps their configuration files. */
 export function aptRemoveArgv(names: readonly string[]): Argv {
   return [...splitArgv('apt-get -q -y -o DPkg::Lock::Timeout=300 -o Dpkg::Use-Pty=0 remove'), ...names.map(assertNotOption)];
 }
@@ -197,7 +208,7 @@ export function aptAutocleanCommand(): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.aptClean, 'apt-get', '-q', 'autoclean');
 }
 
-/** Finishes what dpkg left half done. Source: `man dpkg`. */
+/** Finishes configuring the packages that an interrupted dpkg run left behind. Source: `man dpkg`. */
 export function dpkgConfigureArgv(): Argv {
   return ['dpkg', '--force-confdef', '--force-confold', '--configure', '-a'];
 }

@@ -1,18 +1,20 @@
-/** Changelogs of packages. Not every repository offers them. */
+/** Fetches package changelogs. Not every repository provides them. */
 import { compareVersions } from '../../model/packages/version.ts';
 import { readOnlyCommand } from '../core/command.ts';
 import { textQuery, type Query } from '../core/query.ts';
 
-/** It asks the network. */
+/** apt downloads the changelog over the network. */
 const changelogTimeoutMs = 20_000;
 
 /**
- * The entries after the installed version, newest first. Needs no lock. @param from missing for a new package: then only the newest entry. Source:
- * `man apt-get` (changelog), `man deb-changelog`.
+ * Returns the changelog entries that are newer than the installed version, newest first. It does not take apt's lock. Source: `man apt-get`
+ * (changelog), `man deb-changelog`.
+ *
+ * @param from The installed version. For a new package it is `undefined`, and only the newest entry is returned.
  */
 export function changelogQuery(name: string, to: string, from: string | undefined): Query<string> {
-  const patience = ['-o', 'Acquire::Retries=0', '-o', 'Acquire::http::Timeout=10', '-o', 'Acquire::https::Timeout=10'];
-  return textQuery(readOnlyCommand(changelogTimeoutMs, 'apt-get', '-qq', ...patience, 'changelog', '--', `${name}=${to}`), (text) =>
+  const timeoutOptions = ['-o', 'Acquire::Retries=0', '-o', 'Acquire::http::Timeout=10', '-o', 'Acquire::https::Timeout=10'];
+  return textQuery(readOnlyCommand(changelogTimeoutMs, 'apt-get', '-qq', ...timeoutOptions, 'changelog', '--', `${name}=${to}`), (text) =>
     getChangelogSince(text, from),
   );
 }

@@ -1,15 +1,15 @@
 /**
- * Packages that apt has downloaded. Each file has the time that the server reports, which is when it was published there: the best source for the
- * age of a fix.
+ * Reads the modification times of the package files that apt has downloaded. apt copies each time from the server, so it shows when the
+ * package was published. That is the best available source for the age of a security fix.
  */
 import { isSecurityUpdate, type PackageSet } from '../../model/packages/package-set.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../core/query.ts';
 
-/** Milliseconds since the epoch by file name: `openssl_3.5.1-1+deb13u1_amd64.deb`. */
+/** Maps a file name such as `openssl_3.5.1-1+deb13u1_amd64.deb` to a time in milliseconds since the epoch. */
 export type ArchivePublishTimes = Readonly<Record<string, number>>;
 
-/** Source: `man find`; apt 2.6 sets the time of a file to its `Last-Modified`. */
+/** apt sets each file's modification time from the `Last-Modified` header (seen with apt 2.6). */
 export const archivePublishTimesQuery: Query<ArchivePublishTimes> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'find', '/var/cache/apt/archives', '-maxdepth', '1', '-name', '*.deb', '-printf', '%f\\t%T@\\n'),
   (text, source) =>
@@ -24,7 +24,7 @@ export const archivePublishTimesQuery: Query<ArchivePublishTimes> = textQuery(
     ),
 );
 
-/** When the oldest security fix of the set was published; nothing if there is none, or none was downloaded. */
+/** Returns when the oldest security fix in the set was published, or `undefined` if no security fix has been downloaded. */
 export function findOldestSecurityFixMs(set: PackageSet, archives: ArchivePublishTimes): number | undefined {
   const times = set.changes.filter(isSecurityUpdate).flatMap(({ name, to }) => {
     // apt writes the colon of an epoch as %3a.

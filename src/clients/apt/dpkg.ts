@@ -1,27 +1,30 @@
-/** Packages as dpkg knows them: what is installed, and what is unfinished. */
+/** Queries dpkg for installed and partly installed packages. */
 import { assertNotOption, readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../core/query.ts';
 import { isValidPackageChange } from '../../model/text/untrusted-text.ts';
 import { stripArchitecture } from '../../model/packages/package-set.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
 
-/** The text of `dpkg --audit`; empty if no package is unfinished. */
+/** Returns the output of `dpkg --audit`, which is empty if all packages are fully installed. */
 export const dpkgAuditQuery: Query<string> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg', '--audit'),
-  (answer, _source, fail) => {
-    const text = answer.stdout.trim();
-    // Some versions exit 1 if they have something to report.
-    if (answer.exitCode > 1 || (answer.exitCode === 1 && text === '')) throw fail();
+  (result, _source, fail) => {
+    const text = result.stdout.trim();
+    // Some dpkg versions exit with 1 if they have something to report.
+    if (result.exitCode > 1 || (result.exitCode === 1 && text === '')) throw fail();
     return text;
   },
 );
 
-/** Whether another process was changing packages during the audit: then unfinished packages may be its work. Seen with dpkg 1.21 and 1.22. */
+/**
+ * If another process was changing packages during the audit, the unfinished packages may just be its work in progress. Seen with dpkg 1.21
+ * and 1.22.
+ */
 export function wasDpkgBusyDuringAudit(audit: string): boolean {
   return audit.startsWith('Another process has locked the database for writing');
 }
 
-/** Short words for the headings of `dpkg --audit`, which explain at length what to do in dselect. */
+/** These short labels replace the headings of `dpkg --audit`, which explain at length what to do in dselect. */
 const conditions: readonly (readonly [heading: RegExp, words: string])[] = [
   [/in a mess/, 'to be installed anew'],
   [/unpacked but not yet configured/, 'unpacked and not configured'],
@@ -31,52 +34,58 @@ const conditions: readonly (readonly [heading: RegExp, words: string])[] = [
   [/awaiting processing of triggers/, 'waiting for the triggers of others'],
 ];
 
-/** @returns the unfinished packages in one line; dpkg's own words for anything else */
+/** Lists the unfinished packages on one line. Output that lists no known condition is returned in dpkg's own words. */
 export function formatDpkgAudit(audit: string): string {
-  const told = conditions.flatMap(([heading, words]) => {
+  const groups = conditions.flatMap(([heading, label]) => {
     const names = listPackagesUnderHeading(audit, (text) => heading.test(text));
-    return names.length === 0 ? [] : [`${words}: ${names.join(', ')}`];
+    return names.length === 0 ? [] : [`${label}: ${names.join(', ')}`];
   });
   const others = listPackagesUnderHeading(audit, (text) => !conditions.some(([heading]) => heading.test(text)));
-  if (told.length === 0) return audit.trim().replace(/\s+/g, ' ');
-  return [...told, ...(others.length === 0 ? [] : [`not fully installed: ${others.join(', ')}`])].join('; ');
+  if (groups.length === 0) return audit.trim().replace(/\s+/g, ' ');
+  return [...groups, ...(others.length === 0 ? [] : [`not fully installed: ${others.join(', ')}`])].join('; ');
 }
 
 export function listAuditedPackages(audit: string): readonly string[] {
   return listPackagesUnderHeading(audit, () => true);
 }
 
-/** Without packages that wait for triggers: apt leaves triggers to the end, and they wait in packages that no upgrade touched. */
+/**
+ * Excludes packages that only wait for triggers. apt defers triggers to the end, and they can be pending in packages that the upgrade did
+ * not touch.
+ */
 export function listHalfInstalledPackages(audit: string): readonly string[] {
   return listPackagesUnderHeading(audit, (heading) => !/been triggered|awaiting processing of triggers/.test(heading));
 }
 
-/** Packages that were being unpacked: `dpkg --configure -a` cannot repair them, they have to be reinstalled. */
+/** These packages were interrupted during unpacking, which `dpkg --configure -a` cannot repair. */
 export function listPackagesNeedingReinstall(audit: string): readonly string[] {
   return listPackagesUnderHeading(audit, (heading) => /in a mess/.test(heading));
 }
 
-/** `apt-get -f install` would take a first version that was being unpacked for installed (seen with apt 2.6). */
+/**
+ * `apt-get -f install` is not enough if a new package was interrupted during unpacking, because apt considers it installed (seen with apt
+ * 2.6).
+ */
 export function formatDpkgRepairCommands(audit: string): string {
-  const inMess = listPackagesNeedingReinstall(audit);
+  const toReinstall = listPackagesNeedingReinstall(audit);
   // The first command may fail for packages that only the second one repairs.
-  return `dpkg --configure -a; apt-get ${inMess.length === 0 ? '-f install' : `install --reinstall ${inMess.join(' ')}`}`;
+  return `dpkg --configure -a; apt-get ${toReinstall.length === 0 ? '-f install' : `install --reinstall ${toReinstall.join(' ')}`}`;
 }
 
-/** Each heading is followed by one line a package, which begins with one blank. The line breaks of headings differ between releases. */
-function listPackagesUnderHeading(audit: string, isMeant: (heading: string) => boolean): readonly string[] {
+/** Each heading is followed by one line per package, indented by one space. Releases of dpkg wrap the headings differently. */
+function listPackagesUnderHeading(audit: string, matchesHeading: (heading: string) => boolean): readonly string[] {
   const names = audit.split(/\n\s*\n/).flatMap((section) => {
     const lines = section.split('\n');
-    if (!isMeant(lines.filter((line) => !line.startsWith(' ')).join(' '))) return [];
-    // The text was trimmed, and its first line is always a sentence.
+    if (!matchesHeading(lines.filter((line) => !line.startsWith(' ')).join(' '))) return [];
+    // Trimming the output cannot have removed a package's indentation, because the first line is always a heading.
     return lines.flatMap((line) => /^ ([a-z0-9][a-z0-9.+-]+)(?::\S+)?(\s|$)/.exec(line)?.[1] ?? []);
   });
   return [...new Set(names)];
 }
 
 /**
- * New versions of configuration files that were put beside the administrator's own, as `PATH CTIME`, sorted. With the time, a file that is written
- * again is noticed. Source: `man dpkg` (confold), `man ucf`.
+ * Lists new versions of configuration files that were saved next to the administrator's modified ones, as sorted `PATH CTIME` lines. The
+ * time reveals when a file is written again. Source: `man dpkg` (confold), `man ucf`.
  */
 export const keptConffilesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
@@ -93,7 +102,11 @@ export const keptConffilesQuery: Query<readonly string[]> = textQuery(
       .sort(),
 );
 
-/** Packages with one of these files. @param paths full ones, in which `*` matches anything; `dpkg-query` exits 1 if one of them belongs to no package */
+/**
+ * Lists the packages that own any of these files. `dpkg-query` exits with 1 if a file belongs to no package.
+ *
+ * @param paths Absolute paths, which may contain `*` wildcards.
+ */
 export function owningPackagesQuery(paths: readonly string[]): Query<readonly string[]> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '--search', ...paths.map(assertNotOption)),
@@ -109,10 +122,13 @@ export function owningPackagesQuery(paths: readonly string[]): Query<readonly st
   );
 }
 
-/** When packages were last installed or upgraded, in seconds since the epoch, by name without architecture. */
+/** Maps a package name without architecture to the time of its last installation or upgrade, in seconds since the epoch. */
 export type PackageInstallTimes = Readonly<Record<string, number>>;
 
-/** Packages whose new version needs a reboot. Kernels are judged by what would boot, not by name. */
+/**
+ * Upgrading one of these packages requires a reboot. Kernels are not listed, because they are checked by comparing the running kernel with
+ * the one that would boot.
+ */
 export const rebootPackagePatterns = [
   'intel-microcode',
   'amd64-microcode',
@@ -130,11 +146,14 @@ export function packageNeedsReboot(name: string): boolean {
   return rebootPackagePatterns.some((pattern) => (pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern));
 }
 
-/** dpkg writes a package's list of files again when it unpacks it. Source: `man dpkg`, seen with 1.21. */
+/**
+ * Uses the change time of each package's file list, which dpkg rewrites whenever it unpacks the package. Source: `man dpkg`, seen with
+ * 1.21.
+ */
 export function packageInstallTimesQuery(names: readonly string[]): Query<PackageInstallTimes> {
-  const lists = names.flatMap((name, at) => [...(at === 0 ? [] : ['-o']), '-name', `${name}.list`, '-o', '-name', `${name}:*.list`]);
-  const shape = ['-maxdepth', '1', '(', ...lists, ')', '-printf', '%f %C@\\n'];
-  return textQuery(readOnlyCommand(commandTimeoutsMs.dpkg, 'find', '/var/lib/dpkg/info', ...shape), (text, source) =>
+  const lists = names.flatMap((name, index) => [...(index === 0 ? [] : ['-o']), '-name', `${name}.list`, '-o', '-name', `${name}:*.list`]);
+  const findArgs = ['-maxdepth', '1', '(', ...lists, ')', '-printf', '%f %C@\\n'];
+  return textQuery(readOnlyCommand(commandTimeoutsMs.dpkg, 'find', '/var/lib/dpkg/info', ...findArgs), (text, source) =>
     Object.fromEntries(
       nonEmptyLines(text).map((line) => {
         const [name, seconds] = matchOrThrow(
@@ -151,7 +170,7 @@ export function packageInstallTimesQuery(names: readonly string[]): Query<Packag
 
 export const rebootPackageInstallTimesQuery = packageInstallTimesQuery(rebootPackagePatterns);
 
-/** Both times come from the machine's own clock. */
+/** The install times and `nowMs` must both come from the machine's own clock. */
 export function listPackagesChangedSinceBoot(
   times: QueryResult<PackageInstallTimes>,
   nowMs: QueryResult<number>,
@@ -163,7 +182,7 @@ export function listPackagesChangedSinceBoot(
   const bootS = nowMs.value / 1000 - uptimeS.value;
   return knownValue(
     Object.entries(times.value)
-      .filter(([, atS]) => atS > bootS)
+      .filter(([, installedAtS]) => installedAtS > bootS)
       .map(([name]) => name)
       .sort(),
   );
@@ -171,7 +190,10 @@ export function listPackagesChangedSinceBoot(
 
 export type InstalledVersions = Readonly<Record<string, string>>;
 
-/** Includes packages that are unpacked or half configured, not removed ones. A name with two architectures appears once. Source: `man dpkg-query`. */
+/**
+ * Includes unpacked and half-configured packages, but not removed ones. A package that is installed for two architectures appears once.
+ * Source: `man dpkg-query`.
+ */
 export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', '-f=${db:Status-Abbrev}\\t${Package}\\t${Version}\\n'),
   (text, source) => {
@@ -181,7 +203,7 @@ export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
       const [status, name, version] = line.split('\t');
       if (status === undefined || !/^[a-z][a-zA-Z]/.test(status) || name === undefined || name === '' || version === undefined)
         throw unparsableOutput(source, 'a package', line);
-      // Second letter: n is not installed, c means that only configuration files are left.
+      // In the second status letter, `n` means not installed and `c` means that only configuration files remain.
       if (/^.[nc]/.test(status)) return [];
       if (!isValidPackageChange({ name, to: version })) throw unparsableOutput(source, 'the name and version of a package', line);
       return [[name, version]];
@@ -190,7 +212,7 @@ export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
   },
 );
 
-/** Their versions decide whether nodes are compatible. */
+/** The versions of these packages decide whether two nodes are compatible. */
 export const compatibilityPackages = [
   'ceph-common',
   'corosync',

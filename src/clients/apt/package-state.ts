@@ -1,6 +1,6 @@
 /**
- * Packages and updates of a host, asked again only after files of apt or dpkg have changed: the questions take more than a second of CPU on each
- * node. Phased updates would also depend on the time, and are left out (`unphased`).
+ * Reads a host's packages and pending updates. The queries cost over a second of CPU per node, so their results are cached until a file of
+ * apt or dpkg changes. Phased updates would also depend on the time, but `skipPhasedUpdatesOptions` excludes them.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { QueryResult } from '../../model/query-result.ts';
@@ -10,9 +10,12 @@ import { readOnlyCommand, splitArgv, commandTimeoutsMs, type HostShell } from '.
 import { dpkgAuditQuery, installedPackagesQuery, rebootPackageInstallTimesQuery } from './dpkg.ts';
 import { runQueries, nonEmptyLines, textQuery, unparsableOutput, type Query, type QueryResults } from '../core/query.ts';
 
-/** Changes with any package, list, hold or setting of apt: the inode of each file and its time of change, which nobody can set back. */
+/**
+ * The result changes whenever a package, package list, hold or apt setting changes. It consists of each file's inode and change time, which
+ * cannot be backdated.
+ */
 export const aptFilesFingerprintQuery: Query<string> = textQuery(
-  // Apt's own timers change `periodic`.
+  // The `periodic` folder is excluded, because apt's own timers write to it.
   readOnlyCommand(
     commandTimeoutsMs.dpkg,
     ...splitArgv(
@@ -22,13 +25,13 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
   ),
   (text, source) => {
     const files = [...nonEmptyLines(text)].sort();
-    const odd = files.length === 0 ? text : files.find((line) => !/^\d+ \d+\.\d+$/.test(line));
-    if (odd !== undefined) throw unparsableOutput(source, 'a file of apt', odd);
+    const invalid = files.length === 0 ? text : files.find((line) => !/^\d+ \d+\.\d+$/.test(line));
+    if (invalid !== undefined) throw unparsableOutput(source, 'a file of apt', invalid);
     return files.join('\n');
   },
 );
 
-/** Without the simulation, which takes apt as long as all of these together. */
+/** The upgrade simulation is separate, because it takes as long as all of these together. */
 export const packageStateQueries = {
   aptFiles: aptFilesFingerprintQuery,
   installed: installedPackagesQuery,
@@ -39,16 +42,16 @@ export const packageStateQueries = {
   fetched: fetchedRepositoriesQuery,
 };
 
-/** The files are read first. */
+/** The fingerprint comes first, so that a change during the simulation invalidates the cache. */
 const simulationQueries = { aptFiles: aptFilesFingerprintQuery, pending: upgradeSimulationQuery };
 
 type SimulationResults = QueryResults<typeof simulationQueries>;
 export type HostPackageState = QueryResults<typeof packageStateQueries> & SimulationResults;
 
-/** The last answers, by shell and host. */
+/** Holds the latest package state for each shell and host. */
 const packageStateCache = new WeakMap<HostShell['shell'], Map<string, HostPackageState>>();
 
-/** After an upgrade: then the files need not be compared. */
+/** Call this after an upgrade, when the cache is known to be stale, to save comparing the fingerprint. */
 export function clearPackageCache({ shell, host }: HostShell): void {
   packageStateCache.get(shell)?.delete(host.name);
 }
@@ -57,33 +60,38 @@ export function hasCachedPackageState({ shell, host }: HostShell): boolean {
   return packageStateCache.get(shell)?.has(host.name) === true;
 }
 
-export function simulateUpgrade(at: HostShell): Promise<SimulationResults> {
-  return runQueries(at, simulationQueries);
+export function simulateUpgrade(hostShell: HostShell): Promise<SimulationResults> {
+  return runQueries(hostShell, simulationQueries);
 }
 
-/** Keeps the answers if all are known and the files were the same before both halves; then later changes are noticed. @param said may contain more */
+/**
+ * Combines both sets of results. They are cached only if all are known and both started from the same fingerprint, which ensures that any
+ * later change is noticed.
+ *
+ * @param results May include the results of other queries, which are ignored.
+ */
 export function cachePackageState(
   { shell, host }: HostShell,
   simulated: SimulationResults,
-  said: QueryResults<typeof packageStateQueries>,
+  results: QueryResults<typeof packageStateQueries>,
 ): HostPackageState {
-  const { aptFiles, installed, installTimes, dpkgAudit, aptHolds, configured, fetched } = said;
-  const now = { ...simulated, installed, installTimes, dpkgAudit, aptHolds, configured, fetched };
-  const isWhole = Object.values<QueryResult<unknown>>(now).every(({ known }) => known);
+  const { aptFiles, installed, installTimes, dpkgAudit, aptHolds, configured, fetched } = results;
+  const state = { ...simulated, installed, installTimes, dpkgAudit, aptHolds, configured, fetched };
+  const isComplete = Object.values<QueryResult<unknown>>(state).every(({ known }) => known);
   const hosts = packageStateCache.get(shell) ?? new Map<string, HostPackageState>();
   packageStateCache.set(shell, hosts);
-  if (isWhole && isDeepStrictEqual(aptFiles, simulated.aptFiles)) hosts.set(host.name, now);
+  if (isComplete && isDeepStrictEqual(aptFiles, simulated.aptFiles)) hosts.set(host.name, state);
   else hosts.delete(host.name);
-  return now;
+  return state;
 }
 
-/** @param read the files as they are now, if they were already read */
-export async function readPackageState(at: HostShell, read?: QueryResult<string>): Promise<HostPackageState> {
-  const before = packageStateCache.get(at.shell)?.get(at.host.name);
-  if (before !== undefined) {
-    const aptFiles = read ?? (await runQueries(at, { aptFiles: aptFilesFingerprintQuery })).aptFiles;
-    if (isDeepStrictEqual(aptFiles, before.aptFiles)) return before;
+/** @param currentFingerprint The result of `aptFilesFingerprintQuery`, if the caller already has it. */
+export async function readPackageState(hostShell: HostShell, currentFingerprint?: QueryResult<string>): Promise<HostPackageState> {
+  const cached = packageStateCache.get(hostShell.shell)?.get(hostShell.host.name);
+  if (cached !== undefined) {
+    const aptFiles = currentFingerprint ?? (await runQueries(hostShell, { aptFiles: aptFilesFingerprintQuery })).aptFiles;
+    if (isDeepStrictEqual(aptFiles, cached.aptFiles)) return cached;
   }
-  const [simulated, said] = await Promise.all([simulateUpgrade(at), runQueries(at, packageStateQueries)]);
-  return cachePackageState(at, simulated, said);
+  const [simulated, results] = await Promise.all([simulateUpgrade(hostShell), runQueries(hostShell, packageStateQueries)]);
+  return cachePackageState(hostShell, simulated, results);
 }

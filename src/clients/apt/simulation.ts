@@ -1,4 +1,4 @@
-/** `apt-get -s dist-upgrade`: what an upgrade would do now. */
+/** Simulates apt-get operations to find out what they would change. */
 import { isValidPackageChange, isValidPackageName } from '../../model/text/untrusted-text.ts';
 import { stripArchitecture, type PackageChange, type PackageSet } from '../../model/packages/package-set.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
@@ -7,13 +7,13 @@ import type { CommandResult, Argv, ShellCommand } from '../../ports/shell.ts';
 import { CommandFailedError, readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, matchOrThrow, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
 
-/** Needs no lock. */
+/** A simulation does not take apt's lock, so it can run at any time. */
 export const upgradeSimulationQuery: Query<PackageSet> = dependencyResolutionQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...skipPhasedUpdatesOptions, 'dist-upgrade'),
   parseAptSimulation,
 );
 
-/** @param chosen `name=version`: only these packages */
+/** @param chosen The packages to upgrade, as `name=version`. */
 export function partialUpgradeSimulationQuery(chosen: readonly string[]): Query<PackageSet> {
   return dependencyResolutionQuery(
     readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...skipPhasedUpdatesOptions, ...buildOnlyUpgradeArgs(chosen)),
@@ -24,10 +24,10 @@ export function partialUpgradeSimulationQuery(chosen: readonly string[]): Query<
   );
 }
 
-/** apt found no way to install everything. It prints the conflicts on stdout, and on stderr only that there are some. */
+/** apt cannot satisfy all dependencies. It prints the conflicts on stdout, while stderr only says that there are some. */
 class UnmetDependenciesError extends CommandFailedError {
-  constructor(host: string, argv: Argv, answer: CommandResult, conflicts: readonly string[]) {
-    super(host, argv, answer);
+  constructor(host: string, argv: Argv, result: CommandResult, conflicts: readonly string[]) {
+    super(host, argv, result);
     const more = conflicts.length > maxConflicts ? `; and ${conflicts.length - maxConflicts} more` : '';
     this.message = `apt finds no way: ${redactLikelySecrets(conflicts.slice(0, maxConflicts).join('; '))}${more} (${host}: ${argv.join(' ')})`;
   }
@@ -36,16 +36,16 @@ class UnmetDependenciesError extends CommandFailedError {
 const maxConflicts = 5;
 
 function dependencyResolutionQuery(command: ShellCommand, parse: (text: string, source: OutputOrigin) => PackageSet): Query<PackageSet> {
-  return rawQuery(command, (answer, source, fail) => {
-    if (answer.exitCode === 0) return parse(answer.stdout, source);
-    const conflicts = parseConflicts(answer.stdout);
-    throw conflicts.length === 0 ? fail() : new UnmetDependenciesError(source.host, command.argv, answer, conflicts);
+  return rawQuery(command, (result, source, fail) => {
+    if (result.exitCode === 0) return parse(result.stdout, source);
+    const conflicts = parseConflicts(result.stdout);
+    throw conflicts.length === 0 ? fail() : new UnmetDependenciesError(source.host, command.argv, result, conflicts);
   });
 }
 
 /**
- * One entry a package, such as `pve-firmware : Conflicts: firmware-linux-free but 20240610-1 is to be installed`. Further dependencies that are not
- * met follow on lines of their own. Source: apt 2.6 and 3.0, ShowBroken in apt-private/private-output.cc.
+ * Returns one entry per package, such as `pve-firmware : Conflicts: firmware-linux-free but 20240610-1 is to be installed`. apt prints
+ * further unmet dependencies on continuation lines. Source: apt 2.6 and 3.0, ShowBroken in apt-private/private-output.cc.
  */
 function parseConflicts(text: string): readonly string[] {
   const lines = text.split('\n');
@@ -61,7 +61,11 @@ function parseConflicts(text: string): readonly string[] {
   return conflicts.map((parts) => parts.join(''));
 }
 
-/** Packages that were installed as dependencies and are no longer needed. @param kept these and what they need count as needed */
+/**
+ * Lists packages that were installed as dependencies and are no longer needed.
+ *
+ * @param kept These packages and their dependencies are never listed.
+ */
 export function unusedPackagesQuery(kept: readonly string[] = []): Query<PackageSet> {
   const options = kept.flatMap((name) => ['-o', `APT::NeverAutoRemove::=^${stripArchitecture(name).replaceAll(/[.+]/g, '\\$&')}$`]);
   return textQuery(readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '-s', ...options, 'autoremove'), parseAptSimulation);
@@ -74,13 +78,16 @@ export function removalSimulationQuery(names: readonly string[]): Query<PackageS
   );
 }
 
-/** How many bytes an upgrade has to download; archives in the cache are left out. Needs no lock. Source: `man apt-get` (--print-uris), seen with apt 2.6. */
+/**
+ * Returns how many bytes an upgrade has to download, excluding cached archives. It does not take apt's lock. Source: `man apt-get`
+ * (--print-uris), seen with apt 2.6.
+ */
 export const downloadSizeQuery: Query<number> = textQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '--print-uris', ...skipPhasedUpdatesOptions, 'dist-upgrade'),
   parseDownloadSize,
 );
 
-/** @param chosen `name=version`: only these packages */
+/** @param chosen The packages to upgrade, as `name=version`. */
 export function partialDownloadSizeQuery(chosen: readonly string[]): Query<number> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apt-get', '--print-uris', ...skipPhasedUpdatesOptions, ...buildOnlyUpgradeArgs(chosen)),
@@ -88,7 +95,7 @@ export function partialDownloadSizeQuery(chosen: readonly string[]): Query<numbe
   );
 }
 
-/** `'ADDRESS' FILE BYTES HASH`, a line an archive. Their sum is compared with apt's own, which is rounded. */
+/** apt prints one `'URL' FILE BYTES HASH` line per archive. Their sum is checked against apt's own total, which is rounded. */
 function parseDownloadSize(text: string, source: OutputOrigin): number {
   parseSummary(text, source);
   const sizes = text
@@ -103,13 +110,17 @@ function parseDownloadSize(text: string, source: OutputOrigin): number {
   const sum = sizes.reduce((all, bytes) => all + bytes, 0);
   const [, number, unit] = /^Need to get ([\d.,]+) ([kMGT]?)B/m.exec(text) ?? [];
   if (number === undefined && sizes.length === 0) return 0;
-  const said = Number(number?.replaceAll(',', '')) * 1000 ** ' kMGT'.indexOf(unit === '' ? ' ' : (unit ?? ''));
-  if (!(Math.abs(said - sum) <= said * 0.06))
+  const reportedBytes = Number(number?.replaceAll(',', '')) * 1000 ** ' kMGT'.indexOf(unit === '' ? ' ' : (unit ?? ''));
+  if (!(Math.abs(reportedBytes - sum) <= reportedBytes * 0.06))
     throw unparsableOutput(source, 'the sizes of the archives', `${sum} bytes, but its summary says ${number ?? 'nothing'} ${unit ?? ''}B`);
   return sum;
 }
 
-/** Compares the lines with apt's summary, so that a truncated text is not taken for a smaller set. @throws UnparsableOutputError */
+/**
+ * Checks the package lines against apt's summary, so that truncated output is not mistaken for a smaller upgrade.
+ *
+ * @throws UnparsableOutputError if they disagree.
+ */
 export function parseAptSimulation(text: string, source: OutputOrigin): PackageSet {
   const lines = text.split('\n');
   const changes = lines.flatMap((line) => (line.startsWith('Inst ') ? [parseInstLine(line, source)] : []));
@@ -121,12 +132,12 @@ export function parseAptSimulation(text: string, source: OutputOrigin): PackageS
     throw unparsableOutput(source, 'Remv lines', `${removals.length}, but its summary says ${counts.removals}`);
   const phased = listPackagesAfter(lines, /deferred due to phasing:$/);
   const keptBack = [...listPackagesAfter(lines, /kept back:$/), ...phased];
-  const odd = [...removals, ...keptBack].find((name) => !isValidPackageName(name));
-  if (odd !== undefined) throw unparsableOutput(source, 'the name of a package', odd);
+  const invalid = [...removals, ...keptBack].find((name) => !isValidPackageName(name));
+  if (invalid !== undefined) throw unparsableOutput(source, 'the name of a package', invalid);
   return { changes, removals, keptBack, ...(phased.length === 0 ? {} : { phased }) };
 }
 
-/** `Inst name [old] (new origin, origin [arch]) [what is unsettled meanwhile]`; the old version is missing for a new package. */
+/** The format is `Inst name [old] (new origin, origin [arch]) [temporarily broken packages]`. A new package has no old version. */
 function parseInstLine(line: string, source: OutputOrigin): PackageChange {
   const [name, from, to, origin] = matchOrThrow(
     line,
@@ -134,15 +145,17 @@ function parseInstLine(line: string, source: OutputOrigin): PackageChange {
     'an Inst line',
     source,
   );
-  const found = { name, ...(from === '' ? {} : { from }), to, origin: origin.trim() };
-  if (!isValidPackageChange(found)) throw unparsableOutput(source, 'the name and versions of a package', line);
-  return found;
+  const change = { name, ...(from === '' ? {} : { from }), to, origin: origin.trim() };
+  if (!isValidPackageChange(change)) throw unparsableOutput(source, 'the name and versions of a package', line);
+  return change;
 }
 
 function parseSummary(text: string, source: OutputOrigin): { readonly changes: number; readonly removals: number } {
-  const line = text.split('\n').find((one) => / to remove and \d+ not upgraded\.$/.test(one) && /\d upgraded, /.test(one));
+  const line = text
+    .split('\n')
+    .find((candidate) => / to remove and \d+ not upgraded\.$/.test(candidate) && /\d upgraded, /.test(candidate));
   if (line === undefined) throw unparsableOutput(source, 'the summary line', text.slice(-200));
-  const count = (what: string) => Number(new RegExp(`(?<!\\d)(\\d+) ${what}`).exec(line)?.[1] ?? 0);
+  const count = (label: string) => Number(new RegExp(`(?<!\\d)(\\d+) ${label}`).exec(line)?.[1] ?? 0);
   return {
     changes: count('upgraded,') + count('newly installed') + count('reinstalled') + count('downgraded'),
     removals: count('to remove'),

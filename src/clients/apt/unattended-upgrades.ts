@@ -1,4 +1,4 @@
-/** unattended-upgrades, which installs packages by itself. Debian's own settings switch it on with its installation. */
+/** Detects unattended-upgrades, which installs packages automatically. On Debian, installing it also enables it. */
 import { readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
 import { owningPackagesQuery } from './dpkg.ts';
 import { rawQuery, runQueries, textQuery, type Query } from '../core/query.ts';
@@ -11,9 +11,9 @@ export const unattendedUpgradesProgram = '/usr/bin/unattended-upgrade';
 const setting = 'APT::Periodic::Unattended-Upgrade';
 
 export interface AptSettings {
-  /** Empty without one. */
+  /** This is empty if no proxy is configured. */
   readonly proxy: string;
-  /** Whether unattended-upgrades may work, if it is installed. */
+  /** This is true if apt's settings enable unattended-upgrades, whether or not it is installed. */
   readonly unattended: boolean;
 }
 
@@ -26,7 +26,9 @@ export const aptSettingsQuery: Query<AptSettings> = textQuery(
   }),
 );
 
-/** Its settings stay when it is removed, and its timer may be switched off. Source: apt.systemd.daily. */
+/**
+ * apt's settings alone are not enough: they remain after the package is removed, and the timer may be disabled. Source: apt.systemd.daily.
+ */
 const timerQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'apt-daily-upgrade.timer'),
   ({ stdout }, _source, fail) => {
@@ -36,9 +38,9 @@ const timerQuery: Query<boolean> = rawQuery(
   },
 );
 
-/** Whether it works on this machine. */
-export async function isUnattendedUpgradesActive(on: HostShell): Promise<QueryResult<boolean>> {
-  const { settings, owners, timer } = await runQueries(on, {
+/** Returns true if unattended-upgrades is installed, enabled in apt's settings, and its timer is active. */
+export async function isUnattendedUpgradesActive(hostShell: HostShell): Promise<QueryResult<boolean>> {
+  const { settings, owners, timer } = await runQueries(hostShell, {
     settings: aptSettingsQuery,
     owners: owningPackagesQuery([unattendedUpgradesProgram]),
     timer: timerQuery,

@@ -1,4 +1,4 @@
-/** Where a command runs, how it is built, and how long it may take. */
+/** Builds and runs shell commands, and defines their errors and timeouts. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
@@ -9,14 +9,21 @@ export interface HostShell {
   readonly host: Host;
 }
 
-/** How a node is reached: by its address, as far as that is known. @param ownNode the node that runs proxroll */
-export function buildNodeHost({ name, address }: { readonly name: string; readonly address?: string | undefined }, ownNode: string): Host {
-  return { name, own: name === ownNode, ...omitUndefined({ address }) };
+/**
+ * Describes how to reach a node. Its address is used if it is known.
+ *
+ * @param localNode The node that runs proxroll.
+ */
+export function buildNodeHost(
+  { name, address }: { readonly name: string; readonly address?: string | undefined },
+  localNode: string,
+): Host {
+  return { name, own: name === localNode, ...omitUndefined({ address }) };
 }
 
-/** The output of a command does not have the expected form. */
+/** The output of a command does not have the expected format. */
 export class UnparsableOutputError extends Error {
-  override readonly name = 'Unparsable';
+  override readonly name = 'UnparsableOutputError';
   constructor(
     readonly host: string,
     readonly command: string,
@@ -28,7 +35,7 @@ export class UnparsableOutputError extends Error {
 }
 
 export class CommandFailedError extends Error {
-  override readonly name = 'CommandFailed';
+  override readonly name = 'CommandFailedError';
   constructor(
     readonly host: string,
     readonly argv: Argv,
@@ -38,31 +45,39 @@ export class CommandFailedError extends Error {
   }
 }
 
-/** The last three lines, of stderr if there are any, without secrets. */
-export function summarizeCommandOutput(answer: CommandResult): string {
-  const text = answer.stderr.trim() === '' ? answer.stdout : answer.stderr;
+/** Returns the last three lines of stderr, or of stdout if stderr is empty, with secrets redacted. */
+export function summarizeCommandOutput(result: CommandResult): string {
+  const text = result.stderr.trim() === '' ? result.stdout : result.stderr;
   return toSingleLine(redactLikelySecrets(text).trim().split('\n').slice(-3).join(' / '), maxReasonLength);
 }
 
-/** @returns its stdout @throws CommandFailedError for an exit code other than 0, ShellError without an answer */
-export async function runOrThrow(at: HostShell, command: ShellCommand): Promise<string> {
-  const answer = await at.shell.run(at.host, command);
-  if (answer.exitCode !== 0) throw new CommandFailedError(at.host.name, command.argv, answer);
-  return answer.stdout;
+/**
+ * @returns the command's stdout.
+ * @throws CommandFailedError if the exit code is not 0.
+ * @throws ShellError if the command could not be run or did not finish.
+ */
+export async function runOrThrow(hostShell: HostShell, command: ShellCommand): Promise<string> {
+  const result = await hostShell.shell.run(hostShell.host, command);
+  if (result.exitCode !== 0) throw new CommandFailedError(hostShell.host.name, command.argv, result);
+  return result.stdout;
 }
 
-/** Allows a long answer: thousands of guests, with their snapshots and notes. */
+/** Raises the output limit for cluster-wide commands, which may list thousands of guests with their snapshots and notes. */
 export function withLargeOutputLimit(command: ShellCommand): ShellCommand {
   return { ...command, maxOutputBytes: 64 * 1024 * 1024 };
 }
 
-/** Guards a name from data where its program would take an option too, because not all programs know `--`. @throws Error for an option */
-export function assertNotOption(word: string): string {
-  if (word.startsWith('-')) throw new Error(`an option in place of a name: ${toSingleLine(word, 100)}`);
-  return word;
+/**
+ * Prevents a name that comes from data from being read as a command-line option. Not every program supports `--`.
+ *
+ * @throws Error if the argument starts with a dash.
+ */
+export function assertNotOption(argument: string): string {
+  if (argument.startsWith('-')) throw new Error(`an option in place of a name: ${toSingleLine(argument, 100)}`);
+  return argument;
 }
 
-/** A command as it is typed. For commands in which no word has a blank. */
+/** Splits a command line at spaces. It does not support quoting, so no argument may contain a space. */
 export function splitArgv(line: string): Argv {
   return line.split(' ') as unknown as Argv;
 }
@@ -76,40 +91,40 @@ export function mutatingCommand(deadlineMs: number, ...argv: Argv): ShellCommand
 }
 
 /**
- * How long each command may take before it counts as unanswered, in milliseconds. Longer work runs as a transient unit, so upgrades and migrations
- * are not in this table.
+ * These are the timeouts for each kind of command. Upgrades and migrations are not listed, because long jobs run as transient systemd
+ * units.
  */
 export const commandTimeoutsMs = {
-  /** Also for pmxcfs: it answers at once or hangs. */
+  /** This also covers files in `/etc/pve`, where pmxcfs either responds immediately or hangs. */
   file: 15_000,
-  /** Measured: 0.02 s. */
+  /** corosync's tools were measured at 0.02 s. */
   quorum: 10_000,
-  /** About 1 s, several seconds on a busy node. */
+  /** pvesh takes about 1 s, or several seconds on a busy node. */
   pvesh: 60_000,
-  /** `crm-command` retries for 11 s without quorum. */
+  /** Without quorum, `ha-manager crm-command` retries for 11 s. */
   haManager: 30_000,
   guestTool: 30_000,
-  /** dpkg's database and apt's small questions. */
+  /** This covers reading dpkg's database and quick apt queries. */
   dpkg: 30_000,
   /** update-grub scans every disk, and kernels are copied to EFI partitions. */
   loader: 300_000,
-  /** Seconds on slow disks. */
+  /** A simulated upgrade takes several seconds on slow disks. */
   aptSimulate: 120_000,
-  /** While a person waits for the plan: seconds, unless a mirror hangs. */
+  /** A user waits for the plan during this refresh. It takes seconds unless a mirror hangs. */
   listsRefresh: 120_000,
-  /** apt's archive may have thousands of files. */
+  /** apt's cache may contain thousands of files. */
   aptClean: 120_000,
   systemd: 30_000,
-  /** Waits for a minute. */
+  /** `waitForUnitQuery` itself waits for up to a minute. */
   unitEnd: 90_000,
-  /** systemd waits up to 90 s before it kills. */
+  /** systemd waits up to 90 s before it kills a unit. */
   systemdStop: 120_000,
-  /** A large journal on a slow disk takes a while. */
+  /** Reading a large journal from a slow disk takes a while. */
   journal: 60_000,
-  /** zpool may wait for a disk. */
+  /** zpool may block on an unresponsive disk. */
   zpool: 60_000,
   /** ceph waits 10 s for its monitors and may hang after that. */
   ceph: 45_000,
-  /** A message to all members. */
+  /** A write to `/etc/pve` has to reach all cluster members. */
   pmxcfsWrite: 30_000,
 } as const;

@@ -1,18 +1,18 @@
 /**
- * Finds the lines in a log that give the reason. Packages and guests bring programs that cannot all be known, so lines are rated by their words: a
- * line that names the problem counts more than one that only reports a failure.
+ * Finds the log lines that explain a failure. Packages and guests run arbitrary programs, so lines are ranked by their wording: a line that
+ * names the problem outranks one that only reports a failure.
  */
 
-/** These decide: other messages are consequences. */
+/** These errors take precedence, because any other error in the same log is a consequence of them. */
 const rootCausePattern =
   /No space left on device|Read-only file system|Disk quota exceeded|Cannot allocate memory|Input\/output error|killed by the OOM killer/i;
 
 const errorPattern =
   /\b(error|fatal|fail(s|ed|ure)?|cannot|can't|could not|couldn't|unable|no such|not found|does not exist|doesn't exist|already exists|missing|not (available|supported|permitted|allowed)|unsupported|invalid|denied|refused|reset by peer|broken pipe|timed out|timeout|killed|no route|unreachable|corrupt(ed)?|busy|locked|expired|aborted)\b|(Error|Exception)\b|^(\[\S+\] )?kvm: /i;
 
-/** Lines that report a failure without a reason: summaries, or pointers to another log. */
+/** These lines report a failure without giving a reason. They are summaries or pointers to another log. */
 const genericFailurePatterns: readonly RegExp[] = [
-  // The caller of the program that failed.
+  // These come from the caller of the program that failed.
   /^run-parts: .* exited with return code/,
   /^Failed to process \/etc\/kernel\//,
   /^(Job for \S+ (failed|canceled)|See "?systemctl status |invoke-rc\.d: initscript |Could not execute systemctl:)/,
@@ -21,12 +21,12 @@ const genericFailurePatterns: readonly RegExp[] = [
   /^(Error! One or more modules failed|Refer to previous errors|dkms: autoinstall for kernel: .* failed|Autoinstall on \S+ failed)/,
   /^(Failed: grub-install|You must correct your GRUB install devices)/,
   /^(BEGIN failed|Compilation failed in require|Traceback )/,
-  // apt and dpkg.
+  // These come from apt and dpkg.
   /^(Sub-process |Problem executing scripts|Failure running script|Some (index )?files failed to download|Unable to fetch some archives)/,
   /^(Unable to correct problems|Broken packages|Unmet dependencies|The following information from --solver)/,
   /^Error, pkgProblemResolver::Resolve generated breaks/,
   /^(Errors were encountered while processing|dpkg: too many errors)/,
-  // qm, pct and pvesh.
+  // These come from qm, pct and pvesh.
   /^400 Parameter verification failed|^\S+ [^<]*<\w+>.*\[OPTIONS\]/,
   /^(migration (aborted|problems|finished with problems)|aborting\b|too many query migrate failures)/,
   /^(remote command failed with exit code|start failed: QEMU exited|startup for container '\d+' failed|mounting container failed|unexpected status$)/,
@@ -38,7 +38,7 @@ const genericFailurePatterns: readonly RegExp[] = [
   /^(run_buffer|lxc_init|__lxc_start): \d+ /,
 ];
 
-/** Sound like errors, and occur when all is well. */
+/** These lines look like errors, but also appear when everything works. */
 const harmlessPatterns: readonly RegExp[] = [
   /^# /,
   /^run-parts: executing /,
@@ -46,7 +46,7 @@ const harmlessPatterns: readonly RegExp[] = [
   /^conntrack state migration not supported/,
   /^VM isn't running\. Doing offline migration/,
   /^setupcon is missing/,
-  // A storage plugin of a third party (PVE::Storage).
+  // PVE::Storage prints this for third-party storage plugins.
   /^Plugin "[^"]+" is implementing an older storage API/,
   /^(debconf: (\(|unable to initialize frontend|falling back|delaying)|dpkg-preconfigure: unable to re-open stdin)/,
   /^(perl: warning:|locale: Cannot set|Use of uninitialized value)/,
@@ -55,40 +55,43 @@ const harmlessPatterns: readonly RegExp[] = [
 
 const warningPattern = /^(\[\S+\] |\S+: )?(W:|WARN\b|WARNING\b|warning:)/i;
 
-/** Prefixes of errors of apt, qm and pct, and of migrations. None gives a reason. */
+/** Matches the error prefixes of apt, qm, pct and migration tasks, which carry no information. */
 const errorPrefix =
   /^((TASK )?ERROR:( |$)|Error:( |$)|[EW]:( |$)|migration aborted( \(duration [\d:]+\))?: |online migrate failure - |error - )+/;
 
-/** Prefix for output of the target of a migration. */
+/** During a migration, output from the target node is prefixed with its name. */
 const targetNodePrefix = /^\[[^\]\s]+\] /;
 
 export function stripErrorPrefix(line: string): string {
   return line.trim().replace(errorPrefix, '');
 }
 
-/** Whether a line reports a failure without a reason. */
+/** Returns whether a line reports a failure without giving a reason. */
 export function isGenericFailureLine(line: string): boolean {
-  const words = line.replace(errorPrefix, '').replace(targetNodePrefix, '');
-  return genericFailurePatterns.some((pattern) => pattern.test(words));
+  const text = line.replace(errorPrefix, '').replace(targetNodePrefix, '');
+  return genericFailurePatterns.some((pattern) => pattern.test(text));
 }
 
 /**
- * @param lines without timestamps @returns the first and the last of the best lines: the reason comes first if others summarise it, and last if
- * earlier errors were ignored. Empty if no line gives a reason
+ * Returns the first and the last of the highest-ranked lines. The cause comes first if later lines only summarise it, and last if earlier
+ * errors were ignored.
+ *
+ * @param lines Log lines without timestamps.
+ * @returns an empty list if no line gives a reason.
  */
 export function findErrorLines(lines: readonly string[]): readonly string[] {
-  const heard = lines.filter((line) => (errorPattern.test(line) || rootCausePattern.test(line)) && isInformativeLine(line));
-  const final = heard.find((line) => rootCausePattern.test(line));
-  if (final !== undefined) return [stripErrorPrefix(final)];
-  const plain = heard.filter((line) => !warningPattern.test(line));
-  const [first, ...others] = plain.length > 0 ? plain : heard.slice(-1);
+  const candidates = lines.filter((line) => (errorPattern.test(line) || rootCausePattern.test(line)) && isInformativeLine(line));
+  const rootCause = candidates.find((line) => rootCausePattern.test(line));
+  if (rootCause !== undefined) return [stripErrorPrefix(rootCause)];
+  const errors = candidates.filter((line) => !warningPattern.test(line));
+  const [first, ...others] = errors.length > 0 ? errors : candidates.slice(-1);
   return [first, others.at(-1)].flatMap((line) => (line === undefined ? [] : stripErrorPrefix(line)));
 }
 
-/** @returns the last lines, if none looks like an error */
-export function getLastInformativeLines(lines: readonly string[], atMost: number): readonly string[] {
-  const words = lines.filter(isInformativeLine);
-  return (words.length > 0 ? words.slice(-atMost) : lines.filter(isGenericFailureLine).slice(0, 1)).map(stripErrorPrefix);
+/** This is the fallback for logs in which no line looks like an error. */
+export function getLastInformativeLines(lines: readonly string[], maxLines: number): readonly string[] {
+  const text = lines.filter(isInformativeLine);
+  return (text.length > 0 ? text.slice(-maxLines) : lines.filter(isGenericFailureLine).slice(0, 1)).map(stripErrorPrefix);
 }
 
 export function isInformativeLine(line: string): boolean {

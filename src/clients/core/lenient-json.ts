@@ -1,29 +1,33 @@
 /**
- * JSON as Proxmox VE writes it: numbers as strings, booleans in six spellings, keys that come and go. Unknown keys are ignored; a missing one is
- * `undefined`, never 0.
+ * Parses JSON as Proxmox VE writes it: numbers may be strings, booleans have six spellings, and keys vary between releases. Unknown keys
+ * are ignored. A missing key becomes `undefined`, never 0.
  */
 import { z } from 'zod';
 import type { ShellCommand } from '../../ports/shell.ts';
 import { textQuery, unparsableOutput, type Query, type OutputOrigin } from './query.ts';
 
-/** A number, or a string with one. */
+/** Accepts a number or a numeric string. */
 export const lenientNumber = scalarSchema('a number', (value) => {
   if (typeof value === 'number') return value;
   return typeof value === 'string' && /^\s*-?\d+(\.\d+)?\s*$/.test(value) ? Number(value) : undefined;
 });
 
-/** Perl may write a text as a number. */
+/** Accepts numbers too, because Perl may serialise a string of digits as a number. */
 export const lenientString = scalarSchema('a text', (value) =>
   typeof value === 'number' ? String(value) : typeof value === 'string' ? value : undefined,
 );
 
-/** 0, 1, "0", "1", true, false, "" and null. */
+/** Accepts 0, 1, "0", "1", true, false, "" and null. */
 export const lenientBoolean = scalarSchema('yes or no', (value) => {
   if (value === true || value === 1 || value === '1') return true;
   return value === false || value === 0 || value === '0' || value === '' || value === null ? false : undefined;
 });
 
-/** Faster than zod's union, and most fields are like this. @param read returns nothing for a wrong value */
+/**
+ * Most fields use this instead of zod's union, which is slower.
+ *
+ * @param read Returns `undefined` for an invalid value.
+ */
 function scalarSchema<T>(name: string, read: (value: unknown) => T | undefined): z.ZodType<T> {
   const parse = (input: unknown, context: z.RefinementCtx): T => {
     const value = read(input);
@@ -34,9 +38,9 @@ function scalarSchema<T>(name: string, read: (value: unknown) => T | undefined):
   return z.transform(parse);
 }
 
-/** Missing or null. */
+/** Allows a field to be missing or null. Both become `undefined`. */
 export function optionalField<S extends z.ZodType>(schema: S) {
-  // Faster than zod's optional, nullable and transform together.
+  // One transform is faster than chaining zod's optional, nullable and transform.
   const parse = (value: unknown, context: z.RefinementCtx): unknown => {
     if (value === undefined || value === null) return undefined;
     const result = schema.safeParse(value);
@@ -47,7 +51,7 @@ export function optionalField<S extends z.ZodType>(schema: S) {
   return z.transform(parse) as unknown as z.ZodOptional<S>;
 }
 
-/** A list in one string (`images,iso`, `web;db`). */
+/** Splits a delimited list such as `images,iso` or `web;db`, and sorts it. */
 export function splitSortedList(text = ''): readonly string[] {
   if (text === '') return [];
   return text
@@ -56,7 +60,7 @@ export function splitSortedList(text = ''): readonly string[] {
     .sort();
 }
 
-/** @throws UnparsableOutputError naming the first field that does not fit */
+/** @throws UnparsableOutputError, which names the first field that does not match the schema. */
 export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: OutputOrigin): T {
   let data: unknown;
   try {
@@ -68,17 +72,17 @@ export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: O
   if (result.success) return result.data;
   const issue = result.error.issues[0];
   const path = issue?.path ?? [];
-  const seen = path.reduce<unknown>((value, key) => (value as Record<PropertyKey, unknown> | undefined)?.[key], data);
+  const actual = path.reduce<unknown>((value, key) => (value as Record<PropertyKey, unknown> | undefined)?.[key], data);
   throw unparsableOutput(
     source,
     formatFieldPath(path),
-    `${issue?.message ?? 'it does not fit'}, seen ${JSON.stringify(seen) ?? 'nothing'}`,
+    `${issue?.message ?? 'it does not fit'}, seen ${JSON.stringify(actual) ?? 'nothing'}`,
   );
 }
 
-/** @param change makes our type of it */
-export function jsonQuery<S, T>(command: ShellCommand, schema: z.ZodType<S>, change: (data: S, source: OutputOrigin) => T): Query<T> {
-  return { ...textQuery(command, (text, source) => change(parseJsonOutput(schema, text, source), source)), keepsLongLines: true };
+/** @param transform Converts the validated JSON to the query's result type. */
+export function jsonQuery<S, T>(command: ShellCommand, schema: z.ZodType<S>, transform: (data: S, source: OutputOrigin) => T): Query<T> {
+  return { ...textQuery(command, (text, source) => transform(parseJsonOutput(schema, text, source), source)), keepsLongLines: true };
 }
 
 function formatFieldPath(path: readonly PropertyKey[]): string {

@@ -1,4 +1,4 @@
-/** A question to a host: the command, and how its answer is read. Many questions are asked in one round trip. */
+/** A query pairs a command with the parser for its output. Several queries can be sent to a host in one round trip. */
 import { ShellError, type CommandResult, type Argv, type ShellCommand } from '../../ports/shell.ts';
 import { truncateLongLines } from '../../model/text/long-lines.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
@@ -7,13 +7,18 @@ import { CommandFailedError, UnparsableOutputError, type HostShell } from './com
 
 export interface Query<T> {
   readonly command: ShellCommand;
-  /** The output is JSON, or is kept as it is, so no pattern reads it and long lines must stay whole. */
+  /**
+   * Disables the truncation of long lines. Set it if the output is JSON or is stored verbatim, so that no regular expression runs on it.
+   */
   readonly keepsLongLines?: true;
-  /** @throws CommandFailedError if the command failed, UnparsableOutputError if its output has another form */
-  parse(answer: CommandResult, host: string): T;
+  /**
+   * @throws CommandFailedError if the command failed.
+   * @throws UnparsableOutputError if the output has an unexpected format.
+   */
+  parse(result: CommandResult, host: string): T;
 }
 
-/** For errors: where a text came from. */
+/** Identifies the host and the command that produced some output, for use in error messages. */
 export interface OutputOrigin {
   readonly host: string;
   readonly command: string;
@@ -21,82 +26,101 @@ export interface OutputOrigin {
 
 export type QueryResults<Q> = { readonly [K in keyof Q]: Q[K] extends Query<infer T> ? QueryResult<T> : never };
 
-/** @throws ShellError without an answer, CommandFailedError, UnparsableOutputError */
-export async function runQuery<T>(at: HostShell, query: Query<T>): Promise<T> {
-  return parseWithCache(query, limitLineLengths(at, query, await at.shell.run(at.host, query.command)), at.host.name);
+/** @throws ShellError, CommandFailedError or UnparsableOutputError. */
+export async function runQuery<T>(hostShell: HostShell, query: Query<T>): Promise<T> {
+  return parseWithCache(
+    query,
+    limitLineLengths(hostShell, query, await hostShell.shell.run(hostShell.host, query.command)),
+    hostShell.host.name,
+  );
 }
 
-/** Asks several questions in one round trip. An answer that failed is unknown, with the reason. @throws ShellError if there is no answer at all */
-export async function runQueryList<const Q extends readonly Query<unknown>[]>(at: HostShell, queries: Q): Promise<QueryResults<Q>> {
-  // For example one question a disk, and no disk.
+/**
+ * Runs several queries in one round trip. A query that fails yields an unknown value with the reason.
+ *
+ * @throws ShellError if the host does not respond at all.
+ */
+export async function runQueryList<const Q extends readonly Query<unknown>[]>(hostShell: HostShell, queries: Q): Promise<QueryResults<Q>> {
+  // The list can be empty, for example with one query per disk on a host without disks.
   if (queries.length === 0) return [] as unknown as QueryResults<Q>;
-  const answers = await at.shell.runAll(
-    at.host,
+  const results = await hostShell.shell.runAll(
+    hostShell.host,
     queries.map((query) => query.command),
   );
-  const readings = queries.map((query, index) => {
-    const answer = answers[index];
-    return parseQueryResult(query, answer && limitLineLengths(at, query, answer), at.host.name);
+  const queryResults = queries.map((query, index) => {
+    const result = results[index];
+    return parseQueryResult(query, result && limitLineLengths(hostShell, query, result), hostShell.host.name);
   });
-  return readings as unknown as QueryResults<Q>;
+  return queryResults as unknown as QueryResults<Q>;
 }
 
-/** `askNamed(at, { bootId: bootIdQuery })` gives `{ bootId: Reading<string> }`. @throws ShellError */
+/**
+ * Runs named queries in one round trip: `{ bootId: bootIdQuery }` yields `{ bootId: QueryResult<string> }`.
+ *
+ * @throws ShellError if the host does not respond at all.
+ */
 export async function runQueries<const Q extends Readonly<Record<string, Query<unknown>>>>(
-  at: HostShell,
+  hostShell: HostShell,
   queries: Q,
 ): Promise<QueryResults<Q>> {
   const names = Object.keys(queries);
-  const readings = await runQueryList(at, Object.values(queries));
-  return Object.fromEntries(names.map((name, index) => [name, readings[index]])) as QueryResults<Q>;
+  const results = await runQueryList(hostShell, Object.values(queries));
+  return Object.fromEntries(names.map((name, index) => [name, results[index]])) as QueryResults<Q>;
 }
 
-/** Unknown if it failed or had no answer. */
-export async function tryQuery<T>(at: HostShell, query: Query<T>): Promise<QueryResult<T>> {
+/** Runs a query like `runQuery`, but returns an unknown value instead of throwing if it fails. */
+export async function tryQuery<T>(hostShell: HostShell, query: Query<T>): Promise<QueryResult<T>> {
   try {
-    return parseQueryResult(query, limitLineLengths(at, query, await at.shell.run(at.host, query.command)), at.host.name);
+    return parseQueryResult(
+      query,
+      limitLineLengths(hostShell, query, await hostShell.shell.run(hostShell.host, query.command)),
+      hostShell.host.name,
+    );
   } catch (error) {
     if (error instanceof ShellError) return unknownValue(error.message);
     throw error;
   }
 }
 
-/** Nodes are trusted, and the files of their cluster have long lines. Guests, other machines and devices are not. */
-function limitLineLengths({ host }: HostShell, query: Query<unknown>, answer: CommandResult): CommandResult {
-  if (host.through === undefined && host.ssh === undefined) return answer;
-  const stdout = query.keepsLongLines === true ? answer.stdout : truncateLongLines(answer.stdout);
-  return { ...answer, stdout, stderr: truncateLongLines(answer.stderr) };
+/**
+ * Truncates long output lines from guests, standalone machines and devices, which are untrusted. Nodes are trusted, and their cluster files
+ * legitimately have long lines.
+ */
+function limitLineLengths({ host }: HostShell, query: Query<unknown>, result: CommandResult): CommandResult {
+  if (host.through === undefined && host.ssh === undefined) return result;
+  const stdout = query.keepsLongLines === true ? result.stdout : truncateLongLines(result.stdout);
+  return { ...result, stdout, stderr: truncateLongLines(result.stderr) };
 }
 
-export function parseQueryResult<T>(query: Query<T>, answer: CommandResult | undefined, host: string): QueryResult<T> {
-  if (answer === undefined) return unknownValue(`${host}: \`${query.command.argv.join(' ')}\`: the batch gave no answer to it`);
-  if (answer.failure !== undefined) return unknownValue(`${host}: \`${query.command.argv.join(' ')}\`: ${answer.failure}`);
+export function parseQueryResult<T>(query: Query<T>, result: CommandResult | undefined, host: string): QueryResult<T> {
+  if (result === undefined) return unknownValue(`${host}: \`${query.command.argv.join(' ')}\`: the batch gave no answer to it`);
+  if (result.failure !== undefined) return unknownValue(`${host}: \`${query.command.argv.join(' ')}\`: ${result.failure}`);
   try {
-    return knownValue(parseWithCache(query, answer, host));
+    return knownValue(parseWithCache(query, result, host));
   } catch (error) {
     return errorToUnknownValue(error);
   }
 }
 
-/** The last answer to each query and host, and its value. */
+/** Caches the latest output and its parsed value for each query and host. */
 const parseCache = new WeakMap<Query<unknown>, Map<string, { readonly answer: CommandResult; readonly value: unknown }>>();
 
-/** Longer answers are not kept: those of large sites would be in memory twice. */
+/** Longer output is not cached, because a large cluster's data would be held in memory twice. */
 const maxCachedLength = 1_000_000;
 
-/** Parsing shorter answers is as fast as finding them here. */
+/** Shorter output is not cached, because parsing it is as fast as the cache lookup. */
 const minCachedLength = 200;
 
-/** Hosts often repeat their answer, which then need not be parsed again. Values are never changed. */
-function parseWithCache<T>(query: Query<T>, answer: CommandResult, host: string): T {
-  const { length } = answer.stdout;
-  if (length < minCachedLength || length > maxCachedLength) return query.parse(answer, host);
+/** Skips parsing if a host returns the same output as last time, which is common. This is safe because parsed values are never mutated. */
+function parseWithCache<T>(query: Query<T>, result: CommandResult, host: string): T {
+  const { length } = result.stdout;
+  if (length < minCachedLength || length > maxCachedLength) return query.parse(result, host);
   let hosts = parseCache.get(query);
-  const last = hosts?.get(host);
-  if (last !== undefined && isSameOutput(last.answer, answer)) return last.value as T;
-  const value = query.parse(answer, host);
+  const cached = hosts?.get(host);
+  if (cached !== undefined && isSameOutput(cached.answer, result)) return cached.value as T;
+  const value = query.parse(result, host);
   if (hosts === undefined) parseCache.set(query, (hosts = new Map<string, { readonly answer: CommandResult; readonly value: unknown }>()));
-  hosts.set(host, { answer, value });
+  hosts.set(host, { answer: result, value });
   return value;
 }
 
@@ -104,67 +128,77 @@ function isSameOutput(a: CommandResult, b: CommandResult): boolean {
   return a.exitCode === b.exitCode && a.stdout === b.stdout && a.stderr === b.stderr;
 }
 
-/** @throws the error itself if it is a bug */
+/**
+ * Converts an expected query error to an unknown value.
+ *
+ * @throws the original error if it is of any other type, which indicates a bug.
+ */
 export function errorToUnknownValue(error: unknown): { readonly known: false; readonly why: string } {
   if (error instanceof UnparsableOutputError || error instanceof CommandFailedError || error instanceof ShellError)
     return unknownValue(error.message);
   throw error;
 }
 
-/** The command must exit 0. */
+/** Creates a query that parses stdout and fails unless the exit code is 0. */
 export function textQuery<T>(command: ShellCommand, parse: (stdout: string, source: OutputOrigin) => T): Query<T> {
   return {
     command,
-    parse(answer, host) {
-      if (answer.exitCode !== 0) throw new CommandFailedError(host, command.argv, answer);
-      return parse(answer.stdout, new LazyOutputOrigin(command.argv, host));
+    parse(result, host) {
+      if (result.exitCode !== 0) throw new CommandFailedError(host, command.argv, result);
+      return parse(result.stdout, new LazyOutputOrigin(command.argv, host));
     },
   };
 }
 
-/** Also reads the exit code. */
+/** Creates a query whose parser also receives the exit code and stderr, and decides itself whether the command failed. */
 export function rawQuery<T>(
   command: ShellCommand,
-  parse: (answer: CommandResult, source: OutputOrigin, fail: () => CommandFailedError) => T,
+  parse: (result: CommandResult, source: OutputOrigin, fail: () => CommandFailedError) => T,
 ): Query<T> {
   return {
     command,
-    parse: (answer, host) =>
-      parse(answer, new LazyOutputOrigin(command.argv, host), () => new CommandFailedError(host, command.argv, answer)),
+    parse: (result, host) =>
+      parse(result, new LazyOutputOrigin(command.argv, host), () => new CommandFailedError(host, command.argv, result)),
   };
 }
 
-/** Names host, command, field and the beginning of the text, without secrets. */
-export function unparsableOutput(source: OutputOrigin, field: string, seen: string | undefined): UnparsableOutputError {
-  const text = redactLikelySecrets(truncateAtWord(seen ?? '')).trim();
-  const short = text.length > 200 ? `${text.slice(0, 200)}…` : text;
-  return new UnparsableOutputError(source.host, source.command, field, short === '' ? 'nothing' : short);
+/** Creates an error that names the host, the command and the field, and quotes the start of the output with secrets redacted. */
+export function unparsableOutput(source: OutputOrigin, field: string, output: string | undefined): UnparsableOutputError {
+  const text = redactLikelySecrets(truncateAtWord(output ?? '')).trim();
+  const excerpt = text.length > 200 ? `${text.slice(0, 200)}…` : text;
+  return new UnparsableOutputError(source.host, source.command, field, excerpt === '' ? 'nothing' : excerpt);
 }
 
-/** More than is shown, because secrets are removed later. A word that would be cut is left out: half a secret is not recognised. */
+/**
+ * Keeps more text than is displayed, because secrets are redacted afterwards. A word at the limit is dropped, because a partial secret
+ * would not be recognised.
+ */
 function truncateAtWord(text: string): string {
   return text.length <= 4000 ? text : text.slice(0, 4000).replace(/(?<=\s)\S+$/, '');
 }
 
 type MatchGroups = readonly [string, string, string, string, string, string];
 
-/** @returns the groups of `shape`, '' for a missing one @throws UnparsableOutputError if `text` has another form */
-export function matchOrThrow(text: string, shape: RegExp, what: string, source: OutputOrigin): MatchGroups {
-  const found = shape.exec(text);
-  if (found === null) throw unparsableOutput(source, what, text);
-  return found.slice(1).map((part: string | undefined) => part ?? '') as unknown as MatchGroups;
+/**
+ * @returns the capture groups of `pattern`, with an empty string for each group that did not match.
+ * @throws UnparsableOutputError if `text` does not match.
+ */
+export function matchOrThrow(text: string, pattern: RegExp, field: string, source: OutputOrigin): MatchGroups {
+  const match = pattern.exec(text);
+  if (match === null) throw unparsableOutput(source, field, text);
+  return match.slice(1).map((part: string | undefined) => part ?? '') as unknown as MatchGroups;
 }
 
-/** @param missing the value if the file does not exist */
+/** @param missing The value to return if the file does not exist. */
 export function optionalFileQuery<T, M>(
   command: ShellCommand,
   missing: M,
   parse: (stdout: string, source: OutputOrigin) => T,
 ): Query<T | M> {
-  return rawQuery(command, (answer, source, fail) => {
-    if (isFileNotFound(answer)) return missing;
-    if (answer.exitCode !== 0) throw fail();
-    return parse(answer.stdout, source);
+  return rawQuery(command, (result, source, fail) => {
+    if (isFileNotFound(result)) return missing;
+    if (result.exitCode !== 0) throw fail();
+    return parse(result.stdout, source);
   });
 }
 
@@ -172,17 +206,17 @@ export function nonEmptyLines(text: string): readonly string[] {
   return text.split('\n').filter((line) => line.trim() !== '');
 }
 
-/** The file does not exist; other errors do not count. Needs `LC_ALL=C`. */
-export function isFileNotFound(answer: CommandResult): boolean {
-  return answer.exitCode !== 0 && /No such file or directory/.test(answer.stderr);
+/** Matches the English error message, so the command must run with `LC_ALL=C`. */
+export function isFileNotFound(result: CommandResult): boolean {
+  return result.exitCode !== 0 && /No such file or directory/.test(result.stderr);
 }
 
-/** Lines of the program itself on stderr: sudo may also write there, if it cannot resolve the host's name. */
-export function listProgramErrors(answer: CommandResult, program: string): readonly string[] {
-  return nonEmptyLines(answer.stderr).filter((line) => line.startsWith(`${program}: `));
+/** Returns only the program's own lines from stderr. sudo also writes there, for example if it cannot resolve the hostname. */
+export function listProgramErrors(result: CommandResult, program: string): readonly string[] {
+  return nonEmptyLines(result.stderr).filter((line) => line.startsWith(`${program}: `));
 }
 
-/** Joins the words of the command only for an error. */
+/** Joins the command's arguments only when an error message needs them. */
 class LazyOutputOrigin implements OutputOrigin {
   constructor(
     private readonly argv: Argv,

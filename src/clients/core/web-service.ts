@@ -1,14 +1,14 @@
-/** Shared by all clients that talk to web services. */
+/** Builds requests and interprets responses for all clients that talk to web services. */
 import type { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { SkipReason } from '../../model/plan/plan.ts';
 import type { DeliveryResult } from '../../model/notifications/receiver.ts';
 import { HttpRequestError, type HttpResponse, type HttpRequest, type Http } from '../../ports/http.ts';
 
-/** Slower receivers are tried again later. */
+/** If a receiver takes longer than this, the notification is retried later. */
 export const notificationTimeoutMs = 10_000;
 
-/** @param trusts the CA certificates of the server, if it has its own */
+/** @param trusts The CA certificates to trust, if the server uses a private CA. */
 export function buildJsonPostRequest(
   url: string,
   body: object,
@@ -26,43 +26,47 @@ export function buildJsonPostRequest(
   };
 }
 
-/** Checks a receiver without sending a message. */
+/** Builds a request that checks a receiver without sending a notification. */
 export function buildProbeRequest(url: string, trusts?: string, headers?: Readonly<Record<string, string>>): HttpRequest {
   return { method: 'GET', url, deadlineMs: notificationTimeoutMs, effect: 'reads', ...omitUndefined({ trusts, headers }) };
 }
 
-/** Nothing for another form: a proxy in between answers in HTML. */
-export function parseJsonResponse<T>({ body }: HttpResponse, shape: z.ZodType<T>): T | undefined {
+/** Returns `undefined` if the body has another format, for example when a proxy responds with HTML. */
+export function parseJsonResponse<T>({ body }: HttpResponse, schema: z.ZodType<T>): T | undefined {
   try {
-    const parsed = shape.safeParse(JSON.parse(body));
+    const parsed = schema.safeParse(JSON.parse(body));
     return parsed.success ? parsed.data : undefined;
   } catch {
-    // Then only the status counts.
+    // The caller then relies on the HTTP status alone.
     return undefined;
   }
 }
 
-/** `answered 429: You are being rate limited., code 0`. Never the whole body: it may repeat what was sent. */
-export function describeHttpResponse({ status }: HttpResponse, said: readonly (string | undefined)[] = []): string {
-  const words = said.filter((word) => word !== undefined && word !== '').join(', ');
-  return words === '' ? `answered ${status}` : `answered ${status}: ${truncateWithEllipsis(words, 200)}`;
+/**
+ * Describes a response by its status and the given details. The whole body is never included, because it may echo secrets from the request.
+ */
+export function describeHttpResponse({ status }: HttpResponse, details: readonly (string | undefined)[] = []): string {
+  const detail = details.filter((word) => word !== undefined && word !== '').join(', ');
+  return detail === '' ? `answered ${status}` : `answered ${status}: ${truncateWithEllipsis(detail, 200)}`;
 }
 
-/** @param seconds from the body; otherwise the header counts */
+/** @param seconds The delay given in the response body. If it is missing, the Retry-After header is used. */
 export function buildRetryLaterDelivery(why: string, { headers }: HttpResponse, seconds?: number): DeliveryResult {
-  const asked = seconds ?? Number(headers['retry-after'] ?? Number.NaN);
-  return Number.isFinite(asked) && asked >= 0 ? { kind: 'later', why, afterMs: Math.ceil(asked * 1000) } : { kind: 'later', why };
+  const retryAfterS = seconds ?? Number(headers['retry-after'] ?? Number.NaN);
+  return Number.isFinite(retryAfterS) && retryAfterS >= 0
+    ? { kind: 'later', why, afterMs: Math.ceil(retryAfterS * 1000) }
+    : { kind: 'later', why };
 }
 
-/** 2xx is delivered; 429 and errors of the server are temporary; the rest is not. */
-export function classifyDeliveryResponse(answer: HttpResponse, said: readonly (string | undefined)[] = []): DeliveryResult {
-  if (answer.status >= 200 && answer.status < 300) return { kind: 'delivered' };
-  const why = describeHttpResponse(answer, said);
-  if (answer.status === 429) return buildRetryLaterDelivery(why, answer);
-  return answer.status >= 500 || answer.status === 408 ? { kind: 'later', why } : { kind: 'refused', why };
+/** Treats 2xx as delivered, 408, 429 and 5xx as temporary failures, and any other status as a permanent failure. */
+export function classifyDeliveryResponse(response: HttpResponse, details: readonly (string | undefined)[] = []): DeliveryResult {
+  if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
+  const why = describeHttpResponse(response, details);
+  if (response.status === 429) return buildRetryLaterDelivery(why, response);
+  return response.status >= 500 || response.status === 408 ? { kind: 'later', why } : { kind: 'refused', why };
 }
 
-/** Cuts a text to UTF-16 units, without half a character, and marks the cut. */
+/** Truncates text to `length` UTF-16 code units, including the ellipsis, without splitting a surrogate pair. */
 export function truncateWithEllipsis(text: string, length: number): string {
   const trimmed = text.trim();
   if (trimmed.length <= length) return trimmed;
@@ -73,11 +77,14 @@ export function truncateWithEllipsis(text: string, length: number): string {
 }
 
 /**
- * A web service, such as a UniFi controller, did not do what it was asked. `silent` is temporary. `lost`: the order may have been received.
- * `refused`: a person has to change something.
+ * A request to a web service, such as a UniFi controller, failed.
+ *
+ * - `silent`: The service did not respond, which may be temporary.
+ * - `lost`: No response arrived, but the service may have carried out the request.
+ * - `refused`: The administrator has to fix something.
  */
 export class WebServiceError extends Error {
-  override readonly name = 'ServiceFailed';
+  override readonly name = 'WebServiceError';
   constructor(
     readonly kind: 'silent' | 'lost' | 'refused',
     message: string,
@@ -87,22 +94,25 @@ export class WebServiceError extends Error {
   }
 }
 
-/** Why a machine is left out that is reached through this service. */
+/** Explains why a machine that is managed through this service is skipped. */
 export function serviceErrorToSkipReason({ message, next }: WebServiceError): SkipReason {
   return { why: message, lift: next === '' ? 'see whether it is on and can be reached from here' : next };
 }
 
-/** @param untrusted the error for a certificate that is not trusted @throws WebServiceError */
+/**
+ * @param createCertificateError Creates the error that is thrown if the server's certificate is not trusted.
+ * @throws WebServiceError if no response arrives.
+ */
 export async function sendServiceRequest(
   http: Http,
   request: HttpRequest,
-  untrusted: (detail: string) => WebServiceError,
+  createCertificateError: (detail: string) => WebServiceError,
 ): Promise<HttpResponse> {
   try {
     return await http.send(request);
   } catch (error) {
     if (!(error instanceof HttpRequestError) || error.kind === 'dry-run') throw error;
-    if (error.kind === 'certificate') throw untrusted(error.detail);
+    if (error.kind === 'certificate') throw createCertificateError(error.detail);
     if (error.kind === 'unreachable') throw new WebServiceError('silent', `it cannot be reached: ${error.detail}`, '');
     throw new WebServiceError(request.effect === 'changes' ? 'lost' : 'silent', error.detail, '');
   }

@@ -1,6 +1,6 @@
 /**
- * The kernel that GRUB_DEFAULT in `/etc/default/grub` chooses, as was done before proxmox-boot-tool could pin. Source: GRUB's manual ("default"),
- * `/etc/grub.d/00_header` and `10_linux` of 2.06.
+ * Finds the kernel that GRUB_DEFAULT in `/etc/default/grub` selects. This was the usual way to pin a kernel before proxmox-boot-tool could
+ * do it. Source: GRUB's manual ("default"), and `/etc/grub.d/00_header` and `10_linux` of GRUB 2.06.
  */
 import type { BootLoader } from '../../model/cluster/node.ts';
 import { knownValue, type QueryResult } from '../../model/query-result.ts';
@@ -8,23 +8,23 @@ import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, isFileNotFound, textQuery, unparsableOutput, type Query } from '../core/query.ts';
 
 export interface GrubMenu {
-  /** A position, a title or an id, below a submenu with `>` before it. */
+  /** The default entry is given as a position, a title or an id. An entry in a submenu has the form `SUBMENU>ENTRY`. */
   readonly default: string;
   readonly entries: readonly { readonly title: string; readonly id: string; readonly inSubmenu: boolean }[];
 }
 
-/** `none` where GRUB has no list. @throws CommandFailedError, UnparsableOutputError */
+/** Returns `none` if the host has no grub.cfg. */
 export const grubMenuQuery: Query<GrubMenu | 'none'> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/boot/grub/grub.cfg'),
-  (answer, source, fail) => {
-    if (isFileNotFound(answer)) return 'none';
-    if (answer.exitCode !== 0) throw fail();
-    if (!/^[ \t]*(?:set default=|menuentry )/m.test(answer.stdout)) throw unparsableOutput(source, 'an entry', answer.stdout);
-    // The entry for one boot has a line of its own.
-    const defaults = [...answer.stdout.matchAll(/^[ \t]*set default="(.*)"$/gm)].flatMap(([, word = '']) =>
-      word === nextEntry ? [] : [word],
+  (result, source, fail) => {
+    if (isFileNotFound(result)) return 'none';
+    if (result.exitCode !== 0) throw fail();
+    if (!/^[ \t]*(?:set default=|menuentry )/m.test(result.stdout)) throw unparsableOutput(source, 'an entry', result.stdout);
+    // A separate `set default` line handles the one-time entry of `grub-reboot`, and is ignored here.
+    const defaults = [...result.stdout.matchAll(/^[ \t]*set default="(.*)"$/gm)].flatMap(([, defaultEntry = '']) =>
+      defaultEntry === nextEntry ? [] : [defaultEntry],
     );
-    const entries = [...answer.stdout.matchAll(/^([ \t]*)menuentry '((?:[^'\n]|'(?! ))*)' .*\$menuentry_id_option '([^'\n]+)'/gm)];
+    const entries = [...result.stdout.matchAll(/^([ \t]*)menuentry '((?:[^'\n]|'(?! ))*)' .*\$menuentry_id_option '([^'\n]+)'/gm)];
     return {
       default: defaults.at(-1) ?? '0',
       entries: entries.map(([, indent, title = '', id = '']) => ({ title, id, inSubmenu: indent !== '' })),
@@ -32,7 +32,7 @@ export const grubMenuQuery: Query<GrubMenu | 'none'> = rawQuery(
   },
 );
 
-/** What `grub-set-default` has kept, for GRUB_DEFAULT=saved. @throws CommandFailedError, UnparsableOutputError */
+/** Returns the entry that `grub-set-default` has saved, which applies with GRUB_DEFAULT=saved. */
 export const grubSavedEntryQuery: Query<string | 'none'> = grubVariableQuery('saved_entry');
 
 export function grubVariableQuery(name: 'saved_entry' | 'next_entry'): Query<string | 'none'> {
@@ -46,25 +46,29 @@ const nextEntry = '${next_entry}';
 const savedEntry = '${saved_entry}';
 
 /**
- * EFI partitions that proxmox-boot-tool keeps have a list of their own, made by the same settings from the kernels that lie there, and a grubenv of
- * their own, which `grub-set-default` does not write (zz-proxmox-boot of proxmox-kernel-helper).
- * @returns nothing where GRUB takes the first entry, which is the newest kernel: as it does without a choice, or where the chosen entry is gone
+ * EFI partitions managed by proxmox-boot-tool have their own menu, generated with the same settings from the kernels on the partition. They
+ * also have their own grubenv, which `grub-set-default` does not write (zz-proxmox-boot in proxmox-kernel-helper).
+ *
+ * @returns `undefined` if GRUB boots its first entry, which is the newest kernel. That happens if no entry is selected or the selected one
+ *   is gone.
  */
 export function findGrubDefaultKernel(
   menu: QueryResult<GrubMenu | 'none'>,
   saved: QueryResult<string>,
   loader: QueryResult<BootLoader> = knownValue({ kind: 'grub' }),
 ): QueryResult<string | undefined> {
-  const there = loader.known && loader.value.kind === 'managed' ? loader.value.partitions.filter(({ gone }) => gone !== true) : undefined;
-  // The list in /boot is not used then, and grub-probe may fail on its pool.
-  if (!menu.known) return there === undefined ? menu : knownValue(undefined);
+  const partitions =
+    loader.known && loader.value.kind === 'managed' ? loader.value.partitions.filter(({ gone }) => gone !== true) : undefined;
+  // With managed partitions, an unreadable menu in /boot is harmless: it is not used, and grub-probe may fail on its ZFS pool.
+  if (!menu.known) return partitions === undefined ? menu : knownValue(undefined);
   if (menu.value === 'none') return knownValue(undefined);
-  const { default: word } = menu.value;
-  const isThere = (kernel: string | undefined) => kernel === undefined || (there ?? []).every(({ versions }) => versions.includes(kernel));
-  const entries = menu.value.entries.filter(({ id }) => isThere(parseEntryKernel(id)));
-  if (word === savedEntry && there !== undefined) return knownValue(undefined);
-  if (word === savedEntry && !saved.known) return saved;
-  const path = (word === savedEntry && saved.known ? saved.value : word).split('>');
+  const { default: defaultEntry } = menu.value;
+  const isOnAllPartitions = (kernel: string | undefined) =>
+    kernel === undefined || (partitions ?? []).every(({ versions }) => versions.includes(kernel));
+  const entries = menu.value.entries.filter(({ id }) => isOnAllPartitions(parseEntryKernel(id)));
+  if (defaultEntry === savedEntry && partitions !== undefined) return knownValue(undefined);
+  if (defaultEntry === savedEntry && !saved.known) return saved;
+  const path = (defaultEntry === savedEntry && saved.known ? saved.value : defaultEntry).split('>');
   const last = path.at(-1) ?? '';
   if (last === '0') return knownValue(undefined);
   const level = entries.filter(({ inSubmenu }) => inSubmenu === path.length > 1);

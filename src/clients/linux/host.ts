@@ -1,4 +1,4 @@
-/** Questions to any Linux host: boot, clock, memory, disk space, requests for a reboot, holds. */
+/** Queries any Linux host for its boot id, clock, memory, disk space, reboot requests and holds. */
 import type { HoldPath } from '../../model/cluster/hold.ts';
 import type { FileSystemFacts, HoldFacts, MemoryFacts } from '../../model/cluster/node.ts';
 import { knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
@@ -16,29 +16,35 @@ import {
   type Query,
 } from '../core/query.ts';
 
-/** The kernel's id of this boot: only a boot changes it, not a soft reboot. */
+/** The kernel's boot id changes with every real boot, but not with a soft reboot. */
 export const kernelBootIdQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/random/boot_id'),
   (text, source) => matchOrThrow(text, /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\s*$/, 'boot id', source)[0],
 );
 
-/** A soft reboot leaves the kernel and its boot id, and systemd counts it (since 256). Source: `man org.freedesktop.systemd1`, SoftRebootsCount. */
+/**
+ * A soft reboot keeps the kernel and its boot id, so the script also prints systemd's soft reboot count (available since systemd 256).
+ * Source: `man org.freedesktop.systemd1`, SoftRebootsCount.
+ */
 export const bootIdScript =
   'cat /proc/sys/kernel/random/boot_id && if [ -d /run/systemd/system ]; then systemctl show --property=SoftRebootsCount; fi';
 
-/** Identifies one start of a machine's programs: the kernel's boot id, with `+1` after the first soft reboot of that boot. */
+/**
+ * Identifies one start of a machine's userspace. The result is the kernel's boot id, with `+1` appended after the first soft reboot, `+2`
+ * after the second, and so on.
+ */
 export const bootIdQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'sh', '-c', bootIdScript),
   (text, source) => {
-    const shape = /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\s*(?:SoftRebootsCount=(\d{1,9})\s*)?$/;
-    const [kernel, count] = matchOrThrow(text, shape, 'boot id', source);
+    const pattern = /^([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\s*(?:SoftRebootsCount=(\d{1,9})\s*)?$/;
+    const [kernel, count] = matchOrThrow(text, pattern, 'boot id', source);
     return Number(count) > 0 ? `${kernel}+${Number(count)}` : kernel;
   },
 );
 
-/** Whether both are of the same boot of the kernel, whatever was started anew since. */
-export function isSameKernelBoot(one: string, other: string): boolean {
-  return one.split('+')[0] === other.split('+')[0];
+/** Compares two results of `bootIdQuery`, ignoring soft reboots. */
+export function isSameKernelBoot(first: string, other: string): boolean {
+  return first.split('+')[0] === other.split('+')[0];
 }
 
 export const uptimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/uptime'), (text, source) => {
@@ -47,16 +53,15 @@ export const uptimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeo
 
 export const uptimeScript = 'cat /proc/uptime && systemctl show --property=SoftRebootsCount --property=UserspaceTimestampMonotonic';
 
-/** In seconds. */
 export interface NodeUptime {
   readonly kernelS: number;
-  /** Less than that after a soft reboot. */
+  /** This is the uptime of userspace, which is less than `kernelS` after a soft reboot. */
   readonly programsS: number;
-  /** Missing where systemd does not count them. */
+  /** This is missing if the node's systemd is too old to count soft reboots. */
   readonly softReboots?: number;
 }
 
-/** Of a node. systemd's times are microseconds since the kernel started. */
+/** systemd reports its monotonic timestamps in microseconds since the kernel started. */
 export const nodeUptimeQuery: Query<NodeUptime> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'sh', '-c', uptimeScript),
   (text, source) => {
@@ -70,12 +75,12 @@ export const nodeUptimeQuery: Query<NodeUptime> = textQuery(
   },
 );
 
-/** The version of pve-manager, which is the version of Proxmox VE: `9.2.11`. */
+/** Returns the version of pve-manager, such as `9.2.11`, which is also the version of Proxmox VE. */
 export const pveVersionQuery: Query<string> = textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'pveversion'), (text, source) => {
   return matchOrThrow(text, /^pve-manager\/(\d+\.\d+[^\s/]*)/, 'pve-manager', source)[0];
 });
 
-/** `bookworm`, `trixie`. */
+/** Returns the release codename, such as `bookworm` or `trixie`. */
 export const osCodenameQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/os-release'),
   (text, source) => {
@@ -83,24 +88,26 @@ export const osCodenameQuery: Query<string> = textQuery(
   },
 );
 
-/** In milliseconds since the epoch. */
+/** Returns the host's current time in milliseconds since the epoch. */
 export const hostTimeQuery: Query<number> = textQuery(readOnlyCommand(commandTimeoutsMs.file, 'date', '+%s%3N'), (text, source) => {
   return Number(matchOrThrow(text, /^(\d{12,15})\s*$/, 'milliseconds', source)[0]);
 });
 
 /**
- * The least difference between the host's clock and ours: half of the time that the answer took is uncertain, and does not count. @param asked our
- * clock before and after, in milliseconds since the epoch
+ * Returns the smallest offset between the host's clock and ours that the measurement proves. Half of the round-trip time is uncertain, so
+ * it is subtracted.
+ *
+ * @param localTimes Our own time before and after the query, in milliseconds since the epoch.
  */
 export function estimateClockOffset(
   hostMs: QueryResult<number>,
-  asked: { readonly beforeMs: number; readonly afterMs: number },
+  localTimes: { readonly beforeMs: number; readonly afterMs: number },
 ): QueryResult<number> {
-  const half = (asked.afterMs - asked.beforeMs) / 2;
+  const uncertaintyMs = (localTimes.afterMs - localTimes.beforeMs) / 2;
   return mapQueryResult(hostMs, (ms) => {
-    const offset = ms - (asked.beforeMs + asked.afterMs) / 2;
-    const least = Math.round(Math.max(0, Math.abs(offset) - half));
-    return offset < 0 && least > 0 ? -least : least;
+    const offset = ms - (localTimes.beforeMs + localTimes.afterMs) / 2;
+    const minOffsetMs = Math.round(Math.max(0, Math.abs(offset) - uncertaintyMs));
+    return offset < 0 && minOffsetMs > 0 ? -minOffsetMs : minOffsetMs;
   });
 }
 
@@ -109,22 +116,25 @@ export const clockSynchronisedQuery: Query<boolean> = textQuery(
   (text, source) => matchOrThrow(text, /^(yes|no)\s*$/, 'NTPSynchronized', source)[0] === 'yes',
 );
 
-/** MemAvailable counts ZFS's cache as used, although it shrinks to its minimum when memory is needed, so that part is added. cat exits 1 without ZFS. */
+/**
+ * MemAvailable counts the ZFS cache (ARC) as used, although it shrinks to its minimum when memory is needed. The reclaimable part is
+ * therefore added. On a host without ZFS, cat exits with 1.
+ */
 export const memoryQuery: Query<MemoryFacts> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/meminfo', '/proc/spl/kstat/zfs/arcstats'),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode !== 0 && stdout.trim() === '') throw fail();
     const bytes = (name: string) => Number(matchOrThrow(stdout, new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm'), name, source)[0]) * 1024;
-    const [totalBytes, kernelsBytes] = [bytes('MemTotal'), bytes('MemAvailable')];
-    const cachedBytes = Math.min(getReclaimableArcBytes(stdout), totalBytes - kernelsBytes);
-    return { totalBytes, availableBytes: kernelsBytes + cachedBytes, ...(cachedBytes === 0 ? {} : { cachedBytes }) };
+    const [totalBytes, memAvailableBytes] = [bytes('MemTotal'), bytes('MemAvailable')];
+    const cachedBytes = Math.min(getReclaimableArcBytes(stdout), totalBytes - memAvailableBytes);
+    return { totalBytes, availableBytes: memAvailableBytes + cachedBytes, ...(cachedBytes === 0 ? {} : { cachedBytes }) };
   },
 );
 
 /** `c_min` has a value even if `zfs_arc_min` is not set. */
 function getReclaimableArcBytes(text: string): number {
-  const figure = (name: string) => Number(new RegExp(`^${name}\\s+\\d+\\s+(\\d+)$`, 'm').exec(text)?.[1]);
-  const bytes = figure('size') - figure('c_min');
+  const readValue = (name: string) => Number(new RegExp(`^${name}\\s+\\d+\\s+(\\d+)$`, 'm').exec(text)?.[1]);
+  const bytes = readValue('size') - readValue('c_min');
   return bytes > 0 ? bytes : 0;
 }
 
@@ -132,12 +142,16 @@ export const cpuModelQuery: Query<string> = textQuery(readOnlyCommand(commandTim
   return matchOrThrow(text, /^model name[ \t]*:[ \t]*(\S.*)$/m, 'model name', source)[0].trim();
 });
 
-/** Where an upgrade writes: the root, the kernels, the EFI partition, the downloads. */
+/** An upgrade writes to the root file system, the kernel folder, the EFI partition and apt's download cache. */
 const upgradePaths = ['/', '/boot', '/boot/efi', '/var/cache/apt/archives'] as const;
 
 export const nodeFileSystemsQuery = diskSpaceQuery(upgradePaths);
 
-/** File systems that contain these paths, each once. df exits 1 if a path is missing, and still prints the others. @throws UnparsableOutputError without a row for `/` */
+/**
+ * Lists each file system that contains one of these paths. If a path is missing, df exits with 1 but still prints the others.
+ *
+ * @throws UnparsableOutputError if there is no row for `/`.
+ */
 export function diskSpaceQuery(paths: readonly ['/', ...string[]]): Query<readonly FileSystemFacts[]> {
   const command = readOnlyCommand(
     commandTimeoutsMs.file,
@@ -146,28 +160,28 @@ export function diskSpaceQuery(paths: readonly ['/', ...string[]]): Query<readon
     '--output=target,size,avail',
     ...paths.map(assertNotOption),
   );
-  return rawQuery(command, (answer, source, fail) => {
-    if (answer.exitCode > 1) throw fail();
-    const [header, ...rows] = nonEmptyLines(answer.stdout);
+  return rawQuery(command, (result, source, fail) => {
+    if (result.exitCode > 1) throw fail();
+    const [header, ...rows] = nonEmptyLines(result.stdout);
     if (header === undefined || !header.startsWith('Mounted on')) throw unparsableOutput(source, 'the heading', header);
     const found = rows.map((row): FileSystemFacts => {
       const [mountPoint, total, free] = matchOrThrow(row, /^(\/(?:.*\S)?)\s+(\d+)\s+(\d+)$/, 'a row', source);
       return { mountPoint, totalBytes: Number(total), freeBytes: Number(free) };
     });
     const byMountPoint = new Map(found.map((row) => [row.mountPoint, row]));
-    if (!byMountPoint.has('/')) throw unparsableOutput(source, 'a row for /', answer.stdout);
+    if (!byMountPoint.has('/')) throw unparsableOutput(source, 'a row for /', result.stdout);
     return [...byMountPoint.values()];
   });
 }
 
-/** Whether a key is installed, not whether it is still valid. */
+/** Checks whether a subscription key is installed, not whether it is still valid. */
 export const hasSubscriptionKeyQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%s', '/etc/subscription'),
   false,
   (text, source) => Number(matchOrThrow(text, /^(\d+)\s*$/, 'size', source)[0]) > 0,
 );
 
-/** Kernels of Proxmox VE do not create this file, so its absence proves nothing. */
+/** Proxmox VE kernels do not create this file, so a reboot may be needed even if it is absent. */
 export const rebootRequiredFileQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', '/run/reboot-required'),
   false,
@@ -180,40 +194,40 @@ export const rebootRequiredPackagesQuery: Query<readonly string[]> = optionalFil
   (text) => [...new Set(nonEmptyLines(text).map((line) => line.trim()))].sort(),
 );
 
-/** `(unnamed)` if a reboot is required and no package is listed. */
+/** Returns the placeholder `(unnamed)` if a reboot is required but no package is listed. */
 export function listPackagesRequiringReboot(
-  mark: QueryResult<boolean>,
+  hasFlagFile: QueryResult<boolean>,
   packages: QueryResult<readonly string[]>,
 ): QueryResult<readonly string[]> {
-  if (!mark.known) return mark;
+  if (!hasFlagFile.known) return hasFlagFile;
   if (!packages.known) return packages;
   if (packages.value.length > 0) return packages;
-  return knownValue(mark.value ? ['(unnamed)'] : []);
+  return knownValue(hasFlagFile.value ? ['(unnamed)'] : []);
 }
 
 /**
- * Files by which a person puts the machine on hold. The text is the reason, and may be empty. head prints the name of each file, also of an empty
- * one, and exits 1 if one is missing.
+ * Reads the files with which an administrator puts a machine on hold. Their content is the reason and may be empty. `head -v` prints each
+ * file's name even if it is empty, and exits with 1 if a file is missing.
  */
 export function holdFilesQuery(paths: readonly string[]): Query<readonly HoldFacts[]> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'head', '-v', '-c', '1000', '--', ...paths);
-  return rawQuery(command, (answer, _source, fail) => {
-    const complaints = listProgramErrors(answer, 'head');
-    const unread = complaints.filter((line) => !line.includes('No such file or directory'));
-    if (answer.exitCode > 1 || unread.length > 0 || (answer.exitCode === 1 && complaints.length === 0)) throw fail();
-    const parts = answer.stdout.split(/^==> (.*) <==$/m).slice(1);
+  return rawQuery(command, (result, _source, fail) => {
+    const errors = listProgramErrors(result, 'head');
+    const readErrors = errors.filter((line) => !line.includes('No such file or directory'));
+    if (result.exitCode > 1 || readErrors.length > 0 || (result.exitCode === 1 && errors.length === 0)) throw fail();
+    const parts = result.stdout.split(/^==> (.*) <==$/m).slice(1);
     return parts.flatMap((path, index) =>
       index % 2 === 0 ? [{ path, text: redactLikelySecrets(normalizeFileReadAsUtf8((parts[index + 1] ?? '').trim()).trim()) }] : [],
     );
   });
 }
 
-/** Replaces an older hold of ours. */
-export async function writeHoldFile(at: HostShell, path: HoldPath, text: string): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '/etc/proxroll'));
-  await runOrThrow(at, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', path), stdin: text });
+/** Overwrites any earlier hold at the same path. */
+export async function writeHoldFile(hostShell: HostShell, path: HoldPath, text: string): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '/etc/proxroll'));
+  await runOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', path), stdin: text });
 }
 
-export async function removeHoldFile(at: HostShell, path: HoldPath): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', path));
+export async function removeHoldFile(hostShell: HostShell, path: HoldPath): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', path));
 }

@@ -1,4 +1,4 @@
-/** Which kernel runs, and which one the next boot takes. */
+/** Finds out which kernel is running and which one will run after the next boot. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { BootLoader, KernelFacts } from '../../model/cluster/node.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
@@ -25,11 +25,11 @@ export const runningKernelQuery: Query<string> = textQuery(readOnlyCommand(comma
 export interface KernelPins {
   readonly pinned?: string;
   readonly pinnedForNextBoot?: string;
-  /** Kernels added with `proxmox-boot-tool kernel add`; missing if there are none. */
+  /** These kernels were added with `proxmox-boot-tool kernel add`. The field is missing if there are none. */
   readonly manual?: readonly string[];
 }
 
-/** Pins of proxmox-boot-tool also count on hosts without managed EFI partitions. */
+/** Kernel pins made with proxmox-boot-tool also apply on hosts whose EFI partitions it does not manage. */
 export const kernelPinsQuery: Query<KernelPins> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'proxmox-boot-tool', 'kernel', 'list'),
   parseKernelList,
@@ -46,26 +46,26 @@ function parseKernelList(text: string, source: OutputOrigin): KernelPins {
 }
 
 /**
- * How the node boots. Without managed EFI partitions proxmox-boot-tool exits 2, and GRUB reads `/boot`: the usual case on ext4 and LVM. A configured
- * partition that is missing has no row, and is listed without kernels.
+ * Detects how the node boots. If proxmox-boot-tool manages no EFI partitions, it exits with 2 and GRUB reads `/boot` directly, which is
+ * usual on ext4 and LVM. A partition that is configured but missing is returned without kernels.
  */
 export const bootLoaderQuery: Query<BootLoader> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'proxmox-boot-tool', 'status'),
-  (answer, source, fail) => {
-    if (answer.exitCode === 2 && /proxmox-boot-uuids does not exist/.test(answer.stderr + answer.stdout)) return { kind: 'grub' };
-    if (answer.exitCode !== 0) throw fail();
-    const present = nonEmptyLines(answer.stdout).flatMap((line) => {
-      const [, uuid, how] = /^(\S+) is configured with: (.*)$/.exec(line) ?? [];
-      if (uuid === undefined || how === undefined) return [];
-      const lists = [...how.matchAll(/\(versions: ([^()]*)\)/g)].map((match) => match[1] ?? '');
+  (result, source, fail) => {
+    if (result.exitCode === 2 && /proxmox-boot-uuids does not exist/.test(result.stderr + result.stdout)) return { kind: 'grub' };
+    if (result.exitCode !== 0) throw fail();
+    const present = nonEmptyLines(result.stdout).flatMap((line) => {
+      const [, uuid, description] = /^(\S+) is configured with: (.*)$/.exec(line) ?? [];
+      if (uuid === undefined || description === undefined) return [];
+      const lists = [...description.matchAll(/\(versions: ([^()]*)\)/g)].map((match) => match[1] ?? '');
       return [{ uuid, versions: [...new Set(lists.flatMap((list) => list.split(/,\s*/)).filter((version) => version !== ''))].sort() }];
     });
-    // Partitions that are missing or cannot be mounted, as nodes have been seen to print them.
-    const gone = nonEmptyLines(`${answer.stderr}\n${answer.stdout}`).flatMap(
+    // These warnings about missing or unmountable partitions match the output seen on real nodes.
+    const gone = nonEmptyLines(`${result.stderr}\n${result.stdout}`).flatMap(
       (line) => /^(?:WARN: |mount of )(?:\/dev\/disk\/by-uuid\/|UUID )?['"]?([0-9A-F]{4}-[0-9A-F]{4})\b/i.exec(line)?.[1] ?? [],
     );
     const missing = new Set(
-      [...`${answer.stderr}\n${answer.stdout}`.matchAll(/by-uuid\/([^\s/]+) does not exist/g)].map(([, uuid]) => uuid),
+      [...`${result.stderr}\n${result.stdout}`.matchAll(/by-uuid\/([^\s/]+) does not exist/g)].map(([, uuid]) => uuid),
     );
     const partitions = [
       ...present,
@@ -73,14 +73,18 @@ export const bootLoaderQuery: Query<BootLoader> = rawQuery(
         .filter((uuid) => !present.some((row) => row.uuid === uuid))
         .map((uuid) => (missing.has(uuid) ? { uuid, versions: [], gone: true as const } : { uuid, versions: [] })),
     ];
-    if (partitions.length === 0) throw unparsableOutput(source, 'an EFI partition', answer.stdout);
-    // A partition may support both; then it counts how the node was booted.
-    const isGrub = /^System currently booted with legacy bios/m.test(answer.stdout) || !/ is configured with: uefi\b/.test(answer.stdout);
+    if (partitions.length === 0) throw unparsableOutput(source, 'an EFI partition', result.stdout);
+    // A partition may support both GRUB and UEFI boot. In that case, the way the node was actually booted decides.
+    const isGrub = /^System currently booted with legacy bios/m.test(result.stdout) || !/ is configured with: uefi\b/.test(result.stdout);
     return { kind: 'managed', partitions, ...(isGrub && present.length > 0 ? { grub: true as const } : {}) };
   },
 );
 
-/** Kernels in `/boot` with an initrd, newest first. @throws UnparsableOutputError if there is none */
+/**
+ * Lists the kernels in `/boot` that have an initrd, newest first.
+ *
+ * @throws UnparsableOutputError if there is none.
+ */
 export const bootableKernelsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /boot -maxdepth 1 ( -name vmlinuz-* -o -name initrd.img-* ) -printf %f\\n')),
   (text, source) => {
@@ -93,7 +97,7 @@ export const bootableKernelsQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** Everything that decides which kernel boots. Whoever needs that answer asks all of these. */
+/** Together these queries decide which kernel boots, so always run all of them. */
 export const kernelQueries = {
   runningKernel: runningKernelQuery,
   bootableKernels: bootableKernelsQuery,
@@ -106,22 +110,22 @@ export const kernelQueries = {
 export type KernelQueryResults = QueryResults<typeof kernelQueries>;
 
 /**
- * Other machines than nodes may have proxmox-boot-tool too, as a backup server does. Without it they are taken to boot by GRUB.
+ * A standalone machine may also have proxmox-boot-tool, as a backup server does. Without that tool, it is assumed to boot with GRUB.
  *
- * @throws ShellError
+ * @throws ShellError if the host does not respond.
  */
-export async function readKernels(at: HostShell, kind: 'node' | 'machine'): Promise<KernelQueryResults> {
-  if (kind === 'node') return runQueries(at, kernelQueries);
+export async function readKernels(hostShell: HostShell, kind: 'node' | 'machine'): Promise<KernelQueryResults> {
+  if (kind === 'node') return runQueries(hostShell, kernelQueries);
   const { kernelPins, bootLoader, ...common } = kernelQueries;
-  const { installed, ...readings } = await runQueries(at, { ...common, installed: installedPackagesQuery });
-  if (!installed.known) return { ...readings, kernelPins: installed, bootLoader: installed };
+  const { installed, ...results } = await runQueries(hostShell, { ...common, installed: installedPackagesQuery });
+  if (!installed.known) return { ...results, kernelPins: installed, bootLoader: installed };
   const hasBootTool = ['proxmox-kernel-helper', 'pve-kernel-helper'].some((name) => installed.value[name] !== undefined);
-  if (hasBootTool) return { ...readings, ...(await runQueries(at, { kernelPins, bootLoader })) };
-  return { ...readings, kernelPins: knownValue({}), bootLoader: knownValue({ kind: 'grub' }) };
+  if (hasBootTool) return { ...results, ...(await runQueries(hostShell, { kernelPins, bootLoader })) };
+  return { ...results, kernelPins: knownValue({}), bootLoader: knownValue({ kind: 'grub' }) };
 }
 
-export function buildKernelFacts(readings: KernelQueryResults): QueryResult<KernelFacts> {
-  const { runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry } = readings;
+export function buildKernelFacts(results: KernelQueryResults): QueryResult<KernelFacts> {
+  const { runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry } = results;
   return resolveNextBootKernel(
     runningKernel,
     kernelPins,
@@ -131,7 +135,7 @@ export function buildKernelFacts(readings: KernelQueryResults): QueryResult<Kern
   );
 }
 
-/** Every kernel that somebody has chosen, also where another choice wins at the next boot. */
+/** Lists every kernel that an administrator has selected, even if another selection takes precedence at the next boot. */
 export function listSelectedKernels({
   kernelPins,
   bootLoader,
@@ -146,8 +150,11 @@ export function listSelectedKernels({
 }
 
 /**
- * The kernel of the next boot: the pin for the next boot, else the pin, else GRUB's setting, else the newest with an initrd. Unknown if one of these
- * is, or if the pinned kernel cannot boot. @param bootable newest first @param inGrub only used if GRUB starts the node
+ * Determines which kernel boots next. In order of precedence, that is the next-boot pin, the permanent pin, GRUB's default entry, or the
+ * newest kernel with an initrd. The result is unknown if an input is unknown or the pinned kernel cannot boot.
+ *
+ * @param bootable The bootable kernels, newest first.
+ * @param inGrub The kernel of GRUB's default entry. It is ignored unless the node boots with GRUB.
  */
 export function resolveNextBootKernel(
   running: QueryResult<string>,
@@ -163,7 +170,7 @@ export function resolveNextBootKernel(
   const isGrub = loader?.known === true && (loader.value.kind === 'grub' || loader.value.grub === true);
   if (isGrub && !inGrub.known) return inGrub;
   const pin = pins.value.pinnedForNextBoot ?? pins.value.pinned ?? (isGrub && inGrub.known ? inGrub.value : undefined);
-  // A Proxmox host does not boot a Debian kernel that is left from its installation if it has one of its own. Custom builds have a suffix.
+  // A Proxmox host prefers its own kernels to a Debian kernel left over from the installation. Custom builds have a suffix after `-pve`.
   const expected = pin ?? installed.find((release) => /-pve(?:-|$)/.test(release)) ?? installed[0];
   if (expected === undefined) return unknownValue('there is no kernel with an initrd in /boot');
   if (!installed.includes(expected)) return unknownValue(`kernel ${expected} is pinned, but /boot has no such kernel with an initrd`);
@@ -185,9 +192,9 @@ function listLinesBelow(text: string, heading: string): readonly string[] {
 
 function parseLineAfter(text: string, heading: string, source: OutputOrigin): string | undefined {
   const lines = text.split('\n').map((line) => line.trim());
-  const at = lines.indexOf(heading);
-  if (at === -1) return undefined;
-  const value = lines[at + 1] ?? '';
+  const index = lines.indexOf(heading);
+  if (index === -1) return undefined;
+  const value = lines[index + 1] ?? '';
   if (/^none\.?$/i.test(value)) return undefined;
   if (!/^\S+$/.test(value)) throw unparsableOutput(source, heading.replace(':', ''), value);
   return value;

@@ -1,4 +1,4 @@
-/** The network of a node: interfaces, bridges, and corosync's links to other members. */
+/** Queries a node's network interfaces, bridges and corosync links. */
 import { z } from 'zod';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { jsonQuery } from '../core/lenient-json.ts';
@@ -10,12 +10,12 @@ const linkSchema = z.object({
   linkinfo: z.object({ info_kind: z.string().optional() }).optional(),
 });
 
-/** Interfaces of guests, and of Docker's containers and networks, which come and go. */
+/** These interfaces belong to guests or to Docker, so they come and go. */
 const guestInterfacePattern = /^(lo$|tap\d|veth|fwbr\d|fwpr\d|fwln\d|br-[0-9a-f]{12}$)/;
 
 /**
- * Interfaces and bridges that are up, sorted, without those of guests. One with a cable counts only with a carrier; a bridge has none while no guest
- * runs on it. Source: `man ip-link`, recorded from iproute2 6.1.
+ * Lists the interfaces and bridges that are up, sorted and without those of guests. A physical interface also needs a carrier. A bridge
+ * does not, because it has none while no guest uses it. Source: `man ip-link`, recorded with iproute2 6.1.
  */
 export const activeInterfaceNamesQuery: Query<readonly string[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ip', '-details', '-json', 'link', 'show'),
@@ -33,9 +33,9 @@ export const activeInterfaceNamesQuery: Query<readonly string[]> = jsonQuery(
 const stanzas = 'auto|allow-[a-z]+|iface|bridge[-_]ports|bond[-_]slaves|ovs_ports|ovs_bonds|vlan-raw-device';
 
 /**
- * Interfaces that the node's configuration names, sorted: those that it brings up, and the ports of bridges and bonds. Includes SDN networks, which
- * Proxmox VE writes to a file beside the others. All other interfaces were created by a program, such as a VPN or a container engine. Empty if
- * something else than ifupdown manages the network. Source: `man interfaces`.
+ * Lists the interfaces in the node's network configuration, including bridge ports, bond members and SDN networks, sorted by name. Any
+ * other interface was created by a program such as a VPN or a container engine. The list is empty if ifupdown does not manage the network.
+ * Source: `man interfaces`.
  */
 export const configuredInterfaceNamesQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(
@@ -46,15 +46,15 @@ export const configuredInterfaceNamesQuery: Query<readonly string[]> = rawQuery(
     '/etc/network/interfaces',
     '/etc/network/interfaces.d',
   ),
-  (answer, source, fail) => {
-    // It exits 2 if the folder is missing, whatever it found in the file.
-    if (answer.exitCode > 2) throw fail();
-    const lines = nonEmptyLines(answer.stdout);
-    if (answer.exitCode === 0 && lines.length === 0) throw unparsableOutput(source, 'an interface', answer.stdout);
+  (result, source, fail) => {
+    // grep exits with 2 if interfaces.d is missing, even if it found matches in the main file.
+    if (result.exitCode > 2) throw fail();
+    const lines = nonEmptyLines(result.stdout);
+    if (result.exitCode === 0 && lines.length === 0) throw unparsableOutput(source, 'an interface', result.stdout);
     const names = lines.flatMap((line) => {
-      const [word = '', ...rest] = line.trim().split(/\s+/);
-      if (!new RegExp(`^(${stanzas})$`).test(word)) throw unparsableOutput(source, 'an interface', line);
-      return word === 'iface' ? rest.slice(0, 1) : rest;
+      const [keyword = '', ...rest] = line.trim().split(/\s+/);
+      if (!new RegExp(`^(${stanzas})$`).test(keyword)) throw unparsableOutput(source, 'an interface', line);
+      return keyword === 'iface' ? rest.slice(0, 1) : rest;
     });
     return [...new Set(names)].filter((name) => name !== 'lo' && name !== 'none').sort();
   },
@@ -68,36 +68,36 @@ const interfaceSchema = z.object({
   addr_info: z.array(z.object({ local: z.string().optional(), prefixlen: z.number().optional() })).optional(),
 });
 
-function activeInterfacesQuery<T>(make: (up: readonly z.infer<typeof interfaceSchema>[]) => T): Query<T> {
+function activeInterfacesQuery<T>(transform: (up: readonly z.infer<typeof interfaceSchema>[]) => T): Query<T> {
   return jsonQuery(readOnlyCommand(commandTimeoutsMs.file, 'ip', '-json', 'address', 'show'), z.array(interfaceSchema), (rows) =>
-    make(rows.filter(({ flags }) => flags.includes('UP'))),
+    transform(rows.filter(({ flags }) => flags.includes('UP'))),
   );
 }
 
 /**
- * Addresses of interfaces that are up, each once. Proxmox VE looks for its own address in the migration network among them, and refuses several only
- * if they differ (get_migration_ip in PVE::CLI::pvecm): in a full mesh, one address is on the loopback or a dummy and on every link. Source: `man
- * ip-address`.
+ * Lists the distinct addresses of all interfaces that are up. Proxmox VE looks among them for its address in the migration network, and
+ * rejects several matches only if they differ (get_migration_ip in PVE::CLI::pvecm). In a full mesh, the same address is on every link and
+ * on a loopback or dummy interface. Source: `man ip-address`.
  */
 export const ipAddressesQuery: Query<readonly string[]> = activeInterfacesQuery((rows) => [
-  ...new Set(rows.flatMap(({ addr_info: told = [] }) => told.flatMap(({ local }) => local ?? []))),
+  ...new Set(rows.flatMap(({ addr_info: addressInfo = [] }) => addressInfo.flatMap(({ local }) => local ?? []))),
 ]);
 
 export interface NetworkInterface {
-  /** The hardware address that switches see. */
+  /** This is the hardware address that switches see. */
   readonly mac: string;
   readonly addresses: readonly string[];
-  /** Reachable without a router: `10.1.2.11/24`. */
+  /** These networks are reachable without a router. The format is `10.1.2.11/24`. */
   readonly networks: readonly string[];
 }
 
-/** Networks that exist only on this host. */
+/** These interfaces belong to virtual networks that exist only on this host. */
 const hostOnlyInterfacePattern = /^(docker|podman|cni|virbr)/;
 
-/** Interfaces that are up and have an address, without networks of guests and containers. Source: `man ip-address`. */
+/** Lists the interfaces that are up and have an address, excluding the networks of guests and containers. Source: `man ip-address`. */
 export const networkInterfacesQuery: Query<readonly NetworkInterface[]> = activeInterfacesQuery((rows) =>
-  rows.flatMap(({ ifname, address: mac, link_type: type, addr_info: told = [] }) => {
-    const addresses = told.flatMap(({ local }) => local ?? []);
+  rows.flatMap(({ ifname, address: mac, link_type: type, addr_info: addressInfo = [] }) => {
+    const addresses = addressInfo.flatMap(({ local }) => local ?? []);
     if (
       type !== 'ether' ||
       mac === undefined ||
@@ -106,7 +106,7 @@ export const networkInterfacesQuery: Query<readonly NetworkInterface[]> = active
       hostOnlyInterfacePattern.test(ifname)
     )
       return [];
-    const networks = told.flatMap(({ local, prefixlen }) =>
+    const networks = addressInfo.flatMap(({ local, prefixlen }) =>
       local === undefined || prefixlen === undefined ? [] : [`${local}/${prefixlen}`],
     );
     return [{ mac, addresses, networks }];
@@ -115,12 +115,18 @@ export const networkInterfacesQuery: Query<readonly NetworkInterface[]> = active
 
 const corosyncStatus = readOnlyCommand(commandTimeoutsMs.quorum, 'corosync-cfgtool', '-s');
 
-/** Connected links to other members: `link 0 to node 2`. Fails if corosync does not run, as on a lone node. Recorded: `corosync-cfgtool-s`. */
+/**
+ * Lists the connected links to other members, as `link 0 to node 2`. It fails if corosync is not running, for example on a standalone node.
+ * Source: recording `corosync-cfgtool-s`.
+ */
 export const corosyncLinksQuery: Query<readonly string[]> = textQuery(corosyncStatus, (text, source) =>
   parseConnectedLinks(text, source).map(({ link, node }) => `link ${link} to node ${node}`),
 );
 
-/** Numbers of the links that are connected to at least one node; `untold` with corosync's older transports, which do not list nodes. */
+/**
+ * Returns the numbers of the links that are connected to at least one node, or `untold` for older corosync transports, which do not list
+ * nodes.
+ */
 export const connectedCorosyncLinkIdsQuery: Query<ReadonlySet<number> | 'untold'> = textQuery(corosyncStatus, (text, source) => {
   const connected = parseConnectedLinks(text, source).map(({ link }) => link);
   return /^[ \t]*nodeid:/m.test(text) ? new Set(connected) : 'untold';
@@ -141,8 +147,8 @@ function needsCarrier(kind: string | undefined): boolean {
 }
 
 /**
- * The names that udev would give an interface at the next boot, by its place, slot and address; none for a bridge. Source: `man
- * systemd.net-naming-scheme`, seen with udev 252.
+ * Lists the names that udev could give an interface at the next boot, based on its path, slot and MAC address. A bridge has none. Source:
+ * `man systemd.net-naming-scheme`, seen with udev 252.
  */
 export function predictedInterfaceNamesQuery(name: string): Query<readonly string[]> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.systemd, 'udevadm', 'test-builtin', 'net_id', `/sys/class/net/${name}`), (text) =>

@@ -1,4 +1,6 @@
-/** Questions to any machine that is patched: its system, its services, and what must run again afterwards. */
+/**
+ * Queries a machine that is being patched for its operating system, and for the services, ports and mounts that must come back afterwards.
+ */
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
 import { rebootPackagePatterns, packageInstallTimesQuery, owningPackagesQuery } from '../apt/dpkg.ts';
@@ -6,11 +8,11 @@ import { diskSpaceQuery } from './host.ts';
 import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
 
 export interface OsRelease {
-  /** `debian`, `ubuntu`, `alpine`. */
+  /** This is the `ID` field, such as `debian`, `ubuntu` or `alpine`. */
   readonly id: string;
-  /** The system itself first, then those that it is based on. */
+  /** Lists the distribution's own id first, followed by the ids of the distributions that it is based on. */
   readonly family: readonly string[];
-  /** `Debian GNU/Linux 13 (trixie)` */
+  /** This is the display name, such as `Debian GNU/Linux 13 (trixie)`. */
   readonly name: string;
 }
 
@@ -18,47 +20,51 @@ export interface OsRelease {
 export const osReleaseQuery: Query<OsRelease> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/os-release'),
   (text, source) => {
-    const said = (key: string) => new RegExp(`^${key}=(?:"([^"]*)"|'([^']*)'|(\\S*))$`, 'm').exec(text)?.slice(1).find(Boolean);
-    const id = said('ID');
+    const readField = (key: string) => new RegExp(`^${key}=(?:"([^"]*)"|'([^']*)'|(\\S*))$`, 'm').exec(text)?.slice(1).find(Boolean);
+    const id = readField('ID');
     const isWord = (word: string) => /^[A-Za-z0-9._-]{1,64}$/.test(word);
     if (id === undefined || !isWord(id)) throw unparsableOutput(source, 'ID', id ?? text);
-    return { id, family: [id, ...(said('ID_LIKE') ?? '').split(/\s+/)].filter(isWord), name: toSingleLine(said('PRETTY_NAME') ?? id, 100) };
+    return {
+      id,
+      family: [id, ...(readField('ID_LIKE') ?? '').split(/\s+/)].filter(isWord),
+      name: toSingleLine(readField('PRETTY_NAME') ?? id, 100),
+    };
   },
 );
 
 /**
- * Identifies one start of a machine: the kernel's boot id, and when its first process began. A container has the boot id of its node, and its own
- * first process. Source: `man proc_pid_stat`, field 22.
+ * Identifies one start of a machine by the kernel's boot id and the start time of process 1. The boot id alone is not enough, because a
+ * container shares it with its node. Source: `man proc_pid_stat`, field 22.
  */
 export const machineStartIdQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/random/boot_id', '/proc/1/stat'),
   (text, source) => {
     const [bootId = '', stat = ''] = text.split('\n');
-    // The name of a program may contain blanks and brackets.
+    // The program name in parentheses may itself contain spaces and parentheses.
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    const began = fields[19];
-    if (!/^[0-9a-f-]{36}$/.test(bootId) || began === undefined || !/^\d+$/.test(began))
+    const startTime = fields[19];
+    if (!/^[0-9a-f-]{36}$/.test(bootId) || startTime === undefined || !/^\d+$/.test(startTime))
       throw unparsableOutput(source, 'boot id and first process', text);
-    return `${bootId} ${began}`;
+    return `${bootId} ${startTime}`;
   },
 );
 
-/** With all packages that may contain a kernel; `kernelPackagesQuery` tells which do. */
+/** Also covers every package whose name suggests a kernel. `kernelPackagesQuery` shows which of them really contain one. */
 export const kernelAndRebootInstallTimesQuery = packageInstallTimesQuery([...rebootPackagePatterns, 'linux-image-*', '*-kernel*']);
 
 /**
- * Packages with a kernel to boot. Not all have its version in their names: on Armbian `linux-image-current-rockchip64` gets a new version, on older
- * systems of Raspberry Pi `raspberrypi-kernel`. A container has none, and `dpkg-query` then exits 1.
+ * Lists the packages that contain a bootable kernel. Not all of them have the version in their name: examples are
+ * `linux-image-current-rockchip64` on Armbian and `raspberrypi-kernel` on older Raspberry Pi systems. A container has no kernel package, so
+ * `dpkg-query` exits with 1 there.
  */
 export const kernelPackagesQuery = owningPackagesQuery(['/boot/vmlinu*', '/boot/kernel*.img']);
 
-/** Where packages write: each may be a separate file system. */
+/** Packages write to these paths, each of which may be a separate file system. */
 export const packageInstallPaths = ['/', '/usr', '/opt', '/var', '/var/lib', '/var/cache', '/boot', '/boot/efi', '/boot/firmware'] as const;
 
-/* */
 export const packageDiskSpaceQuery = diskSpaceQuery(packageInstallPaths);
 
-/** There is always one, the journal. */
+/** An empty list is treated as an error, because at least the journal service always runs. */
 export const runningServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.systemd,
@@ -73,7 +79,9 @@ export const runningServicesQuery: Query<readonly string[]> = textQuery(
   (text, source) => parseServiceNames(text, source).sort(),
 );
 
-/** Services that start with the machine. Those that others start on demand, such as `polkit.service`, come and go. */
+/**
+ * Lists the services that start at boot. Services that start on demand, such as `polkit.service`, are excluded because they come and go.
+ */
 export const enabledServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.systemd,
@@ -82,7 +90,7 @@ export const enabledServicesQuery: Query<readonly string[]> = textQuery(
   parseServiceNames,
 );
 
-/** @returns running services that start with the machine */
+/** Returns the running services that also start at boot. */
 export function filterEnabledServices(running: readonly string[], enabled: readonly string[]): readonly string[] {
   const all = new Set(enabled);
   return running.filter((name) => all.has(name) || all.has(name.replace(/@.*/s, '@.service')));
@@ -95,14 +103,14 @@ function parseServiceNames(text: string, source: OutputOrigin): string[] {
   });
 }
 
-/** The kernel chooses ports from here on at random. */
+/** The kernel assigns ports from this number upwards at random, so they differ after a restart. */
 const firstEphemeralPort = 32_768;
 
-/** An open TCP port. */
+/** Describes a TCP port on which the machine accepts connections. */
 export interface ListeningPort {
-  /** `ADDRESS:PORT` */
+  /** The format is `ADDRESS:PORT`. */
   readonly place: string;
-  /** Missing if it is not a process of the machine. */
+  /** This is missing if no process on the machine owns the socket. */
   readonly program?: string;
   readonly pids?: readonly number[];
 }
@@ -123,11 +131,11 @@ export const listeningPortsQuery: Query<readonly ListeningPort[]> = textQuery(
       const pids = [...line.matchAll(/,pid=(\d+),/g)].map(([, pid]) => Number(pid));
       if (Number(port) < firstEphemeralPort) found.set(key, { place: key, ...(program === '' ? {} : { program, pids }) });
     }
-    return [...found.values()].sort((one, other) => (one.place < other.place ? -1 : 1));
+    return [...found.values()].sort((item, other) => (item.place < other.place ? -1 : 1));
   },
 );
 
-/** In the order of its interfaces. Source: `man ip-address`. */
+/** The addresses are returned in the order of their interfaces. Source: `man ip-address`. */
 export const globalIpAddressesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ip', '-o', 'address', 'show'),
   (text, source) => {
@@ -139,56 +147,59 @@ export const globalIpAddressesQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** File systems with data; all others belong to the system. */
+/** These file system types hold data. All other types are treated as system mounts. */
 const dataFileSystemPattern = /^(ext[234]|xfs|btrfs|zfs|vfat|exfat|ntfs3?|nfs4?|cifs|smb3|ceph|glusterfs|9p|virtiofs|fuse\..+|fuseblk)$/;
 
-/** Without file systems that are mounted on demand or for a login session. */
+/** File systems that are mounted on demand or for a login session are excluded. */
 export const dataMountsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/self/mounts'),
   (text, source) => {
     const onDemand = new Set(nonEmptyLines(text).flatMap((line) => /^\S+ (\S+) autofs /.exec(line)?.[1] ?? []));
-    const places = requireLines(text, source, 'a mount').flatMap((line) => {
+    const mountPoints = requireLines(text, source, 'a mount').flatMap((line) => {
       const [, place = '', kind = '', ...rest] = line.split(' ');
       if (!place.startsWith('/') || rest.length < 3) throw unparsableOutput(source, 'a mount', line);
       return dataFileSystemPattern.test(kind) && !/^\/run\/(user|media)\//.test(place) && !isBelow(place, onDemand) ? [place] : [];
     });
-    return [...new Set(places)].sort();
+    return [...new Set(mountPoints)].sort();
   },
 );
 
-/** Below an indirect map of autofs. */
+/** With an indirect autofs map, the actual mounts are below the autofs mount point. */
 function isBelow(place: string, onDemand: ReadonlySet<string>): boolean {
-  return [...onDemand].some((one) => place === one || place.startsWith(`${one}/`));
+  return [...onDemand].some((item) => place === item || place.startsWith(`${item}/`));
 }
 
-/** @throws UnparsableOutputError for an empty text */
-function requireLines(text: string, source: OutputOrigin, what: string): readonly string[] {
+/** @throws UnparsableOutputError if the output is empty. */
+function requireLines(text: string, source: OutputOrigin, field: string): readonly string[] {
   const lines = nonEmptyLines(text);
-  if (lines.length === 0) throw unparsableOutput(source, what, text);
+  if (lines.length === 0) throw unparsableOutput(source, field, text);
   return lines;
 }
 
-/** Empty if the program is not installed. */
+/** The result is empty if Docker or Podman is not installed. */
 const containersQuery = (program: 'docker' | 'podman'): Query<readonly string[]> =>
   rawQuery(readOnlyCommand(commandTimeoutsMs.dpkg, program, 'ps', '--format', '{{.Names}}'), ({ exitCode, stdout }, source, fail) => {
     if (exitCode === 127) return [];
     if (exitCode !== 0) throw fail();
     const names = nonEmptyLines(stdout);
-    const odd = names.find((name) => !/^[A-Za-z0-9][\w.-]*$/.test(name));
-    if (odd !== undefined) throw unparsableOutput(source, 'the name of a container', odd);
+    const invalid = names.find((name) => !/^[A-Za-z0-9][\w.-]*$/.test(name));
+    if (invalid !== undefined) throw unparsableOutput(source, 'the name of a container', invalid);
     return [...names].sort();
   });
 
 export const dockerContainersQuery = containersQuery('docker');
 export const podmanContainersQuery = containersQuery('podman');
 
-/** The newest warnings since its start. */
+/** Returns the latest journal warnings since the machine booted. */
 export const journalWarningsQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'journalctl', '--boot', '--priority=warning', '--no-pager', '--lines=500'),
   (text) => text,
 );
 
-/** Products that their maker updates as a whole, or that have their own turn, by a file that only they have. */
+/**
+ * Maps a file that only one product has to that product's name. These products are updated as a whole by their vendor, or are patched by
+ * another stage.
+ */
 const appliances: Readonly<Record<string, string>> = {
   '/usr/bin/pveversion': 'Proxmox VE',
   '/usr/sbin/proxmox-backup-manager': 'Proxmox Backup Server',
@@ -197,19 +208,19 @@ const appliances: Readonly<Record<string, string>> = {
   '/usr/bin/midclt': 'TrueNAS',
 };
 
-/** `ls` fails if one is missing. */
+/** `ls` exits with an error if any file is missing, but still prints the ones that exist. */
 export const applianceMarkerFilesQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-d', ...Object.keys(appliances)),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 2) throw fail();
     const paths = nonEmptyLines(stdout);
-    const odd = paths.find((path) => !Object.hasOwn(appliances, path));
-    if (odd !== undefined) throw unparsableOutput(source, 'a path', odd);
+    const invalid = paths.find((path) => !Object.hasOwn(appliances, path));
+    if (invalid !== undefined) throw unparsableOutput(source, 'a path', invalid);
     return paths;
   },
 );
 
-/** @param marks of `applianceMarkerFilesQuery` */
+/** @param marks The result of `applianceMarkerFilesQuery`. */
 export function detectAppliance({ id, name }: OsRelease, marks: readonly string[]): string | undefined {
   if (/^(haos|hassos|truenas|opnsense|freebsd|openwrt|vyos)$/.test(id)) return name;
   return marks.map((path) => appliances[path]).find((found) => found !== undefined);

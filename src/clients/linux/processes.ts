@@ -1,4 +1,4 @@
-/** Running processes: with replaced programs, of VMs, and scripts of packages. */
+/** Lists running processes, such as VMs, package scripts and programs whose executable was replaced. */
 import { readOnlyCommand, splitArgv, commandTimeoutsMs } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, matchOrThrow, unparsableOutput, type Query } from '../core/query.ts';
 
@@ -8,8 +8,8 @@ export interface StaleProcess {
 }
 
 /**
- * Processes whose program was replaced or removed since they started: the kernel shows their `exe` as deleted. find exits 1 if a process ends
- * meanwhile, and still prints the others. Source: `man proc`.
+ * Lists the processes whose executable was replaced or removed after they started, which the kernel shows as a deleted `exe` link. If a
+ * process ends during the search, find exits with 1 but still prints the others. Source: `man proc`.
  */
 export const staleProcessesQuery: Query<readonly StaleProcess[]> = rawQuery(
   readOnlyCommand(
@@ -20,37 +20,37 @@ export const staleProcessesQuery: Query<readonly StaleProcess[]> = rawQuery(
     '-printf',
     '%h %l\\n',
   ),
-  (answer, source, fail) => {
-    if (answer.exitCode > 1 || (answer.exitCode === 1 && !/No such (file or directory|process)/.test(answer.stderr))) throw fail();
-    return nonEmptyLines(answer.stdout).map((line) => {
+  (result, source, fail) => {
+    if (result.exitCode > 1 || (result.exitCode === 1 && !/No such (file or directory|process)/.test(result.stderr))) throw fail();
+    return nonEmptyLines(result.stdout).map((line) => {
       const [pid, program] = matchOrThrow(line, /^\/proc\/(\d+) (\/.*) \(deleted\)$/, 'a process', source);
       return { pid: Number(pid), program };
     });
   },
 );
 
-/** The programs of all processes. Those of the kernel have none, and find then exits 1. */
+/** Lists the executables of all processes. Kernel threads have none, which makes find exit with 1. */
 export const runningProgramsQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, ...splitArgv('find /proc -mindepth 2 -maxdepth 2 -name exe -lname'), '/*', '-printf', '%l\\n'),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 1) throw fail();
     const programs = nonEmptyLines(stdout).map((line) => line.replace(/ \(deleted\)$/, ''));
-    const odd = programs.length === 0 ? stdout : programs.find((path) => !path.startsWith('/'));
-    if (odd !== undefined) throw unparsableOutput(source, 'a program', odd);
+    const invalid = programs.length === 0 ? stdout : programs.find((path) => !path.startsWith('/'));
+    if (invalid !== undefined) throw unparsableOutput(source, 'a program', invalid);
     return [...new Set(programs)].sort();
   },
 );
 
 /**
- * The process of each running VM, by vmid. Other pid files in this folder belong to helpers: `101.swtpm.pid` and `qsd-101.pid` with a TPM,
- * `qsd-vm-101-efi-enroll.pid` for a moment. Source: the names in qemu-server's Helpers.pm.
+ * Maps the VMID of each running VM to its process id. Other pid files in the folder belong to helper processes and are ignored:
+ * `101.swtpm.pid` and `qsd-101.pid` for a TPM, and briefly `qsd-vm-101-efi-enroll.pid`. Source: Helpers.pm in qemu-server.
  */
 export const vmProcessesQuery: Query<Readonly<Record<string, number>>> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'grep', '-r', '--include=*.pid', '', '/run/qemu-server'),
-  (answer, source, fail) => {
-    if (answer.exitCode > 1 && !/No such file or directory/.test(answer.stderr)) throw fail();
+  (result, source, fail) => {
+    if (result.exitCode > 1 && !/No such file or directory/.test(result.stderr)) throw fail();
     return Object.fromEntries(
-      nonEmptyLines(answer.stdout).flatMap((line) => {
+      nonEmptyLines(result.stdout).flatMap((line) => {
         const [name, text] = matchOrThrow(line, /^\/run\/qemu-server\/(.+?)\.pid:(.*)$/s, 'a pid file', source);
         if (!/^\d+$/.test(name)) return [];
         if (!/^\s*\d+\s*$/.test(text)) throw unparsableOutput(source, 'a pid file', line);
@@ -61,12 +61,12 @@ export const vmProcessesQuery: Query<Readonly<Record<string, number>>> = rawQuer
 );
 
 export interface RunningPackageScript {
-  /** `openmediavault.postinst` */
+  /** This is the script's file name, such as `openmediavault.postinst`. */
   readonly name: string;
   readonly forMs: number;
 }
 
-/** Scripts that dpkg waits for, the longest first. Source: `man ps`, seen with procps 4. */
+/** Lists the package scripts that dpkg is waiting for, longest-running first. Source: `man ps`, seen with procps 4. */
 export const runningPackageScriptsQuery: Query<readonly RunningPackageScript[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ps', '-e', '-w', '-w', '-o', 'etimes=,args='),
   ({ exitCode, stdout }, source, fail) => {

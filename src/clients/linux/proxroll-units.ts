@@ -1,31 +1,30 @@
-/** proxroll's own units: the service, its timer, and the page in the browser. */
+/** Controls proxroll's own systemd units: the service, its timer and the web UI. */
 import { runOrThrow, mutatingCommand, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../core/command.ts';
 import { rawQuery, nonEmptyLines, textQuery, unparsableOutput, type Query } from '../core/query.ts';
 import { parseUnitProperties } from './systemd.ts';
 
 const serviceUnit = 'proxroll.service';
 
-/** `exitStatus` is that of its last process. */
+/** `exitStatus` is the exit status of the service's most recent main process. */
 export interface ProxrollServiceState {
   readonly active: boolean;
   readonly exitStatus: number;
-  /** systemd's id of the last start; empty if there was none since boot. */
+  /** This is systemd's id for the latest start. It is empty if the service has not started since boot. */
   readonly invocation: string;
 }
 
-/* */
 export const proxrollServiceStateQuery: Query<ProxrollServiceState> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', serviceUnit, '--property=ActiveState,ExecMainStatus,InvocationID,Job'),
   (text, source) => {
     const { ActiveState: active, Job: job = '', ExecMainStatus: exitStatus = 0, InvocationID: invocation = '' } = parseUnitProperties(text);
     if (active === undefined) throw unparsableOutput(source, 'ActiveState', text);
-    // While a service restarts it may be inactive, but has a job.
+    // A restarting service may briefly be inactive, but it then has a pending job.
     const isActive = /^(active|activating|deactivating|reloading)$/.test(active) || /^[1-9]/.test(job);
     return { active: isActive, exitStatus: Number(exitStatus), invocation };
   },
 );
 
-/** Whether runs start by themselves. */
+/** Runs start automatically only while proxroll.timer is active. */
 export const isTimerActiveQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'proxroll.timer'),
   ({ stdout }, source) => {
@@ -36,7 +35,10 @@ export const isTimerActiveQuery: Query<boolean> = rawQuery(
   },
 );
 
-/** When proxroll.timer starts the next run, in milliseconds since the epoch; nothing if it is off. `systemctl show` has no figure for it. */
+/**
+ * Returns when proxroll.timer fires next, in milliseconds since the epoch, or `undefined` if it is disabled. It uses busctl because
+ * `systemctl show` prints this time only as text.
+ */
 export const nextTimerStartQuery: Query<number | undefined> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.systemd,
@@ -47,7 +49,7 @@ export const nextTimerStartQuery: Query<number | undefined> = textQuery(
     const [, digits] = /^t (\d{1,20})$/.exec(text.trim()) ?? [];
     if (digits === undefined) throw unparsableOutput(source, 'a time', text);
     const ms = Math.floor(Number(digits) / 1000);
-    // A timer that is off has the greatest number there is, which is no date.
+    // A disabled timer reports the largest 64-bit number, which is not a valid date.
     return ms === 0 || Number.isNaN(new Date(ms).getTime()) ? undefined : ms;
   },
 );
@@ -66,18 +68,17 @@ export function proxrollServiceLogQuery(invocation: string): Query<readonly stri
   );
 }
 
-/** No effect if it runs already. */
-export async function startProxrollService(at: HostShell): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', serviceUnit));
+/** This has no effect if the service is already running. */
+export async function startProxrollService(hostShell: HostShell): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', serviceUnit));
 }
 
-/** Of the page in the browser. */
 const webUiSockets = ['proxroll-page-act.socket', 'proxroll-page.socket'] as const;
 
-/** `systemctl enable` makes it. */
+/** `systemctl enable` creates this link. */
 export const webUiEnabledSymlink = `/etc/systemd/system/sockets.target.wants/${webUiSockets[1]}`;
 
-/** `broken`: it is meant to be on, and nothing listens. */
+/** `broken` means that the web UI is enabled but its socket is not listening. */
 export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'show', webUiSockets[1], '--property=ActiveState,UnitFileState'),
   (text, source) => {
@@ -87,22 +88,26 @@ export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
   },
 );
 
-/** What runs have left becomes readable for the page when it starts. No effect if it is on. @throws CommandFailedError when its port is taken */
-export async function enableWebUi(at: HostShell): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'enable', '--quiet', '--now', ...webUiSockets));
+/**
+ * When the web UI starts, it gains read access to the files of earlier runs. This has no effect if it is already enabled.
+ *
+ * @throws CommandFailedError if its port is in use.
+ */
+export async function enableWebUi(hostShell: HostShell): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'enable', '--quiet', '--now', ...webUiSockets));
 }
 
-/** Nothing is readable for it any more. No effect if it is off. */
-export async function disableWebUi(at: HostShell): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'disable', '--quiet', '--now', ...webUiSockets));
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', 'proxroll-page.service'));
-  const itsFiles = ['/var/lib/proxroll', '-group', 'proxroll-page'] as const;
+/** Stops the web UI and revokes its read access to the state folder. This has no effect if it is already disabled. */
+export async function disableWebUi(hostShell: HostShell): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'disable', '--quiet', '--now', ...webUiSockets));
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', 'proxroll-page.service'));
+  const sharedFiles = ['/var/lib/proxroll', '-group', 'proxroll-page'] as const;
   await runOrThrow(
-    at,
+    hostShell,
     mutatingCommand(
       commandTimeoutsMs.file,
       'find',
-      ...itsFiles,
+      ...sharedFiles,
       '-exec',
       'chmod',
       'g=,g-s',

@@ -1,9 +1,12 @@
-/** The sandbox of `proxroll.service` can neither enter a container nor load a kernel. A transient unit can (`man systemd-run`). */
+/**
+ * The sandbox of `proxroll.service` prevents it from entering a container or loading a kernel. Such commands run in a transient unit
+ * instead (`man systemd-run`).
+ */
 import type { Argv } from '../../ports/shell.ts';
 
-/** @returns a command that runs `argv` in its own unit, and passes on its input, output and exit code. */
+/** Returns a command that runs `argv` in its own unit and forwards its input, output and exit code. */
 export function wrapToRunOutsideSandbox(argv: Argv, timeoutS: number): Argv {
-  // systemd expands `${NAME}`, and reads two dollars as one (`man systemd.service`, "Command lines").
+  // Dollar signs are doubled, because systemd would otherwise expand `${NAME}` (`man systemd.service`, "Command lines").
   const escaped = argv.map((word) => word.replaceAll('$', () => '$$'));
   return ['systemd-run', '--pipe', '--wait', '--quiet', '--collect', `--property=RuntimeMaxSec=${timeoutS}`, '--', ...escaped];
 }

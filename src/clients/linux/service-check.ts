@@ -1,4 +1,4 @@
-/** Checks over the network, from this node. */
+/** Checks from the local node whether a service responds over TCP, DNS or HTTP. */
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
 import { textQuery, type Query } from '../core/query.ts';
 import type { ServiceCheck } from '../../model/network/service-check.ts';
@@ -10,13 +10,16 @@ const checkTimeoutMs = 5_000;
 
 type NetworkPorts = Pick<Ports, 'http' | 'net'>;
 
-/** @param own the address of the machine @returns why the check fails; nothing if it succeeds */
+/**
+ * @param machineAddress The address to use if the check names no host.
+ * @returns the reason for the failure, or `undefined` if the check passes.
+ */
 export async function findServiceCheckFailure(
   check: ServiceCheck,
-  own: string | undefined,
+  machineAddress: string | undefined,
   ports: NetworkPorts,
 ): Promise<string | undefined> {
-  const host = check.host ?? own;
+  const host = check.host ?? machineAddress;
   if (host === undefined) return 'its address is not known';
   const { kind, port, wanted } = check;
   switch (kind) {
@@ -42,7 +45,7 @@ export async function findServiceCheckFailure(
   }
 }
 
-/** Asks for the root servers, which every DNS server can answer. */
+/** Queries the root name servers, because every DNS resolver can answer that. */
 export async function isDnsServerResponding(host: string, over: DnsQuestion['over'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
   const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', over };
   return (
@@ -51,9 +54,9 @@ export async function isDnsServerResponding(host: string, over: DnsQuestion['ove
   );
 }
 
-async function captureFailure(ask: () => Promise<string | undefined | void>): Promise<string | undefined> {
+async function captureFailure(check: () => Promise<string | undefined | void>): Promise<string | undefined> {
   try {
-    return (await ask()) ?? undefined;
+    return (await check()) ?? undefined;
   } catch (error) {
     if (error instanceof HttpRequestError) return error.detail;
     if (error instanceof NetworkProbeError) return error.message;
@@ -61,7 +64,7 @@ async function captureFailure(ask: () => Promise<string | undefined | void>): Pr
   }
 }
 
-/** The DNS servers of this machine. Source: `man resolv.conf`. */
+/** Lists the DNS servers that the machine uses. Source: `man resolv.conf`. */
 export const nameServersQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/resolv.conf'),
   (text) => [...text.matchAll(/^[ \t]*nameserver[ \t]+(\S+)/gm)].flatMap(([, address = '']) => (address === '' ? [] : [address])),

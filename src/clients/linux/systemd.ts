@@ -1,4 +1,6 @@
-/** systemd on one machine: units, transient ones that run without us, and their logs. */
+/**
+ * Starts and inspects systemd units on a machine. Long jobs run as transient units, so that they continue if proxroll loses its connection.
+ */
 import type { Argv, ShellCommand } from '../../ports/shell.ts';
 import {
   mutatingCommand,
@@ -14,38 +16,41 @@ import { rawQuery, runQuery, nonEmptyLines, textQuery, unparsableOutput, type Qu
 import { proxrollUnitPattern, rebootUnitName } from './unit-names.ts';
 
 export interface TransientUnit {
-  /** Without a suffix; see `unit-names.ts`. */
+  /** The name has no `.service` suffix. Such names are built in `unit-names.ts`. */
   readonly unit: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly argv: Argv;
 }
 
-/** The unit stays after its program has ended, until `stopSimUnit` or `resetFailedUnit`, so that its result can be read. */
+/** The unit remains after its program exits, so that its result can be read. `stopUnit` or `resetFailedUnit` removes it. */
 export function startUnitCommand({ unit, environment, argv }: TransientUnit): ShellCommand {
   const settings = Object.entries(environment).map(([name, value]) => `--setenv=${name}=${value}`);
-  const shape = ['--service-type=exec', '--remain-after-exit', '--quiet'];
-  return mutatingCommand(commandTimeoutsMs.systemd, 'systemd-run', `--unit=${unit}`, ...shape, ...settings, '--', ...argv);
+  const unitOptions = ['--service-type=exec', '--remain-after-exit', '--quiet'];
+  return mutatingCommand(commandTimeoutsMs.systemd, 'systemd-run', `--unit=${unit}`, ...unitOptions, ...settings, '--', ...argv);
 }
 
 /**
- * Starts a program as a transient unit, and does not wait for its end. A unit with this name from before a broken connection is left alone. @throws
- * CommandFailed if it could not be started, ShellFailure
+ * Starts a program as a transient unit without waiting for it to finish. If the unit already exists, for example from before a lost
+ * connection, it is left alone.
+ *
+ * @throws CommandFailedError if the unit could not be started.
+ * @throws ShellError if the host does not respond.
  */
-export async function startTransientUnit(at: HostShell, unit: TransientUnit): Promise<'started' | 'already-there'> {
+export async function startTransientUnit(hostShell: HostShell, unit: TransientUnit): Promise<'started' | 'already-there'> {
   const command = startUnitCommand(unit);
-  const answer = await at.shell.run(at.host, command);
-  if (answer.exitCode === 0) return 'started';
-  const state = await runQuery(at, unitStateQuery(unit.unit));
-  if (state.kind === 'absent') throw new CommandFailedError(at.host.name, command.argv, answer);
+  const result = await hostShell.shell.run(hostShell.host, command);
+  if (result.exitCode === 0) return 'started';
+  const state = await runQuery(hostShell, unitStateQuery(unit.unit));
+  if (state.kind === 'absent') throw new CommandFailedError(hostShell.host.name, command.argv, result);
   return 'already-there';
 }
 
-/** `absent`: never started, or gone after a reboot. */
+/** `absent` means that the unit was never started or disappeared with a reboot. */
 export type UnitState =
   | { readonly kind: 'absent' }
   | { readonly kind: 'working' }
   | { readonly kind: 'succeeded' }
-  /** `result` in systemd's words: `exit-code`, `signal`, `oom-kill`, … */
+  /** `result` is systemd's term for the failure, such as `exit-code`, `signal` or `oom-kill`. */
   | { readonly kind: 'failed'; readonly result: string; readonly exitStatus: number };
 
 /** Source: `man systemctl`, `man systemd.exec`. */
@@ -57,7 +62,7 @@ export function unitStateQuery(unit: string): Query<UnitState> {
   );
 }
 
-/** The output of `systemctl show`. */
+/** Parses the `NAME=value` lines that `systemctl show` prints. */
 export function parseUnitProperties(text: string): Readonly<Record<string, string | undefined>> {
   return Object.fromEntries(Array.from(text.matchAll(/^([^=\n\r\u2028\u2029]+)=(.*)$/gm), ([, name = '', value = '']) => [name, value]));
 }
@@ -74,7 +79,7 @@ function parseUnitState(text: string, source: OutputOrigin): UnitState {
   if (load === undefined) throw unparsableOutput(source, 'LoadState', text);
   if (load === 'not-found') return { kind: 'absent' };
   switch (active) {
-    // It was stopped by hand, so its result is unknown.
+    // Someone stopped the unit manually, so its result is unknown.
     case 'inactive':
       return { kind: 'absent' };
     case 'activating':
@@ -92,17 +97,17 @@ function parseUnitState(text: string, source: OutputOrigin): UnitState {
   }
 }
 
-/** The exit code of `timeout`. */
+/** The `timeout` program exits with this code when its time limit expires. */
 const timeoutExitCode = 124;
 
 /**
- * Waits for up to a minute until the program of the unit has ended. `tail` checks ten times a second (`man tail`, --pid), which costs the host less
- * than one question over ssh.
+ * Waits up to a minute for the unit's program to exit. `tail --pid` checks ten times per second, which costs the host less than polling
+ * over SSH.
  */
 export const waitForUnitScript =
   'pid=$(systemctl show "$1" --property=MainPID --value) && [ "${pid:-0}" -gt 0 ] && exec timeout 60 tail --pid="$pid" -s 0.1 -f /dev/null';
 
-/** `unknown`: its program had already ended, or waiting is not possible on this host. */
+/** Returns `unknown` if the program had already exited, or if the host lacks the tools to wait for it. */
 export function waitForUnitQuery(unit: string): Query<'ended' | 'at-work' | 'unknown'> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.unitEnd, 'sh', '-c', waitForUnitScript, 'unit-end', assertNotOption(unit)),
@@ -110,19 +115,19 @@ export function waitForUnitQuery(unit: string): Query<'ended' | 'at-work' | 'unk
   );
 }
 
-/** In bytes. An upgrade of two thousand packages writes half of it. */
+/** An upgrade of two thousand packages writes about half of this limit. */
 export const maxLogBytes = 1_000_000;
 
-/** Removes the first line if `tail -c` has cut it: half a secret is not recognised. */
+/** Redacts secrets. If `tail -c` truncated the log, the first line is dropped, because a partial secret would not be recognised. */
 export function sanitizeLogTail(text: string): string {
-  const isWhole = Buffer.byteLength(text) < maxLogBytes;
-  return redactLikelySecrets(isWhole ? text : text.slice(text.indexOf('\n') + 1));
+  const isComplete = Buffer.byteLength(text) < maxLogBytes;
+  return redactLikelySecrets(isComplete ? text : text.slice(text.indexOf('\n') + 1));
 }
 
-/** `tail` limits the output of a program that repeats itself for ever. */
+/** `tail` limits the output in case a program prints messages in an endless loop. */
 export const unitLogScript = 'journalctl "$1" "$2" --output=cat --no-pager | tail -c "$3"';
 
-/** The end of a unit's log, without times and secrets. */
+/** Returns the end of a unit's log, without timestamps and with secrets redacted. */
 export function unitLogQuery(unit: string, lines: number): Query<string> {
   return textQuery(
     readOnlyCommand(
@@ -141,8 +146,12 @@ export function unitLogQuery(unit: string, lines: number): Query<string> {
 
 export const newUnitLogLinesScript = 'journalctl "$1" --output=cat --no-pager --quiet | tail -n "+$2" | head -c "$3"';
 
-/** What a unit has written since, without secrets. @param known so many lines of it */
-export function newUnitLogLinesQuery(unit: string, known: number): Query<string> {
+/**
+ * Returns the log lines that the caller has not seen yet, with secrets redacted.
+ *
+ * @param skipLines The number of lines that were already read.
+ */
+export function newUnitLogLinesQuery(unit: string, skipLines: number): Query<string> {
   return textQuery(
     readOnlyCommand(
       commandTimeoutsMs.journal,
@@ -151,37 +160,41 @@ export function newUnitLogLinesQuery(unit: string, known: number): Query<string>
       newUnitLogLinesScript,
       'unit-log',
       `--unit=${unit}`,
-      `${known + 1}`,
+      `${skipLines + 1}`,
       `${maxLogBytes}`,
     ),
     redactLikelySecrets,
   );
 }
 
-/** The journal also has earlier units with this name. systemd logs the start before the unit can write. @param log of `unitLogQuery` */
+/**
+ * Drops the output of earlier units with the same name. This relies on systemd logging the start before the unit can write anything.
+ *
+ * @param log The result of `unitLogQuery`.
+ */
 export function getLogSinceLastStart(log: string, unit: string): string {
   const lines = log.split('\n');
-  const last = (word: string) => lines.map((line) => line.startsWith(`${word} ${unit}.service`)).lastIndexOf(true);
-  const starting = last('Starting');
-  return lines.slice((starting === -1 ? last('Started') : starting) + 1).join('\n');
+  const findLast = (word: string) => lines.map((line) => line.startsWith(`${word} ${unit}.service`)).lastIndexOf(true);
+  const starting = findLast('Starting');
+  return lines.slice((starting === -1 ? findLast('Started') : starting) + 1).join('\n');
 }
 
-/** Ends a unit and its program. No error if there is none. */
-export async function stopUnit(at: HostShell, unit: string): Promise<void> {
-  await runUnlessAbsent(at, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', assertNotOption(unit)));
+/** Stops a unit and its program. It succeeds even if the unit does not exist. */
+export async function stopUnit(hostShell: HostShell, unit: string): Promise<void> {
+  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', assertNotOption(unit)));
 }
 
-/** Removes a unit that has succeeded. Nothing of it runs, so this does not wait. */
-export async function removeSucceededUnit(at: HostShell, unit: string): Promise<void> {
-  await runUnlessAbsent(at, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'stop', assertNotOption(unit)));
+/** Uses the short timeout, because a unit that has succeeded has no process left to wait for. */
+export async function removeSucceededUnit(hostShell: HostShell, unit: string): Promise<void> {
+  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'stop', assertNotOption(unit)));
 }
 
-/** Removes a unit that has failed, so that its name can be used again. No error if there is none. */
-export async function resetFailedUnit(at: HostShell, unit: string): Promise<void> {
-  await runUnlessAbsent(at, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', assertNotOption(unit)));
+/** Removes a failed unit so that its name can be reused. It succeeds even if the unit does not exist. */
+export async function resetFailedUnit(hostShell: HostShell, unit: string): Promise<void> {
+  await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'reset-failed', assertNotOption(unit)));
 }
 
-/** Our transient units, sorted; services without suffix, timers with it. */
+/** Lists proxroll's transient units, sorted by name. Timers keep their suffix, and services do not. */
 export const proxrollUnitsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'list-units', '--all', '--plain', '--no-legend', '--no-pager', 'proxroll-*'),
   (text) =>
@@ -192,17 +205,17 @@ export const proxrollUnitsQuery: Query<readonly string[]> = textQuery(
 
 const systemStates = /^(initializing|starting|running|degraded|maintenance|stopping)$/;
 
-/** Source: `man systemctl`, is-system-running; it exits 0 only for `running`. */
+/** The exit code is ignored, because `systemctl is-system-running` exits with 0 only for `running`. Source: `man systemctl`. */
 export const isShuttingDownQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-system-running'),
-  (answer, source) => {
-    const word = answer.stdout.trim();
-    if (!systemStates.test(word)) throw unparsableOutput(source, 'the state of the system', word || answer.stderr);
+  (result, source) => {
+    const word = result.stdout.trim();
+    if (!systemStates.test(word)) throw unparsableOutput(source, 'the state of the system', word || result.stderr);
     return word === 'stopping';
   },
 );
 
-/** Whether systemd is the init system. `systemctl` answers `offline` where it is installed but another program is the first process. */
+/** Checks whether systemd is the init system. `systemctl` prints `offline` if it is installed but process 1 is another program. */
 export const runsSystemdQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-system-running'),
   ({ exitCode, stdout, stderr }, source) => {
@@ -213,13 +226,13 @@ export const runsSystemdQuery: Query<boolean> = rawQuery(
   },
 );
 
-/** Sorted, including our own. */
+/** The list is sorted and includes proxroll's own units. */
 export const failedUnitsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager'),
   parseUnitNames,
 );
 
-/** Services that a node needs. corosync is inactive on a lone node. */
+/** A node needs these services. On a standalone node, corosync is inactive. */
 const nodeServices = [
   'pve-cluster',
   'corosync',
@@ -229,24 +242,27 @@ const nodeServices = [
   'pvescheduler',
   'pve-ha-lrm',
   'pve-ha-crm',
-  // Active after all guests that start with the node were started.
+  // This unit becomes active once all guests with "Start at boot" have been started.
   'pve-guests',
 ] as const;
 
-/** `active`, `inactive`, `failed`, … for each of `nodeServices`. The exit code is 0 only if all are active. */
+/**
+ * Maps each of `nodeServices` to its state, such as `active`, `inactive` or `failed`. The exit code is ignored, because it is 0 only if all
+ * are active.
+ */
 export const nodeServicesQuery: Query<Readonly<Record<string, string>>> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', ...nodeServices),
-  (answer, source) => {
-    const words = nonEmptyLines(answer.stdout).map((line) => line.trim());
-    if (words.length !== nodeServices.length) throw unparsableOutput(source, 'one word for each unit', answer.stdout || answer.stderr);
-    return Object.fromEntries(nodeServices.map((name, index) => [name, words[index] ?? '']));
+  (result, source) => {
+    const states = nonEmptyLines(result.stdout).map((line) => line.trim());
+    if (states.length !== nodeServices.length) throw unparsableOutput(source, 'one word for each unit', result.stdout || result.stderr);
+    return Object.fromEntries(nodeServices.map((name, index) => [name, states[index] ?? '']));
   },
 );
 
 const rebootVerbs = { normal: 'reboot', soft: 'soft-reboot', quick: 'kexec' } as const;
 
-/** Reboots after half a second, so that this command is still answered. */
-export function rebootCommand(run: string, by: keyof typeof rebootVerbs = 'normal'): ShellCommand {
+/** The reboot is delayed by half a second, so that this command can still return its result. */
+export function rebootCommand(run: string, method: keyof typeof rebootVerbs = 'normal'): ShellCommand {
   const timer = ['--on-active=500ms', '--timer-property=AccuracySec=100ms', '--quiet', '--collect'];
   return mutatingCommand(
     commandTimeoutsMs.systemd,
@@ -255,16 +271,16 @@ export function rebootCommand(run: string, by: keyof typeof rebootVerbs = 'norma
     ...timer,
     '--',
     'systemctl',
-    rebootVerbs[by],
+    rebootVerbs[method],
   );
 }
 
-/** Sets the timer. The node may run on for minutes while its guests shut down; only a new boot id proves the reboot. */
-export async function scheduleReboot(at: HostShell, run: string, by?: keyof typeof rebootVerbs): Promise<void> {
-  await runOrThrow(at, rebootCommand(run, by));
+/** The node may stay up for minutes while its guests shut down. Only a new boot id proves that it has rebooted. */
+export async function scheduleReboot(hostShell: HostShell, run: string, method?: keyof typeof rebootVerbs): Promise<void> {
+  await runOrThrow(hostShell, rebootCommand(run, method));
 }
 
-/** Some versions print a mark before the name of a failed unit. */
+/** Some systemd versions print a bullet before the name of a failed unit. */
 function parseUnitNames(text: string): readonly string[] {
   return nonEmptyLines(text)
     .flatMap(
@@ -277,8 +293,8 @@ function parseUnitNames(text: string): readonly string[] {
     .sort();
 }
 
-async function runUnlessAbsent(at: HostShell, command: ShellCommand): Promise<void> {
-  const answer = await at.shell.run(at.host, command);
-  if (answer.exitCode === 0 || /not loaded|not found|could not be found/i.test(answer.stderr)) return;
-  throw new CommandFailedError(at.host.name, command.argv, answer);
+async function runUnlessAbsent(hostShell: HostShell, command: ShellCommand): Promise<void> {
+  const result = await hostShell.shell.run(hostShell.host, command);
+  if (result.exitCode === 0 || /not loaded|not found|could not be found/i.test(result.stderr)) return;
+  throw new CommandFailedError(hostShell.host.name, command.argv, result);
 }

@@ -1,38 +1,38 @@
-/** Names of our transient units. Each contains the run, so that two runs never confuse their units. */
+/** Builds the names of proxroll's transient units. Each name contains the run id, so that two runs never share a unit. */
 
-/** The form of a run id, for regular expressions. */
+/** This regular expression source matches a run id. */
 const runPattern = '[A-Za-z0-9]([A-Za-z0-9-]{0,62}[A-Za-z0-9])?';
 const runIdPattern = new RegExp(`^${runPattern}$`);
 
-/** @throws Error if it is not a run id */
+/** @throws Error if the run id is invalid. */
 export function assertValidRunId(run: string): string {
   if (!runIdPattern.test(run)) throw new Error(`not a run id: ${run}`);
   return run;
 }
 
-const unitNameBuilder = (what: string) => (run: string) => `proxroll-${what}-${assertValidRunId(run)}`;
+const unitNameBuilder = (purpose: string) => (run: string) => `proxroll-${purpose}-${assertValidRunId(run)}`;
 
 export const refreshUnitName = unitNameBuilder('refresh');
 export const downloadUnitName = unitNameBuilder('fetch');
 export const upgradeUnitName = unitNameBuilder('upgrade');
-/** Finishes an interrupted upgrade. */
+/** This unit finishes an interrupted upgrade. */
 export const repairUnitName = unitNameBuilder('repair');
 export const cleanupUnitName = unitNameBuilder('clean');
 export const settingsUnitName = unitNameBuilder('settings');
 export const rebootUnitName = unitNameBuilder('reboot');
-/** On other nodes, for when the node that proxroll runs on does not come back. */
+/** This unit runs on the other nodes, in case the node that runs proxroll does not come back from its reboot. */
 export const guardUnitName = unitNameBuilder('guard');
 
 export function exporterUnitName(kind: string, run: string): string {
   return unitNameBuilder(`exporter-${kind}`)(run);
 }
 
-/** @param attempt because a second try needs its own unit */
+/** @param attempt The attempt number, which gives each retry its own unit. */
 export function guestUnitName(vmid: number, run: string, attempt: number): string {
   return `${unitNameBuilder(`guest-${vmid}`)(run)}-${attempt}`;
 }
 
-/** As `systemctl list-units` prints them, with or without suffix. */
+/** Matches these names as `systemctl list-units` prints them, with or without a suffix. */
 export const proxrollUnitPattern = new RegExp(
   `^proxroll-((refresh|fetch|upgrade|repair|clean|settings|reboot|guard|exporter)-|guest-[0-9]+-)${runPattern}(\\.service|\\.timer)?$`,
 );

@@ -1,6 +1,6 @@
 /**
- * Messages as a config file for curl, for another node that has to send them: it has curl, but no proxroll. A file and no arguments, because
- * addresses and headers contain secrets. Source: `man curl`, --config, --next.
+ * Writes notifications as a curl config file, so that a node without proxroll can send them. A file is used instead of arguments because
+ * URLs and headers contain secrets. Source: `man curl`, --config and --next.
  */
 import { formatMailSubject, formatPlainTextBody, type NotificationMessage } from '../../model/notifications/message.ts';
 import type { MailReceiver } from '../../model/notifications/receiver.ts';
@@ -10,7 +10,7 @@ export type CurlNotification =
   | { readonly request: HttpRequest }
   | { readonly mail: MailReceiver & { readonly smtp: object }; readonly message: NotificationMessage };
 
-/** Quiet, and temporary failures are tried again. */
+/** These options keep curl quiet and make it retry after temporary failures. */
 const commonOptions = [
   'silent',
   'show-error',
@@ -22,10 +22,10 @@ const commonOptions = [
   formatOption('output', '/dev/null'),
 ];
 
-/** @returns nothing if there is no receiver */
-export function buildCurlConfig(sendings: readonly CurlNotification[]): string | undefined {
-  if (sendings.length === 0) return undefined;
-  return `${sendings.map((sending) => [...commonOptions, ...('request' in sending ? buildHttpOptions(sending.request) : buildMailOptions(sending.mail, sending.message))].join('\n')).join('\nnext\n')}\n`;
+/** @returns `undefined` if there is nothing to send. */
+export function buildCurlConfig(notifications: readonly CurlNotification[]): string | undefined {
+  if (notifications.length === 0) return undefined;
+  return `${notifications.map((notification) => [...commonOptions, ...('request' in notification ? buildHttpOptions(notification.request) : buildMailOptions(notification.mail, notification.message))].join('\n')).join('\nnext\n')}\n`;
 }
 
 function buildHttpOptions({ method, url, headers = {}, body }: HttpRequest): readonly string[] {

@@ -1,4 +1,7 @@
-/** Discord rejects a message over one of its limits completely. Source: its API, "Execute Webhook". */
+/**
+ * Sends notifications to Discord, which rejects the whole message if any part exceeds a limit. Source: Discord's API documentation,
+ * "Execute Webhook".
+ */
 import { z } from 'zod';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
@@ -32,13 +35,16 @@ const limits = {
   label: 80,
 } as const;
 
-/** The colour beside the message, as an integer. */
+/** Discord shows this colour next to the message, and expects it as an RGB integer. */
 const colours: Readonly<Record<NotificationSeverity, number>> = { info: 0x2e86de, warning: 0xe67e22, error: 0xe74c3c };
 
-/** The flag of a message that arrives without a sound. */
+/** This flag delivers a message without a notification sound. */
 const suppressNotifications = 1 << 12;
 
-/** `wait=true`: otherwise an error in saving is not reported. `allowed_mentions`: names of machines mention nobody. */
+/**
+ * Without `wait=true`, Discord does not report a failure to save the message. `allowed_mentions` prevents machine names from being treated
+ * as mentions.
+ */
 export function buildDiscordRequest({ url }: DiscordReceiver, message: NotificationMessage): HttpRequest {
   const { links = [] } = message;
   const body = {
@@ -50,7 +56,7 @@ export function buildDiscordRequest({ url }: DiscordReceiver, message: Notificat
   };
   const address = new URL(url);
   address.searchParams.set('wait', 'true');
-  // Without it a webhook that no bot has made loses its buttons. It may have links only.
+  // Without this parameter, Discord drops the buttons unless a bot created the webhook. Only link buttons are allowed.
   if (links.length > 0) address.searchParams.set('with_components', 'true');
   return buildJsonPostRequest(address.href, body);
 }
@@ -59,14 +65,14 @@ export function buildDiscordProbe({ url }: DiscordReceiver): HttpRequest {
   return buildProbeRequest(url);
 }
 
-/** Source: its API, "Component Reference". */
+/** These numbers come from Discord's API documentation, "Component Reference". */
 const [actionRow, button, linkStyle] = [1, 2, 5] as const;
 
 function buildButton({ label, url }: NotificationLink): object {
   return { type: button, style: linkStyle, label: truncateWithEllipsis(label, limits.label), url };
 }
 
-/** Leaves out whole facts before it truncates the title, the text or the first facts. */
+/** To meet the total size limit, facts are dropped from the end. The title and the text are only truncated at their own limits. */
 function buildEmbed(message: NotificationMessage): object {
   const title = truncateWithEllipsis(escapeMarkdown(toSingleLine(formatNotificationSubject(message))), limits.title);
   const description = truncateWithEllipsis(escapeMarkdown(message.text), limits.description);
@@ -74,20 +80,20 @@ function buildEmbed(message: NotificationMessage): object {
     [message.run === undefined ? '' : `run ${message.run}`, 'proxroll'].filter((part) => part !== '').join(' · '),
     limits.footer,
   );
-  let left = limits.total - title.length - description.length - footer.length;
+  let remainingLength = limits.total - title.length - description.length - footer.length;
   const fields: { readonly name: string; readonly value: string }[] = [];
   for (const fact of toShortNotification(message).facts.slice(0, limits.fields)) {
     const field = {
       name: truncateWithEllipsis(escapeMarkdown(fact.name), limits.name),
       value: truncateWithEllipsis(escapeMarkdown(fact.value), limits.value),
     };
-    left -= field.name.length + field.value.length;
-    if (left < 0) break;
+    remainingLength -= field.name.length + field.value.length;
+    if (remainingLength < 0) break;
     fields.push(field);
   }
   return {
     title,
-    // Discord refuses an empty one.
+    // Discord rejects an empty description.
     ...(description === '' ? {} : { description }),
     color: colours[message.severity],
     timestamp: new Date(message.atMs).toISOString(),
@@ -96,18 +102,18 @@ function buildEmbed(message: NotificationMessage): object {
   };
 }
 
-/** Discord reads Markdown everywhere except in the footer. Addresses stay as they are. */
+/** Discord renders Markdown everywhere except in the footer. URLs are not escaped. */
 function escapeMarkdown(text: string): string {
   return text.replace(/https?:\/\/[^\s<>()[\]]+|[\\*_~`|[\]<]|^[#>]/gm, (found) => (found.length === 1 ? `\\${found}` : found));
 }
 
 const errorSchema = z.object({ message: z.string().optional(), code: z.number().optional(), retry_after: z.number().optional() });
 
-/** @returns `later` for its rate limit, with the seconds it asks for, and for errors of the server */
-export function parseDiscordResponse(answer: HttpResponse): DeliveryResult {
-  if (answer.status >= 200 && answer.status < 300) return { kind: 'delivered' };
-  const { message, code, retry_after } = parseJsonResponse(answer, errorSchema) ?? {};
-  const why = describeHttpResponse(answer, [message, code === undefined ? undefined : `code ${code}`]);
-  if (answer.status === 429) return buildRetryLaterDelivery(why, answer, retry_after);
-  return answer.status >= 500 ? { kind: 'later', why } : { kind: 'refused', why };
+/** @returns `later` for a server error or a rate limit, including the delay that Discord requests. */
+export function parseDiscordResponse(response: HttpResponse): DeliveryResult {
+  if (response.status >= 200 && response.status < 300) return { kind: 'delivered' };
+  const { message, code, retry_after } = parseJsonResponse(response, errorSchema) ?? {};
+  const why = describeHttpResponse(response, [message, code === undefined ? undefined : `code ${code}`]);
+  if (response.status === 429) return buildRetryLaterDelivery(why, response, retry_after);
+  return response.status >= 500 ? { kind: 'later', why } : { kind: 'refused', why };
 }

@@ -1,4 +1,4 @@
-/** Gotify. Source: its API, `POST /message`, with the token in a header and not in the address. */
+/** Sends notifications to Gotify with `POST /message`. The token is passed in a header, so that it does not appear in the URL. */
 import { z } from 'zod';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import {
@@ -19,7 +19,7 @@ import {
   buildProbeRequest,
 } from '../core/web-service.ts';
 
-/** From 4 on the phone makes a sound, from 8 on it keeps ringing. */
+/** From priority 4 the phone plays a sound, and from 8 it keeps ringing. */
 const priorities: Readonly<Record<NotificationSeverity, number>> = { info: 4, warning: 5, error: 8 };
 
 export function buildGotifyRequest({ server, token, trusts }: GotifyReceiver, message: NotificationMessage): HttpRequest {
@@ -33,14 +33,14 @@ export function buildGotifyRequest({ server, token, trusts }: GotifyReceiver, me
   return buildJsonPostRequest(`${server}/message`, body, { 'x-gotify-key': token }, trusts);
 }
 
-/** Checks the server. Only a message shows whether the token is right. */
+/** Checks that the server responds. The token can only be verified by sending a message. */
 export function buildGotifyProbe({ server, trusts }: GotifyReceiver): HttpRequest {
   return buildProbeRequest(`${server}/version`, trusts);
 }
 
 const errorSchema = z.object({ error: z.string().optional(), errorDescription: z.string().optional() });
 
-export function parseGotifyResponse(answer: HttpResponse): DeliveryResult {
-  const { error, errorDescription } = parseJsonResponse(answer, errorSchema) ?? {};
-  return classifyDeliveryResponse(answer, [error, errorDescription]);
+export function parseGotifyResponse(response: HttpResponse): DeliveryResult {
+  const { error, errorDescription } = parseJsonResponse(response, errorSchema) ?? {};
+  return classifyDeliveryResponse(response, [error, errorDescription]);
 }

@@ -1,4 +1,4 @@
-/** ntfy. JSON goes to the server's root; sent to a topic's address, it would be the text of the message. */
+/** Sends notifications to ntfy. The JSON is posted to the server's root URL, because a topic URL would treat it as the message text. */
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -20,15 +20,15 @@ import {
   buildProbeRequest,
 } from '../core/web-service.ts';
 
-/** In bytes. ntfy takes a message of 4096 bytes or more for an attachment, which a default server refuses. */
+/** ntfy treats a message of 4096 bytes or more as an attachment, which a default server rejects. */
 const maxMessageBytes = 4095;
 const maxTitleLength = 250;
-/** Source: ntfy's server/actions.go. */
+/** ntfy allows at most three action buttons (server/actions.go). */
 const maxActions = 3;
 
-/** 2 makes no sound, 3 is normal, 5 keeps ringing. */
+/** Priority 2 is silent, 3 is the default, and 5 keeps ringing. */
 const priorities: Readonly<Record<NotificationSeverity, number>> = { info: 3, warning: 4, error: 5 };
-/** ntfy shows them as emojis before the title. */
+/** ntfy shows these tags as emojis before the title. */
 const tags: Readonly<Record<NotificationSeverity, string>> = { info: 'information_source', warning: 'warning', error: 'rotating_light' };
 
 export function buildNtfyRequest({ server, topic, token, click, trusts }: NtfyReceiver, message: NotificationMessage): HttpRequest {
@@ -46,8 +46,8 @@ export function buildNtfyRequest({ server, topic, token, click, trusts }: NtfyRe
 }
 
 /**
- * Checks the server and the token without a message: ntfy checks the token of every request first (ntfy's server.go, `maybeAuthenticate`). Whether
- * the token may write to the topic, only a message shows.
+ * Checks the server and the token without sending a message, because ntfy authenticates every request (`maybeAuthenticate` in server.go).
+ * Write access to the topic can only be verified by sending a message.
  */
 export function buildNtfyProbe({ server, token, trusts }: NtfyReceiver): HttpRequest {
   return buildProbeRequest(`${server}/v1/health`, trusts, token === undefined ? undefined : { authorization: `Bearer ${token}` });
@@ -55,14 +55,14 @@ export function buildNtfyProbe({ server, token, trusts }: NtfyReceiver): HttpReq
 
 const errorSchema = z.object({ error: z.string().optional(), code: z.number().optional() });
 
-export function parseNtfyResponse(answer: HttpResponse): DeliveryResult {
-  const { error, code } = parseJsonResponse(answer, errorSchema) ?? {};
-  return classifyDeliveryResponse(answer, [error, code === undefined ? undefined : `code ${code}`]);
+export function parseNtfyResponse(response: HttpResponse): DeliveryResult {
+  const { error, code } = parseJsonResponse(response, errorSchema) ?? {};
+  return classifyDeliveryResponse(response, [error, code === undefined ? undefined : `code ${code}`]);
 }
 
 function truncateToBytes(text: string, bytes: number): string {
   if (Buffer.byteLength(text) <= bytes) return text;
-  // The mark takes three bytes. Half a character decodes to a replacement mark, which is removed.
+  // The ellipsis takes three bytes. A character that is cut in half decodes to U+FFFD, which is removed.
   const cut = Buffer.from(text)
     .subarray(0, bytes - 3)
     .toString()

@@ -1,4 +1,4 @@
-/** Any web service. The body is a template of the administrator, or the message as JSON. */
+/** Sends notifications to any web service. The body is the administrator's template, or by default the message as JSON. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import {
   formatPlainTextBody,
@@ -27,14 +27,14 @@ export function buildWebhookRequest(receiver: WebhookReceiver, message: Notifica
   };
 }
 
-/** Asks the root of the host, because a request to the address itself might trigger something. */
+/** Requests the host's root URL, because a request to the webhook URL itself might trigger an action. */
 export function buildWebhookProbe({ url, trusts }: WebhookReceiver): HttpRequest {
   return { ...buildProbeRequest(`${getUrlOrigin(url)}/`, trusts), method: 'HEAD' };
 }
 
-export function parseWebhookResponse(answer: HttpResponse): DeliveryResult {
-  // Its answer is not shown: it may repeat what was sent.
-  return classifyDeliveryResponse(answer);
+export function parseWebhookResponse(response: HttpResponse): DeliveryResult {
+  // The response body is not shown, because it may echo secrets from the request.
+  return classifyDeliveryResponse(response);
 }
 
 function buildDefaultPayload(message: NotificationMessage): object {

@@ -1,4 +1,4 @@
-/** Tasks of Proxmox Backup Server, on a node or on another machine. Proxmox VE does not list them. */
+/** Lists the tasks of Proxmox Backup Server, on a node or on a separate machine. They do not appear in Proxmox VE's task list. */
 import { z } from 'zod';
 import type { BackupServerTask } from '../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';
@@ -15,12 +15,12 @@ const taskSchema = z.object({
   endtime: optionalField(lenientNumber),
 });
 
-/** Tasks that a reboot may interrupt without harm. All others count, also unknown ones. */
+/** A reboot may safely interrupt these tasks. All other types block it, including unknown ones. */
 const interruptibleTaskTypes = /^(acme-.*|aptupdate|benchmark|logrotate|realm-sync|srv(start|stop|restart|reload)|termproxy)$/;
 
 /**
- * Running backups, restores, garbage collections, verifications, syncs and tape jobs. It lists 50 tasks by default, and 1000 at most. If its proxy
- * is down it prints nothing, which does not mean that there are no tasks.
+ * Lists running backups, restores, garbage collections, verifications, syncs and tape jobs. The command returns 50 tasks by default and
+ * 1000 at most. It prints nothing if the server's proxy is down, which must not be read as "no tasks".
  */
 export const backupServerTasksQuery: Query<readonly BackupServerTask[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, 'proxmox-backup-manager', 'task', 'list', '--limit', '1000', '--output-format', 'json'),

@@ -1,4 +1,4 @@
-/** Ceph as Proxmox VE manages it. Every command needs a quorum of monitors and may hang. */
+/** Queries a Ceph cluster that Proxmox VE manages. Every `ceph` command needs a monitor quorum and may hang. */
 import { z } from 'zod';
 import { combineQueryResults, knownValue, mapQueryResult, type QueryResult } from '../../model/query-result.ts';
 import type { CephFacts } from '../../model/cluster/cluster-state.ts';
@@ -16,14 +16,14 @@ import {
 import { rawQuery, runQuery, runQueries, errorToUnknownValue, optionalFileQuery, unparsableOutput, type Query } from '../core/query.ts';
 
 /**
- * Whether the cluster has its own Ceph; ask nothing else without it. A file without a monitor is left from a setup that was never finished. Source:
- * `pveceph` writes `mon_host` with the first monitor.
+ * Checks whether the cluster runs its own Ceph. Run no other Ceph query if it does not. A ceph.conf without a monitor is left over from an
+ * unfinished setup, because `pveceph` writes `mon_host` when it creates the first monitor.
  */
 export const cephConfiguredQuery: Query<boolean> = configQuery(false, (text) =>
   /^[ \t]*(mon[ _-]host[ \t]*=[ \t]*[^\s#;]|\[mon\.)/m.test(text),
 );
 
-/** Networks between its daemons and to guests: `10.0.0.0/24`. */
+/** Lists Ceph's public and cluster networks in CIDR notation, such as `10.0.0.0/24`. */
 export const cephNetworksQuery: Query<readonly string[]> = configQuery([], (text) => {
   const lines = text.matchAll(/^[ \t]*(?:public|cluster)[ _-]network[ \t]*=[ \t]*([^#;\n]*)/gm);
   return [...new Set([...lines].flatMap(([, networks]) => splitSortedList(networks)))];
@@ -37,12 +37,12 @@ function configQuery<T>(missing: T, parse: (text: string) => T): Query<T> {
 }
 
 /**
- * With its path every node finds the configuration: the link in `/etc/ceph` exists only on nodes with a daemon (setup_pve_symlinks in
- * PVE::Ceph::Tools). The keyring is on all nodes.
+ * The explicit path works on every node, whereas the link in `/etc/ceph` exists only on nodes with a Ceph daemon (setup_pve_symlinks in
+ * PVE::Ceph::Tools). The keyring is available on all nodes.
  */
 export const cephBaseArgv = ['ceph', '-c', '/etc/pve/ceph.conf'] as const;
 
-/** What `ceph status` tells. */
+/** This is the part of the Ceph facts that `ceph status` reports. */
 export type CephStatus = Omit<Extract<CephFacts, { kind: 'present' }>, 'kind' | 'osdsByHost' | 'nooutHosts' | 'flags' | 'managers'>;
 
 const osdCounts = { num_osds: lenientNumber, num_up_osds: lenientNumber };
@@ -54,7 +54,7 @@ const statusSchema = z.object({
   }),
   quorum_names: optionalField(z.array(z.string())),
   monmap: optionalField(z.object({ num_mons: optionalField(lenientNumber), mons: optionalField(z.array(z.unknown())) })),
-  // Octopus and older have the counts one level deeper.
+  // Ceph Octopus and older releases nest the counts one level deeper.
   osdmap: z.union([z.object(osdCounts), z.object({ osdmap: z.object(osdCounts) }).transform((outer) => outer.osdmap)]),
   pgmap: z.object({
     num_pgs: optionalField(lenientNumber),
@@ -62,7 +62,7 @@ const statusSchema = z.object({
   }),
 });
 
-/** Keys whose number is zero may be missing. */
+/** Ceph may omit keys whose value is zero. */
 export const cephStatusQuery: Query<CephStatus> = jsonQuery(
   cephJsonCommand('-s'),
   statusSchema,
@@ -93,7 +93,7 @@ const treeSchema = z.object({
   nodes: z.array(z.object({ id: lenientNumber, name: lenientString, type: z.string(), children: optionalField(z.array(lenientNumber)) })),
 });
 
-/** OSD ids of each host, sorted. Hosts without OSDs are included. */
+/** Maps each host to its sorted OSD ids. Hosts without OSDs are included. */
 export const osdTreeQuery: Query<Readonly<Record<string, readonly number[]>>> = jsonQuery(
   cephJsonCommand('osd', 'tree'),
   treeSchema,
@@ -116,12 +116,12 @@ const dumpSchema = z.object({
 /** Ceph sets these flags by itself and never removes them. */
 const formatFlags = ['sortbitwise', 'recovery_deletes', 'purged_snapdirs', 'pglog_hardlimit'];
 
-/** `nooutHosts`: hosts with their own noout. `flags`: set by somebody for the whole cluster. */
+/** Returns the hosts that have their own `noout` flag, and the cluster-wide flags that an administrator has set. */
 export const osdFlagsQuery: Query<{ readonly nooutHosts: readonly string[]; readonly flags?: readonly string[] }> = jsonQuery(
   cephJsonCommand('osd', 'dump'),
   dumpSchema,
-  ({ flags, crush_node_flags: ofHosts }) => ({
-    nooutHosts: Object.entries(ofHosts ?? {})
+  ({ flags, crush_node_flags: flagsByHost }) => ({
+    nooutHosts: Object.entries(flagsByHost ?? {})
       .filter(([, set]) => set.includes('noout'))
       .map(([host]) => host)
       .sort(),
@@ -134,19 +134,19 @@ const mgrSchema = z.object({
   standbys: optionalField(z.array(z.object({ name: lenientString }))),
 });
 
-/** `active` is empty if there is none. */
+/** `active` is an empty string if no manager is active. */
 export const cephManagersQuery: Query<{ readonly active: string; readonly standbys: readonly string[] }> = jsonQuery(
   cephJsonCommand('mgr', 'dump'),
   mgrSchema,
   ({ active_name: active, standbys }) => ({ active: active ?? '', standbys: (standbys ?? []).map(({ name }) => name).sort() }),
 );
 
-/** Unknown if any part of it is unknown. Run on the own node. */
-export async function readCephFacts(at: HostShell): Promise<QueryResult<CephFacts>> {
+/** Run this on the local node. The result is unknown if any of its queries fails. */
+export async function readCephFacts(hostShell: HostShell): Promise<QueryResult<CephFacts>> {
   try {
-    if (!(await runQuery(at, cephConfiguredQuery))) return knownValue({ kind: 'absent' });
+    if (!(await runQuery(hostShell, cephConfiguredQuery))) return knownValue({ kind: 'absent' });
     const queries = { status: cephStatusQuery, osdsByHost: osdTreeQuery, flags: osdFlagsQuery, managers: cephManagersQuery };
-    return mapQueryResult(combineQueryResults(await runQueries(at, queries)), ({ status, osdsByHost, flags, managers }) => {
+    return mapQueryResult(combineQueryResults(await runQueries(hostShell, queries)), ({ status, osdsByHost, flags, managers }) => {
       return { kind: 'present', ...status, osdsByHost, ...flags, managers };
     });
   } catch (error) {
@@ -158,43 +158,47 @@ export type OsdStopSafety = { readonly safe: true } | { readonly safe: false; re
 
 const safetySchema = z.object({ ok_to_stop: lenientBoolean, num_not_ok_pgs: optionalField(lenientNumber) });
 
-/** Whether all these OSDs may stop at the same time without making data unavailable. */
+/** Checks whether all these OSDs can stop at the same time without making data unavailable. */
 export function osdOkToStopQuery(osds: readonly number[]): Query<OsdStopSafety> {
   const command = readOnlyCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', 'ok-to-stop', ...osds.map(String), '-f', 'json');
-  return rawQuery(command, (answer, source, fail) => {
-    // 16 is EBUSY: not now. Older versions give the reason only on stderr.
-    if (answer.exitCode !== 0 && answer.exitCode !== 16) throw fail();
-    const why = answer.stderr.trim().split('\n')[0] ?? '';
-    if (answer.stdout.trim() === '') return answer.exitCode === 0 ? { safe: true } : { safe: false, why };
-    const { ok_to_stop: safe, num_not_ok_pgs: lost } = parseJsonOutput(safetySchema, answer.stdout, source);
-    if (safe && answer.exitCode === 0) return { safe: true };
-    return { safe: false, why: lost === undefined ? why : `${lost} placement groups would become unreachable` };
+  return rawQuery(command, (result, source, fail) => {
+    // Exit code 16 (EBUSY) means that stopping is not safe now. Older versions give the reason only on stderr.
+    if (result.exitCode !== 0 && result.exitCode !== 16) throw fail();
+    const why = result.stderr.trim().split('\n')[0] ?? '';
+    if (result.stdout.trim() === '') return result.exitCode === 0 ? { safe: true } : { safe: false, why };
+    const { ok_to_stop: safe, num_not_ok_pgs: unavailablePgs } = parseJsonOutput(safetySchema, result.stdout, source);
+    if (safe && result.exitCode === 0) return { safe: true };
+    return { safe: false, why: unavailablePgs === undefined ? why : `${unavailablePgs} placement groups would become unreachable` };
   });
 }
 
-/** Sets the flag `noout` for one host, not for the whole cluster. Safe to repeat. */
-export async function setCephNoout(at: HostShell, host: string, wanted: 'set' | 'unset'): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', `${wanted}-group`, 'noout', assertNotOption(host)));
+/** Sets or clears the `noout` flag for one host, not for the whole cluster. It is safe to repeat. */
+export async function setCephNoout(hostShell: HostShell, host: string, wanted: 'set' | 'unset'): Promise<void> {
+  await runOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, 'osd', `${wanted}-group`, 'noout', assertNotOption(host)),
+  );
 }
 
-function cephJsonCommand(...words: readonly [string, ...string[]]): ShellCommand {
-  return readOnlyCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, '--connect-timeout', '10', ...words, '-f', 'json');
+function cephJsonCommand(...parts: readonly [string, ...string[]]): ShellCommand {
+  return readOnlyCommand(commandTimeoutsMs.ceph, ...cephBaseArgv, '--connect-timeout', '10', ...parts, '-f', 'json');
 }
 
-/** active+clean, also while scrubbing or trimming snapshots. */
+/** A placement group counts as clean if it is active+clean, even while it is scrubbing or trimming snapshots. */
 function isCleanPgState(state: string): boolean {
-  const words = state.split('+');
+  const parts = state.split('+');
   const harmless = /^(active|clean|scrubbing|deep|snaptrim|snaptrim_wait)$/;
-  return words.includes('active') && words.includes('clean') && words.every((word) => harmless.test(word));
+  return parts.includes('active') && parts.includes('clean') && parts.every((part) => harmless.test(part));
 }
 
 /**
- * Its objects are being copied, or will be next. Not if it waits for space (`backfill_toofull`) or for lost objects (`recovery_unfound`), which need
- * a person. Source: Ceph's documentation, "Placement Group States".
+ * A placement group counts as recovering if its objects are being copied or are queued for it. Waiting for space (`backfill_toofull`) or
+ * for lost objects (`recovery_unfound`) does not count, because those states need an administrator. Source: Ceph's documentation,
+ * "Placement Group States".
  */
 function isRecoveringPgState(state: string): boolean {
-  const words = state.split('+');
+  const parts = state.split('+');
   const harmless = /^(active|undersized|degraded|remapped|forced_recovery|forced_backfill|scrubbing|deep|snaptrim|snaptrim_wait)$/;
-  const atWork = /^(recovering|recovery_wait|backfilling|backfill_wait)$/;
-  return words.some((word) => atWork.test(word)) && words.every((word) => atWork.test(word) || harmless.test(word));
+  const recoveryStates = /^(recovering|recovery_wait|backfilling|backfill_wait)$/;
+  return parts.some((part) => recoveryStates.test(part)) && parts.every((part) => recoveryStates.test(part) || harmless.test(part));
 }

@@ -10,14 +10,14 @@ export const firewallEnabledQuery: Query<boolean> = textQuery(
   (text, source) => matchOrThrow(text, /^Status: (enabled|disabled)\//m, 'Status', source)[0] === 'enabled',
 );
 
-/** The network that the firewall always admits to the web interface. */
+/** Returns the network from which the firewall always allows access to the Proxmox VE web interface. */
 export const firewallLocalNetworkQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.pvesh, 'pve-firewall', 'localnet'),
   (text, source) =>
     matchOrThrow(text, /^using (?:detected|user defined) local_network: ([0-9a-f.:]+(?:\/\d+)?)$/im, 'local_network', source)[0],
 );
 
-/** Whether the administrator has created the IP set `management`. The API rejects a rule that names it otherwise. */
+/** Checks whether the administrator has created the IP set `management`. If not, the API rejects rules that refer to it. */
 export const hasManagementIpSetQuery: Query<boolean> = jsonQuery(
   pveshGetCommand('/cluster/firewall/ipset'),
   z.array(z.object({ name: z.string() })),

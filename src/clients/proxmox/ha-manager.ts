@@ -1,4 +1,4 @@
-/** The HA manager: its state, and orders to it. */
+/** Reads the state of the HA manager and sends requests to it. */
 import { z } from 'zod';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../model/cluster/cluster-state.ts';
@@ -16,7 +16,7 @@ import { pveshGetCommand } from './pvesh.ts';
 import { rawQuery, runQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
 import { groupGrepLinesByFile } from './cluster/pmxcfs.ts';
 
-/** The API's form; its parts are the files of the manager and of each LRM. */
+/** This is the format of the API. It combines the status file of the manager with that of each node's local resource manager (LRM). */
 export const haManagerStatusSchema = z.object({
   manager_status: optionalField(
     z.object({
@@ -51,7 +51,7 @@ export const haManagerStatusSchema = z.object({
 /** Timestamps are seconds since the epoch. */
 export type HaManagerStatus = z.infer<typeof haManagerStatusSchema>;
 
-/** Fields are missing if HA was never used. */
+/** Most fields are missing if HA has never been used. */
 export const haManagerStatusQuery: Query<HaManagerStatus> = jsonQuery(
   pveshGetCommand('/cluster/ha/status/manager_status'),
   haManagerStatusSchema,
@@ -59,9 +59,9 @@ export const haManagerStatusQuery: Query<HaManagerStatus> = jsonQuery(
 );
 
 export interface HaResource {
-  /** `vm:101`, `ct:200`. */
+  /** The service id looks like `vm:101` or `ct:200`. */
   readonly sid: string;
-  /** `started`, `stopped`, `disabled`, `ignored`. */
+  /** The requested state is `started`, `stopped`, `disabled` or `ignored`. */
   readonly requested: string;
 }
 
@@ -77,14 +77,17 @@ export function normalizeHaRequestedState(state: string | undefined): string {
 }
 
 /**
- * `unused` if HA manages no resource and no node is in maintenance or about to be: both outlive the last resource. @param nowS by the own node's
- * clock, in seconds since the epoch
+ * Reports HA as `unused` if it manages no resource and no node is in maintenance mode or about to enter it. Maintenance mode persists after
+ * the last resource is removed.
+ *
+ * @param nowS The local node's time, in seconds since the epoch.
  */
 export function buildHaFacts(status: HaManagerStatus, resources: readonly HaResource[], nowS: number): HaFacts {
   const manager = status.manager_status;
   const nodes = buildHaNodes(status, nowS);
-  const inCare = resources.some((resource) => resource.requested !== 'ignored');
-  if (!inCare && !Object.values(nodes).some((node) => node.maintenanceRequested || node.state === 'maintenance')) return { kind: 'unused' };
+  const hasManagedResource = resources.some((resource) => resource.requested !== 'ignored');
+  if (!hasManagedResource && !Object.values(nodes).some((node) => node.maintenanceRequested || node.state === 'maintenance'))
+    return { kind: 'unused' };
   return {
     kind: 'used',
     ...(manager?.master_node === undefined ? {} : { master: manager.master_node }),
@@ -115,12 +118,12 @@ function buildHaNodes(status: HaManagerStatus, nowS: number): Readonly<Record<st
   return Object.fromEntries(facts);
 }
 
-/** Also those that the manager has not taken up yet (`queued`, without a node). */
+/** Resources that the manager has not picked up yet are included, with the state `queued` and no node. */
 function buildHaServices(status: HaManagerStatus, resources: readonly HaResource[]): readonly HaServiceFacts[] {
-  const seen = status.manager_status?.service_status ?? {};
+  const serviceStatus = status.manager_status?.service_status ?? {};
   const requested = new Map(resources.map((resource) => [resource.sid, resource.requested]));
-  const waiting = resources.filter((resource) => resource.requested !== 'ignored' && seen[resource.sid] === undefined);
-  const services = Object.entries(seen).map(([sid, service]): HaServiceFacts => {
+  const waiting = resources.filter((resource) => resource.requested !== 'ignored' && serviceStatus[resource.sid] === undefined);
+  const services = Object.entries(serviceStatus).map(([sid, service]): HaServiceFacts => {
     return {
       sid,
       node: service.node ?? '',
@@ -129,53 +132,56 @@ function buildHaServices(status: HaManagerStatus, resources: readonly HaResource
       ...omitUndefined({ target: service.target, maintenanceNode: service.maintenance_node }),
     };
   });
-  const queued = waiting.map(({ sid, requested: wanted }): HaServiceFacts => ({ sid, node: '', state: 'queued', requested: wanted }));
+  const queued = waiting.map(({ sid, requested: action }): HaServiceFacts => ({ sid, node: '', state: 'queued', requested: action }));
   return [...services, ...queued].sort((a, b) => (a.sid < b.sid ? -1 : 1));
 }
 
 /**
- * Moves a service: a VM live, a container with a restart. This only queues the order, and the manager silently ignores a node that is offline or
- * that the rules forbid. Safe to repeat.
+ * Asks HA to migrate a service: a VM moves live, and a container is restarted. This only queues the request, and the manager silently
+ * ignores a target that is offline or forbidden by HA rules. It is safe to repeat.
  */
-export async function requestHaMove(at: HostShell, sid: string, node: string): Promise<void> {
+export async function requestHaMove(hostShell: HostShell, sid: string, node: string): Promise<void> {
   await runOrThrow(
-    at,
+    hostShell,
     mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'migrate', assertNotOption(sid), assertNotOption(node)),
   );
 }
 
-/** This only queues the order. */
-export async function requestHaState(at: HostShell, sid: string, state: string): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'set', assertNotOption(sid), '--state', state));
+/** This only queues the request. The HA manager applies it later. */
+export async function requestHaState(hostShell: HostShell, sid: string, state: string): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'set', assertNotOption(sid), '--state', state));
 }
 
 /**
- * This only queues the order, and the manager may refuse it silently. Safe to repeat. Run on the own node. @throws CommandFailedError (without quorum,
- * after 11 s), ShellFailure
+ * This only queues the request, and the manager may silently refuse it. It is safe to repeat. Run it on the local node.
+ *
+ * @throws CommandFailedError after 11 s if the cluster has no quorum.
+ * @throws ShellError if the command could not be run.
  */
-export async function requestHaMaintenance(at: HostShell, node: string, wanted: 'enable' | 'disable'): Promise<void> {
+export async function requestHaMaintenance(hostShell: HostShell, node: string, action: 'enable' | 'disable'): Promise<void> {
   await runOrThrow(
-    at,
-    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'node-maintenance', wanted, assertNotOption(node)),
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'crm-command', 'node-maintenance', action, assertNotOption(node)),
   );
 }
 
 /**
- * HA's state and configuration, read from the cluster's files. `pvesh` tells the same (PVE::API2::HA::Status and ::Resources), and takes a second of
- * CPU and 137 MB for each.
+ * Holds HA's state and configuration. They are normally read from `/etc/pve`, because each equivalent `pvesh` call (PVE::API2::HA::Status
+ * and ::Resources) costs a second of CPU and 137 MB.
  */
 export interface HaStatusAndResources {
   readonly status: HaManagerStatus;
   readonly resources: readonly HaResource[];
 }
 
-// `.members` is there whenever `/etc/pve` can be read.
+// `.members` always exists if `/etc/pve` is readable, so it distinguishes missing HA files from a failed read.
 const sentinelFile = '.members';
 const haFileNames = [sentinelFile, 'manager_status', 'resources.cfg', 'lrm_status'];
 
 /**
- * One read for any number of nodes. Files may be missing: HA was never used, or a node has not written its state yet. @returns nothing if a file has
- * an unknown form: then `pvesh` has to be asked
+ * Reads the HA files of all nodes with one command. Files are missing if HA was never used or a node has not written its state yet.
+ *
+ * @returns `undefined` if a file has an unknown format, in which case the caller has to use `pvesh`.
  */
 export const haFilesQuery: Query<HaStatusAndResources | undefined> = rawQuery(
   readOnlyCommand(
@@ -190,13 +196,13 @@ export const haFilesQuery: Query<HaStatusAndResources | undefined> = rawQuery(
       ...haFileNames.map((name) => `--include=${name}`),
     ] as const),
   ),
-  (answer, source, fail) => {
-    const hasProof = answer.stdout.includes(`/etc/pve/${sentinelFile}:`);
-    // 2: a file is missing, or disappeared while grep ran.
-    if (answer.exitCode > 2 || (answer.exitCode !== 0 && !hasProof)) throw fail();
-    if (!hasProof) throw unparsableOutput(source, `/etc/pve/${sentinelFile}`, answer.stdout);
+  (result, source, fail) => {
+    const hasSentinel = result.stdout.includes(`/etc/pve/${sentinelFile}:`);
+    // Exit code 2 means that a file is missing or disappeared while grep ran.
+    if (result.exitCode > 2 || (result.exitCode !== 0 && !hasSentinel)) throw fail();
+    if (!hasSentinel) throw unparsableOutput(source, `/etc/pve/${sentinelFile}`, result.stdout);
     try {
-      return parseHaFiles(answer.stdout, source);
+      return parseHaFiles(result.stdout, source);
     } catch (error) {
       if (error instanceof UnparsableOutputError) return undefined;
       throw error;
@@ -208,10 +214,10 @@ function parseHaFiles(stdout: string, source: OutputOrigin): HaStatusAndResource
   const files = groupGrepLinesByFile(stdout, source);
   const json = (path: string) => files.get(path)?.join('\n') ?? '{}';
   const lrms = [...files.keys()].flatMap((path) => /^nodes\/([^/]+)\/lrm_status$/.exec(path)?.[1] ?? []);
-  const ofLrms = lrms.map((node) => `${JSON.stringify(node)}:${json(`nodes/${node}/lrm_status`)}`);
-  const together = `{"manager_status":${json('ha/manager_status')},"lrm_status":{${ofLrms.join()}}}`;
-  const { manager_status, lrm_status } = parseJsonOutput(haManagerStatusSchema, together, source);
-  // The folder of a node that left the cluster stays; only the manager no longer lists the node.
+  const lrmEntries = lrms.map((node) => `${JSON.stringify(node)}:${json(`nodes/${node}/lrm_status`)}`);
+  const combinedJson = `{"manager_status":${json('ha/manager_status')},"lrm_status":{${lrmEntries.join()}}}`;
+  const { manager_status, lrm_status } = parseJsonOutput(haManagerStatusSchema, combinedJson, source);
+  // A node that left the cluster keeps its folder, so only nodes that the manager still lists are used.
   const present = Object.entries(lrm_status ?? {}).filter(([node]) => manager_status?.node_status?.[node] !== undefined);
   return {
     status: { manager_status, lrm_status: Object.fromEntries(present) },
@@ -220,39 +226,42 @@ function parseHaFiles(stdout: string, source: OutputOrigin): HaStatusAndResource
 }
 
 /**
- * `vm: 101` and indented keys, as PVE::SectionConfig reads it: only an empty line ends a section. What it would ignore, or finds twice, is left to
- * it. @throws UnparsableOutputError
+ * Parses sections such as `vm: 101` with indented keys. As in PVE::SectionConfig, only an empty line ends a section.
+ *
+ * @throws UnparsableOutputError for a line that Proxmox VE would ignore or a state that is given twice, so that `pvesh` decides what it
+ *   means.
  */
 function parseHaResources(lines: readonly string[], source: OutputOrigin): readonly HaResource[] {
   const resources = new Map<string, HaResource>();
-  let open: string | undefined;
-  let said = false;
+  let currentSid: string | undefined;
+  let hasState = false;
   for (const line of lines) {
     if (/^\s*#/.test(line)) continue;
     const [, type, name] = /^(vm|ct):\s*([1-9]\d+)\s*$/i.exec(line) ?? [];
     const [, key, rest = ''] = /^\s+(\S+)(.*)$/s.exec(line) ?? [];
-    if (line === '') open = undefined;
-    else if (type !== undefined && name !== undefined && open === undefined) {
-      open = `${type.toLowerCase()}:${name}`;
-      said = false;
-      resources.set(open, { sid: open, requested: normalizeHaRequestedState(undefined) });
-    } else if (key === undefined || open === undefined) throw unparsableOutput(source, 'a line of ha/resources.cfg', line);
+    if (line === '') currentSid = undefined;
+    else if (type !== undefined && name !== undefined && currentSid === undefined) {
+      currentSid = `${type.toLowerCase()}:${name}`;
+      hasState = false;
+      resources.set(currentSid, { sid: currentSid, requested: normalizeHaRequestedState(undefined) });
+    } else if (key === undefined || currentSid === undefined) throw unparsableOutput(source, 'a line of ha/resources.cfg', line);
     else if (key === 'state') {
       const value = rest.trim();
-      if (said || !/^(started|stopped|enabled|disabled|ignored)$/.test(value)) throw unparsableOutput(source, `the state of ${open}`, line);
-      said = true;
-      resources.set(open, { sid: open, requested: normalizeHaRequestedState(value) });
+      if (hasState || !/^(started|stopped|enabled|disabled|ignored)$/.test(value))
+        throw unparsableOutput(source, `the state of ${currentSid}`, line);
+      hasState = true;
+      resources.set(currentSid, { sid: currentSid, requested: normalizeHaRequestedState(value) });
     }
   }
   return [...resources.values()].sort((a, b) => (a.sid < b.sid ? -1 : 1));
 }
 
-export async function readHaState(own: HostShell): Promise<HaStatusAndResources> {
-  return (await runQuery(own, haFilesQuery)) ?? readHaStateFromApi(own);
+export async function readHaState(hostShell: HostShell): Promise<HaStatusAndResources> {
+  return (await runQuery(hostShell, haFilesQuery)) ?? readHaStateFromApi(hostShell);
 }
 
-/** Starts two pvesh processes. */
-export async function readHaStateFromApi(own: HostShell): Promise<HaStatusAndResources> {
-  const [status, resources] = await Promise.all([runQuery(own, haManagerStatusQuery), runQuery(own, haResourcesQuery)]);
+/** This is the slow fallback: it starts two pvesh processes. */
+export async function readHaStateFromApi(hostShell: HostShell): Promise<HaStatusAndResources> {
+  const [status, resources] = await Promise.all([runQuery(hostShell, haManagerStatusQuery), runQuery(hostShell, haResourcesQuery)]);
   return { status, resources };
 }

@@ -1,6 +1,6 @@
 /**
- * Cluster-wide questions through `pvesh`. Each costs about a second and 137 MB: at most two in one look. Never about another node: those are
- * forwarded over ssh, and hang for half a minute if it is off.
+ * Runs cluster-wide queries through `pvesh`. Each costs about a second and 137 MB, so use at most two per poll. Never query another node's
+ * path: pvesh forwards that over SSH and hangs for half a minute if the node is off.
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
@@ -17,7 +17,7 @@ export function pveshGetCommand(path: string): ShellCommand {
 
 export type QdeviceState =
   | { readonly kind: 'none' }
-  /** `host`: the machine with the quorum device, if its address is known. */
+  /** `host` is the IP address of the machine that runs the quorum device, if it is known. */
   | { readonly kind: 'configured'; readonly state: string; readonly algorithm?: string; readonly host?: string };
 
 const qdeviceSchema = z.object({
@@ -27,7 +27,7 @@ const qdeviceSchema = z.object({
   'QNetd host': optionalField(lenientString),
 });
 
-/** The state of the quorum device. Not on a lone node. */
+/** Reads the state of the quorum device. It fails on a standalone node. */
 export const qdeviceQuery: Query<QdeviceState> = jsonQuery(
   pveshGetCommand('/cluster/config/qdevice'),
   z.union([qdeviceSchema, z.null().transform((): z.infer<typeof qdeviceSchema> => ({}))]),
@@ -37,16 +37,16 @@ export const qdeviceQuery: Query<QdeviceState> = jsonQuery(
   },
 );
 
-/** `10.0.0.5:5403`, `[2001:db8::5]:5403` */
+/** Extracts the IP address from `10.0.0.5:5403` or `[2001:db8::5]:5403`. */
 function parseServerAddress(server: string): string | undefined {
   const host = server.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
   return isIP(host) === 0 ? undefined : host;
 }
 
-/** As its node has broadcast it last. */
+/** Describes a task as its node last reported it to the cluster. */
 export interface ClusterTask extends TaskFacts {
   readonly running: boolean;
-  /** `OK`, `WARNINGS: 2`, or free text; missing while it runs. */
+  /** The outcome is `OK`, `WARNINGS: 2` or free text. It is missing while the task runs. */
   readonly outcome?: string;
 }
 
@@ -63,7 +63,7 @@ const tasksSchema = z.array(
   }),
 );
 
-/** Running and recent tasks of all nodes, oldest first. Running ones have no end and no status. */
+/** Lists the running and recent tasks of all nodes, oldest first. A running task has no end time and no status. */
 export const clusterTasksQuery: Query<readonly ClusterTask[]> = jsonQuery(pveshGetCommand('/cluster/tasks'), tasksSchema, (rows) =>
   rows
     .map((row): ClusterTask => {
@@ -85,19 +85,18 @@ const backupJobsSchema = z.array(
 );
 
 export const backupJobsQuery: Query<readonly BackupJob[]> = jsonQuery(pveshGetCommand('/cluster/backup'), backupJobsSchema, (jobs) =>
-  jobs.flatMap(({ storage, enabled, 'next-run': atS }) =>
-    storage === undefined || enabled === false || atS === undefined ? [] : [{ storage, atMs: atS * 1000 }],
+  jobs.flatMap(({ storage, enabled, 'next-run': nextRunS }) =>
+    storage === undefined || enabled === false || nextRunS === undefined ? [] : [{ storage, atMs: nextRunS * 1000 }],
   ),
 );
 
-/** Without consoles. */
+/** Console sessions are excluded, although Proxmox VE lists them as tasks. */
 export function filterRunningTasks(tasks: readonly ClusterTask[]): readonly TaskFacts[] {
   return tasks
     .filter((task) => task.running && isNonConsoleTask(task))
     .map(({ upid, node, type, id, user, startedAtS }) => ({ upid, node, type, id, user, startedAtS }));
 }
 
-/** Not a console. */
 export function isNonConsoleTask({ type }: Pick<TaskFacts, 'type'>): boolean {
   return !/^(vncproxy|vncshell|spiceproxy|spiceshell|termproxy)$/.test(type);
 }
@@ -105,15 +104,15 @@ export function isNonConsoleTask({ type }: Pick<TaskFacts, 'type'>): boolean {
 export interface StorageConfig {
   readonly storage: string;
   readonly plugin: string;
-  /** Also for types that always are. */
+  /** This is also true for storage types that are always shared. */
   readonly shared: boolean;
   readonly enabled: boolean;
   readonly content: readonly string[];
-  /** Missing means all. */
+  /** If this is missing, the storage is configured for all nodes. */
   readonly nodes?: readonly string[];
 }
 
-/** Types that are always shared. */
+/** Storages of these types are always shared, even without the `shared` option. */
 export function isSharedStorageType(plugin: string): boolean {
   return /^(iscsi|nfs|cifs|rbd|cephfs|iscsidirect|zfs|drbd|pbs|glusterfs)$/.test(plugin);
 }

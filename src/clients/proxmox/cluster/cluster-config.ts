@@ -1,6 +1,6 @@
 /**
- * The files in `/etc/pve` that decide where guests can run: resource mappings, replication jobs, HA rules and groups, SDN zones, the balancer's
- * settings. One local read instead of several pvesh processes.
+ * Reads the files in `/etc/pve` that decide where guests can run: resource mappings, replication jobs, HA rules and groups, SDN zones and
+ * the balancer's settings. One local read replaces several pvesh processes.
  */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { HaRule, ResourceMappingFacts } from '../../../model/cluster/cluster-state.ts';
@@ -11,7 +11,7 @@ import { rawQuery, unparsableOutput, type Query } from '../../core/query.ts';
 import { isSharedStorageType, type StorageConfig } from '../pvesh.ts';
 
 export interface ReplicationJob {
-  /** `101-0`. */
+  /** The job id looks like `101-0`. */
   readonly id: string;
   readonly vmid: number;
   readonly target: string;
@@ -22,38 +22,42 @@ export interface ClusterConfig {
   readonly mappings: readonly ResourceMappingFacts[];
   readonly replication: readonly ReplicationJob[];
   readonly haRules: readonly HaRule[];
-  /** Services that HA does not move back to a better node: `failback 0`, on Proxmox VE 8 `nofailback` of their group. */
+  /** HA does not move these services back to a preferred node. They have `failback 0`, or on Proxmox VE 8 their group has `nofailback`. */
   readonly withoutFailback: readonly string[];
-  /** Nodes with an SDN network, by its name; missing if its zone has no limit. */
+  /** Maps each SDN network to the nodes that have it. A network is omitted if its zone is not restricted to certain nodes. */
   readonly networkNodes: Readonly<Record<string, readonly string[]>>;
-  /** Address or name of the server of each enabled storage that has one (NFS, SMB, GlusterFS, iSCSI, a backup server), by the storage's name. */
+  /** Maps each enabled network storage (NFS, SMB, GlusterFS, iSCSI or a backup server) to the address or name of its server. */
   readonly storageServers: Readonly<Record<string, string>>;
-  /** Folder of the snippets, by the storage's name. */
+  /** Maps each storage name to its snippets folder. */
   readonly snippetFolders: Readonly<Record<string, string>>;
-  /** Every storage, sorted by name; missing if a type is unknown: then only Proxmox VE can tell. */
+  /** Lists all storages by name. It is missing if a storage has an unknown type, which only Proxmox VE can interpret. */
   readonly storages?: readonly StorageConfig[];
-  /** As it is written in datacenter.cfg. */
+  /** This is the unparsed `crs` (cluster resource scheduler) setting from datacenter.cfg. */
   readonly crs?: string;
-  /** `migration` of datacenter.cfg: `10.1.2.0/24`. */
+  /** This is the network of the `migration` setting in datacenter.cfg, such as `10.1.2.0/24`. */
   readonly migrationNetwork?: string;
-  /** `max_workers` of datacenter.cfg. */
+  /** This is the `max_workers` setting from datacenter.cfg. */
   readonly maxWorkers?: number;
 }
 
-// The guest list is there whenever `/etc/pve` can be read.
+// The guest list always exists if `/etc/pve` is readable, so it distinguishes missing files from a failed read.
 const sentinelFile = '/etc/pve/.vmlist';
 const configFiles = [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
   ...['mapping/pci.cfg', 'mapping/usb.cfg', 'mapping/directory.cfg', 'sdn/zones.cfg', 'sdn/vnets.cfg', 'storage.cfg'],
 ];
 
-/** Files may be missing: not every cluster has rules, mappings or replication. @throws CommandFailedError if even the guest list cannot be read */
+/**
+ * Missing files are normal, because not every cluster has HA rules, mappings or replication.
+ *
+ * @throws CommandFailedError if even the guest list cannot be read.
+ */
 export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'grep', '-sH', '', sentinelFile, ...configFiles.map((file) => `/etc/pve/${file}`)),
-  (answer, source, fail) => {
-    const texts = groupGrepLinesByFile(answer.stdout, source);
-    if (answer.exitCode > 2 || (answer.exitCode !== 0 && !texts.has('.vmlist'))) throw fail();
-    if (!texts.has('.vmlist')) throw unparsableOutput(source, 'the guest list', answer.stdout);
+  (result, source, fail) => {
+    const texts = groupGrepLinesByFile(result.stdout, source);
+    if (result.exitCode > 2 || (result.exitCode !== 0 && !texts.has('.vmlist'))) throw fail();
+    if (!texts.has('.vmlist')) throw unparsableOutput(source, 'the guest list', result.stdout);
     const sections = (file: string) => parseSections(texts.get(file) ?? []);
     const option = (name: string) =>
       (texts.get('datacenter.cfg') ?? []).map((line) => /^(\w+):\s*(\S+)/.exec(line)).find((found) => found?.[1] === name)?.[2];
@@ -81,7 +85,9 @@ export const clusterConfigQuery: Query<ClusterConfig> = rawQuery(
   },
 );
 
-/** A section of a Proxmox VE config file: `TYPE: ID`, or only the id, and indented keys. A key may occur several times. */
+/**
+ * A section of a Proxmox VE config file starts with `TYPE: ID` or just the id, followed by indented keys. A key may occur several times.
+ */
 interface Section {
   readonly type: string;
   readonly id: string;
@@ -103,12 +109,12 @@ function getValue({ keys }: Section, name: string): string | undefined {
   return keys.find(([key]) => key === name)?.[1];
 }
 
-/** A switch may have no value. */
+/** A boolean key without a value counts as true. */
 function isSet(section: Section, name: string): boolean {
   return /^(1|yes|on|true|)$/i.test(getValue(section, name) ?? '0');
 }
 
-/** `map id=10de:1eb8,node=pve1,path=0000:01:00.0`, a line a device. */
+/** Each device has one line, such as `map id=10de:1eb8,node=pve1,path=0000:01:00.0`. */
 function parseMappings(kind: ResourceMappingFacts['kind'], sections: readonly Section[]): readonly ResourceMappingFacts[] {
   return sections.map((section) => {
     const nodes = section.keys.flatMap(([key, value]) => (key === 'map' ? (/(?:^|,)node=([^,]+)/.exec(value)?.[1] ?? []) : []));
@@ -134,14 +140,14 @@ function parseHaRule(section: Section): readonly HaRule[] {
   return [];
 }
 
-/** `pve1:2,pve2`: the number is the priority. */
+/** In a list such as `pve1:2,pve2`, the number after the colon is the node's priority. */
 function parseNodeList(section: Section): { readonly nodes: readonly string[]; readonly priorities?: Readonly<Record<string, number>> } {
-  const words = splitSortedList(getValue(section, 'nodes')).map((word) => word.split(':'));
-  const priorities = Object.fromEntries(words.flatMap(([name = '', number]) => (number === undefined ? [] : [[name, Number(number)]])));
-  return { nodes: words.map(([name = '']) => name), ...(Object.keys(priorities).length === 0 ? {} : { priorities }) };
+  const entries = splitSortedList(getValue(section, 'nodes')).map((entry) => entry.split(':'));
+  const priorities = Object.fromEntries(entries.flatMap(([name = '', number]) => (number === undefined ? [] : [[name, Number(number)]])));
+  return { nodes: entries.map(([name = '']) => name), ...(Object.keys(priorities).length === 0 ? {} : { priorities }) };
 }
 
-/** Proxmox VE 8 has groups; once they are converted to rules, the file is gone. */
+/** Proxmox VE 8 uses HA groups instead of rules. The groups file disappears once Proxmox VE has converted them. */
 function convertGroupsToRules(groups: readonly Section[], resources: readonly Section[]): readonly HaRule[] {
   return groups.map((group) => ({
     kind: 'node-affinity',
@@ -153,10 +159,11 @@ function convertGroupsToRules(groups: readonly Section[], resources: readonly Se
 }
 
 function listServicesWithoutFailback(groups: readonly Section[], resources: readonly Section[]): readonly string[] {
-  const held = groups.filter((group) => isSet(group, 'nofailback')).map(({ id }) => id);
+  const noFailbackGroups = groups.filter((group) => isSet(group, 'nofailback')).map(({ id }) => id);
   return resources
     .filter(
-      (resource) => /^(0|no|off|false)$/.test(getValue(resource, 'failback') ?? '') || held.includes(getValue(resource, 'group') ?? ''),
+      (resource) =>
+        /^(0|no|off|false)$/.test(getValue(resource, 'failback') ?? '') || noFailbackGroups.includes(getValue(resource, 'group') ?? ''),
     )
     .map(({ type, id }) => `${type}:${id}`);
 }
@@ -174,8 +181,8 @@ function mapNetworksToNodes(zones: readonly Section[], vnets: readonly Section[]
 }
 
 /**
- * The default content of each storage type (`plugindata` of pve-storage's plugins). GlusterFS is missing on purpose: release 9 ignores a section
- * that is left.
+ * These are the default content types of each storage plugin (`plugindata` in pve-storage). GlusterFS is omitted on purpose, because
+ * Proxmox VE 9 ignores leftover GlusterFS sections.
  */
 const defaultContentByType: Readonly<Record<string, readonly string[] | undefined>> = {
   ...{ btrfs: ['images', 'rootdir'], dir: ['images', 'rootdir'], lvmthin: ['images', 'rootdir'], zfspool: ['images', 'rootdir'] },
@@ -183,11 +190,11 @@ const defaultContentByType: Readonly<Record<string, readonly string[] | undefine
   ...{ rbd: ['images'], zfs: ['images'], cephfs: ['backup'], pbs: ['backup'], esxi: ['import'] },
 };
 
-/** `local` is always the same folder, whatever the file says (`parse_config` of PVE::Storage::Plugin). */
+/** The storage `local` always points to `/var/lib/vz`, whatever the file says (`parse_config` in PVE::Storage::Plugin). */
 function parseStorages(sections: readonly Section[]): readonly StorageConfig[] | undefined {
   const isLocal = (section: Section) => section.type === 'dir' && /^(\/var\/lib\/vz)?$/.test(getValue(section, 'path') ?? '');
-  const named = sections.filter((section) => section.id !== 'local' || isLocal(section));
-  const all = named.some(({ id }) => id === 'local') ? named : [...named, defaultLocalStorage];
+  const valid = sections.filter((section) => section.id !== 'local' || isLocal(section));
+  const all = valid.some(({ id }) => id === 'local') ? valid : [...valid, defaultLocalStorage];
   if (all.some(({ type }) => defaultContentByType[type] === undefined)) return undefined;
   return all
     .map((section): StorageConfig => {
@@ -207,18 +214,20 @@ function parseStorages(sections: readonly Section[]): readonly StorageConfig[] |
 
 const defaultLocalStorage: Section = { type: 'dir', id: 'local', keys: [['content', 'backup,images,iso,rootdir,snippets,vztmpl']] };
 
-/** `local` exists without a section, and network shares have a default path (`get_subdir` and the plugins of pve-storage). */
+/**
+ * The storage `local` exists even without a section, and network shares have a default path (`get_subdir` and the plugins of pve-storage).
+ */
 function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippetFolders'] {
   const folders = storages.flatMap((storage) => {
     const isMounted = /^(nfs|cifs|cephfs|glusterfs)$/.test(storage.type);
     const path = getValue(storage, 'path') ?? (isMounted ? `/mnt/pve/${storage.id}` : undefined);
-    const own = /(?:^|,)\s*snippets=([^,]+)/.exec(getValue(storage, 'content-dirs') ?? '')?.[1];
-    return path === undefined ? [] : [[storage.id, `${path.replace(/(?<!\/)\/+$/, '')}/${own ?? 'snippets'}`] as const];
+    const customDir = /(?:^|,)\s*snippets=([^,]+)/.exec(getValue(storage, 'content-dirs') ?? '')?.[1];
+    return path === undefined ? [] : [[storage.id, `${path.replace(/(?<!\/)\/+$/, '')}/${customDir ?? 'snippets'}`] as const];
   });
   return { local: '/var/lib/vz/snippets', ...Object.fromEntries(folders) };
 }
 
-/** iSCSI and ZFS over iSCSI call it portal, with or without a port. */
+/** iSCSI and ZFS over iSCSI name their server in `portal`, which may include a port. */
 function findStorageServers(storages: readonly Section[]): ClusterConfig['storageServers'] {
   return Object.fromEntries(
     storages.flatMap((storage) => {

@@ -1,6 +1,6 @@
 /**
- * The cluster-wide lock: a folder that only one node can create in pmxcfs, which removes it after 120 s without a refresh; and a file beside it that
- * names the node. `run/lock.ts` decides.
+ * The cluster-wide lock is a folder in pmxcfs that only one node can create. It expires after 120 s without a refresh. A separate file
+ * names the node that holds it. This module only runs the commands; the engine decides when to lock.
  */
 import { z } from 'zod';
 import type { LockHolder } from '../../../model/cluster/cluster-state.ts';
@@ -12,56 +12,70 @@ import { isFileNotFound, optionalFileQuery, type Query } from '../../core/query.
 const lockFolder = '/etc/pve/priv/lock/proxroll';
 const holderFile = '/etc/pve/priv/proxroll-holder.json';
 
-/** `busy`: another node or this one has the lock. @throws CommandFailedError (no quorum), ShellError */
-export async function createClusterLock(at: HostShell): Promise<'taken' | 'busy'> {
+/**
+ * @returns `busy` if any node, including this one, already holds the lock.
+ * @throws CommandFailedError if the cluster has no quorum.
+ * @throws ShellError if the command could not be run.
+ */
+export async function createClusterLock(hostShell: HostShell): Promise<'taken' | 'busy'> {
   const command = mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'mkdir', lockFolder);
-  const answer = await at.shell.run(at.host, command);
-  if (answer.exitCode === 0) return 'taken';
-  if (/File exists/.test(answer.stderr)) return 'busy';
-  throw new CommandFailedError(at.host.name, command.argv, answer);
+  const result = await hostShell.shell.run(hostShell.host, command);
+  if (result.exitCode === 0) return 'taken';
+  if (/File exists/.test(result.stderr)) return 'busy';
+  throw new CommandFailedError(hostShell.host.name, command.argv, result);
 }
 
 /**
- * Any write starts the 120 s again. After a failure the lock must be counted as lost; a success does not prove that the folder still exists. The
- * folder keeps its time, because pmxcfs refuses an older one, as from a clock that was set back. Without `-c`, `touch` would create a file in place
- * of a folder that has just gone, which nobody could lock or remove. @throws CommandFailedError (another node's folder, no quorum), ShellError
+ * Restarts the lock's 120 s lifetime, which any write to the folder does. If this fails, treat the lock as lost. Success does not prove
+ * that the folder still exists.
+ *
+ * The folder keeps its timestamp (`-r`), because pmxcfs refuses an older one, for example after the clock was set back. Without `-c`,
+ * `touch` would replace a folder that has just expired with a file that nobody could lock or remove.
+ *
+ * @throws CommandFailedError if another node owns the folder or the cluster has no quorum.
+ * @throws ShellError if the command could not be run.
  */
-export async function refreshClusterLock(at: HostShell): Promise<void> {
-  await runIgnoringMissingFile(at, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'touch', '-c', '-r', lockFolder, lockFolder));
+export async function refreshClusterLock(hostShell: HostShell): Promise<void> {
+  await runIgnoringMissingFile(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'touch', '-c', '-r', lockFolder, lockFolder));
 }
 
 /**
- * Asks pmxcfs to remove a lock that was not refreshed for 120 s: the time 0 means that, and a newer lock stays. The exit code says nothing; try
- * `takeLock` a moment later.
+ * Setting the timestamp to 0 asks pmxcfs to remove the lock if it has not been refreshed for 120 s. The exit code does not show whether it
+ * did, so try `createClusterLock` a moment later.
  */
-export async function expireStaleClusterLock(at: HostShell): Promise<void> {
-  await at.shell.run(at.host, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'touch', '-c', '-d', '@0', lockFolder));
+export async function expireStaleClusterLock(hostShell: HostShell): Promise<void> {
+  await hostShell.shell.run(hostShell.host, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'touch', '-c', '-d', '@0', lockFolder));
 }
 
-/** No error if it is gone already. */
-export async function removeClusterLock(at: HostShell): Promise<void> {
-  await runIgnoringMissingFile(at, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rmdir', lockFolder));
+/** This succeeds even if the lock is already gone. */
+export async function removeClusterLock(hostShell: HostShell): Promise<void> {
+  await runIgnoringMissingFile(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rmdir', lockFolder));
 }
 
-async function runIgnoringMissingFile(at: HostShell, command: ShellCommand): Promise<void> {
-  const answer = await at.shell.run(at.host, command);
-  if (answer.exitCode !== 0 && !isFileNotFound(answer)) throw new CommandFailedError(at.host.name, command.argv, answer);
+async function runIgnoringMissingFile(hostShell: HostShell, command: ShellCommand): Promise<void> {
+  const result = await hostShell.shell.run(hostShell.host, command);
+  if (result.exitCode !== 0 && !isFileNotFound(result)) throw new CommandFailedError(hostShell.host.name, command.argv, result);
 }
 
 const holderSchema = z.object({ node: z.string(), run: z.string(), bootId: z.string(), sinceMs: lenientNumber });
 
-/** `free` without the file. The file may outlive the lock, or not exist yet. */
+/**
+ * Returns `free` if the holder file does not exist. That is only a hint: the file is written after the lock is taken, and may outlive it.
+ */
 export const lockHolderQuery: Query<LockHolder | 'free'> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', holderFile),
   'free',
   (text, source) => parseJsonOutput(holderSchema, text, source),
 );
 
-/** For messages on other nodes. */
-export async function writeLockHolder(at: HostShell, holder: LockHolder): Promise<void> {
-  await runOrThrow(at, { ...mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'tee', holderFile), stdin: `${JSON.stringify(holder)}\n` });
+/** Records who holds the lock, so that other nodes can name the holder in their messages. */
+export async function writeLockHolder(hostShell: HostShell, holder: LockHolder): Promise<void> {
+  await runOrThrow(hostShell, {
+    ...mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'tee', holderFile),
+    stdin: `${JSON.stringify(holder)}\n`,
+  });
 }
 
-export async function removeLockHolder(at: HostShell): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rm', '-f', holderFile));
+export async function removeLockHolder(hostShell: HostShell): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'rm', '-f', holderFile));
 }

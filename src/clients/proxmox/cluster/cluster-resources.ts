@@ -1,4 +1,4 @@
-/** `/cluster/resources`: all guests, nodes and storages, as their nodes broadcast them. */
+/** Queries `/cluster/resources`, which lists all guests, nodes and storages as their nodes last reported them. */
 import { z } from 'zod';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestFacts, GuestStatus } from '../../../model/guests/guest.ts';
@@ -16,18 +16,18 @@ export interface ClusterResources {
 }
 
 export interface GuestResource extends Pick<GuestFacts, 'vmid' | 'kind' | 'node' | 'template' | 'tags' | 'lock' | 'pool'> {
-  /** Missing if its node has been silent for 300 s. */
+  /** The name is missing if the guest's node has not reported for 300 s. */
   readonly name?: string;
-  /** QEMU's word, for a VM that runs; `unknown` if its node has been silent for 300 s. */
+  /** For a running VM, this is the status that QEMU reports. It is `unknown` if the guest's node has not reported for 300 s. */
   readonly status?: string;
   readonly maxMemoryBytes?: number;
-  /** Memory that it takes on its node; missing while that is 0, as right after its start. */
+  /** This is the memory that the guest uses on its node. It is missing while that is 0, for example right after the guest starts. */
   readonly usedBytes?: number;
 }
 
 export interface NodeResource extends Omit<NodeBroadcast, 'writtenAtS'> {
   readonly name: string;
-  /** `online`, `offline`, or `unknown`: a member that broadcasts nothing. */
+  /** The status is `online`, `offline`, or `unknown` for a member that reports nothing. */
   readonly status: string;
 }
 
@@ -68,7 +68,7 @@ const storageSchema = z.object({
   maxdisk: optionalField(lenientNumber),
 });
 
-// Pools, networks, and whatever later releases add.
+// Pools, networks and any types that later releases add are ignored.
 const otherSchema = z.object({ type: z.string().refine((type) => !/^(qemu|lxc|node|storage)$/.test(type)) }).transform(() => undefined);
 
 const schemasByType: ReadonlyMap<unknown, z.ZodType<Row>> = new Map<unknown, z.ZodType<Row>>([
@@ -80,7 +80,7 @@ const schemasByType: ReadonlyMap<unknown, z.ZodType<Row>> = new Map<unknown, z.Z
 
 type Row = z.infer<typeof guestSchema> | z.infer<typeof nodeSchema> | z.infer<typeof storageSchema> | z.infer<typeof otherSchema>;
 
-/** Selects the schema by type first, so that an error names the field and not "no alternative fits". */
+/** Selects the schema by type instead of using a union, so that a validation error names the invalid field. */
 const rowSchema = z.unknown().transform((data, context): Row => {
   const { type } = (data ?? {}) as { readonly type?: unknown };
   const result = (schemasByType.get(type) ?? otherSchema).safeParse(data);
@@ -89,7 +89,10 @@ const rowSchema = z.unknown().transform((data, context): Row => {
   return z.NEVER;
 });
 
-/** Run states are up to 300 s old if their node is down. Memory is missing for some seconds after a boot, never 0. Recorded with Proxmox VE 9.2. */
+/**
+ * If a node is down, the status of its guests can be up to 300 s old. For a few seconds after a boot, memory values are missing rather than
+ * 0. Recorded with Proxmox VE 9.2.
+ */
 export const clusterResourcesQuery: Query<ClusterResources> = jsonQuery(
   pveshGetCommand('/cluster/resources'),
   z.array(rowSchema),
@@ -117,7 +120,7 @@ export function parseGuestStatus(word: string | undefined): QueryResult<GuestSta
 }
 
 function toGuestResource(row: z.infer<typeof guestSchema>): GuestResource {
-  // `memhost`: what the VM's process takes, from Proxmox VE 9 on. `mem`: what the guest reports as used.
+  // `mem` is what the guest reports as used. `memhost`, added in Proxmox VE 9, is what the VM's process uses on the node.
   const usedBytes = Math.max(row.mem ?? 0, row.memhost ?? 0);
   return {
     vmid: row.vmid,

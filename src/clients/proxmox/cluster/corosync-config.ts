@@ -1,4 +1,7 @@
-/** corosync's configuration on a node: the cluster's file in `/etc/pve`, and the copy that corosync reads. A node without a cluster has neither. */
+/**
+ * Reads corosync's configuration on a node, both the cluster-wide file in `/etc/pve` and the local copy that corosync uses. A standalone
+ * node has neither.
+ */
 import type { CorosyncConfigFacts, CorosyncFile } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { rawQuery, listProgramErrors, unparsableOutput, type Query } from '../../core/query.ts';
@@ -6,14 +9,14 @@ import { rawQuery, listProgramErrors, unparsableOutput, type Query } from '../..
 const clusterFilePath = '/etc/pve/corosync.conf';
 const localFilePath = '/etc/corosync/corosync.conf';
 
-/** Without `-s`, to tell a missing file from an unreadable one. */
-export const corosyncConfigQuery: Query<CorosyncConfigFacts> = corosyncFilesQuery((textOf, broken) => {
-  const fileAt = (path: string): CorosyncFile | undefined => {
-    const text = textOf(path);
-    return text === undefined ? undefined : parseCorosyncFile(text, () => broken(path));
+/** grep runs without `-s`, so that a missing file can be distinguished from an unreadable one. */
+export const corosyncConfigQuery: Query<CorosyncConfigFacts> = corosyncFilesQuery((getText, createError) => {
+  const parseFile = (path: string): CorosyncFile | undefined => {
+    const text = getText(path);
+    return text === undefined ? undefined : parseCorosyncFile(text, () => createError(path));
   };
-  const [cluster, own] = [fileAt(clusterFilePath), fileAt(localFilePath)];
-  return { ...(cluster === undefined ? {} : { cluster }), ...(own === undefined ? {} : { local: own }) };
+  const [cluster, localCopy] = [parseFile(clusterFilePath), parseFile(localFilePath)];
+  return { ...(cluster === undefined ? {} : { cluster }), ...(localCopy === undefined ? {} : { local: localCopy }) };
 });
 
 export interface ConfiguredVotes {
@@ -21,16 +24,16 @@ export interface ConfiguredVotes {
   readonly device: boolean;
 }
 
-/** The same as `pvesh get /cluster/config/nodes`, without that process. */
-export const configuredVotesQuery: Query<ConfiguredVotes> = corosyncFilesQuery((textOf, broken) => {
-  const nodes = parseMembers(textOf, broken).map(({ name, votes }) => ({ name, votes }));
-  return { nodes, device: /^[ \t]*device\s*\{/m.test(textOf(clusterFilePath) ?? textOf(localFilePath) ?? '') };
+/** Returns the same votes as `pvesh get /cluster/config/nodes` without starting pvesh. */
+export const configuredVotesQuery: Query<ConfiguredVotes> = corosyncFilesQuery((getText, createError) => {
+  const nodes = parseMembers(getText, createError).map(({ name, votes }) => ({ name, votes }));
+  return { nodes, device: /^[ \t]*device\s*\{/m.test(getText(clusterFilePath) ?? getText(localFilePath) ?? '') };
 });
 
 export interface CorosyncMember {
   readonly name: string;
   readonly votes: number;
-  /** By the number of the link. */
+  /** The array index is the corosync link number. */
   readonly addresses: readonly (string | undefined)[];
 }
 
@@ -39,56 +42,59 @@ export const corosyncMembersQuery: Query<readonly CorosyncMember[]> = corosyncFi
 type GetFileText = (path: string) => string | undefined;
 type CreateParseError = (path: string) => Error;
 
-function parseMembers(textOf: GetFileText, broken: CreateParseError): readonly CorosyncMember[] {
-  const path = textOf(clusterFilePath) === undefined ? localFilePath : clusterFilePath;
-  const text = textOf(path);
+function parseMembers(getText: GetFileText, createError: CreateParseError): readonly CorosyncMember[] {
+  const path = getText(clusterFilePath) === undefined ? localFilePath : clusterFilePath;
+  const text = getText(path);
   if (text === undefined) return [];
-  const listed = parseNodeSections(text, () => broken(path));
-  if (listed.length === 0) throw broken(path);
+  const listed = parseNodeSections(text, () => createError(path));
+  if (listed.length === 0) throw createError(path);
   return listed.map(({ name, body }) => {
-    // A missing key means 1, corosync's default.
+    // corosync gives a node one vote by default.
     const votes = findValue(body, 'quorum_votes') ?? '1';
-    if (!/^\d+$/.test(votes)) throw broken(path);
+    if (!/^\d+$/.test(votes)) throw createError(path);
     return { name, votes: Number(votes), addresses: Array.from({ length: 8 }, (_, link) => findValue(body, `ring${link}_addr`)) };
   });
 }
 
-/** @param make gets the text of each file without comments (nothing if it is missing), and an error for a file */
-function corosyncFilesQuery<T>(make: (textOf: GetFileText, broken: CreateParseError) => T): Query<T> {
-  return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-H', '.', clusterFilePath, localFilePath), (answer, source, fail) => {
-    const complaints = listProgramErrors(answer, 'grep');
-    const unread = complaints.filter((line) => !line.includes('No such file or directory'));
-    if (answer.exitCode > 2 || unread.length > 0 || (answer.exitCode === 2 && complaints.length === 0)) throw fail();
-    const linesOf = (path: string) =>
-      answer.stdout.split('\n').flatMap((line) => (line.startsWith(`${path}:`) ? [line.slice(path.length + 1)] : []));
-    return make(
+/**
+ * @param parse Receives a function that returns a file's text without comments (`undefined` if the file is missing), and a function that
+ *   creates the parse error for a file.
+ */
+function corosyncFilesQuery<T>(parse: (getText: GetFileText, createError: CreateParseError) => T): Query<T> {
+  return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-H', '.', clusterFilePath, localFilePath), (result, source, fail) => {
+    const errors = listProgramErrors(result, 'grep');
+    const readErrors = errors.filter((line) => !line.includes('No such file or directory'));
+    if (result.exitCode > 2 || readErrors.length > 0 || (result.exitCode === 2 && errors.length === 0)) throw fail();
+    const getLines = (path: string) =>
+      result.stdout.split('\n').flatMap((line) => (line.startsWith(`${path}:`) ? [line.slice(path.length + 1)] : []));
+    return parse(
       (path) => {
-        if (complaints.some((line) => line.includes(`${path}:`))) return undefined;
-        return linesOf(path)
+        if (errors.some((line) => line.includes(`${path}:`))) return undefined;
+        return getLines(path)
           .filter((line) => !line.trimStart().startsWith('#'))
           .join('\n');
       },
-      (path) => unparsableOutput(source, path, linesOf(path).join('\n')),
+      (path) => unparsableOutput(source, path, getLines(path).join('\n')),
     );
   });
 }
 
-function parseCorosyncFile(text: string, broken: () => Error): CorosyncFile {
+function parseCorosyncFile(text: string, createError: () => Error): CorosyncFile {
   const version = findValue(text, 'config_version');
-  if (version === undefined || !/^\d+$/.test(version)) throw broken();
-  const nodes = parseNodeSections(text, broken).map(({ name, nodeId }) => ({ name, nodeId }));
+  if (version === undefined || !/^\d+$/.test(version)) throw createError();
+  const nodes = parseNodeSections(text, createError).map(({ name, nodeId }) => ({ name, nodeId }));
   return { version: Number(version), clusterName: findValue(text, 'cluster_name') ?? '', nodes };
 }
 
 function parseNodeSections(
   text: string,
-  broken: () => Error,
+  createError: () => Error,
 ): readonly { readonly name: string; readonly nodeId: number; readonly body: string }[] {
   return [...text.matchAll(/^[ \t]*node\s*\{([^{}]*)\}/gm)]
     .map(([, body = '']) => {
       // Proxmox VE uses the address if a hand-written list has no names.
       const [name, id] = [findValue(body, 'name') ?? findValue(body, 'ring0_addr'), findValue(body, 'nodeid')];
-      if (name === undefined || id === undefined || !/^\d+$/.test(id)) throw broken();
+      if (name === undefined || id === undefined || !/^\d+$/.test(id)) throw createError();
       return { name, nodeId: Number(id), body };
     })
     .sort((a, b) => (a.name < b.name ? -1 : 1));

@@ -1,4 +1,4 @@
-/** Files in `/etc/pve` that answer at once: the members of the cluster, and the node of each guest. */
+/** Reads the cluster members and each guest's node from the status files in `/etc/pve`, which is much faster than the API. */
 import { z } from 'zod';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
@@ -21,15 +21,15 @@ export type ClusterMemberList =
       readonly kind: 'cluster';
       readonly ownNode: string;
       readonly name: string;
-      /** corosync's `config_version` as pmxcfs knows it. */
+      /** This is corosync's `config_version` as pmxcfs last saw it. */
       readonly configVersion: number;
       readonly quorate: boolean;
       readonly nodes: readonly ClusterMember[];
-      /** Why the others are unknown: pmxcfs has not reached the cluster since it started. */
+      /** This is set if pmxcfs has not reached the cluster since it started. It explains why the state of the other nodes is unknown. */
       readonly unheard?: string;
     };
 
-/** Its address is the one that the node has resolved for its own name. */
+/** A member's address is the one to which that node resolves its own hostname. */
 export type ClusterMember = Pick<NodeFacts, 'name' | 'nodeId' | 'online' | 'address'>;
 
 export type GuestLocation = Pick<GuestFacts, 'vmid' | 'kind' | 'node'>;
@@ -41,8 +41,8 @@ const membersSchema = z.object({
 });
 
 /**
- * Members as this node sees them. Works without quorum. If pmxcfs has not reached corosync since it started, this looks like a node without a
- * cluster: use `readClusterMembers`. Source: `/etc/pve/.members`, recorded with Proxmox VE 9.2.
+ * Lists the members as this node sees them, even without quorum. If pmxcfs has not reached corosync since it started, the node wrongly
+ * appears standalone, so prefer `readClusterMembers`. Source: `/etc/pve/.members`, recorded with Proxmox VE 9.2.
  */
 export const clusterMembersQuery: Query<ClusterMemberList> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.members'),
@@ -60,16 +60,16 @@ export const clusterMembersQuery: Query<ClusterMemberList> = jsonQuery(
 );
 
 /**
- * A node counts as lone only without a configuration of corosync. Otherwise the members are those that it names, only the own node is online, and
- * there is no quorum.
+ * A node counts as standalone only if it has no corosync configuration. If it has one but pmxcfs lists no members, the configured nodes are
+ * returned, with only the local node online and without quorum.
  */
-export async function readClusterMembers(at: HostShell): Promise<ClusterMemberList> {
-  const said = await runQuery(at, clusterMembersQuery);
-  if (said.kind === 'cluster') return said;
-  const { ownNode } = said;
-  const { cluster, local } = await runQuery(at, corosyncConfigQuery);
+export async function readClusterMembers(hostShell: HostShell): Promise<ClusterMemberList> {
+  const members = await runQuery(hostShell, clusterMembersQuery);
+  if (members.kind === 'cluster') return members;
+  const { ownNode } = members;
+  const { cluster, local } = await runQuery(hostShell, corosyncConfigQuery);
   const file = cluster ?? local;
-  if (file === undefined) return said;
+  if (file === undefined) return members;
   const path = cluster === undefined ? '/etc/corosync/corosync.conf' : '/etc/pve/corosync.conf';
   const names = file.nodes.map(({ name }) => name).join(', ');
   return {
@@ -83,12 +83,16 @@ export async function readClusterMembers(at: HostShell): Promise<ClusterMemberLi
   };
 }
 
-/** An old copy may not even name its own node. */
+/** An outdated corosync.conf may not even list the local node. */
 function withLocalNode<T extends { readonly name: string; readonly nodeId: number }>(nodes: readonly T[], ownNode: string) {
   return nodes.some(({ name }) => name === ownNode) ? nodes : [...nodes, { name: ownNode, nodeId: 0 }];
 }
 
-/** The output of `grep -H '' FILES`: lines by the file's path in `/etc/pve`. @throws UnparsableOutputError */
+/**
+ * Groups the output of `grep -H '' FILES` by each file's path relative to `/etc/pve`.
+ *
+ * @throws UnparsableOutputError for a line without such a path.
+ */
 export function groupGrepLinesByFile(stdout: string, source: OutputOrigin): ReadonlyMap<string, readonly string[]> {
   const files = new Map<string, string[]>();
   for (const line of nonEmptyLines(stdout)) {
@@ -105,8 +109,8 @@ const vmlistSchema = z.object({
 });
 
 /**
- * The node of every guest, sorted by vmid. An unknown kind of guest makes the whole list unparsable: a guest that is left out would be lost at a
- * reboot. Source: `/etc/pve/.vmlist`.
+ * Lists the node of every guest, sorted by VMID. An unknown guest type makes the whole query fail, because an overlooked guest would go
+ * down with its node's reboot. Source: `/etc/pve/.vmlist`.
  */
 export const guestLocationsQuery: Query<readonly GuestLocation[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.vmlist'),
@@ -117,7 +121,7 @@ export const guestLocationsQuery: Query<readonly GuestLocation[]> = jsonQuery(
       .sort((a, b) => a.vmid - b.vmid),
 );
 
-/** Checks the owner's write bit of the link `local`, as Proxmox VE does: it is set only with quorum. */
+/** Checks the owner's write bit on the `local` link, as Proxmox VE does. pmxcfs sets it only while the node has quorum. */
 export const pmxcfsWritableQuery: Query<'writable' | 'read-only' | 'not-mounted'> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%A', '/etc/pve/local'),
   'not-mounted',

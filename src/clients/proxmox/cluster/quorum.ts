@@ -1,13 +1,13 @@
-/** Votes as corosync counts them on one node. */
+/** Reads the quorum votes as corosync counts them on one node. */
 import type { QdeviceFacts, QuorumFacts } from '../../../model/cluster/cluster-state.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import type { QdeviceState } from '../pvesh.ts';
 import { rawQuery, nonEmptyLines, unparsableOutput, type Query, type OutputOrigin } from '../../core/query.ts';
 
 export interface QuorumStatus extends Omit<QuorumFacts, 'qdevice'> {
-  /** Present members, sorted by node id. Match them by id: the name depends on the resolver. */
+  /** Lists the members that are present, sorted by node id. Match them by id, because their names depend on the resolver. */
   readonly members: readonly QuorumMember[];
-  /** Missing if the output has no row for it. */
+  /** This is missing if corosync lists no quorum device. */
   readonly qdeviceVotes?: number;
 }
 
@@ -16,20 +16,28 @@ export interface QuorumMember {
   readonly votes: number;
   readonly name: string;
   readonly local: boolean;
-  /** As printed: `A,V,NMW`, or `NR` for not registered. */
+  /** These are corosync's flags for the quorum device, such as `A,V,NMW`, or `NR` if it is not registered. */
   readonly qdevice?: string;
 }
 
-/** Exit code 2 is a complete answer without quorum. @throws CommandFailedError if corosync does not run (exit code 1) */
+/**
+ * Exit code 2 means that there is no quorum, and the output is still complete.
+ *
+ * @throws CommandFailedError if corosync is not running (exit code 1).
+ */
 export const quorumQuery: Query<QuorumStatus> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.quorum, 'corosync-quorumtool', '-s'),
-  (answer, source, fail) => {
-    if (answer.exitCode !== 0 && answer.exitCode !== 2) throw fail();
-    return parseQuorumStatus(answer.stdout, source);
+  (result, source, fail) => {
+    if (result.exitCode !== 0 && result.exitCode !== 2) throw fail();
+    return parseQuorumStatus(result.stdout, source);
   },
 );
 
-/** The output may be decimal or hexadecimal. @throws UnparsableOutputError */
+/**
+ * Node ids may be printed in decimal or hexadecimal.
+ *
+ * @throws UnparsableOutputError if a field is missing or invalid.
+ */
 export function parseQuorumStatus(text: string, source: OutputOrigin): QuorumStatus {
   const quorate = parseField(text, 'Quorate', /^(Yes|No)$/, source);
   const rows = parseMemberRows(text, source);
@@ -73,11 +81,11 @@ function buildQdeviceFacts(status: QuorumStatus, device: QdeviceState): QdeviceF
   };
 }
 
-function parseField(text: string, name: string, shape: RegExp, source: OutputOrigin): string {
-  const [, seen] = new RegExp(`^${name}:(.*)$`, 'm').exec(text) ?? [];
-  const word = seen?.trim();
-  if (word === undefined || !shape.test(word)) throw unparsableOutput(source, name, word);
-  return word;
+function parseField(text: string, name: string, pattern: RegExp, source: OutputOrigin): string {
+  const [, rawValue] = new RegExp(`^${name}:(.*)$`, 'm').exec(text) ?? [];
+  const value = rawValue?.trim();
+  if (value === undefined || !pattern.test(value)) throw unparsableOutput(source, name, value);
+  return value;
 }
 
 function parseMemberRows(text: string, source: OutputOrigin): QuorumMember[] {
@@ -85,8 +93,8 @@ function parseMemberRows(text: string, source: OutputOrigin): QuorumMember[] {
   const [header, ...rows] = nonEmptyLines(table ?? '');
   if (header === undefined || !/^\s*Nodeid\s+Votes\b/.test(header)) throw unparsableOutput(source, 'Membership information', header);
   return rows.map((row) => {
-    const shape = /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)\s+(?:((?:N?A,N?V,N?MW)|NR)\s+)?(\S+)(?:\s+(\(.*\)))?\s*$/i;
-    const [, id, votes, qdevice, name, remark] = shape.exec(row) ?? [];
+    const pattern = /^\s*(0x[0-9a-f]+|\d+)\s+(\d+)\s+(?:((?:N?A,N?V,N?MW)|NR)\s+)?(\S+)(?:\s+(\(.*\)))?\s*$/i;
+    const [, id, votes, qdevice, name, remark] = pattern.exec(row) ?? [];
     if (id === undefined || votes === undefined || name === undefined) throw unparsableOutput(source, 'Membership information', row);
     const member = { nodeId: Number(id), votes: Number(votes), name, local: remark === '(local)' };
     return qdevice === undefined ? member : { ...member, qdevice };

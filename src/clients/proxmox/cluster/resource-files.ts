@@ -1,6 +1,6 @@
 /**
- * Guests, nodes and storages of the cluster, from files that pmxcfs has in memory. The result equals `/cluster/resources` (PVE::API2::Cluster and
- * ::Tools): milliseconds instead of a second of CPU and 137 MB for pvesh.
+ * Builds the list of guests, nodes and storages from files that pmxcfs keeps in memory. The result equals `/cluster/resources`
+ * (PVE::API2::Cluster and ::Tools), but takes milliseconds, whereas pvesh needs a second of CPU and 137 MB.
  */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { StorageFacts } from '../../../model/cluster/cluster-state.ts';
@@ -13,11 +13,11 @@ import { guestConfigsQuery, type GuestConfigFile } from '../guests/guest-config.
 import { clusterMembersQuery, guestLocationsQuery, type ClusterMemberList, type GuestLocation } from './pmxcfs.ts';
 import { rawQuery, runQueries, tryQuery, nonEmptyLines, unparsableOutput, type Query, type QueryResults } from '../../core/query.ts';
 
-/** Reads only the lines about pools: the others are about users. */
+/** Maps each VMID to its pool. Only the pool lines of user.cfg are read, because the rest is about users. */
 export const guestPoolsQuery: Query<ReadonlyMap<number, string>> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'grep', '-s', '^pool:', '/etc/pve/user.cfg'),
   ({ exitCode, stdout }, source, fail) => {
-    // 1: no pool. 2: there are no permissions yet.
+    // Exit code 1 means that there is no pool, and 2 that user.cfg does not exist yet.
     if (exitCode > 2) throw fail();
     return new Map(
       nonEmptyLines(stdout).flatMap((line) => {
@@ -40,26 +40,26 @@ export const resourceFileQueries = {
 
 type ResourceFiles = QueryResults<typeof resourceFileQueries>;
 
-/** @returns nothing if a file is missing or has an unknown form: then `pvesh` has to be asked */
-export function buildResourcesFromFiles(readings: ResourceFiles): ClusterResources | undefined {
-  const files = combineQueryResults(readings);
+/** @returns `undefined` if a file is missing or has an unknown format, in which case the caller has to use `pvesh`. */
+export function buildResourcesFromFiles(results: ResourceFiles): ClusterResources | undefined {
+  const files = combineQueryResults(results);
   if (!files.known) return undefined;
   const { members, placements, configs, cluster, broadcast, pools } = files.value;
   const storages = buildStorageFacts(members, cluster, broadcast);
-  const guests = placements.map((place) => buildGuestResource(place, configs, broadcast, pools));
-  // Its config was being moved, or is empty.
+  const guests = placements.map((location) => buildGuestResource(location, configs, broadcast, pools));
+  // A guest has no row if its config file was empty or was being moved to another node.
   if (storages === undefined || !guests.every((row): row is GuestResource => row !== undefined)) return undefined;
   return { guests, nodes: buildNodeResources(members, broadcast), storages };
 }
 
-export async function readClusterResources(own: HostShell): Promise<QueryResult<ClusterResources>> {
-  return getResourcesWithApiFallback(own, await runQueries(own, resourceFileQueries));
+export async function readClusterResources(hostShell: HostShell): Promise<QueryResult<ClusterResources>> {
+  return getResourcesWithApiFallback(hostShell, await runQueries(hostShell, resourceFileQueries));
 }
 
-/** Starts one pvesh process if the files do not suffice. */
-export async function getResourcesWithApiFallback(own: HostShell, files: ResourceFiles): Promise<QueryResult<ClusterResources>> {
-  const told = buildResourcesFromFiles(files);
-  return told === undefined ? tryQuery(own, clusterResourcesQuery) : knownValue(told);
+/** Falls back to one pvesh call if the files are incomplete. */
+export async function getResourcesWithApiFallback(hostShell: HostShell, files: ResourceFiles): Promise<QueryResult<ClusterResources>> {
+  const resources = buildResourcesFromFiles(files);
+  return resources === undefined ? tryQuery(hostShell, clusterResourcesQuery) : knownValue(resources);
 }
 
 function buildGuestResource(
@@ -70,14 +70,14 @@ function buildGuestResource(
 ): GuestResource | undefined {
   const marks = configs.get(vmid)?.marks;
   if (marks === undefined) return undefined;
-  const said = guests.get(vmid);
-  const usedBytes = Math.max(said?.memoryBytes ?? 0, said?.hostMemoryBytes ?? 0);
+  const reported = guests.get(vmid);
+  const usedBytes = Math.max(reported?.memoryBytes ?? 0, reported?.hostMemoryBytes ?? 0);
   return {
     vmid,
     kind,
     node,
-    ...omitUndefined({ name: said?.name, maxMemoryBytes: said?.maxMemoryBytes, pool: pools.get(vmid) }),
-    status: said?.status ?? 'unknown',
+    ...omitUndefined({ name: reported?.name, maxMemoryBytes: reported?.maxMemoryBytes, pool: pools.get(vmid) }),
+    status: reported?.status ?? 'unknown',
     ...(usedBytes === 0 ? {} : { usedBytes }),
     ...marks,
   };
@@ -87,7 +87,7 @@ function listMembers(members: ClusterMemberList): readonly { readonly name: stri
   return members.kind === 'lone' ? [{ name: members.ownNode, online: true }] : members.nodes;
 }
 
-/** Sizes stay known if a node is off, and its current use does not. */
+/** An offline node keeps its memory size and CPU count, but its memory usage and uptime are dropped. */
 function buildNodeResources(members: ClusterMemberList, { nodes }: StatusBroadcast): readonly NodeResource[] {
   return listMembers(members).map(({ name, online }) => {
     const { memoryBytes, uptimeS, maxMemoryBytes, processors } = nodes.get(name) ?? {};
@@ -110,14 +110,14 @@ function buildStorageFacts(
       storages
         .filter(({ enabled, nodes }) => enabled && nodes?.includes(node) !== false)
         .map(({ storage, plugin, shared, content }): StorageFacts => {
-          const said = broadcast.storages.get(`${node}/${storage}`);
-          const { totalBytes = 0, usedBytes } = said ?? {};
+          const reported = broadcast.storages.get(`${node}/${storage}`);
+          const { totalBytes = 0, usedBytes } = reported ?? {};
           return {
             node,
             storage,
             plugin,
             shared,
-            available: said !== undefined,
+            available: reported !== undefined,
             content,
             // An iSCSI target reports the size 0.
             ...(usedBytes === undefined || totalBytes === 0 ? {} : { room: { totalBytes, freeBytes: totalBytes - usedBytes } }),

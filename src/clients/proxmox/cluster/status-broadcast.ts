@@ -1,24 +1,25 @@
 /**
- * What each node broadcasts every ten seconds about itself, its guests and its storages, as pmxcfs keeps it in memory (`broadcast_rrd` in
- * PVE::Service::pvestatd). pmxcfs drops a row after five minutes by its own clock, so no row is older, whatever the clocks of the nodes say.
+ * Reads the status that each node broadcasts every ten seconds about itself, its guests and its storages (`broadcast_rrd` in
+ * PVE::Service::pvestatd). pmxcfs keeps it in memory and drops a row after five minutes by its own clock, so no row is older than that even
+ * if the nodes' clocks differ.
  */
 import { readOnlyCommand, commandTimeoutsMs } from '../../core/command.ts';
 import { textQuery, unparsableOutput, type Query, type OutputOrigin } from '../../core/query.ts';
 
 interface Row {
-  /** By the clock of its node, in seconds since the epoch. */
+  /** This time comes from the sending node's clock, in seconds since the epoch. */
   readonly writtenAtS: number;
 }
 
 export interface GuestBroadcast extends Row {
   readonly name?: string;
-  /** QEMU's word, for a VM that runs. */
+  /** For a running VM, this is the status that QEMU reports. */
   readonly status: string;
   readonly template: boolean;
   readonly maxMemoryBytes?: number;
-  /** As the guest itself reports it. */
+  /** This is the memory usage that the guest itself reports. */
   readonly memoryBytes?: number;
-  /** What its process takes on the node; from Proxmox VE 9 on. */
+  /** This is the memory that the guest's process uses on the node. Proxmox VE 9 added it. */
   readonly hostMemoryBytes?: number;
 }
 
@@ -37,33 +38,37 @@ export interface StorageBroadcast extends Row {
 export interface StatusBroadcast {
   readonly guests: ReadonlyMap<number, GuestBroadcast>;
   readonly nodes: ReadonlyMap<string, NodeBroadcast>;
-  /** By `NODE/STORAGE`. Only storages that the node can use have a row. */
+  /** The key is `NODE/STORAGE`. Only storages that are available on the node have a row. */
   readonly storages: ReadonlyMap<string, StorageBroadcast>;
 }
 
-/** Empty for some seconds after the start of pmxcfs. @throws UnparsableOutputError for an unknown form: then `pvesh` has to be asked */
+/**
+ * The result is empty for a few seconds after pmxcfs starts.
+ *
+ * @throws UnparsableOutputError for an unknown format, in which case the caller has to use `pvesh`.
+ */
 export const statusBroadcastQuery: Query<StatusBroadcast> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.rrd'),
   (text, source) => {
     const guests = new Map<number, GuestBroadcast>();
     const nodes = new Map<string, NodeBroadcast>();
     const storages = new Map<string, StorageBroadcast>();
-    // pmxcfs writes the file again for each reader, and a second reader at the same time truncates it.
+    // pmxcfs regenerates the file for each reader, so a concurrent reader can truncate our copy.
     if (text !== '' && !text.endsWith('\n')) throw unparsableOutput(source, 'the end of the rows', text.slice(-100));
     for (const line of text.split('\n')) {
       if (line === '') continue;
-      const [, form = '', id = '', rest = ''] = /^([^/:]+)\/([^:]+):(.*)$/.exec(line) ?? [];
-      const of = rowKindsByPrefix[form];
-      if (of === 'guest' && /^\d+$/.test(id)) keepNewer(guests, Number(id), parseGuestRow(rest, line, source));
-      else if (of === 'node') keepNewer(nodes, id, parseNodeRow(rest, line, source));
-      else if (of === 'storage' && /^[^/]+\/[^/]+$/.test(id)) keepNewer(storages, id, parseStorageRow(rest, line, source));
+      const [, prefix = '', id = '', rest = ''] = /^([^/:]+)\/([^:]+):(.*)$/.exec(line) ?? [];
+      const kind = rowKindsByPrefix[prefix];
+      if (kind === 'guest' && /^\d+$/.test(id)) keepNewer(guests, Number(id), parseGuestRow(rest, line, source));
+      else if (kind === 'node') keepNewer(nodes, id, parseNodeRow(rest, line, source));
+      else if (kind === 'storage' && /^[^/]+\/[^/]+$/.test(id)) keepNewer(storages, id, parseStorageRow(rest, line, source));
       else throw unparsableOutput(source, 'a row', line);
     }
     return { guests, nodes, storages };
   },
 );
 
-/** Forms of Proxmox VE 9 and 8. Each node writes its own. */
+/** Proxmox VE 8 and 9 use different row prefixes, and each node writes those of its own release. */
 const rowKindsByPrefix: Readonly<Record<string, 'guest' | 'node' | 'storage' | undefined>> = {
   'pve-vm-9.0': 'guest',
   'pve2.3-vm': 'guest',
@@ -73,18 +78,18 @@ const rowKindsByPrefix: Readonly<Record<string, 'guest' | 'node' | 'storage' | u
   'pve2-storage': 'storage',
 };
 
-/** For five minutes after a move between nodes of two releases, a guest has a row in both forms. */
+/** After a guest migrates between nodes with different releases, it has a row in both formats for five minutes. */
 function keepNewer<K, V extends Row>(rows: Map<K, V>, key: K, row: V): void {
   const other = rows.get(key);
   if (other === undefined || other.writtenAtS <= row.writtenAtS) rows.set(key, row);
 }
 
-/** The name may contain a colon, so the fields behind it are what counts. */
+/** The guest's name may contain a colon, so the pattern is anchored on the fields after it. */
 const guestRowPattern = /^[^:]*:(.*?):([a-z][a-z-]*):([01]):(\d{9,}):(.*)$/s;
 
 function parseGuestRow(rest: string, line: string, source: OutputOrigin): GuestBroadcast {
-  const [, name = '', status, template, writtenAtS, figures = ''] = guestRowPattern.exec(rest) ?? [];
-  const [, , maxMemory, memory, , disk, , , , , hostMemory] = figures.split(':');
+  const [, name = '', status, template, writtenAtS, values = ''] = guestRowPattern.exec(rest) ?? [];
+  const [, , maxMemory, memory, , disk, , , , , hostMemory] = values.split(':');
   if (status === undefined || disk === undefined) throw unparsableOutput(source, 'the row of a guest', line);
   return {
     writtenAtS: Number(writtenAtS),
@@ -110,16 +115,16 @@ function parseStorageRow(rest: string, line: string, source: OutputOrigin): Stor
   return { writtenAtS: Number(writtenAtS), ...parseNumbers({ totalBytes: total, usedBytes: used }, line, source) };
 }
 
-/** `U` is Perl's undef. */
+/** pvestatd writes `U` for an undefined value. */
 function parseNumbers<K extends string>(
   texts: Readonly<Record<K, string | undefined>>,
   line: string,
   source: OutputOrigin,
 ): { readonly [key in K]?: number } {
-  const told = Object.entries<string | undefined>(texts).flatMap(([key, text]) => {
+  const entries = Object.entries<string | undefined>(texts).flatMap(([key, text]) => {
     if (text === undefined || text === 'U' || text === '') return [];
     if (!/^\d+(\.\d+)?(e\+\d+)?$/.test(text)) throw unparsableOutput(source, key, line);
     return [[key, Number(text)] as const];
   });
-  return Object.fromEntries(told) as { readonly [key in K]?: number };
+  return Object.fromEntries(entries) as { readonly [key in K]?: number };
 }

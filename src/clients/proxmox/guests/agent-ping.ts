@@ -1,11 +1,17 @@
-/** Asks whether the guest agent of a VM answers. Nothing runs inside the VM, so this also works for Windows and for guests that are not patched. */
+/**
+ * Checks whether a VM's guest agent responds. Nothing runs inside the VM, so this also works for Windows and for guests that proxroll does
+ * not patch.
+ */
 import { commandTimeoutsMs, readOnlyCommand } from '../../core/command.ts';
 import { rawQuery, type Query } from '../../core/query.ts';
 
-/** Source: recordings `qm-agent-ping-*`. A VM with a busy agent gives the timeout of QMPClient.pm. */
+/** These messages come from the recordings `qm-agent-ping-*`. A busy agent causes the "got timeout" error of QMPClient.pm. */
 const agentUnavailablePattern = /QEMU guest agent is not running|No QEMU guest agent configured|VM \d{1,9} is not running|got timeout/;
 
-/** The result is why the agent does not answer, or `undefined` if it does. Any other failure of `qm` says nothing about the agent. */
+/**
+ * Returns why the agent does not respond, or `undefined` if it does. Any other failure of `qm` is thrown, because it says nothing about the
+ * agent.
+ */
 export function guestAgentPingQuery(vmid: number): Query<string | undefined> {
   return rawQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'qm', 'agent', `${vmid}`, 'ping'), ({ exitCode, stderr }, _source, fail) => {
     if (exitCode === 0) return undefined;

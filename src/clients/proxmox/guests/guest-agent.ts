@@ -1,6 +1,6 @@
 /**
- * Runs programs in a VM through its guest agent. `qm guest exec` loads all of Proxmox VE's API, a second of CPU for each question, so the agent's
- * socket on the node comes first.
+ * Runs programs in a VM through its guest agent. The agent's socket on the node is preferred, because `qm guest exec` loads the whole
+ * Proxmox VE API and costs a second of CPU per call.
  */
 import { z } from 'zod';
 import type { CommandResult, Argv, ShellCommand } from '../../../ports/shell.ts';
@@ -8,13 +8,13 @@ import { lenientBoolean, lenientNumber, optionalField } from '../../core/lenient
 
 export type AgentExecResult =
   | { readonly kind: 'ended'; readonly answer: CommandResult }
-  /** The time is over, and the program still runs. */
+  /** The timeout expired and the program is still running. */
   | { readonly kind: 'goes-on' }
-  /** It may have been started, but the agent was restarted meanwhile, so the result is lost. */
+  /** The program may have started, but its result was lost because the agent restarted. */
   | { readonly kind: 'forgotten' }
-  /** The agent keeps only a few MiB of output. */
+  /** The output was truncated, because the agent keeps only a few MiB. */
   | { readonly kind: 'cut' }
-  /** Nothing was run: the VM is down or elsewhere, or its agent does not answer. */
+  /** Nothing was run, because the VM is stopped or on another node, or its agent does not respond. */
   | { readonly kind: 'refused'; readonly why: string };
 
 const frozenResult: AgentExecResult = {
@@ -33,7 +33,10 @@ export const agentExecStatusSchema = z.looseObject({
   'err-truncated': optionalField(lenientBoolean),
 });
 
-/** The output of `qm guest exec`, whose exit code says nothing about the program's. Source: recordings `qm-guest-exec`. */
+/**
+ * The exit code of `qm guest exec` says nothing about the program's exit code, which is in the JSON output. Source: recordings
+ * `qm-guest-exec`.
+ */
 export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandResult): AgentExecResult {
   const parsed = agentExecStatusSchema.safeParse(tryParseJson(stdout));
   if (exitCode !== 0 && stderr.includes('guest-exec has been disabled: the agent is in frozen state')) return frozenResult;
@@ -42,20 +45,20 @@ export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandRe
   return toAgentExecResult(parsed.data, decodeQmOutput, tookMs);
 }
 
-/** @param textIn decodes the output */
+/** @param decode Converts the agent's encoding of stdout and stderr to text. */
 export function toAgentExecResult(
   data: z.output<typeof agentExecStatusSchema>,
-  textIn: (data: string) => string,
+  decode: (data: string) => string,
   tookMs: number,
 ): AgentExecResult {
   if (data.exited !== true) return { kind: 'goes-on' };
   if (data['out-truncated'] === true || data['err-truncated'] === true) return { kind: 'cut' };
-  // As a shell reports a program that was killed.
+  // Like a shell, report 128 plus the signal number for a program that was killed.
   const exitCode = data.exitcode ?? 128 + (data.signal ?? 0);
-  return { kind: 'ended', answer: { exitCode, stdout: textIn(data['out-data']), stderr: textIn(data['err-data']), tookMs } };
+  return { kind: 'ended', answer: { exitCode, stdout: decode(data['out-data']), stderr: decode(data['err-data']), tookMs } };
 }
 
-/** qm decodes each byte of the output as one character. */
+/** qm treats each output byte as one character, so UTF-8 has to be decoded again. */
 function decodeQmOutput(data: string): string {
   return Buffer.from(data, 'latin1').toString('utf8');
 }
@@ -69,7 +72,7 @@ export function tryParseJson(text: string): unknown {
   }
 }
 
-/** Perl warns about some quotation marks before it prints them. */
+/** Drops the "Wide character" warning that Perl adds when a message contains typographic quotation marks. */
 function extractQmError(stderr: string): string {
   return stderr
     .split('\n')
@@ -78,13 +81,16 @@ function extractQmError(stderr: string): string {
 }
 
 /**
- * QEMU accepts one connection to an agent at a time, and Proxmox VE waits some seconds for its own, so each question uses a short connection.
- * `guest-sync` must be answered first: otherwise an agent that is down would run the program once it is back. Before that answer, the unread rest of
- * an older one may arrive, however long. Prints `begun` as soon as the program runs, and at the end one word for the result, with the agent's
- * answer. Perl is on every node, because Proxmox VE is written in it.
+ * This Perl script runs a program through the agent's socket. Every node has Perl, because Proxmox VE is written in it. The script prints
+ * `begun` once the program runs, and finally one word for the outcome, followed by the agent's response.
  *
- * While a backup or snapshot has the file systems frozen, the agent refuses `guest-exec` and `guest-exec-status` in the same words as when they are
- * forbidden. The program then waits for the thaw. One refusal after "thawed" proves nothing, because the thaw may have come just before the question.
+ * Each request uses its own short connection, because QEMU accepts only one connection per agent and Proxmox VE waits just a few seconds
+ * for its own. The agent must answer `guest-sync` first; otherwise an agent that is down would run the program when it comes back. Unread
+ * data from an earlier response, of any length, may arrive before that answer.
+ *
+ * While a backup or snapshot has frozen the file systems, the agent refuses `guest-exec` and `guest-exec-status` with the same message as
+ * when they are disabled. The script then waits for the thaw. It retries once after seeing "thawed", because the thaw may have happened
+ * just after the refusal.
  */
 const agentSocketScript = `
 use strict;
@@ -143,47 +149,49 @@ for (my $pause = 0.03; time < $end; $pause *= 1.5) {
 print "late\\n";
 `;
 
-/** @param mostBytes that the program prints on stdout and stderr together */
+/** @param maxOutputBytes The limit for the program's stdout and stderr combined. */
 export function buildAgentSocketCommand(
   vmid: number,
   [path, ...arg]: Argv,
   { stdin, effect, deadlineMs }: Omit<ShellCommand, 'argv'>,
-  mostBytes: number,
+  maxOutputBytes: number,
 ): ShellCommand {
   const input = stdin === undefined ? {} : { 'input-data': Buffer.from(stdin).toString('base64') };
-  const question = { execute: 'guest-exec', arguments: { path, arg, ...input, 'capture-output': true } };
-  // Base64 needs four letters for three bytes.
-  const mostLetters = Math.ceil((mostBytes * 4) / 3) + 4096;
+  const request = { execute: 'guest-exec', arguments: { path, arg, ...input, 'capture-output': true } };
+  // Base64 encodes three bytes as four characters.
+  const maxBase64Length = Math.ceil((maxOutputBytes * 4) / 3) + 4096;
   return {
-    argv: ['perl', '-e', agentSocketScript, `/var/run/qemu-server/${vmid}.qga`, `${Math.ceil(deadlineMs / 1000)}`, `${mostLetters}`],
-    stdin: `${JSON.stringify(question)}\n`,
+    argv: ['perl', '-e', agentSocketScript, `/var/run/qemu-server/${vmid}.qga`, `${Math.ceil(deadlineMs / 1000)}`, `${maxBase64Length}`],
+    stdin: `${JSON.stringify(request)}\n`,
     effect,
     deadlineMs,
-    maxOutputBytes: mostLetters + 65_536,
+    maxOutputBytes: maxBase64Length + 65_536,
   };
 }
 
 const endedSchema = z.object({ return: agentExecStatusSchema });
 const refusedSchema = z.object({ error: z.object({ desc: z.string() }) });
 
-/** @returns nothing if the agent was not even asked: the VM is down or elsewhere, or its socket has another path */
+/**
+ * @returns `undefined` if the socket could not be opened, because the VM is stopped or on another node, or the socket has a different path.
+ */
 export function parseAgentSocketOutput({ stdout, tookMs }: CommandResult): AgentExecResult | undefined {
   const lines = stdout.split('\n');
-  const begun = lines[0] === 'begun';
-  const [, word, said = ''] = /^(\w+) ?(.*)/.exec(lines[begun ? 1 : 0] ?? '') ?? [];
-  if (word === 'refused') {
-    const { data } = refusedSchema.safeParse(tryParseJson(said));
-    return { kind: 'refused', why: `Agent error: ${data?.error.desc ?? said}` };
+  const hasStarted = lines[0] === 'begun';
+  const [, outcome, payload = ''] = /^(\w+) ?(.*)/.exec(lines[hasStarted ? 1 : 0] ?? '') ?? [];
+  if (outcome === 'refused') {
+    const { data } = refusedSchema.safeParse(tryParseJson(payload));
+    return { kind: 'refused', why: `Agent error: ${data?.error.desc ?? payload}` };
   }
-  if (word === 'ended') {
-    const { data } = endedSchema.safeParse(tryParseJson(said));
+  if (outcome === 'ended') {
+    const { data } = endedSchema.safeParse(tryParseJson(payload));
     return data === undefined
       ? { kind: 'forgotten' }
       : toAgentExecResult(data.return, (text) => Buffer.from(text, 'base64').toString('utf8'), tookMs);
   }
-  if (word === 'frozen') return frozenResult;
-  if (word === 'long') return { kind: 'cut' };
-  if (word === 'late') return { kind: 'goes-on' };
-  if (begun || word === 'forgotten') return { kind: 'forgotten' };
-  return word === 'silent' ? { kind: 'refused', why: 'QEMU guest agent is not running' } : undefined;
+  if (outcome === 'frozen') return frozenResult;
+  if (outcome === 'long') return { kind: 'cut' };
+  if (outcome === 'late') return { kind: 'goes-on' };
+  if (hasStarted || outcome === 'forgotten') return { kind: 'forgotten' };
+  return outcome === 'silent' ? { kind: 'refused', why: 'QEMU guest agent is not running' } : undefined;
 }

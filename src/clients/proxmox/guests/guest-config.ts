@@ -1,4 +1,4 @@
-/** Guest configs in pmxcfs: the part that decides whether a guest can move. */
+/** Parses the guest config files in pmxcfs, as far as they decide whether a guest can be migrated. */
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import type { GuestConfig, GuestFacts, GuestKind, GuestVolume, MappedDevice } from '../../../model/guests/guest.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../../model/query-result.ts';
@@ -11,23 +11,27 @@ import { rawQuery, nonEmptyLines, unparsableOutput, type Query, type OutputOrigi
 export interface GuestConfigFile {
   readonly node: string;
   readonly kind: GuestKind;
-  /** Unknown for a damaged file; the reason names the line. */
+  /** The config is unknown if the file is damaged. The reason then names the invalid line. */
   readonly config: QueryResult<GuestConfig>;
-  /** Also found in a damaged file. */
+  /** These settings are available even if the file is damaged. */
   readonly marks: GuestMetadata;
-  /** Of its network cards, in lower case. */
+  /** These are the MAC addresses of the guest's network interfaces, in lower case. */
   readonly macs: readonly string[];
 }
 
 export type GuestMetadata = Pick<GuestFacts, 'template' | 'tags' | 'lock'>;
 
-/** All guest configs of the cluster, by vmid. A guest is missing if its file could not be read or was on two nodes, as happens during a migration. */
+/**
+ * Reads all guest configs in the cluster, keyed by VMID. A guest is omitted if its file could not be read or appeared on two nodes, which
+ * happens during a migration.
+ */
 export const guestConfigsQuery: Query<ReadonlyMap<number, GuestConfigFile>> = rawQuery(
   withLargeOutputLimit(readOnlyCommand(commandTimeoutsMs.file, 'grep', '-rsH', '', '/etc/pve/nodes', '--include=*.conf')),
-  (answer, source, fail) => {
-    // 1: no guest. 2: a file disappeared while grep ran; the others count.
-    if (answer.exitCode > 2 || (answer.exitCode === 2 && answer.stdout === '')) throw fail();
-    return indexConfigsByVmid(splitGrepOutputByFile(answer.stdout, source));
+  (result, source, fail) => {
+    // Exit code 1 means that there are no guests. Exit code 2 means that a file disappeared while grep ran, and the other files are still
+    // valid.
+    if (result.exitCode > 2 || (result.exitCode === 2 && result.stdout === '')) throw fail();
+    return indexConfigsByVmid(splitGrepOutputByFile(result.stdout, source));
   },
 );
 
@@ -40,10 +44,10 @@ function splitGrepOutputByFile(stdout: string, source: OutputOrigin): ReadonlyMa
     const end = stdout.indexOf('.conf:', start + nodesFolder.length) + '.conf'.length;
     if (!stdout.startsWith(nodesFolder, start) || end < start + nodesFolder.length || end >= lineEnd)
       throw unparsableOutput(source, 'a line of grep', stdout.slice(start, lineEnd));
-    const named = stdout.slice(start, end + 1);
+    const values = stdout.slice(start, end + 1);
     next = lineEnd;
-    while (stdout.startsWith(named, next)) next = endOfLine(stdout, next);
-    files.set(named.slice(0, -1), stdout.slice(start, next));
+    while (stdout.startsWith(values, next)) next = endOfLine(stdout, next);
+    files.set(values.slice(0, -1), stdout.slice(start, next));
   }
   return files;
 }
@@ -54,72 +58,73 @@ function endOfLine(text: string, from: number): number {
 }
 
 interface CachedConfig extends Omit<GuestConfigFile, 'node' | 'kind'> {
-  /** As grep printed it. This keeps a part of the newest answer in memory, and of no other. */
+  /** This is grep's output for the file. It is replaced on every read, so that it keeps only the newest output in memory. */
   readonly printed: string;
 }
 
-/** Files of the last answer: of hundreds, only one or two change between two looks. */
+/** Parsed files are cached, because usually only one or two out of hundreds change between polls. */
 let configCache: ReadonlyMap<string, CachedConfig> = new Map();
 
 function indexConfigsByVmid(files: ReadonlyMap<string, string>): ReadonlyMap<number, GuestConfigFile> {
   const configs = new Map<number, GuestConfigFile>();
-  const twice = new Set<number>();
-  const read = new Map<string, CachedConfig>();
+  const duplicates = new Set<number>();
+  const newCache = new Map<string, CachedConfig>();
   for (const [path, printed] of files) {
     const [, node, kindFolder, id] = /^\/etc\/pve\/nodes\/([^/]+)\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path) ?? [];
     if (node === undefined || id === undefined) continue;
     const vmid = Number(id);
-    if (configs.has(vmid)) twice.add(vmid);
+    if (configs.has(vmid)) duplicates.add(vmid);
     const kind = kindFolder === 'lxc' ? 'lxc' : 'qemu';
-    const last = configCache.get(path);
-    const { config, marks, macs } = last?.printed === printed ? last : parseConfigFile(path, kind, extractFileLines(printed, path));
-    read.set(path, { printed, config, marks, macs });
+    const cached = configCache.get(path);
+    const { config, marks, macs } = cached?.printed === printed ? cached : parseConfigFile(path, kind, extractFileLines(printed, path));
+    newCache.set(path, { printed, config, marks, macs });
     configs.set(vmid, { node, kind, config, marks, macs });
   }
-  configCache = read;
-  for (const vmid of twice) configs.delete(vmid);
+  configCache = newCache;
+  for (const vmid of duplicates) configs.delete(vmid);
   return configs;
 }
 
-/** A copy: a slice of the answer would keep the whole answer in memory. */
+/** The lines are copied by joining and splitting them, because a string slice would keep grep's whole output in memory. */
 function extractFileLines(printed: string, path: string): readonly string[] {
   const lines = nonEmptyLines(printed).map((line) => line.slice(path.length + 1));
   return lines.join('\n').split('\n');
 }
 
 function parseConfigFile(path: string, kind: GuestKind, lines: readonly string[]): Omit<GuestConfigFile, 'node' | 'kind'> {
-  const named = new Map(parseCurrentSection(lines));
-  const lock = named.get('lock') ?? '';
-  const macs = [...named].flatMap(([key, value]) =>
+  const values = new Map(parseCurrentSection(lines));
+  const lock = values.get('lock') ?? '';
+  const macs = [...values].flatMap(([key, value]) =>
     /^net\d+$/.test(key) ? (/[=,]((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)/i.exec(value)?.[1]?.toLowerCase() ?? []) : [],
   );
-  const marks = { template: named.get('template') === '1', tags: splitSortedList(named.get('tags')), ...(lock === '' ? {} : { lock }) };
+  const marks = { template: values.get('template') === '1', tags: splitSortedList(values.get('tags')), ...(lock === '' ? {} : { lock }) };
   return { config: parseUnlessDamaged(path, kind, lines), marks, macs };
 }
 
 function parseUnlessDamaged(path: string, kind: GuestKind, lines: readonly string[]): QueryResult<GuestConfig> {
-  const strange = findInvalidConfigLine(lines);
-  if (strange === undefined) return knownValue(parseGuestConfig(kind, lines));
-  return unknownValue(`${path}:${strange.line}: this line is not part of a config file`);
+  const invalidLine = findInvalidConfigLine(lines);
+  if (invalidLine === undefined) return knownValue(parseGuestConfig(kind, lines));
+  return unknownValue(`${path}:${invalidLine.line}: this line is not part of a config file`);
 }
 
 /**
- * Reads the current section: what is before the first `[…]` header. The rest are snapshots and pending changes. @param lines of the file, or of `qm
- * config` and `pct config`, which print the same
+ * Parses the current configuration, which ends at the first `[…]` header. The later sections hold snapshots and pending changes.
+ *
+ * @param lines The lines of the config file, or the equivalent output of `qm config` or `pct config`.
  */
 export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): GuestConfig {
   const keys = parseCurrentSection(lines);
   const bridges = keys.flatMap(([key, value]) => (/^net\d+$/.test(key) ? (getPropertyValue(value, 'bridge') ?? []) : []));
-  const named = new Map(keys);
+  const values = new Map(keys);
   const mapped = kind === 'qemu' ? keys.flatMap(([key, value]) => parseMappedDevice(key, value) ?? []) : [];
-  // Pending changes are below [PENDING] in a VM's file, below [pve:pending] in a container's.
+  // Pending changes are in the section [PENDING] for a VM, and in [pve:pending] for a container.
   const snapshots = listSectionNames(lines).filter((section) => !/^(PENDING$|pve:pending$|special:)/.test(section));
   const heldImages = kind === 'qemu' ? listSnapshotImages(lines) : [];
-  const startup = named.get('startup') ?? '';
+  const startup = values.get('startup') ?? '';
   const volumes = keys.flatMap(([key, value]) => (kind === 'qemu' ? parseVmVolume(key, value) : parseContainerVolume(key, value)) ?? []);
   const needs = listRequiredHostPaths(kind, keys, volumes);
-  const processors = Number(named.get('sockets') ?? '1') * Number(named.get('cores') ?? '1');
-  const boundFrom = kind === 'qemu' ? findLowestCpu(named.get('affinity') ?? '') : undefined;
+  const processors = Number(values.get('sockets') ?? '1') * Number(values.get('cores') ?? '1');
+  const boundFrom = kind === 'qemu' ? findLowestCpu(values.get('affinity') ?? '') : undefined;
   return {
     volumes,
     pinnedBy: keys.flatMap(([key, value]) => (preventsLiveMigration(kind, key, value) ? [key] : [])),
@@ -130,19 +135,19 @@ export function parseGuestConfig(kind: GuestKind, lines: readonly string[]): Gue
     ...(snapshots.length === 0 ? {} : { snapshots }),
     ...(heldImages.length === 0 ? {} : { heldImages }),
     ...omitUndefined({
-      machine: getDefaultProperty(named.get('machine') ?? '', 'type'),
-      hugepages: named.get('hugepages'),
-      agent: kind === 'qemu' ? named.get('agent') : undefined,
-      createdAtMs: parseInteger(getPropertyValue(named.get('meta') ?? '', 'ctime'), 1000),
-      balloonBytes: parseInteger(named.get('balloon'), 1024 ** 2),
+      machine: getDefaultProperty(values.get('machine') ?? '', 'type'),
+      hugepages: values.get('hugepages'),
+      agent: kind === 'qemu' ? values.get('agent') : undefined,
+      createdAtMs: parseInteger(getPropertyValue(values.get('meta') ?? '', 'ctime'), 1000),
+      balloonBytes: parseInteger(values.get('balloon'), 1024 ** 2),
       startOrder: parseInteger(/(?:^|,)\s*(?:order=)?(\d+)(?=\s*(?:,|$))/.exec(startup)?.[1]),
       shutdownS: parseInteger(getPropertyValue(startup, 'down')),
       startDelayS: parseInteger(getPropertyValue(startup, 'up')),
     }),
-    ...(/^w(in|xp|2k|vista)/.test(named.get('ostype') ?? '') ? { isWindows: true as const } : {}),
-    ...(getPropertyValue(named.get('vga') ?? '', 'clipboard') === 'vnc' ? { vncClipboard: true as const } : {}),
+    ...(/^w(in|xp|2k|vista)/.test(values.get('ostype') ?? '') ? { isWindows: true as const } : {}),
+    ...(getPropertyValue(values.get('vga') ?? '', 'clipboard') === 'vnc' ? { vncClipboard: true as const } : {}),
     ...(needs.length === 0 ? {} : { needs }),
-    // `cores` of a container is only a limit: it also starts on a node with fewer.
+    // For a container, `cores` is only a limit, so it can also start on a node with fewer cores.
     ...(kind === 'qemu' && processors > 1 ? { processors } : {}),
     ...(boundFrom === undefined || boundFrom === 0 ? {} : { boundFrom }),
   };
@@ -152,7 +157,7 @@ function parseInteger(text = '', factor = 1): number | undefined {
   return /^\d+$/.test(text) ? Number(text) * factor : undefined;
 }
 
-/** `0,5,8-11` */
+/** The list has the format `0,5,8-11`. */
 function findLowestCpu(list: string): number | undefined {
   const numbers = list.match(/\d+/g)?.map(Number) ?? [];
   return numbers.length === 0 ? undefined : Math.min(...numbers);
@@ -162,7 +167,7 @@ function listSectionNames(lines: readonly string[]): readonly string[] {
   return lines.flatMap((line) => /^\[([^\]]+)\]\s*$/.exec(line)?.[1] ?? []);
 }
 
-/** Images in drives of snapshots and of pending changes. */
+/** Lists the ISO images that are attached in snapshots or pending changes. */
 function listSnapshotImages(lines: readonly string[]): readonly GuestVolume[] {
   const first = lines.findIndex((line) => line.startsWith('['));
   const rest = first === -1 ? [] : lines.slice(first);
@@ -175,19 +180,21 @@ function listSnapshotImages(lines: readonly string[]): readonly GuestVolume[] {
 }
 
 function parseMappedDevice(key: string, value: string): MappedDevice | undefined {
-  const [, word] = /^(hostpci|usb|virtiofs)\d+$/.exec(key) ?? [];
-  if (word === undefined) return undefined;
-  const mapping = word === 'virtiofs' ? getDefaultProperty(value, 'dirid') : getPropertyValue(value, 'mapping');
-  return mapping === undefined ? undefined : { key, kind: word === 'hostpci' ? 'pci' : word === 'usb' ? 'usb' : 'dir', mapping };
+  const [, deviceType] = /^(hostpci|usb|virtiofs)\d+$/.exec(key) ?? [];
+  if (deviceType === undefined) return undefined;
+  const mapping = deviceType === 'virtiofs' ? getDefaultProperty(value, 'dirid') : getPropertyValue(value, 'mapping');
+  return mapping === undefined
+    ? undefined
+    : { key, kind: deviceType === 'hostpci' ? 'pci' : deviceType === 'usb' ? 'usb' : 'dir', mapping };
 }
 
-/** Raw entries may be written as lxc does, `lxc.mount.entry = …`; pct reads both. */
+/** pct also accepts raw entries in lxc's own syntax, such as `lxc.mount.entry = …`. */
 function parseKeyValue(line: string): readonly [key: string, value: string] | undefined {
   const [, key, value] = /^([A-Za-z][\w.-]*(?=:)|lxc\.[\w.-]*(?=\s*=))\s*[:=](.*)$/s.exec(line) ?? [];
   return key === undefined || value === undefined ? undefined : [key, value.trim()];
 }
 
-/** Finds a line that belongs in no config file: then the file is damaged, and nothing in it is used. Lines count from 1. */
+/** An invalid line means that the file is damaged and its configuration cannot be used. Line numbers start at 1. */
 export function findInvalidConfigLine(lines: readonly string[]): { readonly line: number; readonly text: string } | undefined {
   const index = lines.findIndex(
     (line) => line.trim() !== '' && !/^#|^\[[^\]]+\]\s*$/.test(line) && !/^([a-zA-Z][\w.-]*:|lxc\.[\w.-]+\s*=)/.test(line),
@@ -196,10 +203,10 @@ export function findInvalidConfigLine(lines: readonly string[]): { readonly line
   return text === undefined ? undefined : { line: index + 1, text };
 }
 
-/** A VM may have no name. */
+/** The name is `undefined` for a VM that has none. */
 export function parseGuestNameAndTags(text: string): { readonly name: string | undefined; readonly tags: readonly string[] } {
-  const named = new Map(parseCurrentSection(text.split('\n')));
-  return { name: named.get('name') ?? named.get('hostname'), tags: splitSortedList(named.get('tags')) };
+  const values = new Map(parseCurrentSection(text.split('\n')));
+  return { name: values.get('name') ?? values.get('hostname'), tags: splitSortedList(values.get('tags')) };
 }
 
 function parseCurrentSection(lines: readonly string[]): readonly (readonly [key: string, value: string])[] {
@@ -230,7 +237,8 @@ function parseContainerVolume(key: string, value: string): GuestVolume | undefin
 }
 
 function parseVolumeOptions(value: string, volume: string): Pick<GuestVolume, 'declaredShared' | 'bytes' | 'replicated' | 'cloneOf'> {
-  // `local:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2`, `zfs:basevol-100-disk-0/subvol-101-disk-0` (parse_volname of pve-storage's plugins).
+  // Linked clones look like `local:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2` or `zfs:basevol-100-disk-0/subvol-101-disk-0`
+  // (parse_volname in pve-storage's plugins).
   const cloneOf = /^[^/:]*:(?:\d+\/)?(base(?:vol)?-\d+-[^/]+)\/./.exec(volume)?.[1];
   return {
     declaredShared: getPropertyValue(value, 'shared') === '1',
@@ -239,7 +247,7 @@ function parseVolumeOptions(value: string, volume: string): Pick<GuestVolume, 'd
   };
 }
 
-/** `size=32G`, `size=4M`, `size=528K`, or plain bytes. */
+/** A size is either a number of bytes or has a binary unit, as in `32G`, `4M` or `528K`. */
 function parseSizeBytes(size: string | undefined): number | undefined {
   const [, amount, unit] = /^(\d+(?:\.\d+)?)([KMGT]?)$/.exec(size ?? '') ?? [];
   return amount === undefined
@@ -247,16 +255,16 @@ function parseSizeBytes(size: string | undefined): number | undefined {
     : Math.round(Number(amount) * 1024 ** ' KMGT'.indexOf(unit === undefined || unit === '' ? ' ' : unit));
 }
 
-/** The text before the first colon; a path on the host has none. */
+/** The storage name precedes the first colon. A volume that is a path on the host has no storage. */
 function parseStorageName(volume: string): { readonly storage?: string } {
   if (volume.startsWith('/')) return {};
   const colon = volume.indexOf(':');
   return colon > 0 ? { storage: volume.slice(0, colon) } : {};
 }
 
-/** What prevents a live migration. Mapped devices count too: only some PCI devices can migrate, and the config does not tell which. */
+/** Mapped devices count too, because only some PCI devices support live migration and the guest config does not say which. */
 function preventsLiveMigration(kind: GuestKind, key: string, value: string): boolean {
-  // Other nodes usually have the same: see `needs`.
+  // A container's devices usually exist on other nodes too. They are checked through `GuestConfig.needs` instead.
   if (kind === 'lxc') return false;
   if (/^usb\d+$/.test(key)) return getDefaultProperty(value, 'host') !== 'spice';
   if (/^serial\d+$/.test(key)) return value !== 'socket';

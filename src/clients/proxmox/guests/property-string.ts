@@ -1,9 +1,9 @@
-/** Values of guest configs: options with commas between them. The first may have no name. */
+/** Parses the property strings in guest configs. These are comma-separated `name=value` options, of which the first may omit its name. */
 
-/** The part that may have no name: `scsi0: local:1,size=1G` or `scsi0: file=local:1,size=1G`. */
+/** Returns the option whose name may be omitted. For `file`, both `local:1,size=1G` and `file=local:1,size=1G` yield `local:1`. */
 export function getDefaultProperty(value: string, name: string): string | undefined {
   const first = value.split(',')[0] ?? '';
-  // The path of a volume may contain an equals sign, so only a plain word before it is an option.
+  // A volume path may contain an equals sign, so the first part only counts as a named option if a plain word precedes the sign.
   return getPropertyValue(value, name) ?? (first === '' || /^[a-z_-]+=/.test(first) ? undefined : first);
 }
 

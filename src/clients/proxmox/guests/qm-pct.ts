@@ -1,6 +1,6 @@
 /**
- * `qm` and `pct`, on the node that has the guest: they know no others. Most commands are the same for both. What takes long is given as argv for a
- * transient unit (`systemd.ts`).
+ * Builds `qm` and `pct` commands, most of which are the same for both tools. They must run on the node that has the guest. Slow operations
+ * are returned as argv, to be run in a transient systemd unit.
  */
 import { getGuestCliTool, type GuestStatus } from '../../../model/guests/guest.ts';
 import type { Argv, ShellCommand, GuestAccess } from '../../../ports/shell.ts';
@@ -11,25 +11,25 @@ import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, typ
 type Guest = Pick<GuestAccess, 'kind' | 'vmid'>;
 
 export type GuestStatusOnNode =
-  /** Its config is not on this node: elsewhere, or gone; the message is the same. */
+  /** The guest has moved to another node or was deleted. The tools print the same message in both cases. */
   | { readonly kind: 'not-here' }
   | { readonly kind: 'here'; readonly status: GuestStatus; readonly lock?: string; readonly uptimeS?: number };
 
 /**
- * Run state and lock of a guest. `qmpstatus` wins over `status`, which calls a paused VM running; without `--verbose` pct does not tell the lock.
- * Nested values are indented.
+ * Reads a guest's status and lock. `qmpstatus` takes precedence over `status`, which reports a paused VM as running. pct shows the lock
+ * only with `--verbose`. Indented lines are nested values and are ignored.
  */
 export function guestStatusQuery({ kind, vmid }: Guest): Query<GuestStatusOnNode> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'status', `${vmid}`, '--verbose'),
-    (answer, source, fail) => {
-      if (answer.exitCode !== 0) {
-        if (/Configuration file '[^'\n]*' does not exist/.test(answer.stderr)) return { kind: 'not-here' };
+    (result, source, fail) => {
+      if (result.exitCode !== 0) {
+        if (/Configuration file '[^'\n]*' does not exist/.test(result.stderr)) return { kind: 'not-here' };
         throw fail();
       }
-      const field = (name: string) => new RegExp(`^${name}: *(\\S+)`, 'm').exec(answer.stdout)?.[1];
+      const field = (name: string) => new RegExp(`^${name}: *(\\S+)`, 'm').exec(result.stdout)?.[1];
       const status = parseGuestStatus(field('qmpstatus') ?? field('status'));
-      if (!status.known) throw unparsableOutput(source, 'status', answer.stdout);
+      if (!status.known) throw unparsableOutput(source, 'status', result.stdout);
       const [lock, uptime] = [field('lock'), field('uptime')];
       return {
         kind: 'here',
@@ -41,12 +41,15 @@ export function guestStatusQuery({ kind, vmid }: Guest): Query<GuestStatusOnNode
   );
 }
 
-/** Vmids of the node's containers that are not stopped. `pct list` prints nothing where there is no container; behind the status a column may be empty. */
+/**
+ * Lists the VMIDs of the node's containers that are not stopped. `pct list` prints nothing if there are no containers, and the columns
+ * after the status may be empty.
+ */
 export const runningContainersQuery: Query<readonly number[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, 'pct', 'list'),
   (stdout, source) => {
-    const [head, ...lines] = nonEmptyLines(stdout);
-    if (head !== undefined && !/^VMID\s+Status\b/.test(head)) throw unparsableOutput(source, 'the heading', head);
+    const [header, ...lines] = nonEmptyLines(stdout);
+    if (header !== undefined && !/^VMID\s+Status\b/.test(header)) throw unparsableOutput(source, 'the heading', header);
     return lines.flatMap((line) => {
       const [vmid, status] = matchOrThrow(line, /^(\d+)\s+([a-z]+)\b/, 'a container', source);
       return status === 'stopped' ? [] : [Number(vmid)];
@@ -54,50 +57,63 @@ export const runningContainersQuery: Query<readonly number[]> = textQuery(
   },
 );
 
-/** Moves a running VM live. For a VM under HA it only queues the move. @param withLocalDisks copies disks on local storage along */
+/**
+ * Live-migrates a running VM. For an HA-managed VM, this only queues the migration.
+ *
+ * @param withLocalDisks Also copies disks that are on local storage.
+ */
 export function liveMigrationArgv(vmid: number, target: string, withLocalDisks: boolean): Argv {
   return ['qm', 'migrate', `${vmid}`, assertNotOption(target), '--online', '1', ...(withLocalDisks ? ['--with-local-disks', '1'] : [])];
 }
 
-/** Moves a running container by stop, move and start. When it stops too late, this fails, and the container may stay stopped. */
+/**
+ * Migrates a running container by stopping, moving and starting it. If the shutdown times out, the command fails and the container may stay
+ * stopped.
+ */
 export function restartMigrationArgv(vmid: number, target: string, timeoutS: number): Argv {
   return ['pct', 'migrate', `${vmid}`, assertNotOption(target), '--restart', '1', '--timeout', `${timeoutS}`];
 }
 
-/** Moves a guest that is down, with local disks that have no replica there. Fails when it runs. */
+/** Migrates a stopped guest, including local disks that have no replica on the target. The command fails if the guest is running. */
 export function offlineMigrationArgv({ kind, vmid }: Guest, target: string): Argv {
   return [getGuestCliTool(kind), 'migrate', `${vmid}`, assertNotOption(target)];
 }
 
-/** Fails when the guest is not down within `timeoutS`, and leaves it running. */
+/** If the guest has not stopped within `timeoutS`, the command fails and leaves it running. */
 export function guestShutdownArgv({ kind, vmid }: Guest, timeoutS: number): Argv {
   return [getGuestCliTool(kind), 'shutdown', `${vmid}`, '--timeout', `${timeoutS}`];
 }
 
-/** `pct reboot` would kill a container that takes longer. */
+/** This replaces `pct reboot`, which would kill a container that is slow to shut down. */
 export const containerRestartScript = 'pct shutdown "$1" --timeout "$2" && pct start "$1"';
 
-/** Shuts the guest down and starts it again, a VM with the changes of its config. Fails as `guestShutdownArgv` does. Recorded as `qm-reboot`. */
+/**
+ * Shuts the guest down and starts it again, which applies a VM's pending config changes. On a timeout the command fails and leaves the
+ * guest running. Source: recording `qm-reboot`.
+ */
 export function guestRestartArgv({ kind, vmid }: Guest, timeoutS: number): Argv {
   return kind === 'qemu'
     ? ['qm', 'reboot', `${vmid}`, '--timeout', `${timeoutS}`]
     : ['sh', '-c', containerRestartScript, 'pct-restart', `${vmid}`, `${timeoutS}`];
 }
 
-/** Fails when the guest runs already. */
+/** The command fails if the guest is already running. */
 export function guestStartArgv({ kind, vmid }: Guest): Argv {
   return [getGuestCliTool(kind), 'start', `${vmid}`];
 }
 
-/** Removes the lock of a guest, whoever set it. Without a lock `pct` fails, and `qm` does not. */
+/** Removes a guest's lock, regardless of who set it. If there is no lock, `pct` fails but `qm` succeeds. */
 export function guestUnlockCommand({ kind, vmid }: Guest): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'unlock', `${vmid}`);
 }
 
 /**
- * `no-quorum`: nothing starts or moves until there is quorum again. `busy`: its disks are being replicated, or its config is being changed; the tool
- * waits for that lock for 10 s only. `unreachable`: the target did not answer, and nothing was done to the guest yet. `still-up`: a container had
- * not stopped when the tool gave up, and may stop later.
+ * Classifies why `qm` or `pct` failed.
+ *
+ * - `no-quorum`: No guest can start or migrate until the cluster has quorum again.
+ * - `busy`: The guest's disks are being replicated or its config is being changed. The tools wait only 10 s for that lock.
+ * - `unreachable`: The target node did not respond, and the guest was not touched.
+ * - `still-up`: A container had not stopped when pct gave up, but may still stop later.
  */
 export type GuestCommandFailureKind = 'no-quorum' | 'busy' | 'unreachable' | 'still-up' | 'other';
 
@@ -108,18 +124,21 @@ const failurePatterns: readonly (readonly [refusal: GuestCommandFailureKind, sha
   ['still-up', /container did not stop/],
 ];
 
-/** @param log of the unit that the tool ran in */
+/** @param log The log of the unit in which `qm` or `pct` ran. */
 export function classifyGuestCommandFailure(log: string): GuestCommandFailureKind {
-  return failurePatterns.find(([, shape]) => shape.test(log))?.[0] ?? 'other';
+  return failurePatterns.find(([, pattern]) => pattern.test(log))?.[0] ?? 'other';
 }
 
-/** @param log of a tool that has failed @returns whether it failed before it asked anything of the guest */
+/** @param log The log of a failed `qm` or `pct` command. */
 export function failedBeforeReachingGuest(log: string): boolean {
   return /cluster not ready - no quorum|can't lock file '[^'\n]*' - got timeout|(VM|CT) is locked/.test(log);
 }
 
-/** Whether the log of a failed start blames the node: its quorum, a lock, a storage, a bridge, a device, a hookscript or its memory. */
+/**
+ * Returns whether the log of a failed start points to a problem on the node: quorum, a lock, a storage, a bridge, a device, a hookscript or
+ * memory.
+ */
 export function isStartFailureCausedByHost(log: string): boolean {
-  const ofHost = /storage '|bridge '|Device \S{1,200} does not exist|hookscript error|Cannot allocate memory/;
-  return failedBeforeReachingGuest(log) || ofHost.test(log);
+  const hostErrorPattern = /storage '|bridge '|Device \S{1,200} does not exist|hookscript error|Cannot allocate memory/;
+  return failedBeforeReachingGuest(log) || hostErrorPattern.test(log);
 }

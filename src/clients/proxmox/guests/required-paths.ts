@@ -1,6 +1,6 @@
 /**
- * Files, devices and folders that a guest's config names and that must exist on its node. The rules are those of the programs that look for them:
- * qemu-server, pve-container's prestart hook, PVE::GuestHelpers, and lxc.
+ * Lists the files, devices and folders that must exist on a node for a guest to start there. The rules follow the programs that need them:
+ * qemu-server, pve-container's prestart hook, PVE::GuestHelpers and lxc.
  */
 import type { GuestKind, GuestVolume, RequiredHostPath } from '../../../model/guests/guest.ts';
 import { getDefaultProperty, getPropertyValue } from './property-string.ts';
@@ -11,14 +11,14 @@ export function listRequiredHostPaths(kind: GuestKind, keys: Keys, volumes: read
   const declared = volumes.flatMap(({ key, volume, declaredShared }): readonly RequiredHostPath[] =>
     declaredShared && volume.startsWith('/') ? [{ key, path: volume, kind: 'declared' }] : [],
   );
-  // Without a cloud-init drive these files are not used.
+  // The `cicustom` files are only used if the VM has a cloud-init drive.
   const hasCloudInit = volumes.some(({ use }) => use === 'cloud-init');
-  const named = keys.flatMap(([key, value]): readonly RequiredHostPath[] => {
+  const referenced = keys.flatMap(([key, value]): readonly RequiredHostPath[] => {
     if (key === 'hookscript') return [{ key, path: value, kind: 'script' }];
     if (kind === 'lxc') return listContainerPaths(key, value);
     return key === 'cicustom' && !hasCloudInit ? [] : listVmPaths(key, value);
   });
-  return [...named, ...declared];
+  return [...referenced, ...declared];
 }
 
 function listVmPaths(key: string, value: string): readonly RequiredHostPath[] {
@@ -37,16 +37,19 @@ function listVmPaths(key: string, value: string): readonly RequiredHostPath[] {
   return rom === undefined ? [] : [{ key, path: `/usr/share/kvm/${rom}`, kind: 'file' }];
 }
 
-/** QEMU creates these itself: sockets, shared memory, logs. */
+/** Paths in these folders need not exist, because QEMU creates its sockets, shared memory and logs there. */
 const createdByQemuPattern = /^\/(run|var\/run|tmp|dev\/shm|var\/log)\//;
 
-/** Options of QEMU in `args`, such as `-fw_cfg name=opt/com.coreos/config,file=/var/lib/vz/snippets/core.ign`. */
+/** Finds paths in the QEMU options of `args`, such as `-fw_cfg name=opt/com.coreos/config,file=/var/lib/vz/snippets/core.ign`. */
 function findPathsInQemuArgs(args: string): readonly string[] {
   const paths = [...args.matchAll(/(?:^|[\s=:'"])(\/[^\s,'"]+)/g)].map(([, path = '']) => path);
   return paths.filter((path) => !path.startsWith('//') && !createdByQemuPattern.test(path));
 }
 
-/** Programs that lxc runs on the host at the start. `start` runs inside, and the others at the end. */
+/**
+ * lxc runs these hooks on the host when a container starts. The `start` hook runs inside the container, and the remaining hooks run when it
+ * stops.
+ */
 const startHook = /^lxc\.hook\.(pre-start|pre-mount|mount|autodev|start-host)$/;
 const readByLxc = /^lxc\.(include|seccomp\.profile|mount\.fstab|seccomp|mount)$/;
 
@@ -61,7 +64,10 @@ function listContainerPaths(key: string, value: string): readonly RequiredHostPa
   return readByLxc.test(key) && first.startsWith('/') ? [{ key, path: first, kind: 'file' }] : [];
 }
 
-/** A line of fstab: source, place, type, options. A source that does not begin with one slash is a network share or made by the kernel. */
+/**
+ * The entry has fstab format: source, mount point, type and options. A source that does not start with exactly one slash is a network share
+ * or a virtual file system.
+ */
 function parseMountEntry(key: string, value: string): readonly RequiredHostPath[] {
   const [source = '', , , options = ''] = value.trim().split(/\s+/);
   const path = source.replace(/\\([0-7]{3})/g, (_whole, octal: string) => String.fromCharCode(parseInt(octal, 8)));
@@ -70,7 +76,7 @@ function parseMountEntry(key: string, value: string): readonly RequiredHostPath[
   return [{ key, path, kind: isSystemPath(path) ? 'system' : 'data', ...(optional ? { optional } : {}) }];
 }
 
-/** Paths that every node has, or that the cluster shares. */
+/** These paths exist on every node or are shared across the cluster. */
 function isSystemPath(path: string): boolean {
   return /^\/(dev|proc|sys|run|var\/run|tmp|lib|lib32|lib64|usr|bin|sbin|boot|etc\/(pve|localtime|timezone|resolv\.conf|hosts))(\/|$)/.test(
     path,
