@@ -39,15 +39,12 @@ export function createHttpClient(accepted: (origin: string) => Promise<string | 
   };
 }
 
-async function sendWithFetch(
-  { method, url, headers, body, maxBodyLength: maxLength }: HttpRequest,
-  signal: AbortSignal,
-): Promise<HttpResponse> {
+async function sendWithFetch({ method, url, headers, body, maxBodyLength }: HttpRequest, signal: AbortSignal): Promise<HttpResponse> {
   const response = await fetch(url, { method, signal, redirect: 'manual', ...omitUndefined({ headers, body }) });
   return {
     status: response.status,
     headers: Object.fromEntries(response.headers),
-    body: response.body === null ? '' : await readBody(response.body, maxLength),
+    body: response.body === null ? '' : await readBody(response.body, maxBodyLength),
   };
 }
 
@@ -103,7 +100,7 @@ export async function fetchCertificateFingerprint(origin: string): Promise<strin
 }
 
 async function sendWithNodeRequest(
-  { method, url, headers, body, trusts, anyCertificate, maxBodyLength: maxLength }: HttpRequest,
+  { method, url, headers, body, trusts, anyCertificate, maxBodyLength }: HttpRequest,
   signal: AbortSignal,
   connectionOptions: RequestOptions = { agent: false },
 ): Promise<HttpResponse> {
@@ -122,7 +119,7 @@ async function sendWithNodeRequest(
   return {
     status: response.statusCode ?? 0,
     headers: Object.fromEntries(headerEntries) as Record<string, string>,
-    body: await readBody(response, maxLength),
+    body: await readBody(response, maxBodyLength),
   };
 }
 

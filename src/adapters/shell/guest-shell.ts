@@ -186,7 +186,7 @@ export function createGuestShell(
   return {
     async run(host, command) {
       const mark = createOutputMarker(random);
-      const { maxOutputBytes: maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES } = command;
+      const { maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES } = command;
       const result = await runInGuest(host, {
         ...command,
         script: buildSingleCommandScript(extendTimeout(command), 'none', mark),

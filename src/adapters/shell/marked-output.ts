@@ -147,9 +147,7 @@ export function buildOutputLimitResult(command: ShellCommand): UntimedCommandRes
   return { exitCode: 141, stdout: '', stderr: '', failure: formatOutputLimitError(command) };
 }
 
-export function formatOutputLimitError({
-  maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES,
-}: Pick<ShellCommand, 'maxOutputBytes'>): string {
+export function formatOutputLimitError({ maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES }: Pick<ShellCommand, 'maxOutputBytes'>): string {
   return `printed more than ${maxOutputBytes} bytes`;
 }
 

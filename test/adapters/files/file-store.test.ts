@@ -154,7 +154,7 @@ describe('the lock', () => {
     const file = join(root, `holder-${(made += 1)}.mts`);
     writeFileSync(
       file,
-      `import { fileStore } from '${module}';\nconst lock = await fileStore('${folder}').lock('run');\nconsole.log(lock === 'busy' ? 'busy' : 'held');\n${then}\n`,
+      `import { createFileStore } from '${module}';\nconst lock = await createFileStore('${folder}').lock('run');\nconsole.log(lock === 'busy' ? 'busy' : 'held');\n${then}\n`,
     );
     return spawn(process.execPath, ['--import', 'tsx', file], { stdio: ['ignore', 'pipe', 'inherit'] });
   };

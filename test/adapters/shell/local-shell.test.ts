@@ -150,13 +150,13 @@ test('a command that changes something, or wants stdin, is refused in a batch', 
 
 test('it works although the folder we were started in is gone', () => {
   const gone = mkdtempSync(join(tmpdir(), 'proxroll-gone-'));
-  const modules = (name: string): string => new URL(`../../src/adapters/${name}.ts`, import.meta.url).pathname;
+  const modules = (name: string): string => new URL(`../../../src/adapters/${name}.ts`, import.meta.url).pathname;
   const program = `
     import { rmdirSync } from 'node:fs';
-    import { localShell } from '${modules('local-shell')}';
-    import { systemClock } from '${modules('system-clock')}';
+    import { createLocalShell } from '${modules('shell/local-shell')}';
+    import { createSystemClock } from '${modules('process/system-clock')}';
     rmdirSync('${gone}');
-    const answer = await localShell({ clock: systemClock() }).run({ name: 'pve1', own: true }, { argv: ['pwd'], deadlineMs: 5000, effect: 'reads' });
+    const answer = await createLocalShell({ clock: createSystemClock() }).run({ name: 'pve1', own: true }, { argv: ['pwd'], deadlineMs: 5000, effect: 'reads' });
     process.stdout.write(answer.stdout);
   `;
   const file = join(folder, 'gone.mts');
