@@ -1,4 +1,4 @@
-/** What a check is asked about: the site as it was seen, the nodes that are in question, and what the run itself borrowed. */
+/** Defines the input of a check: the cluster state, the nodes to check, and the run's own temporary changes. */
 import type { Config } from '../../../config/schema.ts';
 import type { Finding, FindingSeverity } from '../../../model/run/finding.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
@@ -7,7 +7,11 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 
 export type CheckScope =
-  /** Before anything is done. `run` when there is one already, so that its own lock and its `loans` are not held against it; `only` are the nodes a person asked for, empty for all; `refreshed` once all lists are fresh. */
+  /**
+   * The checks run before anything is changed. If a run already exists, `run` and `loans` identify its lock and temporary changes, which
+   * are not reported. `only` lists the requested nodes and is empty for all nodes. `refreshed` is true once all package lists are up to
+   * date.
+   */
   | {
       readonly when: 'start';
       readonly run?: string;
@@ -15,36 +19,36 @@ export type CheckScope =
       readonly only?: readonly string[];
       readonly refreshed?: boolean;
     }
-  /** Before one node's turn. What is on loan is not held against the run. */
+  /** The checks run before one node's turn. The run's temporary changes are not reported. */
   | {
       readonly when: 'before-node';
       readonly node: string;
       readonly run: string;
       readonly loans: readonly TemporaryChange[];
-      /** It is about to go down: guests that may be on their way to it count too. */
+      /** The node is about to reboot, so guests that may be migrating to it matter too. */
       readonly reboots?: true;
     };
 
-/** A finding without the word of its check, which the list in `preflight.ts` adds. */
+/** A finding that does not have its check's name yet. `runPreflightChecks` adds the name. */
 export type FindingDraft = Omit<Finding, 'check'>;
 
-/** One finding, several, or none when all is well. */
+/** A check returns one finding, several findings, or an empty list if it passes. */
 export type CheckResult = FindingDraft | readonly FindingDraft[];
 
-/** One subject of preflight. Pure and synchronous. */
+/** A check is a pure, synchronous function. */
 export type PreflightCheck = (context: CheckContext) => CheckResult;
 
 export interface CheckContext {
-  readonly snapshot: ClusterState;
+  readonly cluster: ClusterState;
   readonly config: Config;
   readonly scope: CheckScope;
-  /** Nodes this look is about: all that are to be patched, or the one whose turn it is. */
+  /** These are all nodes to be patched, or only the node whose turn it is. */
   readonly checkedNodes: readonly NodeFacts[];
-  /** Those of them that answered, with what they said. The silent ones are the business of one check only. */
+  /** These are the checked nodes that are reachable. Only the SSH check reports unreachable ones. */
   readonly hosts: readonly ReachableNode[];
-  /** All nodes that answered, also those that are not patched. */
+  /** These are all reachable nodes, including those that will not be patched. */
   readonly allHosts: readonly ReachableNode[];
-  /** Whether the node will be emptied or rebooted, as far as can be foreseen: then what hinders that is a blocker, else a warning. */
+  /** Predicts whether the node will be drained or rebooted. If so, an obstacle is a blocker; otherwise it is a warning. */
   readonly willEvacuate: (node: string) => boolean;
   readonly ownedByRun: RunOwnedState;
 }
@@ -56,33 +60,33 @@ export interface ReachableNode {
 
 export interface RunOwnedState {
   readonly run?: string;
-  /** Nodes in HA maintenance because of us. */
+  /** The run has put these nodes into HA maintenance mode. */
   readonly maintenance: readonly string[];
-  /** Hosts with noout because of us. */
+  /** The run has set Ceph's noout flag on these hosts. */
   readonly noout: readonly string[];
 }
 
-export function createCheckContext(snapshot: ClusterState, config: Config, scope: CheckScope): CheckContext {
-  const inQuestion = snapshot.nodes.filter((node) => isInScope(node, config, scope));
-  const leaving = new Map(inQuestion.map((node) => [node.name, willBeEvacuated(node, snapshot, config, scope)]));
-  const loans = scope.loans ?? [];
+export function createCheckContext(cluster: ClusterState, config: Config, scope: CheckScope): CheckContext {
+  const inQuestion = cluster.nodes.filter((node) => isInScope(node, config, scope));
+  const evacuated = new Map(inQuestion.map((node) => [node.name, willBeEvacuated(node, cluster, config, scope)]));
+  const temporaryChanges = scope.loans ?? [];
   return {
-    snapshot,
+    cluster,
     config,
     scope,
     checkedNodes: inQuestion,
     hosts: inQuestion.flatMap(toReachableNode),
-    allHosts: snapshot.nodes.flatMap(toReachableNode),
-    willEvacuate: (node) => leaving.get(node) ?? true,
+    allHosts: cluster.nodes.flatMap(toReachableNode),
+    willEvacuate: (node) => evacuated.get(node) ?? true,
     ownedByRun: {
       ...(scope.run === undefined ? {} : { run: scope.run }),
-      maintenance: loans.flatMap((loan) => (loan.kind === 'ha-maintenance' ? [loan.node] : [])),
-      noout: loans.flatMap((loan) => (loan.kind === 'noout' ? [loan.node] : [])),
+      maintenance: temporaryChanges.flatMap((change) => (change.kind === 'ha-maintenance' ? [change.node] : [])),
+      noout: temporaryChanges.flatMap((change) => (change.kind === 'noout' ? [change.node] : [])),
     },
   };
 }
 
-/** A finding for a fact that a check needs and that could not be read. */
+/** Builds the finding for a required fact that could not be read. */
 export function unknownFinding(subject: string, what: string, why: string, severity: FindingSeverity = 'unknown'): FindingDraft {
   return {
     severity,
@@ -93,12 +97,12 @@ export function unknownFinding(subject: string, what: string, why: string, sever
   };
 }
 
-/** How serious it is that something hinders this node from being emptied or rebooted. */
+/** An obstacle to draining or rebooting a node blocks the run only if the node will be drained or rebooted. */
 export function getEvacuationSeverity(node: string, context: CheckContext): 'blocker' | 'warning' {
   return context.willEvacuate(node) ? 'blocker' : 'warning';
 }
 
-/** A silent node is in question all the same: it was to be patched. */
+/** An unreachable node is still checked if it was meant to be patched. */
 function isInScope(node: NodeFacts, config: Config, scope: CheckScope): boolean {
   if (scope.when === 'before-node' && node.name !== scope.node) return false;
   const only = scope.when === 'start' ? (scope.only ?? []) : [];
@@ -107,12 +111,12 @@ function isInScope(node: NodeFacts, config: Config, scope: CheckScope): boolean 
 }
 
 /**
- * While it is unknown what would be installed, a node is taken to leave. So is one whose turn it is although nothing is pending and no
- * reboot due: then it has been patched, and this is the last look before its reboot.
+ * A node is assumed to be evacuated while its pending packages are unknown. The same goes for a node whose turn it is but that has nothing
+ * left to do: it has just been patched, and this is the last check before its reboot.
  */
-function willBeEvacuated(node: NodeFacts, snapshot: ClusterState, config: Config, scope: CheckScope): boolean {
+function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: CheckScope): boolean {
   if (!node.host.answered || !node.host.facts.pending.known) return true;
-  const planned = buildNodePlan(node.name, snapshot, config);
+  const planned = buildNodePlan(node.name, cluster, config);
   if (planned.kind === 'left') return scope.when === 'before-node';
   return planned.track.drained || planned.track.rebootReasons.length > 0;
 }

@@ -1,8 +1,8 @@
-/** What each check means and how to fix what it finds. */
+/** Explains what each check means and how to fix its findings. */
 import type { Explanation } from '../../../model/run/finding.ts';
 import type { CheckName } from './preflight.ts';
 
-/** `approval` is asked for before the others, and by the timer only. */
+/** `approval` is checked before all other checks, and only when the timer starts the run. */
 export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Explanation>> = {
   approval: {
     means:

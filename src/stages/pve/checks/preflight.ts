@@ -1,6 +1,6 @@
 /**
- * Everything that must be true before a run, and before each node of it. Pure: it looks at a snapshot only, so the same list
- * answers for `proxroll check`, for the start of a run and for each node's turn. All findings are gathered, none hides another.
+ * Runs the checks that must pass before a run and before each node's turn. They are pure functions of the cluster state, so
+ * `proxroll check` uses the same list. All findings are collected, so that one problem never hides another.
  */
 import type { Config } from '../../../config/schema.ts';
 import type { Finding } from '../../../model/run/finding.ts';
@@ -31,7 +31,7 @@ import { checkHolds, checkLeftoverUnits, checkClusterLock, checkMaintenanceWindo
 
 export type { CheckScope } from './check-context.ts';
 
-/** The word of each check, in the order in which people read them: the cluster first, then nodes, then guests. */
+/** The checks are listed with their names in display order: first the cluster, then nodes, then guests. */
 export const preflightChecks = [
   ['config-names', checkConfigNames],
   ['lock', checkClusterLock],
@@ -80,11 +80,13 @@ export const preflightChecks = [
 export type CheckName = (typeof preflightChecks)[number][0];
 
 /**
- * @param scope what is about to happen: nothing is held against the run that the run itself borrowed
- * @returns all findings in the order of the checks; empty when all is well
+ * Runs all preflight checks.
+ *
+ * @param scope What is about to happen. The run's own temporary changes are not reported.
+ * @returns The findings in the order of the checks.
  */
-export function runPreflightChecks(snapshot: ClusterState, config: Config, scope: CheckScope): readonly Finding[] {
-  const context = createCheckContext(snapshot, config, scope);
-  const findings = preflightChecks.flatMap(([word, look]) => [look(context)].flat().map((said) => ({ check: word, ...said })));
-  return addStorageConsumerWarnings(findings, snapshot);
+export function runPreflightChecks(cluster: ClusterState, config: Config, scope: CheckScope): readonly Finding[] {
+  const context = createCheckContext(cluster, config, scope);
+  const findings = preflightChecks.flatMap(([name, runCheck]) => [runCheck(context)].flat().map((draft) => ({ check: name, ...draft })));
+  return addStorageConsumerWarnings(findings, cluster);
 }

@@ -1,6 +1,7 @@
 /**
- * What a node records about backups: vzdump's log of the last backup of each guest, and the list of finished tasks. Proxmox VE never removes these
- * logs, not even with the backup or the guest. Source: PVE/VZDump.pm, PVE/API2/VZDump.pm and active_workers of RESTEnvironment.pm.
+ * Reads a node's backup records: the vzdump log of each guest's last backup, and the list of finished tasks. Proxmox VE never removes
+ * these logs, even when the backup or the guest is deleted. Source: PVE/VZDump.pm, PVE/API2/VZDump.pm and active_workers in
+ * RESTEnvironment.pm.
  */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { rawQuery, nonEmptyLines, matchOrThrow, isFileNotFound, type Query } from '../../../clients/core/query.ts';
@@ -13,15 +14,15 @@ const vzdumpLogFolder = '/var/log/vzdump';
 interface BackupLog {
   readonly kind: GuestKind;
   readonly vmid: number;
-  /** When it was last written. */
+  /** The log was last written at this time. */
   readonly atMs: number;
 }
 
 export const backupLogsQuery: Query<readonly BackupLog[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'find', vzdumpLogFolder, '-maxdepth', '1', '-name', '*.log', '-printf', '%f %T@\\n'),
-  (answer, source, fail) => {
-    if (answer.exitCode !== 0 && !isFileNotFound(answer)) throw fail();
-    return nonEmptyLines(answer.stdout).flatMap((line): readonly BackupLog[] => {
+  (result, source, fail) => {
+    if (result.exitCode !== 0 && !isFileNotFound(result)) throw fail();
+    return nonEmptyLines(result.stdout).flatMap((line): readonly BackupLog[] => {
       const [name, seconds] = matchOrThrow(line, /^(.+)\.log (\d+(?:\.\d+)?)$/, 'a log', source);
       const [, kind, vmid] = /^(qemu|lxc)-(\d{1,10})$/.exec(name) ?? [];
       return kind === 'qemu' || kind === 'lxc' ? [{ kind, vmid: Number(vmid), atMs: Math.round(Number(seconds) * 1000) }] : [];
@@ -29,12 +30,12 @@ export const backupLogsQuery: Query<readonly BackupLog[]> = rawQuery(
   },
 );
 
-/** The logs that report a finished backup, by name: `qemu-101`. */
+/** Lists the names of the logs that report a finished backup, such as `qemu-101`. */
 export const finishedBackupsQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'grep', '-r', '-a', '--include=*.log', ' INFO: Finished Backup of VM ', vzdumpLogFolder),
-  (answer, source, fail) => {
-    if (answer.exitCode > 1 && !isFileNotFound(answer)) throw fail();
-    return nonEmptyLines(answer.stdout).flatMap((line) => {
+  (result, source, fail) => {
+    if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
+    return nonEmptyLines(result.stdout).flatMap((line) => {
       const [path, text] = matchOrThrow(line, /^([^:]+):(.*)$/, 'a line of a log', source);
       const [, vmid] = /^[-\d]+ [:\d]+ INFO: Finished Backup of VM (\d{1,10}) \(/.exec(text) ?? [];
       return ['qemu', 'lxc'].map((kind) => `${kind}-${vmid ?? ''}`).filter((name) => path === `${vzdumpLogFolder}/${name}.log`);
@@ -43,7 +44,7 @@ export const finishedBackupsQuery: Query<readonly string[]> = rawQuery(
 );
 
 interface TaskHistory {
-  /** Backups that failed before they wrote a log, for example because their storage was offline. */
+  /** These backups failed before they wrote a log, for example because their storage was offline. */
   readonly failedBackups: readonly BackupAttempt[];
   readonly vmidChanges: readonly VmidChange[];
 }
@@ -60,19 +61,19 @@ export const taskHistoryQuery: Query<TaskHistory> = rawQuery(
     '/var/log/pve/tasks/index.1',
     '/var/log/pve/tasks/index',
   ),
-  (answer, source, fail) => {
-    // There is no second file until the first one is full.
-    if (answer.exitCode > 1 && !isFileNotFound(answer)) throw fail();
+  (result, source, fail) => {
+    // The file `index.1` does not exist until `index` has been rotated.
+    if (result.exitCode > 1 && !isFileNotFound(result)) throw fail();
     const failedBackups: BackupAttempt[] = [];
     const vmidChanges: VmidChange[] = [];
-    for (const line of nonEmptyLines(answer.stdout)) {
+    for (const line of nonEmptyLines(result.stdout)) {
       const [type, vmid, endedAt, outcome] = matchOrThrow(line, taskLine, 'a task', source);
-      // A job for several guests does not name them. Those that it missed are found by the age of their backups.
+      // A backup job for several guests does not list their VMIDs. Guests that it missed are detected by the age of their backups.
       if (vmid === '') continue;
       const task = { vmid: Number(vmid), atMs: Number.parseInt(endedAt, 16) * 1000 };
       const succeeded = /^(OK|WARNINGS: \d+)$/.test(outcome);
       if (type !== 'vzdump' && succeeded) vmidChanges.push(task);
-      // After `job errors`, the guest's own log tells whether it failed.
+      // If the outcome is `job errors`, the guest's own log shows whether its backup failed.
       if (type === 'vzdump' && !succeeded && outcome !== 'job errors') failedBackups.push({ ...task, made: false });
     }
     return { failedBackups, vmidChanges };
@@ -81,10 +82,10 @@ export const taskHistoryQuery: Query<TaskHistory> = rawQuery(
 
 export function buildBackupAttempts(
   logs: QueryResult<readonly BackupLog[]>,
-  made: QueryResult<readonly string[]>,
+  finishedNames: QueryResult<readonly string[]>,
   tasks: QueryResult<TaskHistory>,
 ): QueryResult<readonly BackupAttempt[]> {
-  return mapQueryResult(combineQueryResults({ logs, made, tasks }), (all) => {
+  return mapQueryResult(combineQueryResults({ logs, made: finishedNames, tasks }), (all) => {
     const finished = new Set(all.made);
     return [...all.logs.map((log) => ({ ...log, made: finished.has(`${log.kind}-${log.vmid}`) })), ...all.tasks.failedBackups];
   });

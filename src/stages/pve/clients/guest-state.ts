@@ -1,11 +1,15 @@
-/** State and lock of a guest that runs, in hundredths of a second: `qm status` and `pct status` load all of Proxmox VE's API for it. */
+/**
+ * Reads the state and lock of a running guest in a few hundredths of a second. `qm status` and `pct status` are much slower, because they
+ * load the whole Proxmox VE API.
+ */
 import { guestStatusQuery, type GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import type { Query } from '../../../clients/core/query.ts';
 import type { GuestAccess } from '../../../ports/shell.ts';
 
 /**
- * Prints what the tool would. Where the guest is not here, not up or silent, the tool takes its place. QEMU has one connection to its monitor at a
- * time, and Proxmox VE waits for its own. Sources: QMPClient.pm of qemu-server, `list_active_containers` in PVE::LXC.
+ * The script prints the same output as `qm status` or `pct status`. It falls back to that command if the guest is on another node, stopped
+ * or unresponsive. QEMU accepts one monitor connection at a time, and Proxmox VE waits until it is free. Sources: QMPClient.pm in
+ * qemu-server and `list_active_containers` in PVE::LXC.
  */
 export const guestStatePerlScript = `
 use strict;
@@ -37,7 +41,7 @@ alarm 0;
 exec @ARGV;
 `;
 
-/** As `guestStatusQuery`, without the uptime. */
+/** Returns the same result as `guestStatusQuery`, except for the uptime. */
 export function guestStateQuery(guest: Pick<GuestAccess, 'kind' | 'vmid'>): Query<GuestStatusOnNode> {
   const { command, parse } = guestStatusQuery(guest);
   return { command: { ...command, argv: ['perl', '-e', guestStatePerlScript, ...command.argv] }, parse };

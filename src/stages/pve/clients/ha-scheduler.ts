@@ -1,30 +1,33 @@
-/** The HA manager's own balancer: `crs` of datacenter.cfg. */
+/** Reads and writes the settings of the HA scheduler, which are in the `crs` option of datacenter.cfg. */
 import { assertNotOption, mutatingCommand, runOrThrow, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
 
-/** Whether the manager moves guests by itself. Off is the default. */
+/** Automatic rebalancing is off by default. */
 export function isHaRebalanceEnabled(crs: string | undefined): boolean {
   return /(^|,)ha-auto-rebalance=(1|yes|on|true)(,|$)/.test(crs ?? '');
 }
 
-/** Whether it chooses nodes only by their number of services, which is the default. */
+/** The basic scheduler is the default. It picks nodes only by their number of services. */
 export function isBasicHaScheduler(crs: string | undefined): boolean {
   return !/(^|,)(ha=)?(static|dynamic)(,|$)/.test(crs ?? '');
 }
 
-/** Whether it goes by the load that nodes broadcast, and not by what its services may use. */
+/** The dynamic scheduler uses the load that nodes report instead of the services' configured limits. */
 export function isDynamicHaScheduler(crs: string | undefined): boolean {
   return /(^|,)(ha=)?dynamic(,|$)/.test(crs ?? '');
 }
 
-/** @returns the same setting with rebalancing switched off */
 export function withHaRebalanceDisabled(crs: string): string {
   return crs
     .split(',')
-    .map((word) => (word.startsWith('ha-auto-rebalance=') ? 'ha-auto-rebalance=0' : word))
+    .map((option) => (option.startsWith('ha-auto-rebalance=') ? 'ha-auto-rebalance=0' : option))
     .join(',');
 }
 
-/** Writes the whole of `crs`; needs quorum. Moves that are under way go on. @throws CommandFailedError, ShellError */
-export async function setHaSchedulerOptions(at: HostShell, crs: string): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', '/cluster/options', '--crs', assertNotOption(crs)));
+/**
+ * Replaces the whole `crs` option, which requires quorum. Migrations that have already started continue.
+ *
+ * @throws CommandFailedError, ShellError
+ */
+export async function setHaSchedulerOptions(target: HostShell, crs: string): Promise<void> {
+  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.pvesh, 'pvesh', 'set', '/cluster/options', '--crs', assertNotOption(crs)));
 }

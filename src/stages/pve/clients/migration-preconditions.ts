@@ -1,4 +1,7 @@
-/** `GET …/migrate`: what Proxmox VE itself has against moving a guest. About a second each, so only for guests about to move. */
+/**
+ * Queries Proxmox VE's migration preconditions (`GET …/migrate`). Each query takes about a second, so it is made only for guests that are
+ * about to move.
+ */
 import { z } from 'zod';
 import type { GuestKind } from '../../../model/guests/guest.ts';
 import type { LocalDisk, MigrationPreconditions } from '../placement/preconditions.ts';
@@ -12,7 +15,7 @@ export type MigrationPreconditionsResult =
   | { readonly kind: 'locked' }
   | { readonly kind: 'not-here' };
 
-/** Perl has no empty object: `[]` stands for one. */
+/** The Perl API returns `[]` for an empty object. */
 const perNodeSchema = z.union([
   z.record(z.string(), z.union([z.record(z.string(), z.unknown()), z.array(z.unknown()).transform(() => ({}))])),
   z.array(z.unknown()).transform((): Record<string, Record<string, unknown>> => ({})),
@@ -38,35 +41,43 @@ const vmSchema = z.looseObject({
 
 const ctSchema = z.looseObject({ 'allowed-nodes': optionalField(z.array(z.string())), 'not-allowed-nodes': optionalField(perNodeSchema) });
 
-/** Asked on the node that has the guest. Source: recordings `migrate-precond-`. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * This query must run on the guest's node. Source: the `migrate-precond-*` recordings in test/recorded.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export function migrationPreconditionsQuery(node: string, kind: GuestKind, vmid: number): Query<MigrationPreconditionsResult> {
-  return rawQuery(pveshGetCommand(`/nodes/${node}/${kind}/${vmid}/migrate`), (answer, source, fail) => {
-    if (answer.exitCode !== 0) {
-      if (/^(VM|CT) is locked \(/m.test(answer.stderr)) return { kind: 'locked' };
-      if (/Configuration file '[^'\n]*' does not exist/.test(answer.stderr)) return { kind: 'not-here' };
+  return rawQuery(pveshGetCommand(`/nodes/${node}/${kind}/${vmid}/migrate`), (result, source, fail) => {
+    if (result.exitCode !== 0) {
+      if (/^(VM|CT) is locked \(/m.test(result.stderr)) return { kind: 'locked' };
+      if (/Configuration file '[^'\n]*' does not exist/.test(result.stderr)) return { kind: 'not-here' };
       throw fail();
     }
     return {
       kind: 'said',
       preconditions:
         kind === 'qemu'
-          ? parseVmPreconditions(parseJsonOutput(vmSchema, answer.stdout, source))
-          : parseContainerPreconditions(parseJsonOutput(ctSchema, answer.stdout, source)),
+          ? parseVmPreconditions(parseJsonOutput(vmSchema, result.stdout, source))
+          : parseContainerPreconditions(parseJsonOutput(ctSchema, result.stdout, source)),
     };
   });
 }
 
-/** Whether the release has it: for VMs every one, for containers from pve-container 6.0.8 on. @param versions by package */
+/**
+ * Every release has this endpoint for VMs. For containers, it was added in pve-container 6.0.8.
+ *
+ * @param versions The installed version of each package.
+ */
 export function supportsMigrationPreconditions(kind: GuestKind, versions: Readonly<Record<string, string>>): boolean {
   const version = versions['pve-container'];
   return kind === 'qemu' || (version !== undefined && compareVersions(version, '6.0.8') >= 0);
 }
 
-function parseVmPreconditions(said: z.infer<typeof vmSchema>): MigrationPreconditions {
+function parseVmPreconditions(response: z.infer<typeof vmSchema>): MigrationPreconditions {
   return {
-    ...(said.allowed_nodes === undefined ? {} : { allowed: [...said.allowed_nodes].sort() }),
-    against: describeNodeObjections(said.not_allowed_nodes ?? {}),
-    localDisks: (said.local_disks ?? []).map(({ volid, size, ...one }): LocalDisk => {
+    ...(response.allowed_nodes === undefined ? {} : { allowed: [...response.allowed_nodes].sort() }),
+    against: describeNodeObjections(response.not_allowed_nodes ?? {}),
+    localDisks: (response.local_disks ?? []).map(({ volid, size, ...one }): LocalDisk => {
       const carried = one.is_tpmstate === true || one.is_vmstate === true || one.is_cloudinit === true || /cloudinit/.test(volid);
       return {
         volume: volid,
@@ -74,23 +85,23 @@ function parseVmPreconditions(said: z.infer<typeof vmSchema>): MigrationPrecondi
         ...(size === undefined ? {} : { bytes: size }),
       };
     }),
-    localResources: said.local_resources ?? [],
-    mapped: [...new Set([...(said['mapped-resources'] ?? []), ...Object.keys(said['mapped-resource-info'] ?? {})])],
+    localResources: response.local_resources ?? [],
+    mapped: [...new Set([...(response['mapped-resources'] ?? []), ...Object.keys(response['mapped-resource-info'] ?? {})])],
   };
 }
 
-function parseContainerPreconditions(said: z.infer<typeof ctSchema>): MigrationPreconditions {
-  const allowed = said['allowed-nodes'];
+function parseContainerPreconditions(response: z.infer<typeof ctSchema>): MigrationPreconditions {
+  const allowed = response['allowed-nodes'];
   return {
     ...(allowed === undefined ? {} : { allowed: [...allowed].sort() }),
-    against: describeNodeObjections(said['not-allowed-nodes'] ?? {}),
+    against: describeNodeObjections(response['not-allowed-nodes'] ?? {}),
     localDisks: [],
     localResources: [],
     mapped: [],
   };
 }
 
-/** A node that is allowed may be listed too, with an empty object (seen live). */
+/** An allowed node may also be listed, with an empty object (observed on a real cluster). */
 function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<string, unknown>>>>): MigrationPreconditions['against'] {
   return Object.fromEntries(
     Object.entries(nodes).map(([node, reasons]) => [
@@ -113,7 +124,7 @@ function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<s
   );
 }
 
-/** Names, or objects with a `sid`; anything else is shown as it is. */
+/** The API returns either names or objects with a `sid`. Any other value is shown as JSON. */
 function listNames(value: unknown): readonly string[] {
   if (!Array.isArray(value)) return value === null || value === undefined ? [] : [JSON.stringify(value)];
   return value.map((one: unknown) => {

@@ -1,28 +1,32 @@
-/** Machines in the networks of a host, by IP address. */
+/** Reads a host's neighbour tables, which map IP addresses to MAC addresses. */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { nonEmptyLines, textQuery, type Query } from '../../../clients/core/query.ts';
 
-/** @returns their hardware addresses. Source: `man proc_pid_net`, arp. @throws CommandFailedError */
+/**
+ * Reads the MAC address of each IPv4 neighbour. Source: `man proc_pid_net`.
+ *
+ * @throws CommandFailedError
+ */
 export const arpTableQuery: Query<ReadonlyMap<string, string>> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/net/arp'),
   (text) => {
-    const known = nonEmptyLines(text).flatMap((line): [string, string][] => {
+    const entries = nonEmptyLines(text).flatMap((line): [string, string][] => {
       const [address = '', , , mac = ''] = line.split(/\s+/);
       return /^(?:[0-9a-f]{2}:){5}[0-9a-f]{2}$/.test(mac) ? [[address, mac]] : [];
     });
-    return new Map(known);
+    return new Map(entries);
   },
 );
 
-/** The same for IPv6, which has no file below /proc. Source: `man ip-neighbour`. */
+/** Reads the MAC address of each IPv6 neighbour, for which /proc has no file. Source: `man ip-neighbour`. */
 export const ipv6NeighboursQuery: Query<ReadonlyMap<string, string>> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ip', '-6', 'neighbour', 'show'),
   (text) =>
     new Map(
       nonEmptyLines(text).flatMap((line): [string, string][] => {
-        const words = line.split(' ');
-        const mac = words.includes('lladdr') ? words[words.indexOf('lladdr') + 1] : undefined;
-        return mac === undefined ? [] : [[words[0] ?? '', mac]];
+        const fields = line.split(' ');
+        const mac = fields.includes('lladdr') ? fields[fields.indexOf('lladdr') + 1] : undefined;
+        return mac === undefined ? [] : [[fields[0] ?? '', mac]];
       }),
     ),
 );

@@ -1,17 +1,21 @@
-/** ProxLB, a third-party balancer, would move guests at the same time. */
+/** Detects, stops and starts ProxLB, a third-party load balancer that would move guests during a run. */
 import type { ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, runOrThrow, readOnlyCommand, commandTimeoutsMs, type HostShell } from '../../../clients/core/command.ts';
 import { rawQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
 
 const proxlbUnit = 'proxlb.service';
 
-/** Whether it runs on this node, or is on its way up or down. A node without it says `inactive`. @throws UnparsableOutputError */
+/**
+ * Reads whether ProxLB is running, starting or stopping on this node. systemd reports `inactive` if it is not installed.
+ *
+ * @throws UnparsableOutputError
+ */
 export const isProxlbActiveQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', proxlbUnit),
-  (answer, source) => {
-    const word = answer.stdout.trim();
-    if (!/^[a-z-]+$/.test(word)) throw unparsableOutput(source, proxlbUnit, answer.stdout || answer.stderr);
-    return /^(active|activating|deactivating|reloading|refreshing)$/.test(word);
+  (result, source) => {
+    const state = result.stdout.trim();
+    if (!/^[a-z-]+$/.test(state)) throw unparsableOutput(source, proxlbUnit, result.stdout || result.stderr);
+    return /^(active|activating|deactivating|reloading|refreshing)$/.test(state);
   },
 );
 
@@ -19,9 +23,13 @@ export function stopProxlbCommand(): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', proxlbUnit);
 }
 
-/** Until `startProxlb` or the node's next boot. A round of its own that is under way is interrupted. @throws CommandFailedError, ShellError */
-export async function stopProxlb(at: HostShell): Promise<void> {
-  await runOrThrow(at, stopProxlbCommand());
+/**
+ * Stops ProxLB until `startProxlb` is called or the node reboots. This interrupts any rebalancing in progress.
+ *
+ * @throws CommandFailedError, ShellError
+ */
+export async function stopProxlb(target: HostShell): Promise<void> {
+  await runOrThrow(target, stopProxlbCommand());
 }
 
 export function startProxlbCommand(): ShellCommand {
@@ -29,6 +37,6 @@ export function startProxlbCommand(): ShellCommand {
 }
 
 /** @throws CommandFailedError, ShellError */
-export async function startProxlb(at: HostShell): Promise<void> {
-  await runOrThrow(at, startProxlbCommand());
+export async function startProxlb(target: HostShell): Promise<void> {
+  await runOrThrow(target, startProxlbCommand());
 }

@@ -1,23 +1,25 @@
-/** Storage replication, on the node that has the guests. */
+/** Reads the state of storage replication from the source node. */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
 
 export interface ReplicationState {
-  /** `101-0`. */
+  /** A job ID looks like `101-0`. */
   readonly job: string;
-  /** Seconds since the epoch; 0 when it never was synced. */
+  /** This is a Unix timestamp, or 0 if the job has never run. */
   readonly lastSyncS: number;
 }
 
 /**
- * The jobs of the node's guests. Times are asked for in UTC, because the tool prints them without a zone. A line whose time makes no
- * sense is left out, so that its age is unknown. @throws CommandFailedError
+ * Reads the replication jobs of the node's guests. pvesr prints times without a zone, so it runs in UTC. A job with an invalid time is
+ * omitted, which makes the age of its replica unknown.
+ *
+ * @throws CommandFailedError
  */
 export const replicationStateQuery: Query<readonly ReplicationState[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, 'env', 'TZ=UTC', 'pvesr', 'status'),
   (stdout, source) => {
     const [head, ...lines] = nonEmptyLines(stdout);
-    // The heading is printed without jobs too.
+    // pvesr prints the heading even if there are no jobs.
     if (head === undefined || !/^JobID\s/.test(head)) throw unparsableOutput(source, 'the heading', head);
     return lines.flatMap((line): ReplicationState[] => {
       const [, job, last] = /^(\d+-\d+)\s+\S+\s+\S+\s+(\S+)\s+\S+\s+\S+\s+\d+\s+\S/.exec(line) ?? [];
@@ -27,7 +29,7 @@ export const replicationStateQuery: Query<readonly ReplicationState[]> = textQue
   },
 );
 
-/** `2026-03-01_04:00:00`, or `-` for never. */
+/** pvesr prints a time such as `2026-03-01_04:00:00`, or `-` for never. */
 function parseSyncTime(text: string): number | undefined {
   if (text === '-') return 0;
   const [, day, time] = /^(\d{4}-\d\d-\d\d)_(\d\d:\d\d:\d\d)$/.exec(text) ?? [];

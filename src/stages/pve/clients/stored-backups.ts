@@ -1,4 +1,4 @@
-/** The backups on a storage. Source: API2/Storage/Content.pm of pve-storage, and `list_volumes` of its Plugin.pm and PBSPlugin.pm. */
+/** Lists the backups on a storage. Source: API2/Storage/Content.pm in pve-storage, and `list_volumes` in its Plugin.pm and PBSPlugin.pm. */
 import { z } from 'zod';
 import { lenientNumber, lenientString, jsonQuery, optionalField } from '../../../clients/core/lenient-json.ts';
 import { pveshGetCommand } from '../../../clients/proxmox/pvesh.ts';
@@ -17,7 +17,7 @@ const volumeSchema = z.object({
 /**
  * Lists the complete backups on a storage. This mounts the storage or contacts its server.
  *
- * @param node the node on which the command runs; `pvesh` would forward a request for another one over ssh.
+ * @param node The node on which the command runs. For any other node, `pvesh` would forward the request over SSH.
  */
 export function storedBackupsQuery(node: string, storage: string): Query<readonly StoredBackup[]> {
   const command = pveshGetCommand(`/nodes/${node}/storage/${storage}/content`);

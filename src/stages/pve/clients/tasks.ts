@@ -1,4 +1,4 @@
-/** Tasks of Proxmox VE: those of one node, those of the cluster, and what one wrote; and whether anything in the cluster has changed. */
+/** Reads Proxmox VE's task lists and task logs, and the pmxcfs counters that show whether anything in the cluster has changed. */
 import {
   UnparsableOutputError,
   readOnlyCommand,
@@ -14,17 +14,21 @@ import { redactLikelySecrets } from '../../../model/text/redact.ts';
 import { jsonQuery } from '../../../clients/core/lenient-json.ts';
 
 /**
- * pmxcfs counts the changes of its files, of guests' configs, of its members, and of the tasks of each node (`cfs_create_version_msg`). Where no
- * count has changed, nothing has to be read again.
+ * pmxcfs counts changes to its files, guest configurations, members and each node's task list (`cfs_create_version_msg`). If no counter
+ * has changed, nothing needs to be read again.
  */
 export interface PmxcfsVersion {
-  /** Differs when members, guests or files have changed, or pmxcfs has started anew. */
+  /** This changes when members, guests or files change, or when pmxcfs restarts. */
   readonly files: string;
-  /** Differs when a node has reported tasks since: as one begins or ends, and every ten seconds anyway. */
+  /** This changes when a node broadcasts its tasks, which it does when a task starts or ends and also every ten seconds. */
   readonly tasks: string;
 }
 
-/** Read each second and only compared, so it is not parsed in full. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * The file is read every second and only compared, so it is not fully parsed.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export const pmxcfsVersionQuery: Query<PmxcfsVersion> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/pve/.version'),
   (text, source) => {
@@ -40,22 +44,26 @@ export const pmxcfsVersionQuery: Query<PmxcfsVersion> = textQuery(
   },
 );
 
-/** The last answer and the counts before it. */
+/** This is a pure cache of the last task list. It is valid while the pmxcfs counters are unchanged. */
 const taskCache = new WeakMap<HostShell['shell'], { readonly counts: string; readonly tasks: readonly ClusterTask[] }>();
 
-/** Running and recent tasks of all nodes: a pvesh process, if any node has reported tasks since the last one. @throws as `ask` */
-export async function readClusterTasks(own: HostShell): Promise<readonly ClusterTask[]> {
-  const counts = await readTaskVersion(own);
-  const last = taskCache.get(own.shell);
-  if (counts !== undefined && last?.counts === counts) return last.tasks;
-  const tasks = await runQuery(own, clusterTasksQuery);
-  if (counts !== undefined) taskCache.set(own.shell, { counts, tasks });
+/**
+ * Reads the running and recent tasks of all nodes. It starts pvesh only if a node has broadcast its tasks since the last call.
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function readClusterTasks(local: HostShell): Promise<readonly ClusterTask[]> {
+  const version = await readTaskVersion(local);
+  const last = taskCache.get(local.shell);
+  if (version !== undefined && last?.counts === version) return last.tasks;
+  const tasks = await runQuery(local, clusterTasksQuery);
+  if (version !== undefined) taskCache.set(local.shell, { counts: version, tasks });
   return tasks;
 }
 
-async function readTaskVersion(own: HostShell): Promise<string | undefined> {
+async function readTaskVersion(local: HostShell): Promise<string | undefined> {
   try {
-    return (await runQuery(own, pmxcfsVersionQuery)).tasks;
+    return (await runQuery(local, pmxcfsVersionQuery)).tasks;
   } catch (error) {
     if (error instanceof CommandFailedError || error instanceof UnparsableOutputError) return undefined;
     throw error;
@@ -63,8 +71,10 @@ async function readTaskVersion(own: HostShell): Promise<string | undefined> {
 }
 
 /**
- * Tasks of one node that run. The node writes the file before it tells the cluster, and each boot leaves a task there, so an empty one is an error.
- * Source: PVE::INotify, read_active_workers and write_active_workers; PVE::UPID. @throws CommandFailedError, UnparsableOutputError
+ * Reads the running tasks of one node. The node updates this file before it notifies the cluster. Every boot leaves a task in it, so an
+ * empty file is an error. Source: read_active_workers and write_active_workers in PVE::INotify, and PVE::UPID.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
  */
 export const activeTasksQuery: Query<readonly TaskFacts[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/var/log/pve/tasks/active'),
@@ -75,7 +85,9 @@ export const activeTasksQuery: Query<readonly TaskFacts[]> = textQuery(
   },
 );
 
-/** `UPID 0`; after one that has ended its end, in hexadecimal seconds, and its outcome: `UPID 1 6B016B43 OK`. */
+/**
+ * A running task's line is `UPID 0`. A finished task also has its end time in hexadecimal seconds and its outcome: `UPID 1 6B016B43 OK`.
+ */
 function parseActiveTask(line: string, source: OutputOrigin): readonly TaskFacts[] {
   const [, upid = '', ended] = /^(UPID:\S+) [01]( [0-9A-Fa-f]{8}( .*)?)?$/.exec(line) ?? [];
   const [, node, startedAt, type, id = '', user] =
@@ -88,8 +100,10 @@ function parseActiveTask(line: string, source: OutputOrigin): readonly TaskFacts
 const linesSchema = z.array(z.object({ t: z.string() }));
 
 /**
- * The whole log of a task, without what looks like a secret, to be asked of the node that it ran on. Without a limit only the first 50 lines come,
- * and 0 is none (dump_logfile of PVE::Tools). @throws CommandFailedError, UnparsableOutputError
+ * Reads a task's whole log and redacts secrets. The query must run on the task's node. The API returns only 50 lines by default, and
+ * `--limit 0` removes the limit (see dump_logfile in PVE::Tools).
+ *
+ * @throws CommandFailedError, UnparsableOutputError
  */
 export function taskLogQuery({ node, upid }: Pick<TaskFacts, 'node' | 'upid'>): Query<string> {
   const command = pveshGetCommand(`/nodes/${node}/tasks/${upid}/log`);

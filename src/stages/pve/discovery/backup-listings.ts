@@ -1,4 +1,7 @@
-/** Asks the storages which backups they hold. Each listing costs a `pvesh` process and may wake a disk, so as few as possible are made. */
+/**
+ * Lists the backups on the storages. Each listing starts a `pvesh` process and may spin up a disk, so as few storages as possible are
+ * queried.
+ */
 import { buildNodeHost } from '../../../clients/core/command.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { getMaxBackupAgeMs } from '../../../config/machine-settings.ts';
@@ -14,68 +17,68 @@ import { storedBackupsQuery } from '../clients/stored-backups.ts';
 const maxClockLeadMs = 86_400_000;
 
 /**
- * Adds the listings where `backups.newest` is set. Shared storages come first, one at a time, and no further storage is asked once every guest has a
- * recent backup.
+ * Adds the backup listings if `backups.newest` is set. Shared storages are queried first, one at a time, and querying stops once every
+ * guest has a recent backup.
  *
- * @param previous an earlier snapshot of the same run, whose listings are reused until a node logs another backup.
+ * @param previous An earlier cluster state of the same run. Its listings are reused until a node logs a new backup.
  */
 export async function addBackupListings(
-  state: ClusterState,
-  site: Pick<Runtime, 'ports' | 'config'>,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports' | 'config'>,
   previous?: ClusterState,
 ): Promise<ClusterState> {
-  if (getMaxBackupAgeMs(site.config) === undefined) return state;
-  if (!state.storages.known) return { ...state, backupListings: [{ storage: '', backups: state.storages }] };
-  const reusable = previous === undefined || hasNewBackupLogs(state, previous) ? [] : (previous.backupListings ?? []);
+  if (getMaxBackupAgeMs(runtime.config) === undefined) return cluster;
+  if (!cluster.storages.known) return { ...cluster, backupListings: [{ storage: '', backups: cluster.storages }] };
+  const reusable = previous === undefined || hasNewBackupLogs(cluster, previous) ? [] : (previous.backupListings ?? []);
   const backupListings = reusable.filter(({ backups }) => backups.known);
-  const pending = state.storages.value.filter(
+  const pending = cluster.storages.value.filter(
     ({ content, storage, node }) =>
       content.includes('backup') && !backupListings.some((listing) => listing.storage === storage && (listing.node ?? node) === node),
   );
   const isComplete = (): boolean => {
-    const judge = createBackupChecker({ ...state, backupListings }, site.config);
-    return valueOrDefault(state.guests, []).every((guest) => judge(guest).kind === 'ok');
+    const judge = createBackupChecker({ ...cluster, backupListings }, runtime.config);
+    return valueOrDefault(cluster.guests, []).every((guest) => judge(guest).kind === 'ok');
   };
   for (const storage of new Set(pending.filter(({ shared }) => shared).map((row) => row.storage))) {
     if (isComplete()) break;
     const rows = pending.filter((row) => row.storage === storage);
-    backupListings.push({ storage, backups: await listBackups(storage, rows, state, site) });
+    backupListings.push({ storage, backups: await listBackups(storage, rows, cluster, runtime) });
   }
-  const localOn = async (node: string): Promise<void> => {
+  const listLocalStorages = async (node: string): Promise<void> => {
     for (const row of pending.filter((one) => !one.shared && one.node === node)) {
       if (isComplete()) return;
-      backupListings.push({ storage: row.storage, node, backups: await listBackups(row.storage, [row], state, site) });
+      backupListings.push({ storage: row.storage, node, backups: await listBackups(row.storage, [row], cluster, runtime) });
     }
   };
-  await Promise.all(state.nodes.map(({ name }) => localOn(name)));
-  return { ...state, backupListings };
+  await Promise.all(cluster.nodes.map(({ name }) => listLocalStorages(name)));
+  return { ...cluster, backupListings };
 }
 
-function hasNewBackupLogs(state: ClusterState, previous: ClusterState): boolean {
+function hasNewBackupLogs(cluster: ClusterState, previous: ClusterState): boolean {
   const newestLogMs = ({ nodes }: ClusterState) =>
     nodes
       .flatMap(({ host }) => (host.answered && host.facts.backups !== undefined ? valueOrDefault(host.facts.backups, []) : []))
       .reduce((newest, { atMs }) => Math.max(newest, atMs), 0);
-  return newestLogMs(state) > newestLogMs(previous);
+  return newestLogMs(cluster) > newestLogMs(previous);
 }
 
 /**
- * A storage that its nodes report as offline is not asked, because the request would hang until its timeout.
+ * A storage that its nodes report as offline is not queried, because the request would hang until its timeout.
  *
- * @param rows the storage as each node that may use it reports it.
+ * @param rows The storage's status on each node that may use it.
  */
 async function listBackups(
   storage: string,
   rows: readonly StorageFacts[],
-  state: ClusterState,
+  cluster: ClusterState,
   { ports: { shell } }: Pick<Runtime, 'ports'>,
 ): Promise<BackupListing['backups']> {
-  const usable = state.nodes.filter(({ name, host }) => host.answered && rows.some((row) => row.node === name && row.available));
-  const node = usable.find(({ name }) => name === state.ownNode) ?? usable[0];
+  const usable = cluster.nodes.filter(({ name, host }) => host.answered && rows.some((row) => row.node === name && row.available));
+  const node = usable.find(({ name }) => name === cluster.ownNode) ?? usable[0];
   if (node === undefined) return unknownValue(`storage ${storage} is not available on ${rows.map((row) => row.node).join(', ')}`);
-  const listed = await tryQuery({ shell, host: buildNodeHost(node, state.ownNode) }, storedBackupsQuery(node.name, storage));
+  const listed = await tryQuery({ shell, host: buildNodeHost(node, cluster.ownNode) }, storedBackupsQuery(node.name, storage));
   if (!listed.known) return unknownValue(toSingleLine(`storage ${storage} cannot be read: ${listed.why}`));
-  return knownValue(keepNewestPerGuest(listed.value.filter(({ atMs }) => atMs <= state.takenAtMs + maxClockLeadMs)));
+  return knownValue(keepNewestPerGuest(listed.value.filter(({ atMs }) => atMs <= cluster.takenAtMs + maxClockLeadMs)));
 }
 
 function keepNewestPerGuest(backups: readonly StoredBackup[]): readonly StoredBackup[] {

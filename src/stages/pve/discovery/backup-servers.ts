@@ -1,4 +1,7 @@
-/** What backup servers in guests work on. Asked only of those that are restarted when their node is emptied: a live migration interrupts nobody. */
+/**
+ * Reads the running tasks of backup servers in guests. Only guests that a drain restarts are queried, because a live migration interrupts
+ * nothing.
+ */
 import { backupServerTasksQuery } from '../../../clients/proxmox/backup-server.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
 import { findMachineConfigByVmid } from '../../../config/machine-settings.ts';
@@ -11,26 +14,26 @@ import type { Runtime } from '../../../engine/runtime.ts';
 
 type QueryRuntime = Pick<Runtime, 'ports' | 'config'>;
 
-export async function addBackupServerTasks(seen: ClusterState, site: QueryRuntime): Promise<ClusterState> {
-  const { guests } = seen;
-  if (!guests.known || !guests.value.some((guest) => isInterruptedBackupServer(guest, seen, site))) return seen;
-  const all = guests.value.map(async (guest) => ({ ...guest, ...(await readBackupServerTasks(guest, seen, site)) }));
-  return { ...seen, guests: knownValue(await Promise.all(all)) };
+export async function addBackupServerTasks(cluster: ClusterState, runtime: QueryRuntime): Promise<ClusterState> {
+  const { guests } = cluster;
+  if (!guests.known || !guests.value.some((guest) => isInterruptedBackupServer(guest, cluster, runtime))) return cluster;
+  const all = guests.value.map(async (guest) => ({ ...guest, ...(await readBackupServerTasks(guest, cluster, runtime)) }));
+  return { ...cluster, guests: knownValue(await Promise.all(all)) };
 }
 
 export async function readBackupServerTasks(
   guest: GuestFacts,
-  seen: ClusterState,
-  site: QueryRuntime,
+  cluster: ClusterState,
+  runtime: QueryRuntime,
 ): Promise<Pick<GuestFacts, 'serverTasks'>> {
-  if (!isInterruptedBackupServer(guest, seen, site)) return {};
-  const host = getGuestHost(guest, seen, site.config);
-  return { serverTasks: await tryQuery({ shell: site.ports.shell, host }, backupServerTasksQuery) };
+  if (!isInterruptedBackupServer(guest, cluster, runtime)) return {};
+  const host = getGuestHost(guest, cluster, runtime.config);
+  return { serverTasks: await tryQuery({ shell: runtime.ports.shell, host }, backupServerTasksQuery) };
 }
 
-function isInterruptedBackupServer(guest: GuestFacts, seen: ClusterState, { config }: QueryRuntime): boolean {
+function isInterruptedBackupServer(guest: GuestFacts, cluster: ClusterState, { config }: QueryRuntime): boolean {
   const machine = findMachineConfigByVmid(config, guest.vmid)?.[1];
-  // A guest with another name is another guest. For a while after a boot of its node the name is unknown.
+  // A different name means that the VMID was reused. The name is briefly unknown after the guest's node boots.
   const isServer = machine?.kind === 'pbs' && (guest.name === '' || machine.name === guest.name);
-  return isServer && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, seen, config), guest.kind);
+  return isServer && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
 }

@@ -1,4 +1,4 @@
-/** Reads what depends on a machine at this moment, for the disruption gate. */
+/** Reads what currently depends on a machine, as input for the disruption gate. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { identifyGuest, listServedStorages, listStorageConsumers, type MachineIdentity } from '../../../gates/dependencies.ts';
@@ -17,9 +17,9 @@ import { refreshClusterState } from './refresh.ts';
 type Dependencies = readonly QueryResult<Dependency>[];
 
 /**
- * Reads which running guests have their disks on these machines. It costs nothing if the machines serve no storage.
+ * Reads which running guests have their disks on these machines. Nothing is queried if the machines serve no storage.
  *
- * @param fresh the state of the cluster, if the caller has just read it
+ * @param fresh The cluster state, if the caller has just read it.
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function readStorageDependencies(
@@ -40,17 +40,20 @@ export async function readStorageDependencies(
 
 function wasStoppedByRun({ vmid }: GuestFacts, context: RunContext): boolean {
   const state = context.state();
-  return listMovesOfGuest(state, vmid).length > 0 || state.loans.some((loan) => 'vmid' in loan && loan.vmid === vmid);
+  return listMovesOfGuest(state, vmid).length > 0 || state.loans.some((change) => 'vmid' in change && change.vmid === vmid);
 }
 
-/** Counts the votes that remain without the quorum device. Each node is asked, because corosync notices a lost node late. */
+/**
+ * Counts the votes that would remain without the quorum device. Each node is queried directly, because corosync is slow to notice a lost
+ * node.
+ */
 export async function readQuorumDependency(context: RunContext): Promise<QueryResult<Dependency>> {
-  const answers = await Promise.all(
+  const results = await Promise.all(
     context
       .getClusterState()
       .nodes.map(async ({ name, votes }) => ({ votes, quorum: await tryQuery(getHostShell(context, name), quorumQuery) })),
   );
-  const quorate = answers.flatMap(({ votes, quorum }) => (quorum.known && quorum.value.quorate ? [{ votes, ...quorum.value }] : []));
+  const quorate = results.flatMap(({ votes, quorum }) => (quorum.known && quorum.value.quorate ? [{ votes, ...quorum.value }] : []));
   const requiredVotes = quorate.length === 0 ? undefined : Math.max(...quorate.map(({ threshold }) => threshold));
   return knownValue({
     kind: 'quorum',

@@ -1,6 +1,7 @@
 /**
- * Looks at the whole site: the cluster through the files of the own node, each node over its own shell, all at the same time. A pvesh process costs
- * about a second and 137 MB (measured on 9.2): there is one for a quorum device, and one for tasks where a node does not report its own.
+ * Reads the state of the whole cluster: cluster-wide data from the local node's files, and each node's facts through its own shell, all in
+ * parallel. A pvesh process costs about a second and 137 MB (measured on 9.2), so it is used only for a quorum device and for the tasks of
+ * a node that does not report its own.
  */
 import { buildNodeHost, type HostShell } from '../../../clients/core/command.ts';
 import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
@@ -27,7 +28,7 @@ import { resourceFileQueries, getResourcesWithApiFallback } from '../../../clien
 import { runQueries, tryQuery, errorToUnknownValue, type Query, type QueryResults } from '../../../clients/core/query.ts';
 import { buildQuorumFacts, quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { getHaServiceId, type GuestFacts, type ReplicaFacts } from '../../../model/guests/guest.ts';
-import type { HostQueryResult, NodeFacts, NodeFiles, PathFacts } from '../../../model/cluster/node.ts';
+import type { HostQueryResult, NodeFacts, NodeFiles, PathFacts, TaskFacts } from '../../../model/cluster/node.ts';
 import { listRequiredHostPaths, getStorageIdFromPath } from '../../../model/guests/host-paths.ts';
 import { knownValue, mapQueryResult, unknownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { HaFacts, Membership, QuorumFacts, ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -39,35 +40,38 @@ import { locateStorageServers } from './storage-servers.ts';
 import type { Runtime } from '../../../engine/runtime.ts';
 
 /**
- * @param previous an earlier snapshot of the same run, from which expensive readings are reused.
- * @returns everything that could be read; the rest says why not
- * @throws ShellError, CommandFailedError or UnparsableOutputError when not even the own cluster file system answers
+ * Reads the cluster state. Each fact that cannot be read is returned as unknown, with the reason.
+ *
+ * @param previous An earlier cluster state of the same run. Its expensive results are reused.
+ * @throws ShellError, CommandFailedError or UnparsableOutputError if the local cluster file system does not respond.
  */
-export async function discoverCluster(site: Pick<Runtime, 'ports' | 'config'>, previous?: ClusterState): Promise<ClusterState> {
-  const { shell, clock } = site.ports;
+export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>, previous?: ClusterState): Promise<ClusterState> {
+  const { shell, clock } = runtime.ports;
   const members = await readClusterMembers({ shell, host: { name: 'this node', own: true } });
-  const own: HostShell = { shell, host: { name: members.ownNode, own: true } };
+  const local: HostShell = { shell, host: { name: members.ownNode, own: true } };
+  // If a node did not report its tasks last time, the slow cluster-wide task list is read in parallel with everything else.
+  const needsTaskList = previous?.nodes.some(({ host }) => getReportedTasks(host) === undefined) ?? false;
   const [{ quorum, configured }, view, tasks, ceph, lock, nodes] = await Promise.all([
-    members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(own),
-    observeGuests(own, clock.now()),
-    someSilent.has(shell) ? tryRead(() => readClusterTasks(own)) : undefined,
-    readCephFacts(own),
-    tryQuery(own, lockHolderQuery),
-    Promise.all(listMemberHosts(members).map((host) => observeHost({ shell, host }, site.config, site.ports))),
+    members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
+    observeGuests(local, clock.now()),
+    needsTaskList ? tryRead(() => readClusterTasks(local)) : undefined,
+    readCephFacts(local),
+    tryQuery(local, lockHolderQuery),
+    Promise.all(listMemberHosts(members).map((host) => observeHost({ shell, host }, runtime.config, runtime.ports))),
   ]);
-  const answering = listMemberHosts(members).flatMap((host, index) => (nodes[index]?.answered === true ? [{ shell, host }] : []));
+  const reachable = listMemberHosts(members).flatMap((host, index) => (nodes[index]?.answered === true ? [{ shell, host }] : []));
   const [guests, hosts, running, servers] = await Promise.all([
     addReplicas(view, shell, listMemberHosts(members)),
     addNodeAddresses(nodes, view.cluster, shell, listMemberHosts(members)).then((all) =>
       addNodeFiles(all, view, shell, listMemberHosts(members)),
     ),
-    collectRunningTasks(nodes, tasks, own),
-    locateStorageServers({ ...getClusterSettings(view.cluster), guests: view.guests }, answering, view.macs),
+    collectRunningTasks(nodes, tasks, local),
+    locateStorageServers({ ...getClusterSettings(view.cluster), guests: view.guests }, reachable, view.macs),
   ]);
-  const seen: ClusterState = {
+  const state: ClusterState = {
     takenAtMs: clock.now(),
     ownNode: members.ownNode,
-    membership: buildMembership(members, await addQdeviceGuest(quorum, view.macs, own), configured),
+    membership: buildMembership(members, await addQdeviceGuest(quorum, view.macs, local), configured),
     nodes: buildNodeFacts(members, configured, hosts, guests.nodes),
     guests: guests.guests,
     storages: guests.storages,
@@ -78,52 +82,61 @@ export async function discoverCluster(site: Pick<Runtime, 'ports' | 'config'>, p
     ceph,
     lock,
   };
-  return addBackupServerTasks(await addBackupListings(seen, site, previous), site);
+  return addBackupServerTasks(await addBackupListings(state, runtime, previous), runtime);
 }
 
-/** Clusters in which a node did not report its tasks at the last look: there the cluster is asked at once. */
-const someSilent = new WeakSet<Shell>();
+function getReportedTasks(host: HostQueryResult): readonly TaskFacts[] | undefined {
+  return host.answered && host.facts.tasks?.known === true ? host.facts.tasks.value : undefined;
+}
 
-/** As each node reports them, or where one does not, as they were broadcast last. @param broadcast if that was asked for already */
+/**
+ * Returns the tasks that the nodes report themselves. If any node does not, the cluster-wide task list is used instead.
+ *
+ * @param broadcast The cluster-wide task list, if it has already been read.
+ */
 async function collectRunningTasks(
   nodes: readonly HostQueryResult[],
   broadcast: QueryResult<readonly ClusterTask[]> | undefined,
-  own: HostShell,
+  local: HostShell,
 ): Promise<ClusterState['tasks']> {
-  const told = nodes.flatMap((node) => (node.answered && node.facts.tasks?.known === true ? [node.facts.tasks.value] : []));
-  if (told.length === nodes.length) {
-    someSilent.delete(own.shell);
-    const tasks = told.flat().filter(isNonConsoleTask);
+  const reported = nodes.map(getReportedTasks).filter((tasks) => tasks !== undefined);
+  if (reported.length === nodes.length) {
+    const tasks = reported.flat().filter(isNonConsoleTask);
     return knownValue(tasks.sort((a, b) => a.startedAtS - b.startedAtS || (a.upid < b.upid ? -1 : 1)));
   }
-  someSilent.add(own.shell);
-  return mapQueryResult(broadcast ?? (await tryRead(() => readClusterTasks(own))), filterRunningTasks);
+  return mapQueryResult(broadcast ?? (await tryRead(() => readClusterTasks(local))), filterRunningTasks);
 }
 
-/** The part of the site that changes while guests move. */
+/** Holds the part of the cluster state that changes while guests move. */
 export interface GuestObservation {
   readonly guests: QueryResult<readonly GuestFacts[]>;
   readonly storages: ClusterState['storages'];
   readonly ha: QueryResult<HaFacts>;
   readonly nodes: QueryResult<ClusterResources['nodes']>;
   readonly cluster: QueryResult<ClusterConfig>;
-  /** Guests by the hardware addresses of their network cards. */
+  /** Maps the MAC address of each guest's network interfaces to its VMID. */
   readonly macs: ReadonlyMap<string, number>;
 }
 
-/** One call for all files of the cluster, whatever the number of guests. @param nowMs to tell how old the HA manager's status is */
-export async function observeGuests(own: HostShell, nowMs: number): Promise<GuestObservation> {
-  const { written, ...files } = await tryQueries(own, { written: haFilesQuery, ...resourceFileQueries });
-  const { placements, configs, cluster } = files;
-  const asksApi = written.known && written.value === undefined;
-  const [resources, inHands] = await Promise.all([
-    getResourcesWithApiFallback(own, files),
-    asksApi ? tryRead(() => readHaStateFromApi(own)) : (written as QueryResult<HaStatusAndResources>),
+/**
+ * Reads all cluster files in one call, regardless of the number of guests.
+ *
+ * @param nowMs The current time, used to compute the age of the HA manager's status.
+ */
+export async function observeGuests(local: HostShell, nowMs: number): Promise<GuestObservation> {
+  const { written, ...files } = await tryQueries(local, { written: haFilesQuery, ...resourceFileQueries });
+  const { placements, configs, cluster: clusterConfig } = files;
+  const needsApi = written.known && written.value === undefined;
+  const [resources, haData] = await Promise.all([
+    getResourcesWithApiFallback(local, files),
+    needsApi ? tryRead(() => readHaStateFromApi(local)) : (written as QueryResult<HaStatusAndResources>),
   ]);
-  const ha = mapQueryResult(inHands, ({ status, resources: managed }) => addHaRules(buildHaFacts(status, managed, nowMs / 1000), cluster));
+  const ha = mapQueryResult(haData, ({ status, resources: managed }) =>
+    addHaRules(buildHaFacts(status, managed, nowMs / 1000), clusterConfig),
+  );
   return {
-    cluster,
-    guests: buildGuestFacts(placements, configs, resources, ha, cluster),
+    cluster: clusterConfig,
+    guests: buildGuestFacts(placements, configs, resources, ha, clusterConfig),
     storages: resources.known ? knownValue(resources.value.storages) : resources,
     ha,
     nodes: resources.known ? knownValue(resources.value.nodes) : resources,
@@ -131,62 +144,65 @@ export async function observeGuests(own: HostShell, nowMs: number): Promise<Gues
   };
 }
 
-function addHaRules(ha: HaFacts, cluster: QueryResult<ClusterConfig>): HaFacts {
+function addHaRules(ha: HaFacts, clusterConfig: QueryResult<ClusterConfig>): HaFacts {
   if (ha.kind === 'unused') return ha;
-  const { withoutFailback, haRules } = cluster.known ? cluster.value : { withoutFailback: [], haRules: [] };
-  // Services that are kept together hold each other where they are, so the manager brings none of them back (select_service_node in PVE::HA::Manager).
+  const { withoutFailback, haRules } = clusterConfig.known ? clusterConfig.value : { withoutFailback: [], haRules: [] };
+  // The HA manager never fails back services with positive affinity, because they pin each other to their current node (see
+  // select_service_node in PVE::HA::Manager).
   const together = haRules.filter((rule) => rule.kind === 'resource-affinity' && rule.affinity === 'positive');
   const staying = new Set([...withoutFailback, ...together.flatMap(({ services }) => services)]);
   const services = ha.services.map((service) => (staying.has(service.sid) ? { ...service, failback: false as const } : service));
-  return { ...ha, services, rules: mapQueryResult(cluster, ({ haRules }) => haRules) };
+  return { ...ha, services, rules: mapQueryResult(clusterConfig, ({ haRules }) => haRules) };
 }
 
-/** The parts of the cluster's files that are fields of a snapshot. */
+/** Extracts the settings from the cluster's configuration files that are part of the cluster state. */
 export function getClusterSettings(
-  cluster: QueryResult<ClusterConfig>,
+  clusterConfig: QueryResult<ClusterConfig>,
 ): Pick<ClusterState, 'mappings' | 'networkNodes' | 'storageServers' | 'crs' | 'maxWorkers' | 'migrationNetwork'> {
   return {
-    mappings: mapQueryResult(cluster, ({ mappings }) => mappings),
-    ...(cluster.known ? { networkNodes: cluster.value.networkNodes, storageServers: cluster.value.storageServers } : {}),
-    ...(cluster.known && cluster.value.crs !== undefined ? { crs: cluster.value.crs } : {}),
-    ...(cluster.known && cluster.value.migrationNetwork !== undefined ? { migrationNetwork: cluster.value.migrationNetwork } : {}),
-    ...(cluster.known && cluster.value.maxWorkers !== undefined ? { maxWorkers: cluster.value.maxWorkers } : {}),
+    mappings: mapQueryResult(clusterConfig, ({ mappings }) => mappings),
+    ...(clusterConfig.known ? { networkNodes: clusterConfig.value.networkNodes, storageServers: clusterConfig.value.storageServers } : {}),
+    ...(clusterConfig.known && clusterConfig.value.crs !== undefined ? { crs: clusterConfig.value.crs } : {}),
+    ...(clusterConfig.known && clusterConfig.value.migrationNetwork !== undefined
+      ? { migrationNetwork: clusterConfig.value.migrationNetwork }
+      : {}),
+    ...(clusterConfig.known && clusterConfig.value.maxWorkers !== undefined ? { maxWorkers: clusterConfig.value.maxWorkers } : {}),
   };
 }
 
-/** Addresses of nodes matter only where guests are migrated through a network of their own. */
+/** Node addresses are read only if the cluster has a dedicated migration network. */
 function addNodeAddresses(
   nodes: readonly HostQueryResult[],
-  cluster: QueryResult<ClusterConfig>,
+  clusterConfig: QueryResult<ClusterConfig>,
   shell: Shell,
   hosts: readonly Host[],
 ): Promise<readonly HostQueryResult[]> {
-  const wanted = cluster.known && cluster.value.migrationNetwork !== undefined;
+  const isNeeded = clusterConfig.known && clusterConfig.value.migrationNetwork !== undefined;
   return Promise.all(
     nodes.map(async (node, index) => {
       const host = hosts[index];
-      if (!wanted || host === undefined || !node.answered) return node;
+      if (!isNeeded || host === undefined || !node.answered) return node;
       return { ...node, facts: { ...node.facts, addresses: await tryQuery({ shell, host }, ipAddressesQuery) } };
     }),
   );
 }
 
-/** Where a guest's config names a file of its node, every node is asked whether it has it. */
+/** If a guest's configuration refers to a file on its node, every node is checked for that file. */
 async function addNodeFiles(
   nodes: readonly HostQueryResult[],
-  { guests, cluster, storages }: GuestObservation,
+  { guests, cluster: clusterConfig, storages }: GuestObservation,
   shell: Shell,
   hosts: readonly Host[],
 ): Promise<readonly HostQueryResult[]> {
   const shared = new Set(storages.known ? storages.value.flatMap((row) => (row.shared ? [row.storage] : [])) : []);
   const named = guests.known ? [...new Set(guests.value.flatMap(listRequiredHostPaths).map(({ path }) => path))].sort() : [];
   const paths = named.flatMap((name) => {
-    const path = shared.has(getStorageIdFromPath(name) ?? '') ? undefined : resolveFilePath(name, cluster);
+    const path = shared.has(getStorageIdFromPath(name) ?? '') ? undefined : resolveFilePath(name, clusterConfig);
     return path === undefined ? [] : [[name, path] as const];
   });
   if (hosts.length < 2 || paths.length === 0) return nodes;
   const all = [...new Set(paths.map(([, path]) => path))];
-  // A share whose server is gone blocks the question, and that must not hide what the kernel knows.
+  // Kernel paths are queried separately, because `stat` hangs on a network share whose server is down.
   const groups = [all.filter((path) => kernelPathPattern.test(path)), all.filter((path) => !kernelPathPattern.test(path))].filter(
     ({ length }) => length > 0,
   );
@@ -194,8 +210,10 @@ async function addNodeFiles(
     nodes.map(async (node, index) => {
       const host = hosts[index];
       if (host === undefined || !node.answered) return node;
-      const answers = await Promise.all(groups.map((group) => tryQuery({ shell, host }, statPathsQuery(group))));
-      const found = new Map(groups.flatMap((group, at) => group.map((path) => [path, getPathFacts(answers[at], path)] as const)));
+      const results = await Promise.all(groups.map((group) => tryQuery({ shell, host }, statPathsQuery(group))));
+      const found = new Map(
+        groups.flatMap((group, groupIndex) => group.map((path) => [path, getPathFacts(results[groupIndex], path)] as const)),
+      );
       const files: NodeFiles = Object.fromEntries(
         paths.map(([name, path]) => [name, mapQueryResult(found.get(path) ?? notQueried, (facts) => ({ ...facts, path }))]),
       );
@@ -207,26 +225,26 @@ async function addNodeFiles(
 const kernelPathPattern = /^\/(dev|proc|sys)\//;
 const notQueried = unknownValue('nobody asked');
 
-function getPathFacts(answer: QueryResult<ReadonlyMap<string, QueryResult<PathFacts>>> | undefined, path: string): QueryResult<PathFacts> {
-  return answer?.known === true ? (answer.value.get(path) ?? notQueried) : (answer ?? notQueried);
+function getPathFacts(result: QueryResult<ReadonlyMap<string, QueryResult<PathFacts>>> | undefined, path: string): QueryResult<PathFacts> {
+  return result?.known === true ? (result.value.get(path) ?? notQueried) : (result ?? notQueried);
 }
 
-/** Snippets for cloud-init are named by their storage. */
-function resolveFilePath(name: string, cluster: QueryResult<ClusterConfig>): string | undefined {
+/** Cloud-init snippets are referenced by storage ID instead of by path. */
+function resolveFilePath(name: string, clusterConfig: QueryResult<ClusterConfig>): string | undefined {
   const storage = getStorageIdFromPath(name);
   if (storage === undefined || name.startsWith('/')) return name;
-  const folder = cluster.known ? cluster.value.snippetFolders[storage] : undefined;
+  const folder = clusterConfig.known ? clusterConfig.value.snippetFolders[storage] : undefined;
   const file = /^[^:]+:snippets\/([^/]+)$/.exec(name)?.[1];
   return folder === undefined || file === undefined ? undefined : `${folder}/${file}`;
 }
 
-/** Only the node of a guest knows when its replicas were synced. */
+/** Only a guest's own node knows when its replicas were last synchronised. */
 async function addReplicas(view: GuestObservation, shell: Shell, hosts: readonly Host[]): Promise<GuestObservation> {
   if (!view.guests.known || !view.cluster.known || view.cluster.value.replication.length === 0) return view;
   const replicated = view.guests.value.filter((guest) => guest.replicas !== undefined);
-  const asked = hosts.filter((host) => replicated.some((guest) => guest.node === host.name));
+  const sourceHosts = hosts.filter((host) => replicated.some((guest) => guest.node === host.name));
   const states = new Map(
-    await Promise.all(asked.map(async (host) => [host.name, await tryQuery({ shell, host }, replicationStateQuery)] as const)),
+    await Promise.all(sourceHosts.map(async (host) => [host.name, await tryQuery({ shell, host }, replicationStateQuery)] as const)),
   );
   const jobs = view.cluster.value.replication;
   const guests = view.guests.value.map((guest) => {
@@ -244,10 +262,10 @@ function buildReplicaFacts(
   jobs: readonly ReplicationJob[],
   states: QueryResult<readonly ReplicationState[]>,
 ): QueryResult<readonly ReplicaFacts[]> {
-  const own = jobs.filter((job) => job.vmid === vmid);
+  const guestJobs = jobs.filter((job) => job.vmid === vmid);
   if (!states.known) return states;
   return knownValue(
-    own.map(({ id, target, enabled }): ReplicaFacts => {
+    guestJobs.map(({ id, target, enabled }): ReplicaFacts => {
       const state = states.value.find(({ job }) => job === id);
       return {
         target,
@@ -258,17 +276,17 @@ function buildReplicaFacts(
   );
 }
 
-async function tryRead<T>(act: () => Promise<T>): Promise<QueryResult<T>> {
+async function tryRead<T>(read: () => Promise<T>): Promise<QueryResult<T>> {
   try {
-    return knownValue(await act());
+    return knownValue(await read());
   } catch (error) {
     return errorToUnknownValue(error);
   }
 }
 
 /** @throws CommandFailedError, UnparsableOutputError, ShellError */
-export async function observeHa(own: HostShell, nowMs: number): Promise<HaFacts> {
-  const { status, resources } = await readHaState(own);
+export async function observeHa(local: HostShell, nowMs: number): Promise<HaFacts> {
+  const { status, resources } = await readHaState(local);
   return buildHaFacts(status, resources, nowMs / 1000);
 }
 
@@ -277,13 +295,13 @@ function buildGuestFacts(
   configs: QueryResult<ReadonlyMap<number, GuestConfigFile>>,
   resources: QueryResult<ClusterResources>,
   ha: QueryResult<HaFacts>,
-  cluster: QueryResult<ClusterConfig>,
+  clusterConfig: QueryResult<ClusterConfig>,
 ): QueryResult<readonly GuestFacts[]> {
   if (!placements.known) return placements;
   if (!resources.known) return resources;
   const rows = new Map(resources.value.guests.map((row) => [row.vmid, row]));
   const services = new Map(ha.known && ha.value.kind === 'used' ? ha.value.services.map((service) => [service.sid, service]) : []);
-  const replicated = cluster.known ? new Set(cluster.value.replication.map((job) => job.vmid)) : undefined;
+  const replicated = clusterConfig.known ? new Set(clusterConfig.value.replication.map((job) => job.vmid)) : undefined;
   return knownValue(
     placements.value.map(({ vmid, kind, node }): GuestFacts => {
       const row = rows.get(vmid);
@@ -308,7 +326,7 @@ function buildGuestFacts(
         ...(row?.pool === undefined ? {} : { pool: row.pool }),
         ...(replicated?.has(vmid) === false
           ? {}
-          : { replicas: unknownValue(cluster.known ? 'nobody has asked its node yet' : cluster.why) }),
+          : { replicas: unknownValue(clusterConfig.known ? 'nobody has asked its node yet' : clusterConfig.why) }),
         ...(service === undefined || service.requested === 'ignored'
           ? {}
           : { ha: { requested: service.requested, crmState: service.state } }),
@@ -324,30 +342,32 @@ interface QuorumObservation {
   readonly configured: QueryResult<ConfiguredVotes>;
 }
 
-/** A quorum device is asked about only where there is one, by the configuration or by corosync's count. */
-async function observeQuorum(own: HostShell): Promise<QuorumObservation> {
-  const { quorum, configured } = await tryQueries(own, { quorum: quorumQuery, configured: configuredVotesQuery });
+/** The quorum device is queried only if the configuration or corosync's vote count shows that there is one. */
+async function observeQuorum(local: HostShell): Promise<QuorumObservation> {
+  const { quorum, configured } = await tryQueries(local, { quorum: quorumQuery, configured: configuredVotesQuery });
   if (!quorum.known) return { quorum, configured };
-  const counted = quorum.value.qdeviceVotes !== undefined || quorum.value.flags.includes('Qdevice');
+  const hasQdeviceVotes = quorum.value.qdeviceVotes !== undefined || quorum.value.flags.includes('Qdevice');
   const device =
-    counted || !configured.known || configured.value.device ? await tryQuery(own, qdeviceQuery) : knownValue({ kind: 'none' } as const);
+    hasQdeviceVotes || !configured.known || configured.value.device
+      ? await tryQuery(local, qdeviceQuery)
+      : knownValue({ kind: 'none' } as const);
   return { quorum: mapQueryResult(device, (state) => buildQuorumFacts(quorum.value, state)), configured };
 }
 
-/** A guest of the cluster may be the quorum device. It is recognised by its network card. */
+/** The quorum device may run in a guest of this cluster. That guest is identified by its MAC address. */
 async function addQdeviceGuest(
   quorum: QueryResult<QuorumFacts>,
   macs: ReadonlyMap<string, number>,
-  own: HostShell,
+  local: HostShell,
 ): Promise<QueryResult<QuorumFacts>> {
   if (!quorum.known || quorum.value.qdevice.kind === 'none' || quorum.value.qdevice.host === undefined) return quorum;
   const { qdevice } = quorum.value;
-  const neighbours = await tryQuery(own, arpTableQuery);
+  const neighbours = await tryQuery(local, arpTableQuery);
   const guest = neighbours.known ? macs.get(neighbours.value.get(quorum.value.qdevice.host) ?? '') : undefined;
   return guest === undefined ? quorum : knownValue({ ...quorum.value, qdevice: { ...qdevice, guest } });
 }
 
-/** An unknown vote makes the quorum unknown. */
+/** If the votes of any node are unknown, the quorum is unknown too. */
 function buildMembership(
   members: ClusterMemberList,
   quorum: QueryResult<QuorumFacts>,
@@ -381,7 +401,7 @@ function buildNodeFacts(
   if (members.kind === 'lone')
     return [{ name: members.ownNode, nodeId: 0, votes: 0, online: true, host: hosts[0] ?? notQueriedHost(members.ownNode) }];
   return members.nodes.map(({ name, nodeId, online, address }, index) => {
-    // Where the votes are unknown, so is the quorum (see `buildMembership`), and no node goes down.
+    // If the votes are unknown, `buildMembership` reports the quorum as unknown, so no node is rebooted.
     const votes = configured.known ? (configured.value.nodes.find((node) => node.name === name)?.votes ?? 0) : 0;
     const processors = rows.known ? rows.value.find((row) => row.name === name)?.processors : undefined;
     return {
@@ -400,10 +420,13 @@ function notQueriedHost(name: string): NodeFacts['host'] {
   return { answered: false, code: 'no-answer', why: `${name} was not asked` };
 }
 
-/** Where there is no answer at all, each reading is unknown. */
-async function tryQueries<const Q extends Readonly<Record<string, Query<unknown>>>>(at: HostShell, queries: Q): Promise<QueryResults<Q>> {
+/** If the host does not respond at all, every result is unknown. */
+async function tryQueries<const Q extends Readonly<Record<string, Query<unknown>>>>(
+  target: HostShell,
+  queries: Q,
+): Promise<QueryResults<Q>> {
   try {
-    return await runQueries(at, queries);
+    return await runQueries(target, queries);
   } catch (error) {
     if (!(error instanceof ShellError)) throw error;
     return Object.fromEntries(Object.keys(queries).map((name) => [name, unknownValue(error.message)])) as QueryResults<Q>;

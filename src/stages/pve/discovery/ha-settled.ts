@@ -1,4 +1,7 @@
-/** Whether the HA manager is done with a node's maintenance: the node takes part again, and every service runs where it belongs. */
+/**
+ * Determines whether the HA manager has settled after a node's maintenance: the node is active again and every service runs where it
+ * should.
+ */
 import { type GuestFacts, formatGuestTitle, isKnownToBeRunning, getHaServiceId, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { getNodeOrThrow, type HaServiceFacts, type ClusterState, type HaFacts } from '../../../model/cluster/cluster-state.ts';
 
@@ -8,21 +11,21 @@ export function listHaServices({ ha }: ClusterState): readonly HaServiceFacts[] 
 
 export interface UnsettledHaState {
   readonly seen: string;
-  /** For people, when waiting does not help. */
+  /** This tells the administrator what to do if waiting does not help. */
   readonly next: string;
-  /** Waiting does not help: the manager has given up. */
+  /** The HA manager has given up, so waiting will not help. */
   readonly isPermanent: boolean;
-  /** How many services are not where they belong: while they become fewer, the manager is at work. */
+  /** This many services have not settled. The HA manager is making progress as long as the number falls. */
   readonly services: number;
 }
 
-/** Since when the manager has brought no guest home, on the clock's `elapsed`. */
+/** Records when the HA manager last made progress, measured on the clock's `elapsed`. */
 export interface HaSettleProgress {
   readonly sinceMs: number;
   readonly services: number;
 }
 
-/** A node full of guests takes hours, and as long as guests come home nothing is wrong. */
+/** Moving back all guests of a full node can take hours, so the timeout restarts whenever another service settles. */
 export function updateHaSettleProgress({ services }: UnsettledHaState, last: HaSettleProgress, now: number): HaSettleProgress {
   return services < last.services ? { sinceMs: now, services } : last;
 }
@@ -30,39 +33,40 @@ export function updateHaSettleProgress({ services }: UnsettledHaState, last: HaS
 type ActiveHa = Extract<HaFacts, { kind: 'used' }>;
 
 /**
- * @param snapshot with guests and HA as they are now
- * @returns what is still open after the maintenance of this node, or nothing: services are not waited for on a node that is away. A node that answers
- * is there, even if the own node, which has itself just booted, does not list it as online yet
+ * Returns what has not settled yet after this node's maintenance. Nothing is awaited for a node that is down. A node that responds counts
+ * as up, even if the local node has just booted and does not list it as online yet.
+ *
+ * @param cluster The cluster state, with fresh guest and HA data.
  */
-export function findUnsettledHaState(node: string, snapshot: ClusterState): UnsettledHaState | undefined {
-  const { online, host } = getNodeOrThrow(snapshot, node);
-  if ((!online && !host.answered) || !snapshot.ha.known || snapshot.ha.value.kind !== 'used') return undefined;
-  const ha = snapshot.ha.value;
-  return findFailedHaServices(snapshot) ?? findMovingServices(ha, node) ?? findStoppedHaGuests(ha, snapshot);
+export function findUnsettledHaState(node: string, cluster: ClusterState): UnsettledHaState | undefined {
+  const { online, host } = getNodeOrThrow(cluster, node);
+  if ((!online && !host.answered) || !cluster.ha.known || cluster.ha.value.kind !== 'used') return undefined;
+  const ha = cluster.ha.value;
+  return findFailedHaServices(cluster) ?? findMovingServices(ha, node) ?? findStoppedHaGuests(ha, cluster);
 }
 
 const checkStatusAdvice = 'look at ha-manager status, then: proxroll resume';
 
-/** Services in `error` prevent a run from starting, so these belong to this run. */
-export function findFailedHaServices(snapshot: ClusterState): UnsettledHaState | undefined {
-  const services = listHaServices(snapshot).filter(({ state, requested }) => state === 'error' && requested !== 'ignored');
+/** A run cannot start while a service is in the `error` state, so these services failed during this run. */
+export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
+  const services = listHaServices(cluster).filter(({ state, requested }) => state === 'error' && requested !== 'ignored');
   const [first] = services;
   if (first === undefined) return undefined;
-  const set = `ha-manager set ${first.sid} --state`;
-  const unlock = suggestUnlock(listServiceGuests(services, snapshot));
+  const setStateCommand = `ha-manager set ${first.sid} --state`;
+  const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
-    seen: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], snapshot).map(formatLock).join('')}`).join(', ')}`,
-    next: `${unlock ?? 'see why in the task list, then: '}${set} disabled, and ${set} started; then: proxroll resume`,
+    seen: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
+    next: `${unlock ?? 'see why in the task list, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
     isPermanent: true,
     services: services.length,
   };
 }
 
 function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | undefined {
-  const seen = ha.nodes[node];
-  if (seen !== undefined && (seen.state !== 'online' || seen.maintenanceRequested || seen.lrmMode === 'maintenance'))
+  const haNode = ha.nodes[node];
+  if (haNode !== undefined && (haNode.state !== 'online' || haNode.maintenanceRequested || haNode.lrmMode === 'maintenance'))
     return {
-      seen: `HA says ${node} is ${seen.state}, its LRM is in mode ${seen.lrmMode}`,
+      seen: `HA says ${node} is ${haNode.state}, its LRM is in mode ${haNode.lrmMode}`,
       next: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
@@ -82,42 +86,44 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   };
 }
 
-/** Guests that should run and do not: a node lost its power meanwhile, or a lock keeps them down. */
-function findStoppedHaGuests(ha: ActiveHa, snapshot: ClusterState): UnsettledHaState | undefined {
-  if (!snapshot.guests.known)
+/** Finds HA guests that should be running but are not, for example because their node lost power or they are locked. */
+function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaState | undefined {
+  if (!cluster.guests.known)
     return {
-      seen: `it is unknown which guests run: ${snapshot.guests.why}`,
+      seen: `it is unknown which guests run: ${cluster.guests.why}`,
       next: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
     };
-  const asked = ha.services.filter(({ requested, state }) => requested === 'started' && /^(started|stopped|request_start)$/.test(state));
-  const there = new Set(snapshot.nodes.filter(({ online, host }) => online || host.answered).map(({ name }) => name));
-  const lost = listServiceGuests(asked, snapshot).filter((guest) => there.has(guest.node) && !isKnownToBeRunning(guest));
-  if (lost.length === 0) return undefined;
-  const unlock = suggestUnlock(lost);
+  const shouldRun = ha.services.filter(
+    ({ requested, state }) => requested === 'started' && /^(started|stopped|request_start)$/.test(state),
+  );
+  const upNodes = new Set(cluster.nodes.filter(({ online, host }) => online || host.answered).map(({ name }) => name));
+  const stopped = listServiceGuests(shouldRun, cluster).filter((guest) => upNodes.has(guest.node) && !isKnownToBeRunning(guest));
+  if (stopped.length === 0) return undefined;
+  const unlock = suggestUnlock(stopped);
   return {
-    seen: `not seen running: ${lost.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
+    seen: `not seen running: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
     next: unlock === undefined ? checkStatusAdvice : `${unlock}proxroll resume`,
     isPermanent: false,
-    services: lost.length,
+    services: stopped.length,
   };
 }
 
-/** @returns why the node is not wholly in maintenance yet, or nothing */
+/** Returns why the node is not fully in maintenance mode yet, or `undefined` if it is. */
 export function explainPendingMaintenance(ha: HaFacts, node: string): string | undefined {
-  const seen = ha.kind === 'used' ? ha.nodes[node] : undefined;
-  if (seen === undefined || (seen.state === 'maintenance' && seen.lrmMode === 'maintenance')) return undefined;
-  return `HA says ${node} is ${seen.state}, its LRM is in mode ${seen.lrmMode}`;
+  const haNode = ha.kind === 'used' ? ha.nodes[node] : undefined;
+  if (haNode === undefined || (haNode.state === 'maintenance' && haNode.lrmMode === 'maintenance')) return undefined;
+  return `HA says ${node} is ${haNode.state}, its LRM is in mode ${haNode.lrmMode}`;
 }
 
 /**
- * Whether the request is gone: a person has ended it, or a guard that took the node for lost. The manager ignores a new one until the node is
- * online again (update_crm_commands in PVE::HA::Manager).
+ * Returns whether the maintenance request was withdrawn, by an administrator or by a reboot guard that considered the node lost. The HA
+ * manager ignores a new request until the node is online again (see update_crm_commands in PVE::HA::Manager).
  */
 export function hasHaMaintenanceEnded(node: string, ha: ClusterState['ha']): boolean {
-  const seen = ha.known && ha.value.kind === 'used' ? ha.value.nodes[node] : undefined;
-  return seen?.state === 'online' && !seen.maintenanceRequested;
+  const haNode = ha.known && ha.value.kind === 'used' ? ha.value.nodes[node] : undefined;
+  return haNode?.state === 'online' && !haNode.maintenanceRequested;
 }
 
 function listServiceGuests(services: readonly HaServiceFacts[], { guests }: ClusterState): readonly GuestFacts[] {
@@ -125,7 +131,7 @@ function listServiceGuests(services: readonly HaServiceFacts[], { guests }: Clus
   return guests.known ? guests.value.filter((guest) => sids.has(getHaServiceId(guest))) : [];
 }
 
-/** What to do first when a lock keeps one of them down. */
+/** Returns the advice to unlock a guest first, if one of these guests is locked. */
 function suggestUnlock(guests: readonly GuestFacts[]): string | undefined {
   const locked = guests.find(({ lock }) => lock !== undefined);
   if (locked === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Guests in this very moment, by the word of their node. What is broadcast of them is ten seconds old, and minutes where pvestatd hangs; a node
- * that has just booted starts them one by one, so that all are stopped there means nothing yet.
+ * Reads the current state of guests directly from their node. The state that pvestatd broadcasts is up to ten seconds old, or minutes if
+ * pvestatd hangs. A node that has just booted starts its guests one at a time, so guests that are stopped now may be about to start.
  */
 import { runningContainersQuery, type GuestStatusOnNode } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
@@ -22,16 +22,16 @@ export function readGuestState(node: string, vmid: number, kind: GuestKind, cont
 
 /** @throws CommandFailedError, UnparsableOutputError, ShellError */
 export async function isGuestUp(guest: Pick<GuestFacts, 'node' | 'vmid' | 'kind'>, context: RunContext): Promise<boolean> {
-  const now = await readGuestState(guest.node, guest.vmid, guest.kind, context);
-  return now.kind === 'here' && now.status.kind !== 'stopped';
+  const state = await readGuestState(guest.node, guest.vmid, guest.kind, context);
+  return state.kind === 'here' && state.status.kind !== 'stopped';
 }
 
 export interface NodeBootState {
   readonly uptimeS: number;
-  /** Booted so short a time ago that what it broadcasts of its guests may be from before. */
+  /** The node booted so recently that its broadcast guest states may predate the boot. */
   readonly isRecent: boolean;
   readonly startsGuests: boolean;
-  /** systemd's word for pve-guests. */
+  /** This is the systemd state of pve-guests.service. */
   readonly pveGuestsState: string;
 }
 
@@ -49,44 +49,47 @@ export async function readNodeBootState(node: string, context: RunContext): Prom
   };
 }
 
-/** @param atMs a moment of the wall clock */
+/** @param atMs A wall-clock time. */
 export function hasBootedSince(atMs: number, { uptimeS }: NodeBootState, context: RunContext): boolean {
   return context.runtime.ports.clock.now() - uptimeS * 1000 >= atMs;
 }
 
 /**
- * Asks the node itself, when something suggests that it has booted.
- * @param guests as broadcast, of all nodes
- * @returns what is about to run there, or does so already, although no guest was seen running
+ * Detects guests that are starting on a node although none was seen running. The node is queried only if it may have just booted.
+ *
+ * @param guests The broadcast state of the guests on all nodes.
+ * @returns A description of what is starting or has just started, or `undefined`.
  * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function detectStartingGuests(node: string, guests: readonly GuestFacts[], context: RunContext): Promise<string | undefined> {
   if (!mayHaveBooted(node, guests, context)) return undefined;
-  const { isRecent: young, startsGuests: starts, pveGuestsState: word } = await readNodeBootState(node, context);
-  if (starts) return `${node} has ${young ? 'just ' : ''}booted and starts its guests (pve-guests is ${word})`;
-  if (!young) return undefined;
-  const silent = guests.filter((guest) => guest.node === node && !guest.template && !isKnownToBeRunning(guest));
-  for (const guest of silent) if (await isGuestUp(guest, context)) return `${formatGuestTitle(guest)} has just started on ${node}`;
+  const { isRecent, startsGuests: starts, pveGuestsState } = await readNodeBootState(node, context);
+  if (starts) return `${node} has ${isRecent ? 'just ' : ''}booted and starts its guests (pve-guests is ${pveGuestsState})`;
+  if (!isRecent) return undefined;
+  const notRunning = guests.filter((guest) => guest.node === node && !guest.template && !isKnownToBeRunning(guest));
+  for (const guest of notRunning) if (await isGuestUp(guest, context)) return `${formatGuestTitle(guest)} has just started on ${node}`;
   return undefined;
 }
 
-/** It had just booted when it was looked at last, or guests that ran there then are not seen running now. */
+/** A boot is suspected if the node had just booted at the last discovery, or if guests that were running then are no longer running. */
 function mayHaveBooted(node: string, guests: readonly GuestFacts[], context: RunContext): boolean {
-  const seen = context.getClusterState();
-  const { host } = getNodeOrThrow(seen, node);
+  const cluster = context.getClusterState();
+  const { host } = getNodeOrThrow(cluster, node);
   if (!host.answered || !host.facts.uptimeS.known || !host.facts.services.known) return true;
   const uptimeS = host.facts.uptimeS.value;
   if (uptimeS < guestAutostartTimeoutS || isAutostartingGuests(uptimeS, host.facts.services.value)) return true;
-  const before = seen.guests.known ? seen.guests.value : [];
+  const before = cluster.guests.known ? cluster.guests.value : [];
   const ran = new Set(before.filter((guest) => guest.node === node && needsEvacuation(guest)).map(({ vmid }) => vmid));
   return guests.some((guest) => guest.node === node && ran.has(guest.vmid) && !isKnownToBeRunning(guest));
 }
 
 /**
- * A guest that was started since the last broadcast would go down with its node.
- * @param guests as broadcast, of all nodes
- * @param processes of the VMs that run there, by vmid
- * @returns the guests of the node, and titles of guests that came to it since and run there @throws CommandFailedError, UnparsableOutputError, ShellError
+ * Reads which guests are running on a node right now, because a guest started since the last broadcast would be killed by the reboot.
+ *
+ * @param guests The broadcast state of the guests on all nodes.
+ * @param processes The process IDs of the node's VMs, by VMID.
+ * @returns The node's guests, and the titles of running guests that have arrived since the broadcast.
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function readGuestsOnNode(
   node: string,
@@ -95,21 +98,21 @@ export async function readGuestsOnNode(
   context: RunContext,
 ): Promise<{ readonly guests: readonly GuestFacts[]; readonly strangers: readonly string[] }> {
   const here = guests.filter((guest) => guest.node === node);
-  // Asking costs a second, and most nodes that were emptied have no containers left. One may have come since the guests were looked at.
+  // Listing containers takes a second, so it is skipped if the node has none. The guest list is read again in case one has just arrived.
   const templates = new Set(here.flatMap(({ vmid, template }) => (template ? [vmid] : [])));
-  const placed = await runQuery(getLocalShell(context), guestLocationsQuery);
-  const hasContainers = placed.some((one) => one.node === node && one.kind === 'lxc' && !templates.has(one.vmid));
+  const locations = await runQuery(getLocalShell(context), guestLocationsQuery);
+  const hasContainers = locations.some((entry) => entry.node === node && entry.kind === 'lxc' && !templates.has(entry.vmid));
   const containers = hasContainers ? await runQuery(getHostShell(context, node), runningContainersQuery) : [];
   const started = new Set(containers);
-  const titleOf = (kind: GuestKind, vmid: number) =>
+  const getTitle = (kind: GuestKind, vmid: number) =>
     formatGuestTitle(guests.find((guest) => guest.vmid === vmid) ?? { kind, vmid, name: '' });
-  const strangers = containers.filter((vmid) => !here.some((guest) => guest.vmid === vmid)).map((vmid) => titleOf('lxc', vmid));
+  const strangers = containers.filter((vmid) => !here.some((guest) => guest.vmid === vmid)).map((vmid) => getTitle('lxc', vmid));
   for (const vmid of Object.keys(processes).map(Number)) {
-    const guest = here.find((one) => one.vmid === vmid);
+    const guest = here.find((entry) => entry.vmid === vmid);
     if (guest !== undefined && needsEvacuation(guest)) continue;
-    // The pid file of a process that was killed stays, and there is one for a VM that is only just arriving.
+    // A pid file is not proof: a killed process leaves one behind, and an incoming migration creates one early.
     if (!(await isGuestUp({ node, vmid, kind: 'qemu' }, context))) continue;
-    if (guest === undefined) strangers.push(titleOf('qemu', vmid));
+    if (guest === undefined) strangers.push(getTitle('qemu', vmid));
     else started.add(vmid);
   }
   const running = knownValue({ kind: 'running' } as const);

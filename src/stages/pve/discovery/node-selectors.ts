@@ -1,4 +1,4 @@
-/** One node at the last look: its guests, its disks, and what must be as it was once it is back. */
+/** Selects facts about one node from the cluster state, such as its guests, its file systems and its baseline before a reboot. */
 import type { Config } from '../../../config/schema.ts';
 import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { HostFacts, FileSystemFacts } from '../../../model/cluster/node.ts';
@@ -6,9 +6,9 @@ import { mustLeaveBeforeReboot } from '../../../model/guests/evacuation-method.t
 import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-state.ts';
 import type { NodeBaseline } from '../../../model/plan/step.ts';
 
-/** To compare with when the node is back. */
-export function buildNodeBaseline(name: string, snapshot: ClusterState): NodeBaseline {
-  const facts = getHostFacts(snapshot, name);
+/** Records the node's state, so that it can be compared after the upgrade or reboot. */
+export function buildNodeBaseline(name: string, cluster: ClusterState): NodeBaseline {
+  const facts = getHostFacts(cluster, name);
   return {
     bootId: facts.bootId.known ? facts.bootId.value : '',
     failedUnits: facts.failedUnits.known ? facts.failedUnits.value : [],
@@ -18,8 +18,8 @@ export function buildNodeBaseline(name: string, snapshot: ClusterState): NodeBas
           .map(([unit]) => unit)
           .sort()
       : [],
-    storages: snapshot.storages.known
-      ? snapshot.storages.value
+    storages: cluster.storages.known
+      ? cluster.storages.value
           .filter((row) => row.node === name && row.available)
           .map((row) => row.storage)
           .sort()
@@ -30,82 +30,84 @@ export function buildNodeBaseline(name: string, snapshot: ClusterState): NodeBas
     ...(facts.corosyncLinks.known ? { corosyncLinks: facts.corosyncLinks.value } : {}),
     ...(facts.kernelErrors.known ? { kernelErrors: facts.kernelErrors.value } : {}),
     ...(facts.clockSynchronised.known ? { clockSynchronised: facts.clockSynchronised.value } : {}),
-    onBoot: listActiveGuests(snapshot, name)
+    onBoot: listActiveGuests(cluster, name)
       .filter((guest) => guest.ha === undefined && guest.config.known && guest.config.value.onBoot)
       .map(({ vmid }) => vmid),
   };
 }
 
-/** Only interfaces that the node itself brings up at boot can be missed after it: a VPN or a container engine makes its own later. */
+/** Only interfaces that the node configures at boot are expected after a reboot. A VPN or container engine creates its interfaces later. */
 export function filterConfiguredLinks(links: readonly string[], configured: HostFacts['configuredLinks']): readonly string[] {
   if (configured?.known !== true || configured.value.length === 0) return links;
-  const named = new Set(configured.value);
-  return links.filter((name) => named.has(name));
+  const configuredNames = new Set(configured.value);
+  return links.filter((name) => configuredNames.has(name));
 }
 
-/** @returns how the config wants this node to restart */
-export function getConfiguredRebootMethod(node: string, { reboot_by: usual, reboot_by_node: single }: Config): Config['reboot_by'] {
-  return Object.hasOwn(single, node) ? (single[node] ?? usual) : usual;
+export function getConfiguredRebootMethod(node: string, { reboot_by: defaultMethod, reboot_by_node: byNode }: Config): Config['reboot_by'] {
+  return Object.hasOwn(byNode, node) ? (byNode[node] ?? defaultMethod) : defaultMethod;
 }
 
-/** How long a node may take from its boot until it has started its guests; no guest is called lost before. */
+/** A node may take this long after booting to start its guests. No guest is reported as lost before then. */
 export const guestAutostartTimeoutS = 300;
 
 /**
- * Whether the node may start guests any moment: pve-guests starts them one by one after a boot, and waits for quorum before the first, however long
- * that takes.
- * @param services systemd's word for each
+ * Returns whether the node may start guests at any moment. After a boot, pve-guests waits indefinitely for quorum and then starts the
+ * guests one at a time.
+ *
+ * @param services The systemd state of each service.
  */
 export function isAutostartingGuests(uptimeS: number, services: Readonly<Record<string, string>>): boolean {
-  const word = services['pve-guests'];
-  return word === 'activating' || (uptimeS < guestAutostartTimeoutS && word !== 'active' && word !== 'failed');
+  const state = services['pve-guests'];
+  return state === 'activating' || (uptimeS < guestAutostartTimeoutS && state !== 'active' && state !== 'failed');
 }
 
-/** In the order of their vmid. */
-export function listActiveGuests(snapshot: ClusterState, name: string): readonly GuestFacts[] {
-  return snapshot.guests.known ? snapshot.guests.value.filter((guest) => guest.node === name && needsEvacuation(guest)) : [];
+/** Lists the node's guests that are running or may be running, sorted by VMID. */
+export function listActiveGuests(cluster: ClusterState, name: string): readonly GuestFacts[] {
+  return cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === name && needsEvacuation(guest)) : [];
 }
 
-/** All but those that may go down with the node. */
-export function listGuestsToEvacuate(snapshot: ClusterState, name: string, config: Config): readonly GuestFacts[] {
-  return listActiveGuests(snapshot, name).filter((guest) => mustLeaveBeforeReboot(guest, snapshot, config));
+/** Lists the node's active guests, except those whose policy lets them go down with the node. */
+export function listGuestsToEvacuate(cluster: ClusterState, name: string, config: Config): readonly GuestFacts[] {
+  return listActiveGuests(cluster, name).filter((guest) => mustLeaveBeforeReboot(guest, cluster, config));
 }
 
-export function isHaInUse(snapshot: ClusterState): boolean {
-  return snapshot.ha.known && snapshot.ha.value.kind === 'used';
+export function isHaInUse(cluster: ClusterState): boolean {
+  return cluster.ha.known && cluster.ha.value.kind === 'used';
 }
 
-export function listNodeOsds(snapshot: ClusterState, name: string): readonly number[] {
-  return snapshot.ceph.known && snapshot.ceph.value.kind === 'present' ? (snapshot.ceph.value.osdsByHost[name] ?? []) : [];
+export function listNodeOsds(cluster: ClusterState, name: string): readonly number[] {
+  return cluster.ceph.known && cluster.ceph.value.kind === 'present' ? (cluster.ceph.value.osdsByHost[name] ?? []) : [];
 }
 
-/** @throws when the node is missing or silent: it has no place in a plan then */
-export function getHostFacts(snapshot: ClusterState, name: string): HostFacts {
-  const node = snapshot.nodes.find((candidate) => candidate.name === name);
+/** @throws If the node does not exist or is unreachable. Such a node must not be planned. */
+export function getHostFacts(cluster: ClusterState, name: string): HostFacts {
+  const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined || !node.host.answered) throw new Error(`${name} did not answer and cannot be planned`);
   return node.host.facts;
 }
 
 /**
- * Whether no node sees this shared storage, while guests are stopped that the run itself will start again: one of them may serve it, so
- * it cannot be waited for before they run.
- * @param rows of all nodes @param stopped guests that the run itself stopped, by vmid
+ * Returns whether a shared storage is unavailable on all nodes while the run has guests stopped. One of those guests may serve the
+ * storage, so the run must not wait for it before starting them.
+ *
+ * @param rows The storage status of all nodes.
+ * @param stopped The VMIDs of the guests that the run has stopped.
  */
 export function mayBeServedByStoppedGuest(storage: string, rows: readonly StorageFacts[], stopped: readonly number[]): boolean {
   return stopped.length > 0 && rows.every((row) => row.storage !== storage || (row.shared && !row.available));
 }
 
-/** The one with the longest mount point above the path; nothing when not even the root is known. */
+/** Returns the file system with the longest mount point that contains the path, or `undefined` if not even `/` is listed. */
 export function findFileSystemForPath(path: string, rows: readonly FileSystemFacts[]): FileSystemFacts | undefined {
   return rows
     .filter((row) => row.mountPoint === '/' || row.mountPoint === path || path.startsWith(`${row.mountPoint}/`))
     .sort((a, b) => b.mountPoint.length - a.mountPoint.length)[0];
 }
 
-/** Where apt puts what it downloads. */
+/** apt stores downloaded packages here. */
 export const aptCachePath = '/var/cache/apt/archives';
 
-/** Bytes free there; 0 when that is unknown. */
+/** Returns 0 if the free space is unknown. */
 export function getAptCacheFreeBytes(rows: readonly FileSystemFacts[]): number {
   return findFileSystemForPath(aptCachePath, rows)?.freeBytes ?? 0;
 }

@@ -1,4 +1,4 @@
-/** What one node reports about itself. */
+/** Collects the facts that one node reports about itself. */
 import { mergeRepositoryLists } from '../../../clients/apt/apt-get.ts';
 import { partialDownloadSizeQuery, partialUpgradeSimulationQuery, downloadSizeQuery } from '../../../clients/apt/simulation.ts';
 import { activeTasksQuery } from '../clients/tasks.ts';
@@ -76,24 +76,26 @@ import { ShellError } from '../../../ports/shell.ts';
 type ObserverPorts = Pick<Ports, 'clock' | 'store'>;
 
 /**
- * Three round trips: the clock first, because its offset is only as good as the question was quick, then the rest in two at the same time.
- * @returns silence too, with the reason, so that one dead node does not hide the others
+ * Reads a node's facts in three round trips. The clock is read first and alone, because a slow query makes the offset inaccurate. The
+ * other two round trips run in parallel.
+ *
+ * @returns The facts, or why the node is unreachable, so that one dead node does not hide the others.
  */
-export async function observeHost(at: HostShell, config: Config, ports: ObserverPorts): Promise<HostQueryResult> {
+export async function observeHost(target: HostShell, config: Config, ports: ObserverPorts): Promise<HostQueryResult> {
   try {
-    return { answered: true, facts: await observeFacts(at, config, ports) };
+    return { answered: true, facts: await observeFacts(target, config, ports) };
   } catch (error) {
     if (!(error instanceof ShellError) || error.kind === 'dry-run') throw error;
     return { answered: false, code: error.kind, why: error.message };
   }
 }
 
-async function observeFacts(at: HostShell, config: Config, { clock, store }: ObserverPorts): Promise<HostFacts> {
-  // It takes the longest by far, so it begins first.
-  const simulated = hasCachedPackageState(at) ? undefined : simulateUpgrade(at);
+async function observeFacts(target: HostShell, config: Config, { clock, store }: ObserverPorts): Promise<HostFacts> {
+  // The apt simulation is by far the slowest query, so it starts first.
+  const simulated = hasCachedPackageState(target) ? undefined : simulateUpgrade(target);
   simulated?.catch(() => undefined);
-  const offset = await observeClock(at, clock);
-  const said = await observeAll(at, simulated, {
+  const offset = await observeClock(target, clock);
+  const results = await observeAll(target, simulated, {
     bootId: bootIdQuery,
     upFor: nodeUptimeQuery,
     runningKernel: kernelQueries.runningKernel,
@@ -108,7 +110,7 @@ async function observeFacts(at: HostShell, config: Config, { clock, store }: Obs
     services: nodeServicesQuery,
     links: activeInterfaceNamesQuery,
     configuredLinks: configuredInterfaceNamesQuery,
-    addressesOfName: resolveHostnameQuery(at.host.name),
+    addressesOfName: resolveHostnameQuery(target.host.name),
     neededDisks: requiredMountsQuery,
     diskUuids: diskUuidsQuery,
     corosyncConfig: corosyncConfigQuery,
@@ -124,7 +126,7 @@ async function observeFacts(at: HostShell, config: Config, { clock, store }: Obs
     taskHistory: taskHistoryQuery,
   });
   const { runningKernel, bootableKernels, kernelPins, bootLoader, knowsOneShot, ownDefault, grubFolder, grubDefault, savedEntry, ...rest } =
-    said;
+    results;
   const {
     aptFiles: _,
     installed,
@@ -148,7 +150,7 @@ async function observeFacts(at: HostShell, config: Config, { clock, store }: Obs
     ...facts,
     uptimeS,
     repositories: fetched.known ? mapQueryResult(configured, (all) => mergeRepositoryLists(all, fetched.value)) : fetched,
-    ...(await readSelectedUpgrades(at, said, config)),
+    ...(await readSelectedUpgrades(target, results, config)),
     kernel: buildKernelFacts({ runningKernel, kernelPins, bootableKernels, bootLoader, grubDefault, savedEntry }),
     bootOnce: assessBootOnceSupport({ loader: bootLoader, knowsOneShot, ownDefault, grubFolder, installed }),
     kernelErrors: mergeKernelErrors(facts.kernelErrors, kernelBuffer),
@@ -156,26 +158,28 @@ async function observeFacts(at: HostShell, config: Config, { clock, store }: Obs
     tasks: filterTasksSinceBoot(active, hostMs, uptimeS),
     backups: buildBackupAttempts(backupLogs, madeBackups, taskHistory),
     ...(taskHistory.known && taskHistory.value.vmidChanges.length > 0 ? { vmidChanges: taskHistory.value.vmidChanges } : {}),
-    ...omitUndefined({ dkms: await readDkms(at, installed) }),
-    ...(await readNeedrestart(at, installed, changed)),
-    ...(getConfiguredRebootMethod(at.host.name, config) === 'normal' ? {} : { fastRestarts: await readFastRestartFacts(at, store, said) }),
+    ...omitUndefined({ dkms: await readDkms(target, installed) }),
+    ...(await readNeedrestart(target, installed, changed)),
+    ...(getConfiguredRebootMethod(target.host.name, config) === 'normal'
+      ? {}
+      : { fastRestarts: await readFastRestartFacts(target, store, results) }),
     ...(installed.known && installed.value[backupServerPackage] !== undefined
-      ? await runQueries(at, { serverTasks: backupServerTasksQuery })
+      ? await runQueries(target, { serverTasks: backupServerTasksQuery })
       : {}),
     rebootRequired: listPackagesRequiringReboot(rebootMark, rebootPackages),
-    // A hold with an end that has passed no longer counts.
-    hold: mapQueryResult(said.hold, (files) => findActiveHold(files, clock.now())),
+    // An expired hold is ignored.
+    hold: mapQueryResult(results.hold, (files) => findActiveHold(files, clock.now())),
     versions: mapQueryResult(installed, pickCompatibilityVersions),
-    // The package has the product's version, and dpkg answers a second quicker than pveversion.
+    // The pve-manager package has the product's version, and dpkg is a second faster than pveversion.
     pveVersion: getPveVersion(installed),
     ...(installed.known && installed.value[unattendedUpgradesPackage] !== undefined
-      ? { unattended: await isUnattendedUpgradesActive(at) }
+      ? { unattended: await isUnattendedUpgradesActive(target) }
       : {}),
     clockOffsetMs: offset,
   };
 }
 
-/** Boot loaders and disks: half of the time that all other questions take. */
+/** These boot loader and disk queries are slow, so they get a round trip of their own. */
 const slowerQueries = {
   bootableKernels: kernelQueries.bootableKernels,
   kernelPins: kernelQueries.kernelPins,
@@ -192,24 +196,28 @@ const slowerQueries = {
   kernelBuffer: dmesgErrorsQuery,
 };
 
-/** In two round trips at the same time, or in one beside apt's simulation. @param simulated the answer of that, where packages were not known before */
+/**
+ * Runs the queries in two parallel round trips, or in a single one while the apt simulation is running.
+ *
+ * @param simulated The running apt simulation, if the pending packages were not cached.
+ */
 async function observeAll<const Q extends Readonly<Record<string, Query<unknown>>>>(
-  at: HostShell,
+  target: HostShell,
   simulated: ReturnType<typeof simulateUpgrade> | undefined,
   queries: Q,
 ): Promise<QueryResults<Q> & QueryResults<typeof slowerQueries> & HostPackageState> {
   if (simulated !== undefined) {
-    const [first, said] = await Promise.all([simulated, runQueries(at, { ...packageStateQueries, ...queries, ...slowerQueries })]);
-    return { ...said, ...cachePackageState(at, first, said) };
+    const [first, results] = await Promise.all([simulated, runQueries(target, { ...packageStateQueries, ...queries, ...slowerQueries })]);
+    return { ...results, ...cachePackageState(target, first, results) };
   }
-  const [said, { aptFiles, ...slower }] = await Promise.all([
-    runQueries(at, queries),
-    runQueries(at, { ...slowerQueries, aptFiles: aptFilesFingerprintQuery }),
+  const [results, { aptFiles, ...slower }] = await Promise.all([
+    runQueries(target, queries),
+    runQueries(target, { ...slowerQueries, aptFiles: aptFilesFingerprintQuery }),
   ]);
-  return { ...said, ...slower, ...(await readPackageState(at, aptFiles)) };
+  return { ...results, ...slower, ...(await readPackageState(target, aptFiles)) };
 }
 
-/** A soft reboot is enough for programs; microcode, firmware and modules wait for the kernel's next start. */
+/** A soft reboot activates updated programs, but microcode, firmware and kernel modules need the kernel to restart. */
 function listPackagesNeedingRestart(
   times: QueryResult<PackageInstallTimes>,
   hostMs: QueryResult<number>,
@@ -230,7 +238,7 @@ function listPackagesNeedingRestart(
   );
 }
 
-/** Tasks that a power cut has ended are listed as running until the node has cleaned up its list after the boot. */
+/** Tasks that a power failure ended are still listed as running until the node cleans up its task list after booting. */
 function filterTasksSinceBoot(
   tasks: QueryResult<readonly TaskFacts[]>,
   hostMs: QueryResult<number>,
@@ -241,38 +249,39 @@ function filterTasksSinceBoot(
   return mapQueryResult(tasks, (all) => all.filter(({ startedAtS }) => startedAtS >= bootedAtS));
 }
 
-/** The pending packages that the config wants installed, and the size of their download where room may be short. */
+/** Reads the pending packages that the configuration selects, and their download size if disk space may be short. */
 async function readSelectedUpgrades(
-  at: HostShell,
+  target: HostShell,
   { pending, fileSystems }: Pick<HostFacts, 'pending' | 'fileSystems'>,
   config: Config,
 ): Promise<Pick<HostFacts, 'pending' | 'fetchBytes'>> {
   if (config.upgrade === 'none') return { pending: knownValue(emptyPackageSet) };
-  const short = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
+  const mayLackSpace = !fileSystems.known || getAptCacheFreeBytes(fileSystems.value) < ampleSpaceBytes;
   if (config.upgrade === 'full' || !pending.known) {
-    if (!short || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
-    const [fetchBytes] = await runQueryList(at, [downloadSizeQuery]);
+    if (!mayLackSpace || !pending.known || isEmptyPackageSet(pending.value)) return { pending };
+    const [fetchBytes] = await runQueryList(target, [downloadSizeQuery]);
     return { pending, fetchBytes };
   }
   const chosen = selectSecurityUpdates(pending.value, config.upgrade_also);
   if (chosen.length === 0) return { pending: knownValue({ ...emptyPackageSet, keptBack: pending.value.keptBack }) };
-  if (short) return runQueries(at, { pending: partialUpgradeSimulationQuery(chosen), fetchBytes: partialDownloadSizeQuery(chosen) });
-  const [set] = await runQueryList(at, [partialUpgradeSimulationQuery(chosen)]);
+  if (mayLackSpace)
+    return runQueries(target, { pending: partialUpgradeSimulationQuery(chosen), fetchBytes: partialDownloadSizeQuery(chosen) });
+  const [set] = await runQueryList(target, [partialUpgradeSimulationQuery(chosen)]);
   return { pending: set };
 }
 
-/** No round of updates is so large; with less free space apt is asked, which takes it as long as a simulation. */
+/** No update is this large. Asking apt for the download size takes as long as a simulation, so it is done only below this limit. */
 const ampleSpaceBytes = 4 * gib;
 
-/** needrestart looks into every process, which takes seconds: asked only where its answer may spare a reboot. */
+/** needrestart takes seconds to inspect every process, so it runs only if its result could avoid a reboot. */
 async function readNeedrestart(
-  at: HostShell,
+  target: HostShell,
   installed: QueryResult<InstalledVersions>,
   changed: QueryResult<readonly string[]>,
 ): Promise<Pick<HostFacts, 'restarts'>> {
   if (!installed.known || installed.value['needrestart'] === undefined) return {};
   if (!changed.known || !changed.value.some(isCoveredByNeedrestart)) return {};
-  const [restarts] = await runQueryList(at, [needrestartQuery]);
+  const [restarts] = await runQueryList(target, [needrestartQuery]);
   return { restarts };
 }
 
@@ -294,15 +303,15 @@ interface KnownBootFacts {
 }
 
 async function readFastRestartFacts(
-  at: HostShell,
+  target: HostShell,
   store: StateStore,
   { upFor, installed, bootId }: KnownBootFacts,
 ): Promise<FastRestartFacts> {
   return {
     isCounted: mapQueryResult(upFor, ({ softReboots }) => softReboots !== undefined),
     hasKexec: mapQueryResult(installed, (versions) => versions['kexec-tools'] !== undefined),
-    quickBoots: await readQuickBootHistory(store, at.host.name, bootId.known ? bootId.value : ''),
-    ...(await runQueries(at, fastRestartQueries)),
+    quickBoots: await readQuickBootHistory(store, target.host.name, bootId.known ? bootId.value : ''),
+    ...(await runQueries(target, fastRestartQueries)),
   };
 }
 
@@ -312,8 +321,8 @@ function getPveVersion(installed: QueryResult<InstalledVersions>): QueryResult<s
   return version === undefined ? unknownValue('pve-manager is not installed') : knownValue(version);
 }
 
-async function observeClock(at: HostShell, clock: Clock): Promise<QueryResult<number>> {
+async function observeClock(target: HostShell, clock: Clock): Promise<QueryResult<number>> {
   const beforeMs = clock.now();
-  const [theirs] = await runQueryList(at, [hostTimeQuery]);
-  return estimateClockOffset(theirs, { beforeMs, afterMs: clock.now() });
+  const [remoteTime] = await runQueryList(target, [hostTimeQuery]);
+  return estimateClockOffset(remoteTime, { beforeMs, afterMs: clock.now() });
 }

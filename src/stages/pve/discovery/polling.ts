@@ -1,6 +1,6 @@
 /**
- * When a step that waits for guests, members or the HA manager looks at all of them again. A look reads the configs of all guests, which are
- * megabytes on a large site; asking pmxcfs whether any file has changed takes a few milliseconds.
+ * Decides when a step that waits for guests, nodes or the HA manager polls again. A full poll reads every guest's configuration, which is
+ * megabytes on a large cluster. Asking pmxcfs whether any file has changed takes only a few milliseconds.
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
@@ -8,7 +8,11 @@ import { getPollIntervalMs } from '../../../engine/steps/waiting.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { pmxcfsVersionQuery } from '../clients/tasks.ts';
 
-/** Ask before a look, and compare after it. @returns nothing when pmxcfs does not answer: then the clock alone decides */
+/**
+ * Reads pmxcfs's change counters. Read them before a poll and compare them afterwards.
+ *
+ * @returns `undefined` if pmxcfs does not respond. Polling then relies on the clock alone.
+ */
 export async function readPmxcfsVersion(context: RunContext): Promise<string | undefined> {
   try {
     return (await runQuery(getLocalShell(context), pmxcfsVersionQuery)).files;
@@ -22,30 +26,32 @@ export async function hasPmxcfsChanged(before: string | undefined, context: RunC
   return before !== undefined && (await readPmxcfsVersion(context)) !== before;
 }
 
-/** Waits until a file has changed since `before`, and no longer than `longestMs`. */
-export async function waitForPmxcfsChange(before: string | undefined, longestMs: number, context: RunContext): Promise<void> {
+/** Waits until a cluster file has changed since `before`, for at most `timeoutMs`. */
+export async function waitForPmxcfsChange(before: string | undefined, timeoutMs: number, context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
-  const endMs = clock.elapsed() + longestMs;
+  const endMs = clock.elapsed() + timeoutMs;
   for (;;) {
-    const leftMs = endMs - clock.elapsed();
-    if (leftMs <= 0 || context.stop.aborted) return;
-    await clock.sleep(before === undefined ? leftMs : Math.min(1000, leftMs), context.stop);
+    const remainingMs = endMs - clock.elapsed();
+    if (remainingMs <= 0 || context.stop.aborted) return;
+    await clock.sleep(before === undefined ? remainingMs : Math.min(1000, remainingMs), context.stop);
     if (await hasPmxcfsChanged(before, context)) return;
   }
 }
 
-/** The last look at all guests. Times are on the clock's `elapsed`. */
+/** Describes the last poll of all guests. Times are measured on the clock's `elapsed`. */
 export interface GuestPollState {
-  /** What was waited for, in words. */
+  /** This describes what the step was waiting for. */
   readonly seen: string;
-  /** The guests that were waited for, and since when they are the same: the words change with every state of the HA manager. */
+  /** These guests have been awaited since `sinceMs`. They are compared instead of the description, which changes with every HA state. */
   readonly waitingVmids: string;
   readonly sinceMs: number;
-  /** How many errands were under way after it: one that has ended since is a reason to look, until a look has succeeded. */
+  /** This many guest operations were running after the last successful poll. A different number triggers another poll. */
   readonly operations: number;
-  /** When the next look is due though nothing has changed. */
+  /** The next poll is due at this time even if nothing changes. */
   readonly nextMs: number;
-  /** The counts of pmxcfs from before it; missing where they are unknown, and where only errands are waited for. */
+  /**
+   * These are pmxcfs's change counters from before the poll. They are absent if unknown, or if the step waits only for guest operations.
+   */
   readonly files: string | undefined;
 }
 
@@ -59,7 +65,10 @@ export const initialGuestPollState: GuestPollState = {
 };
 
 const shortIntervalMs = 2000;
-/** The end of errands and changes by the HA manager are noticed without a look; only a guest that somebody starts would be seen late. */
+/**
+ * This interval can be long, because finished guest operations and HA changes are noticed without polling. Only a manually started guest
+ * is noticed late.
+ */
 const idleIntervalMs = 30_000;
 
 interface PollResult {
@@ -67,39 +76,38 @@ interface PollResult {
   readonly waiting: readonly { readonly vmid: number }[];
   readonly operations: number;
   /**
-   * What is waited for beside the end of errands: all that the HA manager does is in files whose changes pmxcfs counts, but a lock, room or a guest
-   * that boots may pass without such a change.
+   * This says what the step waits for besides guest operations. Every HA manager action changes a pmxcfs counter, but a released lock,
+   * freed memory or a booting guest may not.
    */
   readonly waitsFor: 'nothing' | 'ha-manager' | 'anything';
   readonly files: string | undefined;
 }
 
-/** @param toSend whether a guest waits to be sent off @param hasRoom whether one more may be under way */
-export function classifyPollWait(errands: number, toSend: boolean, hasRoom: boolean): PollResult['waitsFor'] {
-  if (toSend && (hasRoom || errands === 0)) return 'anything';
-  return errands === 0 ? 'ha-manager' : 'nothing';
+/**
+ * @param hasQueuedGuest Whether a guest is waiting to be moved.
+ * @param hasFreeSlot Whether another guest operation may start.
+ */
+export function classifyPollWait(operations: number, hasQueuedGuest: boolean, hasFreeSlot: boolean): PollResult['waitsFor'] {
+  if (hasQueuedGuest && (hasFreeSlot || operations === 0)) return 'anything';
+  return operations === 0 ? 'ha-manager' : 'nothing';
 }
 
-export function isPollDue(now: number, errands: number, last: GuestPollState): boolean {
-  return errands !== last.operations || now >= last.nextMs;
+export function isPollDue(now: number, operations: number, last: GuestPollState): boolean {
+  return operations !== last.operations || now >= last.nextMs;
 }
 
-export function recordPoll(
-  now: number,
-  { seen, waiting, operations: errands, waitsFor: beside, files }: PollResult,
-  last: GuestPollState,
-): GuestPollState {
-  const who = waiting.map(({ vmid }) => vmid).join(',');
-  const sinceMs = who === last.waitingVmids && last !== initialGuestPollState ? last.sinceMs : now;
+export function recordPoll(now: number, { seen, waiting, operations, waitsFor, files }: PollResult, last: GuestPollState): GuestPollState {
+  const waitingVmids = waiting.map(({ vmid }) => vmid).join(',');
+  const sinceMs = waitingVmids === last.waitingVmids && last !== initialGuestPollState ? last.sinceMs : now;
   return {
     seen,
-    waitingVmids: who,
+    waitingVmids,
     sinceMs,
-    operations: errands,
-    files: beside === 'nothing' ? undefined : files,
+    operations,
+    files: waitsFor === 'nothing' ? undefined : files,
     nextMs:
       now +
-      (beside === 'anything' || (beside === 'ha-manager' && files === undefined)
+      (waitsFor === 'anything' || (waitsFor === 'ha-manager' && files === undefined)
         ? getPollIntervalMs(now - sinceMs, shortIntervalMs)
         : idleIntervalMs),
   };

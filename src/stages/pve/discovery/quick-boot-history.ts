@@ -1,16 +1,16 @@
 /**
- * What a node's earlier reboots say about quick boots, in one small file a node below `quick-boots` in the state folder. A node earns them with a
- * normal boot after which it was healthy, and loses them with a quick one after which it was not.
+ * Records whether a node may use quick boots (kexec), in one file per node in the state folder. A node qualifies once it comes back
+ * healthy from a normal reboot. It is disqualified if it does not come back healthy from a quick boot.
  */
 import type { FastRestartFacts } from '../../../model/cluster/node.ts';
 import { ignoreDiskFull, type StateStore } from '../../../ports/store.ts';
 
-/** Below the state folder. Removing it lets the node begin anew. */
+/** The path is relative to the state folder. Deleting the file resets the node's history. */
 export const getQuickBootHistoryPath = (node: string) => `quick-boots/${node}`;
 
 const earnedMarker = 'earned\n';
 
-/** @param bootId of the node now: an order that it has not carried out says nothing */
+/** @param bootId The node's current boot ID. An attempt recorded with this ID has not happened yet, so it does not count as a failure. */
 export async function readQuickBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRestartFacts['quickBoots']> {
   const text = await store.read(getQuickBootHistoryPath(node));
   if (text === undefined) return 'not yet';
@@ -21,7 +21,11 @@ export async function allowQuickBoots(store: StateStore, node: string): Promise<
   await ignoreDiskFull(store.write(getQuickBootHistoryPath(node), earnedMarker));
 }
 
-/** Until the node is seen healthy after it, the order counts as one that has failed. @returns whether there was room to write it down */
+/**
+ * Records a quick boot attempt, which counts as failed until the node is verified healthy.
+ *
+ * @returns `false` if the disk is too full to record it.
+ */
 export async function recordQuickBootAttempt(store: StateStore, node: string, bootId: string): Promise<boolean> {
   return ignoreDiskFull(store.write(getQuickBootHistoryPath(node), formatAttemptMarker(bootId)));
 }

@@ -1,4 +1,4 @@
-/** The last look at everything, with guests, storages, HA and memory read anew, and the votes of the cluster. */
+/** Refreshes the fast-changing parts of the cluster state: guests, storages, HA, memory and quorum votes. */
 import type { NodeResource } from '../../../clients/proxmox/cluster/cluster-resources.ts';
 import { memoryQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -18,22 +18,24 @@ export interface ClusterWithGuests {
 }
 
 export interface RefreshedClusterState extends ClusterWithGuests {
-  /** Nodes that have booted since the last look at everything, and members that report nothing yet, as for seconds after a boot. */
+  /** These nodes have booted since the last full discovery, or report no status yet, as happens for a few seconds after a boot. */
   readonly booted: ReadonlySet<string>;
 }
 
 /**
- * A read of the cluster's files, and one on each node with a ZFS cache.
- * @throws UnreadableStateError when it is unknown where the guests are, or which of them the HA manager has; ShellError
+ * Reads the cluster files once, and the memory of each node that has a ZFS cache.
+ *
+ * @throws UnreadableStateError if the guests' locations or the HA state cannot be read.
+ * @throws ShellError
  */
 export async function refreshClusterState(context: RunContext): Promise<RefreshedClusterState> {
   const view = await observeGuests(getLocalShell(context), context.runtime.ports.clock.now());
   if (!view.guests.known) throw new UnreadableStateError(`nobody can say where the guests are: ${view.guests.why}`);
   if (!view.ha.known) throw new UnreadableStateError(`nobody can say which guests the HA manager has in hand: ${view.ha.why}`);
-  const seen = context.getClusterState();
+  const previous = context.getClusterState();
   const rows = new Map(view.nodes.known ? view.nodes.value.map((row) => [row.name, row]) : []);
   const nodes = await Promise.all(
-    seen.nodes.map(async (node) => {
+    previous.nodes.map(async (node) => {
       const row = rows.get(node.name);
       if (row === undefined) return node;
       const online = row.status !== 'offline';
@@ -44,34 +46,35 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
         : { ...node, online, host: { ...node.host, facts: { ...node.host.facts, memory } } };
     }),
   );
-  const guests = withPeakMemoryUsage(view.guests.value, seen.guests).map((guest) => copyKnownReplicas(guest, seen));
-  const snapshot = {
-    ...seen,
+  const guests = withPeakMemoryUsage(view.guests.value, previous.guests).map((guest) => copyKnownReplicas(guest, previous));
+  const cluster = {
+    ...previous,
     nodes,
     guests: knownValue(guests),
     storages: view.storages,
     ha: view.ha,
     ...getClusterSettings(view.cluster),
   };
-  const ageS = (context.runtime.ports.clock.now() - seen.takenAtMs) / 1000;
+  const ageS = (context.runtime.ports.clock.now() - previous.takenAtMs) / 1000;
   const isNew = ({ status, uptimeS }: NodeResource) => (uptimeS === undefined ? status === 'unknown' : uptimeS < ageS);
   const booted = new Set([...rows.values()].flatMap((row) => (isNew(row) ? [row.name] : [])));
-  return { snapshot, guests, booted };
+  return { snapshot: cluster, guests, booted };
 }
 
 /**
- * Nodes broadcast ZFS's cache as memory in use, though it gives way to guests. So a node that had one is asked itself; where it does not answer,
- * the cache counts as taken.
- * @returns nothing for a node that is off: its row has no memory any more (measured)
+ * Nodes broadcast their ZFS cache as used memory, although it shrinks when guests need it. A node with such a cache is therefore queried
+ * directly. If it does not respond, the cache counts as used.
+ *
+ * @returns `undefined` for a node that is powered off, because Proxmox VE reports no memory for it (measured).
  */
 async function readNodeMemory(
   { name, memoryBytes, maxMemoryBytes }: NodeResource,
-  seen: HostFacts,
+  previous: HostFacts,
   context: RunContext,
 ): Promise<HostFacts['memory'] | undefined> {
   if (memoryBytes === undefined || maxMemoryBytes === undefined) return undefined;
   const broadcast = knownValue({ totalBytes: maxMemoryBytes, availableBytes: maxMemoryBytes - memoryBytes });
-  if (!seen.memory.known || seen.memory.value.cachedBytes === undefined) return broadcast;
+  if (!previous.memory.known || previous.memory.value.cachedBytes === undefined) return broadcast;
   try {
     return knownValue(await runQuery(getHostShell(context, name), memoryQuery));
   } catch (error) {
@@ -80,21 +83,21 @@ async function readNodeMemory(
   }
 }
 
-/** The age of replicas is from the last look at everything, and unknown for a guest that has changed its node since. */
-function copyKnownReplicas(guest: GuestFacts, seen: ClusterState): GuestFacts {
-  if (guest.replicas === undefined || !seen.guests.known) return guest;
-  const before = seen.guests.value.find(({ vmid, node }) => vmid === guest.vmid && node === guest.node);
+/** Replica ages are copied from the last full discovery. They are unknown for a guest that has moved since then. */
+function copyKnownReplicas(guest: GuestFacts, previous: ClusterState): GuestFacts {
+  if (guest.replicas === undefined || !previous.guests.known) return guest;
+  const before = previous.guests.value.find(({ vmid, node }) => vmid === guest.vmid && node === guest.node);
   return before?.replicas === undefined ? guest : { ...guest, replicas: before.replicas };
 }
 
-/** As corosync counts them on the own node. */
+/** Reads the votes as corosync on the local node counts them. */
 export async function readQuorumVotes(context: RunContext): Promise<QuorumVotes | undefined> {
   if (context.getClusterState().membership.kind === 'lone') return undefined;
   try {
     const { totalVotes, threshold, members } = await runQuery(getLocalShell(context), quorumQuery);
     return { present: totalVotes, needed: threshold, afterOneMore: totalVotes - Math.max(...members.map(({ votes }) => votes)) };
   } catch (error) {
-    // A pause waits for no answer.
+    // A run that is pausing must not wait for corosync, so the query is not retried.
     if (isTransientError(error)) return undefined;
     throw error;
   }

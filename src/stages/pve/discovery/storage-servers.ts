@@ -1,4 +1,4 @@
-/** Finds out which node or guest is behind the server of a storage. */
+/** Finds out which node or guest runs the server of each network storage. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { ipAddressesQuery } from '../../../clients/linux/network.ts';
 import { tryQuery } from '../../../clients/core/query.ts';
@@ -10,11 +10,11 @@ import { ipv6NeighboursQuery, arpTableQuery } from '../clients/neighbours.ts';
 import { resolveHostnameQuery } from '../clients/boot/next-boot.ts';
 
 /**
- * A node that uses a storage talks to its server every ten seconds, so the server's network card is in that node's neighbour table. All nodes
- * are asked, because the server may be on a bridge that only one of them has.
+ * A node contacts the servers of its storages every ten seconds, so their MAC addresses are in its neighbour table. All nodes are queried,
+ * because a server may be on a bridge that only one node has.
  *
- * @param nodes the nodes that answer
- * @param guestsByMac the VMID of each network card
+ * @param nodes The reachable nodes.
+ * @param guestsByMac The VMID for each guest MAC address.
  */
 export async function locateStorageServers(
   { storageServers = {}, guests }: Pick<ClusterState, 'storageServers' | 'guests'>,
@@ -28,13 +28,13 @@ export async function locateStorageServers(
   const resolved = await Promise.all(servers.map(async (server) => ({ server, addresses: await resolveAddresses(server, nodes) })));
   const needsIpv6 = resolved.some(({ addresses }) => valueOrDefault(addresses, []).some((address) => address.includes(':')));
   const networks = await Promise.all(nodes.map((node) => readNetwork(node, needsIpv6)));
-  const serverLocations = resolved.map(({ server, addresses: reading }): StorageServerLocation => {
-    const addresses: readonly string[] = valueOrDefault(reading, []);
+  const serverLocations = resolved.map(({ server, addresses: resolution }): StorageServerLocation => {
+    const addresses: readonly string[] = valueOrDefault(resolution, []);
     const node = networks.find(({ own }) => own.known && own.value.some((address) => addresses.includes(address)))?.name;
     const tables = networks.flatMap(({ neighbours }) => neighbours);
     const macs = tables.flatMap((table) => (table.known ? addresses.flatMap((address) => table.value.get(address) ?? []) : []));
     const [vmid] = macs.flatMap((mac) => guestsByMac.get(mac) ?? []);
-    const failures = [reading, ...networks.map(({ own }) => own), ...tables].flatMap((one) => (one.known ? [] : [one.why]));
+    const failures = [resolution, ...networks.map(({ own }) => own), ...tables].flatMap((result) => (result.known ? [] : [result.why]));
     const isLocated = node !== undefined || macs.length > 0;
     return { server, addresses, ...omitUndefined({ node, vmid, unknownBecause: isLocated ? undefined : failures[0] }) };
   });

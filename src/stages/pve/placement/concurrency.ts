@@ -1,6 +1,6 @@
 /**
- * How many guests may move at the same time off one node and onto one node, with those that the HA manager moves. Proxmox VE limits only bulk
- * actions and the HA manager.
+ * Limits how many guests migrate from or to a node at the same time, including the HA manager's migrations. Proxmox VE itself limits only
+ * bulk actions and the HA manager.
  */
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 
@@ -9,37 +9,40 @@ export interface MigrationConcurrencyLimits {
   readonly moves_to_one: number;
 }
 
-/** `to` is its own node when it only starts or stops there. */
+/** `to` equals `from` if the guest is only being started or stopped. */
 export interface InFlightMove {
   readonly from: string;
   readonly to: string;
 }
 
-/** What the HA manager takes when `max_workers` is not in datacenter.cfg. */
+/** The HA manager uses this value if datacenter.cfg does not set `max_workers`. */
 const defaultMaxWorkers = 4;
 
-/** @param node that is emptied, or whose guests go home @returns how many more guests may be sent off now */
+/**
+ * Returns how many more migrations may start now.
+ *
+ * @param node The node that is being drained or that its guests are moving back to.
+ */
 export function countFreeMigrationSlots(
   node: string,
-  underWay: readonly InFlightMove[],
-  snapshot: ClusterState,
+  inFlight: readonly InFlightMove[],
+  cluster: ClusterState,
   limits: MigrationConcurrencyLimits,
 ): number {
-  const workers = snapshot.maxWorkers ?? defaultMaxWorkers;
-  const byManager = listMovingHaServices(snapshot).filter((service) => service.node === node || service.target === node).length;
-  return Math.max(0, Math.min(limits.moves_at_once, workers - byManager) - underWay.length);
+  const workers = cluster.maxWorkers ?? defaultMaxWorkers;
+  const haMigrations = listMovingHaServices(cluster).filter((service) => service.node === node || service.target === node).length;
+  return Math.max(0, Math.min(limits.moves_at_once, workers - haMigrations) - inFlight.length);
 }
 
-/** Whether no more guests may move to this node now. */
 export function isAtIncomingMigrationLimit(
   node: string,
-  underWay: readonly InFlightMove[],
-  snapshot: ClusterState,
+  inFlight: readonly InFlightMove[],
+  cluster: ClusterState,
   limits: MigrationConcurrencyLimits,
 ): boolean {
-  const ours = underWay.filter((trip) => trip.to === node && trip.from !== node).length;
-  const byManager = listMovingHaServices(snapshot).filter((service) => service.target === node).length;
-  return ours + byManager >= Math.min(limits.moves_to_one, snapshot.maxWorkers ?? limits.moves_to_one);
+  const incoming = inFlight.filter((move) => move.to === node && move.from !== node).length;
+  const haMigrations = listMovingHaServices(cluster).filter((service) => service.target === node).length;
+  return incoming + haMigrations >= Math.min(limits.moves_to_one, cluster.maxWorkers ?? limits.moves_to_one);
 }
 
 function listMovingHaServices({ ha }: ClusterState) {

@@ -1,6 +1,6 @@
 /**
- * Which local disks the HA manager would copy when it moves a guest off its node. It copies without asking and does not look for replicas: a guest
- * follows its replica only where each node that it may be sent to has a fresh one.
+ * Predicts which local disks the HA manager would copy when it migrates a guest. The manager copies disks without confirmation and ignores
+ * replicas, so a guest can rely on its replica only if every possible target has a recent one.
  */
 import {
   findDiskCopyObstacles,
@@ -18,27 +18,27 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 
 export interface HaDiskCopies {
   readonly disks: readonly GuestVolume[];
-  /** Nodes that the manager may choose and whose replica cannot be followed, with the reason. */
+  /** The HA manager may pick these nodes although they have no usable replica. */
   readonly lacking: readonly { readonly target: string; readonly why: readonly string[] }[];
 }
 
-export function predictHaDiskCopies(guest: GuestFacts, snapshot: ClusterState, limits: DiskMigrationLimits): HaDiskCopies {
+export function predictHaDiskCopies(guest: GuestFacts, cluster: ClusterState, limits: DiskMigrationLimits): HaDiskCopies {
   const lacking = isReplicated(guest)
-    ? listHaTargetNodes(guest, snapshot)
-        .map((target) => ({ target, why: findReplicaObstacles(guest, target, snapshot, limits) }))
+    ? listHaTargetNodes(guest, cluster)
+        .map((target) => ({ target, why: findReplicaObstacles(guest, target, cluster, limits) }))
         .filter(({ why }) => why.length > 0)
     : [];
-  return { disks: lacking.length > 0 ? listLocalDisks(guest, snapshot) : listUnreplicatedDisks(guest, snapshot), lacking };
+  return { disks: lacking.length > 0 ? listLocalDisks(guest, cluster) : listUnreplicatedDisks(guest, cluster), lacking };
 }
 
-/** @returns why the manager must not copy these disks; empty when it may */
+/** Returns why the HA manager must not copy these disks, or an empty list if it may. */
 export function listHaDiskCopyObstacles(
   disks: readonly GuestVolume[],
   policy: GuestPolicy,
   guest: GuestFacts,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   limits: DiskMigrationLimits,
 ): readonly string[] {
   const isAllowed = policy === 'migrate-with-disks' || disks.every(isEfiDisk);
-  return isAllowed ? findDiskCopyObstacles(guest, disks, snapshot, limits) : [`its policy is ${policy}`];
+  return isAllowed ? findDiskCopyObstacles(guest, disks, cluster, limits) : [`its policy is ${policy}`];
 }

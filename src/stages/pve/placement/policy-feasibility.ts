@@ -1,4 +1,4 @@
-/** Whether another policy would get a guest off its node, memory aside, so that no advice is given that does not help. */
+/** Tests whether a different policy would get a guest off its node, ignoring memory, so that findings only suggest policies that work. */
 import type { GuestFacts } from '../../../model/guests/guest.ts';
 import { listHaDiskCopyObstacles, predictHaDiskCopies } from './ha-disk-copies.ts';
 import { findMigrationObstacles, type PlacementConfig } from './targets.ts';
@@ -8,11 +8,11 @@ import { chooseMethodForPolicy, type GuestPolicy, type EvacuationMethod } from '
 export function canEvacuateWithPolicy(
   policy: GuestPolicy,
   guest: GuestFacts,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   { limits }: Pick<PlacementConfig, 'limits'>,
 ): boolean {
-  const way = chooseMethodForPolicy(policy, guest, snapshot);
-  switch (way) {
+  const method = chooseMethodForPolicy(policy, guest, cluster);
+  switch (method) {
     case 'block':
       return false;
     case 'leave':
@@ -21,11 +21,12 @@ export function canEvacuateWithPolicy(
     case 'ha-stop':
       return !guest.status.known || guest.status.value.kind === 'running';
     case 'ha-manager': {
-      // It does not leave a guest where it is, whatever its policy says.
+      // The HA manager always moves a guest off a node in maintenance, whatever the guest's policy is.
       if (policy === 'leave') return false;
-      const { disks } = predictHaDiskCopies(guest, snapshot, limits);
+      const { disks } = predictHaDiskCopies(guest, cluster, limits);
       return (
-        listHaDiskCopyObstacles(disks, policy, guest, snapshot, limits).length === 0 && hasMigrationTarget(guest, snapshot, { way, limits })
+        listHaDiskCopyObstacles(disks, policy, guest, cluster, limits).length === 0 &&
+        hasMigrationTarget(guest, cluster, { way: method, limits })
       );
     }
     case 'live-migration':
@@ -33,29 +34,29 @@ export function canEvacuateWithPolicy(
     case 'replica-migration':
     case 'restart-migration':
     case 'restart-elsewhere':
-      return hasMigrationTarget(guest, snapshot, { way, limits });
+      return hasMigrationTarget(guest, cluster, { way: method, limits });
     default:
-      return way satisfies never;
+      return method satisfies never;
   }
 }
 
 function hasMigrationTarget(
   guest: GuestFacts,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   { way, limits }: { way: EvacuationMethod; limits: PlacementConfig['limits'] },
 ) {
-  const how = { way, disks: limits, olderTargets: 'allow' } as const;
-  return snapshot.nodes.some(({ name }) => name !== guest.node && findMigrationObstacles(guest, name, snapshot, how).length === 0);
+  const options = { way, disks: limits, olderTargets: 'allow' } as const;
+  return cluster.nodes.some(({ name }) => name !== guest.node && findMigrationObstacles(guest, name, cluster, options).length === 0);
 }
 
-/** @returns those with which none of these guests keeps a run from starting; one that comes to the same as another is left out */
+/** Returns the policies under which none of these guests blocks a run. A policy with the same effect as an earlier one is omitted. */
 export function listFeasiblePolicies<P extends GuestPolicy>(
   policies: readonly P[],
   guests: readonly GuestFacts[],
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: Pick<PlacementConfig, 'limits'>,
 ): readonly P[] {
-  const working = policies.filter((policy) => guests.every((guest) => canEvacuateWithPolicy(policy, guest, snapshot, config)));
-  const ways = working.map((policy) => guests.map((guest) => chooseMethodForPolicy(policy, guest, snapshot)).join());
-  return working.filter((_, index) => ways.indexOf(ways[index] ?? '') === index);
+  const working = policies.filter((policy) => guests.every((guest) => canEvacuateWithPolicy(policy, guest, cluster, config)));
+  const methods = working.map((policy) => guests.map((guest) => chooseMethodForPolicy(policy, guest, cluster)).join());
+  return working.filter((_, index) => methods.indexOf(methods[index] ?? '') === index);
 }

@@ -1,4 +1,4 @@
-/** What Proxmox VE itself has against moving a guest the way it is meant to go. It looks at storages, mappings, local disks and devices only. */
+/** Interprets Proxmox VE's own migration precondition check, which covers only storages, mappings, local disks and devices. */
 import { formatBytes, gib } from '../../../model/text/format.ts';
 import {
   isFullyReplicated,
@@ -13,12 +13,12 @@ import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { isLiveMigration, type EvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
 export interface MigrationPreconditions {
-  /** Nodes it may go to; missing where the release does not say. */
+  /** The guest may migrate to these nodes. Some releases do not report this. */
   readonly allowed?: readonly string[];
-  /** In words; a node with nothing against it may be missing or empty. */
+  /** These are the objections to each node. A node without objections may be absent or have an empty list. */
   readonly against: Readonly<Record<string, readonly string[]>>;
   readonly localDisks: readonly LocalDisk[];
-  /** Also mapped devices. */
+  /** The local resources include mapped devices. */
   readonly localResources: readonly string[];
   readonly mapped: readonly string[];
 }
@@ -26,7 +26,7 @@ export interface MigrationPreconditions {
 export interface LocalDisk {
   readonly volume: string;
   readonly bytes?: number;
-  /** `carried`: cloud-init, TPM state and memory of snapshots, which are copied without asking. */
+  /** `carried` volumes hold cloud-init data, TPM state or snapshot memory. Proxmox VE always copies them. */
   readonly use: 'disk' | 'image' | 'carried';
 }
 
@@ -37,54 +37,58 @@ export interface MigrationObjections {
 
 export function listMigrationObjections(
   guest: GuestFacts,
-  way: EvacuationMethod,
-  said: MigrationPreconditions,
-  snapshot: ClusterState,
+  method: EvacuationMethod,
+  preconditions: MigrationPreconditions,
+  cluster: ClusterState,
   limits: DiskMigrationLimits,
 ): MigrationObjections {
-  const others = snapshot.nodes.map(({ name }) => name).filter((name) => name !== guest.node);
+  const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== guest.node);
   return {
-    everywhere: [...listDeviceObjections(guest, way, said), ...listDiskObjections(guest, way, said, snapshot, limits)],
+    everywhere: [
+      ...listDeviceObjections(guest, method, preconditions),
+      ...listDiskObjections(guest, method, preconditions, cluster, limits),
+    ],
     byNode: Object.fromEntries(
       others.flatMap((node) => {
-        const named = said.against[node] ?? [];
-        const missing = named.length === 0 && said.allowed?.includes(node) === false ? ['it is not among the nodes that are allowed'] : [];
-        return named.length + missing.length === 0 ? [] : [[node, [...named, ...missing]] as const];
+        const reported = preconditions.against[node] ?? [];
+        const missing =
+          reported.length === 0 && preconditions.allowed?.includes(node) === false ? ['it is not among the nodes that are allowed'] : [];
+        return reported.length + missing.length === 0 ? [] : [[node, [...reported, ...missing]] as const];
       }),
     ),
   };
 }
 
-/** A VM that is moved while it is down can take mapped devices along, and some others. */
+/** An offline migration allows mapped devices and a few other local resources. */
 function listDeviceObjections(
   guest: GuestFacts,
-  way: EvacuationMethod,
+  method: EvacuationMethod,
   { localResources, mapped }: MigrationPreconditions,
 ): readonly string[] {
-  const held = localResources.filter(
-    (key) => isLiveMigration(way, guest) || !(mapped.includes(key) || /^(amd-sev|intel-tdx|clipboard)/.test(key)),
+  const blocking = localResources.filter(
+    (key) => isLiveMigration(method, guest) || !(mapped.includes(key) || /^(amd-sev|intel-tdx|clipboard)/.test(key)),
   );
-  return held.length === 0 ? [] : [`it uses ${held.join(', ')} of its node`];
+  return blocking.length === 0 ? [] : [`it uses ${blocking.join(', ')} of its node`];
 }
 
 function listDiskObjections(
   guest: GuestFacts,
-  way: EvacuationMethod,
+  method: EvacuationMethod,
   { localDisks }: MigrationPreconditions,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   { copied_disks_gib: limit = defaultDiskLimits.copied_disks_gib }: DiskMigrationLimits,
 ): readonly string[] {
   const images = localDisks.filter(({ use }) => use === 'image').map(({ volume }) => `the image ${volume} is on local storage`);
   const disks = localDisks.filter(({ use }) => use === 'disk');
-  if (disks.length === 0 || isFullyReplicated(guest, snapshot)) return images;
-  if (way !== 'disk-migration') {
+  if (disks.length === 0 || isFullyReplicated(guest, cluster)) return images;
+  if (method !== 'disk-migration') {
     const firmware = guest.config.known ? guest.config.value.volumes.filter(isEfiDisk) : [];
-    const unasked = disks.flatMap(({ volume }) => (firmware.some((disk) => disk.volume === volume) ? [] : [volume]));
-    return unasked.length === 0 ? images : [...images, `${unasked.join(', ')} would be copied from local storage`];
+    const unapproved = disks.flatMap(({ volume }) => (firmware.some((disk) => disk.volume === volume) ? [] : [volume]));
+    return unapproved.length === 0 ? images : [...images, `${unapproved.join(', ')} would be copied from local storage`];
   }
-  // A VM that runs goes to its replica, so only what that lacks is copied.
-  const lacking = new Set(listUnreplicatedDisks(guest, snapshot).map(({ volume }) => volume));
-  const copied = isLiveMigration(way, guest) && isReplicated(guest) ? disks.filter(({ volume }) => lacking.has(volume)) : disks;
+  // A running VM migrates to its replica, so only the disks that are not replicated are copied.
+  const unreplicated = new Set(listUnreplicatedDisks(guest, cluster).map(({ volume }) => volume));
+  const copied = isLiveMigration(method, guest) && isReplicated(guest) ? disks.filter(({ volume }) => unreplicated.has(volume)) : disks;
   const bytes = copied.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0);
   return bytes <= limit * gib ? images : [...images, `its local disks are ${formatBytes(bytes)} together, and ${limit} GiB may be copied`];
 }

@@ -1,4 +1,7 @@
-/** Where guests can go: one guest now, and all guests of a node at once. Load changes, so a drain asks again for each guest. */
+/**
+ * Chooses migration targets, either for one guest or for all guests of a node. The load changes over time, so a drain chooses again for
+ * each guest.
+ */
 import { compareNames, compareNamesNaturally } from '../../../model/text/compare-names.ts';
 import { formatBytes } from '../../../model/text/format.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -28,54 +31,58 @@ export interface PlacementConfig extends GuestPolicyConfig {
 }
 
 export interface PlacementOptions extends MigrationCheckOptions {
-  /** Nodes that must not be used. */
+  /** These nodes must not be used as targets. */
   readonly exclude?: readonly string[];
-  /** Memory of guests on their way to a node, in bytes by node. */
+  /** For each node, this is the memory of the guests that are migrating to it. */
   readonly reservedBytes?: Readonly<Record<string, number>>;
-  /** Guests that will need a place soon: a node that leaves room for them is preferred. */
+  /** These guests will be migrated soon, so a target that leaves capacity for them is preferred. */
   readonly alsoLeaving?: readonly GuestFacts[];
-  /** What speaks against a node for this guest besides what the snapshot shows. */
+  /** For each node, these are additional obstacles that the cluster state does not show. */
   readonly against?: Readonly<Record<string, readonly string[]>>;
-  /** The node of the plan: taken where nothing speaks against it now. */
+  /** This is the target from the plan. It is used if it has no obstacles now. */
   readonly planned?: string;
 }
 
 export interface MigrationTarget {
   readonly node: string;
-  /** Every reason against it, also memory. */
+  /** The obstacles include a lack of memory. */
   readonly obstacles: readonly string[];
   readonly capacityBytes: QueryResult<number>;
 }
 
-/** By the guest's policy; without policies, as the HA manager would move it. */
+/** Derives the migration options from the guest's policy. Without a policy configuration, the guest is treated like an HA guest. */
 export function getMigrationOptions(
   guest: GuestFacts,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: PlacementConfig,
   options: MigrationCheckOptions = {},
 ): MigrationCheckOptions {
   if (config.guests === undefined || options.way !== undefined) return { disks: config.limits, ...options };
-  return { disks: config.limits, ...options, way: chooseEvacuationMethod(guest, snapshot, config) };
+  return { disks: config.limits, ...options, way: chooseEvacuationMethod(guest, cluster, config) };
 }
 
-/** All other nodes and what is against them, most room first among those with nothing against. */
+/** Lists all other nodes with their obstacles. Nodes without obstacles come first, sorted by free capacity. */
 export function listMigrationTargets(
   guest: GuestFacts,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: PlacementConfig,
   options: PlacementOptions = {},
 ): readonly MigrationTarget[] {
-  const how = getMigrationOptions(guest, snapshot, config, options);
-  return snapshot.nodes
+  const migrationOptions = getMigrationOptions(guest, cluster, config, options);
+  return cluster.nodes
     .map(({ name }) => name)
     .filter((name) => name !== guest.node && options.exclude?.includes(name) !== true)
     .map((node): MigrationTarget => {
-      const roomBytes = getUnreservedCapacity(node, snapshot, config, options);
-      const said = options.against?.[node] ?? [];
+      const capacityBytes = getUnreservedCapacity(node, cluster, config, options);
+      const extraObstacles = options.against?.[node] ?? [];
       return {
         node,
-        capacityBytes: roomBytes,
-        obstacles: [...findMigrationObstacles(guest, node, snapshot, how), ...said, ...listMemoryObstacles(guest, roomBytes)],
+        capacityBytes,
+        obstacles: [
+          ...findMigrationObstacles(guest, node, cluster, migrationOptions),
+          ...extraObstacles,
+          ...listMemoryObstacles(guest, capacityBytes),
+        ],
       };
     })
     .sort(
@@ -88,90 +95,97 @@ export function listMigrationTargets(
 
 export type MigrationTargetChoice = { readonly node: string } | { readonly refused: readonly string[] };
 
-/** @returns the node to send this guest to now, or for each node why not: `pve2: storage nfs is not available there` */
+/** Returns the best target for the guest now, or one reason for each node, such as `pve2: storage nfs is not available there`. */
 export function chooseMigrationTarget(
   guest: GuestFacts,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: PlacementConfig,
   options: PlacementOptions = {},
 ): MigrationTargetChoice {
-  const places = listMigrationTargets(guest, snapshot, config, options);
-  const first = places[0];
+  const candidates = listMigrationTargets(guest, cluster, config, options);
+  const first = candidates[0];
   if (first === undefined) return { refused: ['there is no other node'] };
   if (first.obstacles.length > 0) {
-    const named = [...places].sort((a, b) => compareNamesNaturally(a.node, b.node));
-    return { refused: named.map((place) => `${place.node}: ${place.obstacles.join('; ')}`) };
+    const sortedByName = [...candidates].sort((a, b) => compareNamesNaturally(a.node, b.node));
+    return { refused: sortedByName.map((target) => `${target.node}: ${target.obstacles.join('; ')}`) };
   }
-  if (places.some((place) => place.node === options.planned && place.obstacles.length === 0))
+  if (candidates.some((target) => target.node === options.planned && target.obstacles.length === 0))
     return { node: options.planned ?? first.node };
-  const together = placeGuests([guest, ...(options.alsoLeaving ?? [])], snapshot, config, options);
+  const together = placeGuests([guest, ...(options.alsoLeaving ?? [])], cluster, config, options);
   const chosen = together.placed.find((entry) => entry.vmid === guest.vmid)?.node;
-  return { node: places.find((place) => place.node === chosen && place.obstacles.length === 0)?.node ?? first.node };
+  return { node: candidates.find((target) => target.node === chosen && target.obstacles.length === 0)?.node ?? first.node };
 }
 
 export interface UnplaceableGuest {
   readonly guest: GuestFacts;
   readonly refused: readonly string[];
-  /** A storage has no room for its disks. */
+  /** A target storage has too little space for the guest's disks. */
   readonly lacksDiskSpace?: true;
 }
 
 export interface GuestPlacement {
   readonly placed: readonly { readonly vmid: number; readonly node: string }[];
-  /** Guests that no node can take for other reasons than memory. */
+  /** No node can accept these guests, for reasons other than memory. */
   readonly unplaceable: readonly UnplaceableGuest[];
-  /** Guests that lack memory, and how much where. */
+  /** These guests do not fit into memory. `missing` gives the shortage on each node. */
   readonly lackingMemory: readonly {
     readonly guest: GuestFacts;
     readonly bytes: number;
     readonly missing: readonly { readonly node: string; readonly bytes: number }[];
   }[];
-  /** What all of them need together as far as known, and the room there is, in bytes. */
+  /** This is the total memory that the guests need, as far as it is known. */
   readonly requiredBytes: number;
   readonly capacities: readonly { readonly node: string; readonly capacityBytes: QueryResult<number> }[];
 }
 
-/** Places all these guests together, biggest first. */
+/** Places all the given guests together, largest first. */
 export function placeGuests(
   guests: readonly GuestFacts[],
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: PlacementConfig,
   options: PlacementOptions = {},
 ): GuestPlacement {
-  const nodes = snapshot.nodes.map((node) => node.name).filter((name) => options.exclude?.includes(name) !== true);
-  const rooms = nodes.map((node) => ({ node, capacityBytes: getUnreservedCapacity(node, snapshot, config, options) }));
-  const bins = rooms.flatMap(({ node, capacityBytes: roomBytes }): PackingBin[] =>
-    roomBytes.known ? [{ name: node, roomBytes: roomBytes.value }] : [],
+  const nodes = cluster.nodes.map((node) => node.name).filter((name) => options.exclude?.includes(name) !== true);
+  const capacities = nodes.map((node) => ({ node, capacityBytes: getUnreservedCapacity(node, cluster, config, options) }));
+  const bins = capacities.flatMap(({ node, capacityBytes }): PackingBin[] =>
+    capacityBytes.known ? [{ name: node, roomBytes: capacityBytes.value }] : [],
   );
-  const homeless: UnplaceableGuest[] = [];
+  const unplaceable: UnplaceableGuest[] = [];
   const fitting: PackingItem[] = [];
   const copied: DiskCopyCandidate[] = [];
-  // With thousands of guests and dozens of nodes, what concerns only the node is asked once.
-  const unfit = new Map(rooms.map(({ node, capacityBytes: roomBytes }) => [node, listNodeObstacles(node, roomBytes, snapshot)]));
-  const targets = snapshot.nodes.filter((node) => unfit.has(node.name));
+  // Node-level obstacles are computed only once, because there may be thousands of guests and dozens of nodes.
+  const unfit = new Map(capacities.map(({ node, capacityBytes }) => [node, listNodeObstacles(node, capacityBytes, cluster)]));
+  const targets = cluster.nodes.filter((node) => unfit.has(node.name));
   for (const guest of guests) {
-    const how = getMigrationOptions(guest, snapshot, config, options);
-    const own = findReasonsGuestCannotMove(guest, snapshot, how);
-    const against = targets
+    const migrationOptions = getMigrationOptions(guest, cluster, config, options);
+    const guestObstacles = findReasonsGuestCannotMove(guest, cluster, migrationOptions);
+    const obstaclesByNode = targets
       .filter((target) => target.name !== guest.node)
       .map((target) => ({
         node: target.name,
-        why: [...(unfit.get(target.name) ?? []), ...own, ...findCompatibilityObstacles(guest, target, snapshot, how)],
+        why: [
+          ...(unfit.get(target.name) ?? []),
+          ...guestObstacles,
+          ...findCompatibilityObstacles(guest, target, cluster, migrationOptions),
+        ],
       }));
-    const allowed = against.filter(({ why }) => why.length === 0).map(({ node }) => node);
+    const allowed = obstaclesByNode.filter(({ why }) => why.length === 0).map(({ node }) => node);
     const bytes = getRequiredMemoryBytes(guest);
     if (bytes.known && allowed.length > 0) {
       fitting.push({ id: guest.vmid, bytes: bytes.value, allowed });
-      if (how.way === undefined || how.way === 'disk-migration' || how.way === 'ha-manager') copied.push({ guest, targets: allowed });
+      if (migrationOptions.way === undefined || migrationOptions.way === 'disk-migration' || migrationOptions.way === 'ha-manager')
+        copied.push({ guest, targets: allowed });
     } else {
-      const full = targets.some(({ name }) => name !== guest.node && findDiskCapacityObstacles(guest, name, snapshot, how).length > 0);
-      homeless.push({ guest, refused: formatRefusals(guest, against), ...(full ? { lacksDiskSpace: true } : {}) });
+      const full = targets.some(
+        ({ name }) => name !== guest.node && findDiskCapacityObstacles(guest, name, cluster, migrationOptions).length > 0,
+      );
+      unplaceable.push({ guest, refused: formatRefusals(guest, obstaclesByNode), ...(full ? { lacksDiskSpace: true } : {}) });
     }
   }
-  const crowded = findGuestsWithoutDiskSpace(copied, snapshot, options);
+  const crowded = findGuestsWithoutDiskSpace(copied, cluster, options);
   for (const { guest } of copied) {
     const refused = crowded.get(guest.vmid);
-    if (refused !== undefined) homeless.push({ guest, refused, lacksDiskSpace: true });
+    if (refused !== undefined) unplaceable.push({ guest, refused, lacksDiskSpace: true });
   }
   const parcels = fitting.filter(({ id }) => !crowded.has(id));
   const packing = packIntoBins(parcels, bins);
@@ -185,7 +199,7 @@ export function placeGuests(
       const node = packing.placed.get(id);
       return node === undefined ? [] : [{ vmid: id, node }];
     }),
-    unplaceable: homeless,
+    unplaceable,
     lackingMemory: packing.unplaced.flatMap((parcel) => {
       const guest = guests.find((candidate) => candidate.vmid === parcel.id);
       return guest === undefined
@@ -193,83 +207,83 @@ export function placeGuests(
         : [{ guest, bytes: parcel.bytes, missing: parcel.allowed.map((node) => ({ node, bytes: parcel.bytes - (left.get(node) ?? 0) })) }];
     }),
     requiredBytes: guests.reduce((sum, guest) => sum + valueOrDefault(getRequiredMemoryBytes(guest), 0), 0),
-    capacities: rooms.filter(({ node }) => guests.some((guest) => guest.node !== node)),
+    capacities: capacities.filter(({ node }) => guests.some((guest) => guest.node !== node)),
   };
 }
 
 /**
- * Memory a node can still give to guests, in bytes, less the reserve; negative when it has promised too much. The smaller of what its kernel calls
- * available now, and what is left when every guest on it takes what it needs.
+ * Returns how many bytes of memory a node can still give to guests, minus the reserve. This is the smaller of the memory available now and
+ * the memory left if every guest uses all it needs. The result is negative if the node is overcommitted.
  */
-export function getMemoryCapacity(name: string, snapshot: ClusterState, config: PlacementConfig): QueryResult<number> {
-  const host = snapshot.nodes.find((node) => node.name === name)?.host;
+export function getMemoryCapacity(name: string, cluster: ClusterState, config: PlacementConfig): QueryResult<number> {
+  const host = cluster.nodes.find((node) => node.name === name)?.host;
   if (host === undefined) return unknownValue(`there is no node ${name}`);
   if (!host.answered) return unknownValue(host.why);
   if (!host.facts.memory.known) return host.facts.memory;
-  if (!snapshot.guests.known) return snapshot.guests;
-  const promised = sumCommittedMemory(snapshot.guests.value).get(name) ?? knownValue(0);
-  if (!promised.known) return promised;
+  if (!cluster.guests.known) return cluster.guests;
+  const committed = sumCommittedMemory(cluster.guests.value).get(name) ?? knownValue(0);
+  if (!committed.known) return committed;
   const { totalBytes, availableBytes } = host.facts.memory.value;
   const reserve = Math.ceil((totalBytes * config.limits.memory_reserve_percent) / 100);
-  return knownValue(Math.min(availableBytes, totalBytes - promised.value) - reserve);
+  return knownValue(Math.min(availableBytes, totalBytes - committed.value) - reserve);
 }
 
-// Asked very often, so it is added up once for each snapshot.
+// This is a pure cache. The totals are needed very often, so they are computed once for each guest list.
 const committedMemoryCache = new WeakMap<readonly GuestFacts[], ReadonlyMap<string, QueryResult<number>>>();
 
 function sumCommittedMemory(guests: readonly GuestFacts[]): ReadonlyMap<string, QueryResult<number>> {
-  const before = committedMemoryCache.get(guests);
-  if (before !== undefined) return before;
-  const promised = new Map<string, QueryResult<number>>();
+  const cached = committedMemoryCache.get(guests);
+  if (cached !== undefined) return cached;
+  const committed = new Map<string, QueryResult<number>>();
   for (const guest of guests) {
-    const sum = promised.get(guest.node) ?? knownValue(0);
+    const sum = committed.get(guest.node) ?? knownValue(0);
     if (!needsEvacuation(guest) || !sum.known) continue;
     const bytes = getRequiredMemoryBytes(guest);
-    if (bytes.known) promised.set(guest.node, knownValue(sum.value + bytes.value));
-    else promised.set(guest.node, unknownValue(`the memory of ${formatGuestTitle(guest)} there is unknown (${bytes.why})`));
+    if (bytes.known) committed.set(guest.node, knownValue(sum.value + bytes.value));
+    else committed.set(guest.node, unknownValue(`the memory of ${formatGuestTitle(guest)} there is unknown (${bytes.why})`));
   }
-  committedMemoryCache.set(guests, promised);
-  return promised;
+  committedMemoryCache.set(guests, committed);
+  return committed;
 }
 
 function getUnreservedCapacity(
   node: string,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: PlacementConfig,
   options: PlacementOptions,
 ): QueryResult<number> {
-  const room = getMemoryCapacity(node, snapshot, config);
-  return room.known ? knownValue(room.value - (options.reservedBytes?.[node] ?? 0)) : room;
+  const capacity = getMemoryCapacity(node, cluster, config);
+  return capacity.known ? knownValue(capacity.value - (options.reservedBytes?.[node] ?? 0)) : capacity;
 }
 
-function getCapacitySortKey(place: MigrationTarget): number {
-  return place.capacityBytes.known ? place.capacityBytes.value : -Infinity;
+function getCapacitySortKey(target: MigrationTarget): number {
+  return target.capacityBytes.known ? target.capacityBytes.value : -Infinity;
 }
 
-function listMemoryObstacles(guest: GuestFacts, room: QueryResult<number>): readonly string[] {
-  if (!room.known) return [`its free memory is unknown (${room.why})`];
-  const wanted = getRequiredMemoryBytes(guest);
-  if (!wanted.known) return [`the guest's memory is unknown (${wanted.why})`];
-  const missing = wanted.value - room.value;
+function listMemoryObstacles(guest: GuestFacts, capacity: QueryResult<number>): readonly string[] {
+  if (!capacity.known) return [`its free memory is unknown (${capacity.why})`];
+  const required = getRequiredMemoryBytes(guest);
+  if (!required.known) return [`the guest's memory is unknown (${required.why})`];
+  const missing = required.value - capacity.value;
   return missing > 0
     ? [
-        `${formatBytes(missing)} of memory are missing (${formatBytes(wanted.value)} wanted, room for ${formatBytes(Math.max(0, room.value))})`,
+        `${formatBytes(missing)} of memory are missing (${formatBytes(required.value)} wanted, room for ${formatBytes(Math.max(0, capacity.value))})`,
       ]
     : [];
 }
 
-function listNodeObstacles(name: string, room: QueryResult<number>, snapshot: ClusterState): readonly string[] {
-  const node = snapshot.nodes.find((candidate) => candidate.name === name);
+function listNodeObstacles(name: string, capacity: QueryResult<number>, cluster: ClusterState): readonly string[] {
+  const node = cluster.nodes.find((candidate) => candidate.name === name);
   return [
-    ...(node === undefined ? [] : findTargetNodeObstacles(node, snapshot)),
-    ...(room.known ? [] : [`its free memory is unknown (${room.why})`]),
+    ...(node === undefined ? [] : findTargetNodeObstacles(node, cluster)),
+    ...(capacity.known ? [] : [`its free memory is unknown (${capacity.why})`]),
   ];
 }
 
 function formatRefusals(
   guest: GuestFacts,
-  against: readonly { readonly node: string; readonly why: readonly string[] }[],
+  obstaclesByNode: readonly { readonly node: string; readonly why: readonly string[] }[],
 ): readonly string[] {
   if (!guest.memoryBytes.known) return [`the guest's memory is unknown (${guest.memoryBytes.why})`];
-  return against.length === 0 ? ['there is no other node'] : against.map(({ node, why }) => `${node}: ${why.join('; ')}`);
+  return obstaclesByNode.length === 0 ? ['there is no other node'] : obstaclesByNode.map(({ node, why }) => `${node}: ${why.join('; ')}`);
 }

@@ -1,6 +1,6 @@
 /**
- * The moves of a whole run as the plan has them: who is meant to go where when each node is emptied, and who goes home. Pure. A drain
- * chooses late and on fresh facts, and takes the planned target where that still fits.
+ * Plans the guest moves of a whole run: where each guest goes when its node is drained, and which guests move back. A drain makes the
+ * final choice on fresh data, and uses the planned target if the guest still fits there.
  */
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -27,83 +27,95 @@ import {
 import { listActiveGuests } from '../discovery/node-selectors.ts';
 import { findNodeSkipReason } from './plan.ts';
 
-/** What is planned for one cluster, with the guests behind the numbers. */
+/** Holds the solver's input and output, along with the guests that its indexes refer to. */
 export interface MoveSearchResult {
   readonly problem: PlacementProblem;
   readonly guests: readonly GuestFacts[];
-  readonly rotation: PlacementSolution;
+  readonly solution: PlacementSolution;
 }
 
-// Checks and the plan ask for the same search, which is the costly part of both.
+// This is a pure cache. The checks and the planner need the same search, which is the most expensive part of both.
 const searchCache = new WeakMap<ClusterState, Map<string, MoveSearchResult>>();
 
-/** @param leaving the nodes to be emptied, in the order that is kept where nothing is gained by another; of them `renewed` get a newer QEMU; guests on `giving` may be asked to make room */
+/**
+ * Searches for the moves that drain the given nodes one after another.
+ *
+ * @param leaving The nodes to drain. This order is kept unless another one is better.
+ * @param upgradingQemu Those of the drained nodes that get a newer QEMU.
+ * @param otherNodes Further nodes whose guests may be moved to free up memory.
+ */
 export function searchGuestMoves(
   leaving: readonly string[],
-  renewed: readonly string[],
-  snapshot: ClusterState,
+  upgradingQemu: readonly string[],
+  cluster: ClusterState,
   config: Config,
-  giving: readonly string[] = [],
+  otherNodes: readonly string[] = [],
 ): MoveSearchResult {
-  const sought = searchCache.get(snapshot) ?? new Map<string, MoveSearchResult>();
-  searchCache.set(snapshot, sought);
-  const key = JSON.stringify([leaving, giving, renewed, config.guests, config.return_guests, config.limits]);
-  const before = sought.get(key);
-  if (before !== undefined) return before;
-  const { problem, guests } = buildPlacementProblem(leaving, giving, renewed, snapshot, config);
-  const now = { problem, guests, rotation: solvePlacement(problem) };
-  sought.set(key, now);
-  return now;
+  const cache = searchCache.get(cluster) ?? new Map<string, MoveSearchResult>();
+  searchCache.set(cluster, cache);
+  const key = JSON.stringify([leaving, otherNodes, upgradingQemu, config.guests, config.return_guests, config.limits]);
+  const cached = cache.get(key);
+  if (cached !== undefined) return cached;
+  const { problem, guests } = buildPlacementProblem(leaving, otherNodes, upgradingQemu, cluster, config);
+  const result = { problem, guests, solution: solvePlacement(problem) };
+  cache.set(key, result);
+  return result;
 }
 
-/** Whether emptying its node moves this guest, by us or by the HA manager, as far as policy and its own state say. */
-export function isMigratedOnDrain(guest: GuestFacts, snapshot: ClusterState, config: Config): boolean {
+/** Returns whether the guest's policy and state let proxroll or the HA manager migrate it when its node is drained. */
+export function isMigratedOnDrain(guest: GuestFacts, cluster: ClusterState, config: Config): boolean {
   if (guest.template || !guest.memoryBytes.known || guest.ha?.requested === 'stopped') return false;
   return (
-    needsTargetNode(chooseEvacuationMethod(guest, snapshot, config)) &&
-    findReasonsGuestCannotMove(guest, snapshot, getMigrationOptions(guest, snapshot, config)).length === 0
+    needsTargetNode(chooseEvacuationMethod(guest, cluster, config)) &&
+    findReasonsGuestCannotMove(guest, cluster, getMigrationOptions(guest, cluster, config)).length === 0
   );
 }
 
-/** One turn from how things are now: others may be asked to make room for it. @returns nothing where nobody has to move */
-export function planNodeEvacuation(node: string, snapshot: ClusterState, config: Config): MigrationPlanSummary | undefined {
-  const others = snapshot.nodes.filter((other) => other.name !== node && findNodeSkipReason(other, config, []) === undefined);
-  const sought = searchGuestMoves(
+/**
+ * Plans the drain of a single node from the current state. Guests on other nodes may be moved to free up memory.
+ *
+ * @returns `undefined` if no guest has to move.
+ */
+export function planNodeEvacuation(node: string, cluster: ClusterState, config: Config): MigrationPlanSummary | undefined {
+  const others = cluster.nodes.filter((other) => other.name !== node && findNodeSkipReason(other, config, []) === undefined);
+  const search = searchGuestMoves(
     [node],
     [],
-    snapshot,
+    cluster,
     config,
     others.map((other) => other.name),
   );
-  return sought.problem.guests.some((guest) => sought.problem.turns.includes(guest.node)) ? summarizeMoves(sought) : undefined;
+  return search.problem.guests.some((guest) => search.problem.turns.includes(guest.node)) ? summarizeMoves(search) : undefined;
 }
 
 function buildPlacementProblem(
   leaving: readonly string[],
-  giving: readonly string[],
-  renewed: readonly string[],
-  snapshot: ClusterState,
+  otherNodes: readonly string[],
+  upgradingQemu: readonly string[],
+  cluster: ClusterState,
   config: Config,
 ): { readonly problem: PlacementProblem; readonly guests: readonly GuestFacts[] } {
-  const names = snapshot.nodes.map((node) => node.name);
-  const rooms = names.map((name) => getMemoryCapacity(name, snapshot, config));
-  const unfit = snapshot.nodes.map((node, index) => findTargetNodeObstacles(node, snapshot).length > 0 || rooms[index]?.known !== true);
-  const capacities = rooms.map((room) => (room.known ? room.value : 0));
+  const names = cluster.nodes.map((node) => node.name);
+  const capacityResults = names.map((name) => getMemoryCapacity(name, cluster, config));
+  const unfit = cluster.nodes.map(
+    (node, index) => findTargetNodeObstacles(node, cluster).length > 0 || capacityResults[index]?.known !== true,
+  );
+  const capacities = capacityResults.map((capacity) => (capacity.known ? capacity.value : 0));
   const guests: GuestFacts[] = [];
-  const numbered: PlacementGuest[] = [];
+  const placementGuests: PlacementGuest[] = [];
   const masks = new Map<string, readonly boolean[]>();
-  // Guests of other nodes stay where they are.
-  for (const name of [...leaving, ...giving])
-    for (const guest of listActiveGuests(snapshot, name)) {
-      if (!isMigratedOnDrain(guest, snapshot, config)) continue;
-      const how = getMigrationOptions(guest, snapshot, config, { olderTargets: 'allow' });
-      const allowed = snapshot.nodes.map(
+  // Guests on all remaining nodes stay where they are.
+  for (const name of [...leaving, ...otherNodes])
+    for (const guest of listActiveGuests(cluster, name)) {
+      if (!isMigratedOnDrain(guest, cluster, config)) continue;
+      const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+      const allowed = cluster.nodes.map(
         (target, index) =>
-          target.name === name || (unfit[index] !== true && findCompatibilityObstacles(guest, target, snapshot, how).length === 0),
+          target.name === name || (unfit[index] !== true && findCompatibilityObstacles(guest, target, cluster, options).length === 0),
       );
-      // One without any way out is told by a check; the others are planned all the same.
+      // A check reports guests that have no possible target. The other guests are still planned.
       if (allowed.filter(Boolean).length < 2) continue;
-      // Most guests may go to the same nodes: thousands of them share one list.
+      // Most guests have the same allowed targets, so thousands of them can share one array.
       const mask = allowed.map(Number).join('');
       const shared = masks.get(mask) ?? allowed;
       masks.set(mask, shared);
@@ -111,95 +123,99 @@ function buildPlacementProblem(
       const bytes = valueOrDefault(getRequiredMemoryBytes(guest), 0);
       capacities[node] = (capacities[node] ?? 0) + bytes;
       guests.push(guest);
-      const way = chooseEvacuationMethod(guest, snapshot, config);
-      numbered.push({
+      const method = chooseEvacuationMethod(guest, cluster, config);
+      placementGuests.push({
         vmid: guest.vmid,
         bytes,
         node,
         allowed: shared,
-        ...describeMover(guest, way, names, snapshot),
-        ...(canMoveToFreeCapacity(way) ? {} : { onlyInTurn: true }),
+        ...describeMover(guest, method, names, cluster),
+        ...(canMoveToFreeCapacity(method) ? {} : { neverDisplaced: true }),
       });
     }
   return {
     guests,
     problem: {
       nodes: names.map((name, index) => ({ name, capacityBytes: capacities[index] ?? 0 })),
-      guests: numbered,
+      guests: placementGuests,
       turns: leaving.map((name) => names.indexOf(name)),
-      ...(leaving.includes(snapshot.ownNode) ? { last: names.indexOf(snapshot.ownNode) } : {}),
+      ...(leaving.includes(cluster.ownNode) ? { last: names.indexOf(cluster.ownNode) } : {}),
       returns: config.return_guests,
-      oneWay: renewed.length > 0,
-      ...getAffinityRules(guests, snapshot),
-      ...(isBasicHaScheduler(snapshot.crs) ? { services: countOtherHaServices(names, guests, snapshot) } : {}),
-      ...(isDynamicHaScheduler(snapshot.crs) ? getReportedMemory(snapshot) : {}),
+      oneWay: upgradingQemu.length > 0,
+      ...getAffinityRules(guests, cluster),
+      ...(isBasicHaScheduler(cluster.crs) ? { services: countOtherHaServices(names, guests, cluster) } : {}),
+      ...(isDynamicHaScheduler(cluster.crs) ? getReportedMemory(cluster) : {}),
     },
   };
 }
 
 function describeMover(
   guest: GuestFacts,
-  way: EvacuationMethod,
+  method: EvacuationMethod,
   names: readonly string[],
-  snapshot: ClusterState,
-): Pick<PlacementGuest, 'mover' | 'managed' | 'stays'> {
-  if (way !== 'ha-manager') return { mover: 'us' };
-  const wish = getHaNodePriorities(guest, snapshot);
-  const managed = { sid: getHaServiceId(guest), priorities: names.map((name) => wish[name]) };
-  return { mover: 'manager', managed, ...(hasHaFailback(guest, snapshot) ? {} : { stays: true }) };
+  cluster: ClusterState,
+): Pick<PlacementGuest, 'mover' | 'managed' | 'noFailback'> {
+  if (method !== 'ha-manager') return { mover: 'us' };
+  const priorityByNode = getHaNodePriorities(guest, cluster);
+  const managed = { sid: getHaServiceId(guest), priorities: names.map((name) => priorityByNode[name]) };
+  return { mover: 'manager', managed, ...(hasHaFailback(guest, cluster) ? {} : { noFailback: true }) };
 }
 
-/** Services of the HA manager by node that are no guests of the problem: they count for it too. */
-function countOtherHaServices(names: readonly string[], guests: readonly GuestFacts[], snapshot: ClusterState): readonly number[] {
-  const own = new Set(guests.flatMap((guest) => (guest.ha === undefined ? [] : [getHaServiceId(guest)])));
-  return names.map((name) => listHaServicesOnNode(name, snapshot).filter((sid) => !own.has(sid)).length);
+/** Counts each node's HA services that are not part of the placement problem, because the HA scheduler counts them too. */
+function countOtherHaServices(names: readonly string[], guests: readonly GuestFacts[], cluster: ClusterState): readonly number[] {
+  const includedSids = new Set(guests.flatMap((guest) => (guest.ha === undefined ? [] : [getHaServiceId(guest)])));
+  return names.map((name) => listHaServicesOnNode(name, cluster).filter((sid) => !includedSids.has(sid)).length);
 }
 
-/** Where no node has a cache of ZFS, the load that the manager sees is the room there is. */
+/** Reported memory matters only if a node has a ZFS cache. Otherwise the load that the HA manager sees matches the real capacity. */
 function getReportedMemory({ nodes }: ClusterState): Pick<PlacementProblem, 'reportedMemory'> {
-  const seeming = nodes.map(({ host }) => {
+  const reportedMemory = nodes.map(({ host }) => {
     const memory = host.answered && host.facts.memory.known ? host.facts.memory.value : undefined;
     return { totalBytes: memory?.totalBytes ?? 0, cachedBytes: memory?.cachedBytes ?? 0 };
   });
-  return seeming.some(({ cachedBytes }) => cachedBytes > 0) ? { reportedMemory: seeming } : {};
+  return reportedMemory.some(({ cachedBytes }) => cachedBytes > 0) ? { reportedMemory } : {};
 }
 
-/** Between guests of the HA manager that run; what binds one of them to nodes is in the nodes it may go to. */
+/** Returns the resource affinity rules between running HA guests. Node affinity is already part of each guest's allowed targets. */
 function getAffinityRules(guests: readonly GuestFacts[], { ha }: ClusterState): Pick<PlacementProblem, 'rules'> {
-  const told = ha.known && ha.value.kind === 'used' && ha.value.rules?.known === true ? ha.value.rules.value : [];
-  const place = new Map(guests.flatMap((guest, index) => (guest.ha === undefined ? [] : [[getHaServiceId(guest), index] as const])));
-  const rules = told.flatMap((rule): readonly PlacementRule[] => {
+  const haRules = ha.known && ha.value.kind === 'used' && ha.value.rules?.known === true ? ha.value.rules.value : [];
+  const indexBySid = new Map(guests.flatMap((guest, index) => (guest.ha === undefined ? [] : [[getHaServiceId(guest), index] as const])));
+  const rules = haRules.flatMap((rule): readonly PlacementRule[] => {
     if (rule.kind !== 'resource-affinity') return [];
-    const named = rule.services.flatMap((sid) => place.get(sid) ?? []);
-    return named.length < 2 ? [] : [{ kind: rule.affinity === 'positive' ? 'together' : 'apart', guests: named }];
+    const members = rule.services.flatMap((sid) => indexBySid.get(sid) ?? []);
+    return members.length < 2 ? [] : [{ kind: rule.affinity === 'positive' ? 'together' : 'apart', guests: members }];
   });
   return rules.length === 0 ? {} : { rules };
 }
 
-/** @returns what was sought for these tracks; nothing where no node is emptied or there is no other one */
-export function searchMovesForNodePlans(tracks: readonly NodePlan[], snapshot: ClusterState, config: Config): MoveSearchResult | undefined {
-  const emptied = tracks.filter((track) => track.drained || track.rebootReasons.length > 0);
-  if (snapshot.membership.kind === 'lone' || emptied.length === 0) return undefined;
-  const leaving = emptied.map((track) => track.node);
-  return searchGuestMoves(leaving, listNodesUpgradingQemu(emptied), snapshot, config);
+/** @returns `undefined` if no node will be drained or the node is standalone. */
+export function searchMovesForNodePlans(tracks: readonly NodePlan[], cluster: ClusterState, config: Config): MoveSearchResult | undefined {
+  const drained = tracks.filter((track) => track.drained || track.rebootReasons.length > 0);
+  if (cluster.membership.kind === 'lone' || drained.length === 0) return undefined;
+  const leaving = drained.map((track) => track.node);
+  return searchGuestMoves(leaving, listNodesUpgradingQemu(drained), cluster, config);
 }
 
-/** The packages whose upgrade gives moved guests a newer QEMU. */
+/** Upgrading this package gives a newer QEMU to guests that are then migrated to the node. */
 const qemuPackage = 'pve-qemu-kvm';
 
-/** @param tracks in the order that is kept where nothing is gained by another @returns them in the order of the search, with what it found */
+/**
+ * Adds the planned guest moves to the node plans and sorts them into the order that the solver chose.
+ *
+ * @param tracks The node plans. This order is kept unless another one is better.
+ */
 export function addGuestMovesToPlans(
   tracks: readonly NodePlan[],
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: Config,
 ): { readonly tracks: readonly NodePlan[]; readonly moves?: MigrationPlanSummary } {
-  const sought = searchMovesForNodePlans(tracks, snapshot, config);
-  if (sought === undefined) return { tracks };
-  const { problem, guests, rotation } = sought;
-  const moves = summarizeMoves({ problem, guests, rotation });
-  if (rotation.kind !== 'planned') return { tracks, moves };
+  const search = searchMovesForNodePlans(tracks, cluster, config);
+  if (search === undefined) return { tracks };
+  const { problem, guests, solution } = search;
+  const moves = summarizeMoves({ problem, guests, solution });
+  if (solution.kind !== 'planned') return { tracks, moves };
   const name = (node: number) => problem.nodes[node]?.name ?? '';
-  const told = (moves: readonly PlacementMove[]): readonly PlannedMove[] =>
+  const toPlannedMoves = (moves: readonly PlacementMove[]): readonly PlannedMove[] =>
     moves.map(({ guest, from, to }) => ({
       vmid: guests[guest]?.vmid ?? 0,
       title: formatGuestTitle(guests[guest] ?? placeholderGuest),
@@ -207,44 +223,44 @@ export function addGuestMovesToPlans(
       to: name(to),
       bytes: problem.guests[guest]?.bytes ?? 0,
     }));
-  const turns = new Map(rotation.turns.map((turn, index) => [name(turn.node), { ...turn, index }]));
-  const place = (track: NodePlan, index: number) => {
+  const turns = new Map(solution.turns.map((turn, index) => [name(turn.node), { ...turn, index }]));
+  const getSortKey = (track: NodePlan, index: number) => {
     const turn = turns.get(track.node);
-    if (track.node === snapshot.ownNode) return tracks.length * 2;
+    if (track.node === cluster.ownNode) return tracks.length * 2;
     return config.return_guests ? index : turn === undefined ? -1 : turn.index;
   };
   const ordered = tracks
-    .map((track, index) => ({ track, index, at: place(track, index) }))
+    .map((track, index) => ({ track, index, at: getSortKey(track, index) }))
     .sort((a, b) => a.at - b.at || a.index - b.index)
     .map(({ track }): NodePlan => {
       const turn = turns.get(track.node);
-      return turn === undefined ? track : { ...track, out: told(turn.out), back: told(turn.back) };
+      return turn === undefined ? track : { ...track, out: toPlannedMoves(turn.out), back: toPlannedMoves(turn.back) };
     });
   return { tracks: ordered, moves };
 }
 
-function summarizeMoves({ problem, guests, rotation }: MoveSearchResult): MigrationPlanSummary {
+function summarizeMoves({ problem, guests, solution }: MoveSearchResult): MigrationPlanSummary {
   const name = (node: number) => problem.nodes[node]?.name ?? '';
-  const naive = simulateGreedyMoves(
+  const greedy = simulateGreedyMoves(
     problem,
     [...problem.turns].sort((a, b) => Number(a === problem.last) - Number(b === problem.last)),
   );
-  const without = { movedBytes: naive.movedBytes, stranded: naive.stranded.map((guest) => guests[guest]?.vmid ?? 0) };
-  if (rotation.kind !== 'planned')
+  const without = { movedBytes: greedy.movedBytes, stranded: greedy.stranded.map((guest) => guests[guest]?.vmid ?? 0) };
+  if (solution.kind !== 'planned')
     return {
-      kind: rotation.kind,
-      node: name(rotation.node),
-      missingBytes: rotation.missingBytes,
-      guests: rotation.kind === 'not-found' ? rotation.unplaced.map((guest) => formatGuestTitle(guests[guest] ?? placeholderGuest)) : [],
-      ...(rotation.kind === 'not-found' && rotation.sentTo !== undefined ? { sentTo: name(rotation.sentTo) } : {}),
+      kind: solution.kind,
+      node: name(solution.node),
+      missingBytes: solution.missingBytes,
+      guests: solution.kind === 'not-found' ? solution.unplaced.map((guest) => formatGuestTitle(guests[guest] ?? placeholderGuest)) : [],
+      ...(solution.kind === 'not-found' && solution.sentTo !== undefined ? { sentTo: name(solution.sentTo) } : {}),
       without,
     };
-  const spare = findFailoverShortages(problem, rotation.turns).map(({ node, also, missingBytes }) => ({
+  const spare = findFailoverShortages(problem, solution.turns).map(({ node, also, missingBytes }) => ({
     node: name(node),
     also: name(also),
     missingBytes,
   }));
-  return { kind: 'planned', movedBytes: rotation.movedBytes, boundBytes: rotation.boundBytes, without, spare };
+  return { kind: 'planned', movedBytes: solution.movedBytes, boundBytes: solution.boundBytes, without, spare };
 }
 
 function listNodesUpgradingQemu(tracks: readonly Pick<NodePlan, 'node' | 'set'>[]): readonly string[] {

@@ -1,6 +1,6 @@
 /**
- * When guests go down that are shut down for their node: right before its reboot, so that they are down for as long as they must, and
- * before the upgrade only where its packages would cut them off. Pure.
+ * Decides when guests with a shutdown policy are stopped. To minimise their downtime, they stop just before the reboot. They stop before
+ * the upgrade only if one of its packages would cut their network.
  */
 import type { Config } from '../../../config/schema.ts';
 import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
@@ -12,30 +12,34 @@ import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/
 import { getHostFacts, guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/node-selectors.ts';
 
 /**
- * Debian's scripts stop openvswitch-switch and frr before they unpack the new version. Guests do not feel the others: QEMU and the processes
- * of containers are not restarted, and lxcfs takes up its new version as it runs.
+ * Debian's maintainer scripts stop openvswitch-switch and frr before unpacking the new version. Other upgrades do not affect guests: QEMU
+ * and container processes are not restarted, and lxcfs reloads in place.
  */
 const cutsNetwork = /^(openvswitch-switch|ifupdown2|frr)$/;
 
-/** @param coming what is installed before the reboot @returns why guests must not run meanwhile, or nothing */
+/** Returns why guests must be stopped while these packages are installed, or `undefined` if they can keep running. */
 export function findEarlyShutdownReason({ changes }: PackageSet): string | undefined {
   const names = changes.filter(({ from, name }) => from !== undefined && cutsNetwork.test(stripArchitecture(name))).map(({ name }) => name);
   return names.length === 0 ? undefined : `upgrading ${names.join(' and ')} cuts the network of guests`;
 }
 
-/** Those that run there, or may do so any moment because it has just booted, and those elsewhere whose disks go down with it. */
-export function listGuestsToShutDown(node: string, snapshot: ClusterState, config: Config): readonly GuestFacts[] {
-  const { uptimeS, services } = getHostFacts(snapshot, node);
-  // The HA manager takes its time, too.
-  const starts =
+/**
+ * Lists the guests that are shut down for this node's reboot. This includes guests that are about to start because the node has just
+ * booted, and guests on other nodes whose disks it serves.
+ */
+export function listGuestsToShutDown(node: string, cluster: ClusterState, config: Config): readonly GuestFacts[] {
+  const { uptimeS, services } = getHostFacts(cluster, node);
+  // The HA manager also takes a while to start guests after a boot.
+  const mayAutostart =
     uptimeS.known && services.known && (uptimeS.value < guestAutostartTimeoutS || isAutostartingGuests(uptimeS.value, services.value));
-  const guests = snapshot.guests.known ? snapshot.guests.value.filter((guest) => guest.node === node && !guest.template) : [];
+  const guests = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node && !guest.template) : [];
   return [
     ...guests.filter(
       (guest) =>
-        (needsEvacuation(guest) || (starts && startsWithNode(guest))) && isShutdownMethod(chooseEvacuationMethod(guest, snapshot, config)),
+        (needsEvacuation(guest) || (mayAutostart && startsWithNode(guest))) &&
+        isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
     ),
-    ...listRemoteConsumersToStop(getNodeOrThrow(snapshot, node), snapshot, config),
+    ...listRemoteConsumersToStop(getNodeOrThrow(cluster, node), cluster, config),
   ];
 }
 
@@ -44,63 +48,76 @@ function startsWithNode({ ha, config }: GuestFacts): boolean {
 }
 
 /**
- * The same steps, in which guests that are shut down run until right before the reboot; without one they run on.
- * @param steps of a turn or a part of it
+ * Rewrites the steps so that guests are shut down just before the reboot. If there is no reboot, they keep running.
+ *
+ * @param steps All or some of the steps of a node's turn.
  */
 export function deferGuestShutdown(steps: readonly Step[], node: string): readonly Step[] {
-  const last = steps.findIndex(({ kind }) => kind === 'guard-on' || kind === 'reboot');
+  const insertIndex = steps.findIndex(({ kind }) => kind === 'guard-on' || kind === 'reboot');
   const stop: Step = { id: buildNodeStepId(node, 'stop-guests'), kind: 'stop-guests', node, why: 'right before the reboot' };
-  return skipShutdownInDrains(steps).flatMap((step, index) => (index === last ? [stop, step] : [step]));
+  return skipShutdownInDrains(steps).flatMap((step, index) => (index === insertIndex ? [stop, step] : [step]));
 }
 
-/** For a node that is used again after its last guests were shut down. @param stop the step that did so */
-export function repeatGuestShutdown(again: readonly Step[], stop: Step): readonly Step[] {
-  if (!again.some(({ kind }) => kind === 'drain')) return again;
+/**
+ * Repeats the shutdown step on a node where guests have started again after it.
+ *
+ * @param stop The original shutdown step.
+ */
+export function repeatGuestShutdown(repeatedSteps: readonly Step[], stop: Step): readonly Step[] {
+  if (!repeatedSteps.some(({ kind }) => kind === 'drain')) return repeatedSteps;
   const isGuard = ({ kind }: Step) => kind === 'guard-on';
-  return [...skipShutdownInDrains(again.filter((step) => !isGuard(step))), stop, ...again.filter(isGuard)];
+  return [...skipShutdownInDrains(repeatedSteps.filter((step) => !isGuard(step))), stop, ...repeatedSteps.filter(isGuard)];
 }
 
-/** The same steps, with drains that leave alone who is shut down later. */
+/** Marks all drain steps so that they skip guests that a later step shuts down. */
 export function skipShutdownInDrains(steps: readonly Step[]): readonly Step[] {
   return steps.map((step) => (step.kind === 'drain' ? { ...step, sparesStopped: true } : step));
 }
 
-/** The steps up to the upgrade, or all of them as far as they are foreseen. */
+/**
+ * Decides at which step guests are shut down.
+ *
+ * @param steps The steps through the upgrade, or all predicted steps of the turn.
+ */
 export function scheduleGuestShutdown(
   steps: readonly Step[],
   node: string,
-  coming: PackageSet,
-  snapshot: ClusterState,
+  pendingPackages: PackageSet,
+  cluster: ClusterState,
   config: Config,
 ): readonly Step[] {
-  if (listGuestsToShutDown(node, snapshot, config).length === 0) return steps;
-  // `drain: always` means that no guest runs there while packages change.
+  if (listGuestsToShutDown(node, cluster, config).length === 0) return steps;
+  // `drain: always` means that no guest may run on the node while its packages change.
   if (config.drain === 'always' && drainsBeforeUpgrade(steps)) return steps;
-  const why = describeEarlyShutdown(steps, node, coming, snapshot, config);
+  const why = describeEarlyShutdown(steps, node, pendingPackages, cluster, config);
   if (why === undefined) return deferGuestShutdown(steps, node);
   return steps.map((step) => (step.kind === 'drain' ? { ...step, why: `${step.why}; ${why}` } : step));
 }
 
-/** @returns who is down for the upgrade as well, and why; nothing where nobody is, or where the configuration wants it so */
+/**
+ * Says which guests are shut down before the upgrade, and why.
+ *
+ * @returns `undefined` if there are none, or if `drain: always` is the reason.
+ */
 export function describeEarlyShutdown(
   steps: readonly Step[],
   node: string,
-  coming: PackageSet,
-  snapshot: ClusterState,
+  pendingPackages: PackageSet,
+  cluster: ClusterState,
   config: Config,
 ): string | undefined {
-  const guests = listGuestsToShutDown(node, snapshot, config);
-  const why = findEarlyShutdownReason(coming);
+  const guests = listGuestsToShutDown(node, cluster, config);
+  const why = findEarlyShutdownReason(pendingPackages);
   if (guests.length === 0 || why === undefined || config.drain === 'always' || !drainsBeforeUpgrade(steps)) return undefined;
   return `${guests.map(formatGuestTitle).join(', ')} ${guests.length === 1 ? 'is' : 'are'} shut down before the upgrade, because ${why}`;
 }
 
 function drainsBeforeUpgrade(steps: readonly Step[]): boolean {
-  const emptied = steps.findIndex(({ kind }) => kind === 'drain');
-  return emptied >= 0 && emptied < steps.findIndex(({ kind }) => kind === 'upgrade');
+  const drainIndex = steps.findIndex(({ kind }) => kind === 'drain');
+  return drainIndex >= 0 && drainIndex < steps.findIndex(({ kind }) => kind === 'upgrade');
 }
 
-/** Whether guests that are shut down for the node may run there still: its drain has spared them, and their own step is not done. */
+/** Returns whether the drain has skipped guests with a shutdown policy and they have not been stopped yet. */
 export function isGuestShutdownPending(steps: readonly Step[], isDone: (step: Step) => boolean): boolean {
   const stop = steps.find(({ kind }) => kind === 'stop-guests');
   return stop === undefined ? steps.some((step) => step.kind === 'drain' && step.sparesStopped === true) : !isDone(stop);

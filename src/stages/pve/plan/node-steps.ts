@@ -1,4 +1,4 @@
-/** The steps of one node's turn, before and after its upgrade, and what is done once more when a run is taken up in between. Pure. */
+/** Plans the steps of one node's turn, before and after its upgrade, and the steps to repeat when a paused run resumes. */
 import type { Config } from '../../../config/schema.ts';
 import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
 import { pluralize } from '../../../model/text/format.ts';
@@ -20,19 +20,19 @@ import {
   isAutostartingGuests,
 } from '../discovery/node-selectors.ts';
 
-/** Up to and including the upgrade. @param rebootReasons foreseen; they decide whether Ceph is told now */
+/** @param rebootReasons The predicted reboot reasons. The first one is given as the reason for the drain. */
 export function planStepsThroughUpgrade(
   name: string,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: Config,
   set: PackageSet,
   drained: boolean,
   rebootReasons: readonly string[],
 ): readonly Step[] {
   const why =
-    rebootReasons[0] ?? `${listDisruptivePackages(set, isHaInUse(snapshot)).join(', ') || 'packages'} would disturb what runs here`;
+    rebootReasons[0] ?? `${listDisruptivePackages(set, isHaInUse(cluster)).join(', ') || 'packages'} would disturb what runs here`;
   const steps: Step[] = drained
-    ? [...planDrainSteps(name, snapshot, config.drain === 'always' && rebootReasons.length === 0 ? 'drain: always' : why)]
+    ? [...planDrainSteps(name, cluster, config.drain === 'always' && rebootReasons.length === 0 ? 'drain: always' : why)]
     : [];
   if (!isEmptyPackageSet(set))
     steps.push({ id: buildNodeStepId(name, 'upgrade'), kind: 'upgrade', node: name, why: describePendingPackages(set), set });
@@ -45,35 +45,37 @@ function describePendingPackages({ changes, removals }: PackageSet): string {
 }
 
 /**
- * From the upgrade on, decided on what is true now.
- * @param rebootReasons why it must reboot; empty when it need not or may not
- * @param emptied whether its turn has emptied it; one that is used again since must be emptied once more before a reboot
- * @param coming what will be installed before it; nothing once it is
+ * Plans the steps that follow the upgrade, based on the current cluster state.
+ *
+ * @param rebootReasons Why the node must reboot. It is empty if a reboot is not needed or not allowed.
+ * @param emptied Whether this turn has already drained the node. A node that has received guests since then is drained again before a
+ *   reboot.
+ * @param pendingPackages The packages that will be installed before these steps. It is empty after the upgrade.
  */
 export function planStepsAfterUpgrade(
   name: string,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   rebootReasons: readonly string[],
   emptied: 'no' | 'yes' | 'and-used-again',
   config: Config,
   baseline?: NodeBaseline,
-  coming: PackageSet = emptyPackageSet,
+  pendingPackages: PackageSet = emptyPackageSet,
 ): readonly Step[] {
   const reboots = rebootReasons.length > 0;
-  const before = baseline ?? buildNodeBaseline(name, snapshot);
+  const before = baseline ?? buildNodeBaseline(name, cluster);
   const steps: Step[] = [];
   if (reboots) {
     const why = rebootReasons.join('; ');
-    if (emptied !== 'yes') steps.push(...planDrainSteps(name, snapshot, why));
-    if (listNodeOsds(snapshot, name).length > 0)
+    if (emptied !== 'yes') steps.push(...planDrainSteps(name, cluster, why));
+    if (listNodeOsds(cluster, name).length > 0)
       steps.push({
         id: buildNodeStepId(name, 'protect'),
         kind: 'protect',
         node: name,
-        why: `${pluralize(listNodeOsds(snapshot, name).length, 'OSD')} here will be away while it boots`,
+        why: `${pluralize(listNodeOsds(cluster, name).length, 'OSD')} here will be away while it boots`,
       });
-    const facts = getHostFacts(snapshot, name);
-    const trial = planKernelTrial(facts, coming, config);
+    const facts = getHostFacts(cluster, name);
+    const trial = planKernelTrial(facts, pendingPackages, config);
     if (trial !== undefined)
       steps.push({
         id: buildNodeStepId(name, 'try-kernel'),
@@ -82,7 +84,7 @@ export function planStepsAfterUpgrade(
         why: `${trial.kernel} boots once, and a power cycle brings back ${trial.before}`,
         trial,
       });
-    const peers = name === snapshot.ownNode ? chooseGuardPeers(name, snapshot) : [];
+    const peers = name === cluster.ownNode ? chooseGuardPeers(name, cluster) : [];
     if (peers.length > 0)
       steps.push({
         id: buildNodeStepId(name, 'guard-on'),
@@ -91,18 +93,18 @@ export function planStepsAfterUpgrade(
         why: `${peers.join(' and ')} will alert you if it does not come back`,
         peers,
       });
-    const restart = chooseRebootMethod(name, snapshot, config, coming);
+    const method = chooseRebootMethod(name, cluster, config, pendingPackages);
     steps.push({
       id: buildNodeStepId(name, 'reboot'),
       kind: 'reboot',
       node: name,
-      why: [why, ...(restart.by === undefined ? listFastRebootRefusals(restart) : [`as a ${fastRebootLabels[restart.by]}`])].join('; '),
-      ...restart,
+      why: [why, ...(method.by === undefined ? listFastRebootRefusals(method) : [`as a ${fastRebootLabels[method.by]}`])].join('; '),
+      ...method,
       ...(facts.kernel.known ? { expectedKernel: facts.kernel.value.expected } : {}),
       ...(trial === undefined ? {} : { trial }),
     });
   }
-  if (reboots && name === snapshot.ownNode && chooseGuardPeers(name, snapshot).length > 0)
+  if (reboots && name === cluster.ownNode && chooseGuardPeers(name, cluster).length > 0)
     steps.push({ id: buildNodeStepId(name, 'guard-off'), kind: 'guard-off', node: name, why: 'it is back' });
   steps.push({
     id: buildNodeStepId(name, 'rejoin'),
@@ -113,30 +115,30 @@ export function planStepsAfterUpgrade(
   });
   if (steps.some((step) => step.kind === 'try-kernel'))
     steps.push({ id: buildNodeStepId(name, 'keep-kernel'), kind: 'keep-kernel', node: name, why: 'the new kernel works' });
-  if (reboots && listNodeOsds(snapshot, name).length > 0)
+  if (reboots && listNodeOsds(cluster, name).length > 0)
     steps.push({ id: buildNodeStepId(name, 'protect-off'), kind: 'protect-off', node: name, why: 'undoing a temporary change' });
   if (reboots || emptied !== 'no') {
-    if (isHaInUse(snapshot))
+    if (isHaInUse(cluster))
       steps.push({ id: buildNodeStepId(name, 'maintenance-off'), kind: 'maintenance-off', node: name, why: 'undoing a temporary change' });
     steps.push({ id: buildNodeStepId(name, 'return'), kind: 'return', node: name, why: 'its guests are moved back' });
   }
-  return [...steps, ...planCleanUp(name, before, snapshot, config)];
+  return [...steps, ...planCleanUp(name, before, cluster, config)];
 }
 
-function planKernelTrial(facts: HostFacts, coming: PackageSet, { new_kernel: wanted }: Config): KernelTrial | undefined {
-  const outlook = wanted === 'boot' ? undefined : forecastKernelTrial(facts, coming);
-  return outlook?.kind === 'trial' ? outlook.trial : undefined;
+function planKernelTrial(facts: HostFacts, pendingPackages: PackageSet, { new_kernel: setting }: Config): KernelTrial | undefined {
+  const forecast = setting === 'boot' ? undefined : forecastKernelTrial(facts, pendingPackages);
+  return forecast?.kind === 'trial' ? forecast.trial : undefined;
 }
 
-/** Last of all: when it fails, nothing is borrowed any more. A round of reboots installs and removes nothing. */
+/** Clean-up comes last, so that no temporary change is still in place if it fails. A reboot-only run never removes packages. */
 function planCleanUp(
   name: string,
   { kernel: before }: NodeBaseline,
-  snapshot: ClusterState,
-  { clean_up: what, upgrade, unattended_upgrades: others }: Config,
+  cluster: ClusterState,
+  { clean_up: what, upgrade, unattended_upgrades: unattendedSetting }: Config,
 ): readonly Step[] {
-  const facts = getHostFacts(snapshot, name);
-  const removes = others === 'remove' && facts.unattended?.known === true && facts.unattended.value;
+  const facts = getHostFacts(cluster, name);
+  const removes = unattendedSetting === 'remove' && facts.unattended?.known === true && facts.unattended.value;
   const isNeeded = what === 'kernels' ? hasOldKernels(facts) : what !== 'none';
   if (upgrade === 'none' || (!isNeeded && !removes)) return [];
   const why = [...(isNeeded ? [`clean_up: ${what}`] : []), ...(removes ? ['unattended_upgrades: remove'] : [])].join('; ');
@@ -144,53 +146,57 @@ function planCleanUp(
   return [{ id: buildNodeStepId(name, 'clean-up'), kind: 'clean-up', node: name, why, what, ...kernelBefore }];
 }
 
-/** Two stay: the one that runs, and the one before. */
+/** Two kernels are kept: the running one and the previous one. */
 function hasOldKernels({ kernel }: HostFacts): boolean {
   return kernel.known && kernel.value.installed.length > 2;
 }
 
 /**
- * What must be done once more when a run goes on before this node's reboot: emptying it, if guests run there again or are about to, or somebody
- * ended its maintenance, and protecting it. A guard that spoke meanwhile has taken our flags away, whatever the journal says is on loan.
- * @param isSpared whether guests that are shut down for it may run there still
+ * Plans the steps to repeat when a run resumes before this node's reboot. The node is drained again if guests are running or about to
+ * start there, or if someone ended its HA maintenance. Ceph's noout flag is read from the cluster and not from the journal, because a
+ * reboot guard that fired in the meantime has removed it.
+ *
+ * @param isShutdownPending Whether guests that will be shut down for the reboot may still be running.
  */
 export function planStepsToRepeat(
   name: string,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: Config,
   after: readonly Step[],
-  loans: readonly TemporaryChange[],
-  isSpared: boolean,
+  temporaryChanges: readonly TemporaryChange[],
+  isShutdownPending: boolean,
 ): readonly Step[] {
-  const { ha, ceph } = snapshot;
-  const lent = loans.some((loan) => loan.kind === 'ha-maintenance' && loan.node === name);
-  const on = ha.known && ha.value.kind === 'used' && ha.value.nodes[name]?.maintenanceRequested === true;
+  const { ha, ceph } = cluster;
+  const wasPutInMaintenance = temporaryChanges.some((change) => change.kind === 'ha-maintenance' && change.node === name);
+  const isInMaintenance = ha.known && ha.value.kind === 'used' && ha.value.nodes[name]?.maintenanceRequested === true;
   const why =
-    lent && !on ? 'its maintenance was ended' : findReasonToDrainAgain(name, snapshot, config, isSpared && (on || !isHaInUse(snapshot)));
-  const emptied = why === undefined ? [] : planDrainSteps(name, snapshot, why);
-  const protectedStill = ceph.known && ceph.value.kind === 'present' && ceph.value.nooutHosts.includes(name);
+    wasPutInMaintenance && !isInMaintenance
+      ? 'its maintenance was ended'
+      : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)));
+  const drainSteps = why === undefined ? [] : planDrainSteps(name, cluster, why);
+  const hasNoout = ceph.known && ceph.value.kind === 'present' && ceph.value.nooutHosts.includes(name);
   return [
-    ...emptied.filter((step) => step.kind !== 'maintenance-on' || !on),
-    ...after.filter((step) => step.kind === 'guard-on' || (step.kind === 'protect' && !protectedStill)),
+    ...drainSteps.filter((step) => step.kind !== 'maintenance-on' || !isInMaintenance),
+    ...after.filter((step) => step.kind === 'guard-on' || (step.kind === 'protect' && !hasNoout)),
   ];
 }
 
-/** Nothing when it is empty and stays so. */
-function findReasonToDrainAgain(name: string, snapshot: ClusterState, config: Config, isSpared: boolean): string | undefined {
-  const left = listGuestsToEvacuate(snapshot, name, config).filter(
-    (guest) => !isSpared || !isShutdownMethod(chooseEvacuationMethod(guest, snapshot, config)),
+/** @returns `undefined` if the node is empty and will stay empty. */
+function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Config, isShutdownPending: boolean): string | undefined {
+  const remaining = listGuestsToEvacuate(cluster, name, config).filter(
+    (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
   );
-  if (left.length > 0) return 'guests run here again';
-  if (!isSpared && listRemoteConsumersToStop(getNodeOrThrow(snapshot, name), snapshot, config).length > 0)
+  if (remaining.length > 0) return 'guests run here again';
+  if (!isShutdownPending && listRemoteConsumersToStop(getNodeOrThrow(cluster, name), cluster, config).length > 0)
     return 'guests use its storage again';
-  const { uptimeS, services } = getHostFacts(snapshot, name);
+  const { uptimeS, services } = getHostFacts(cluster, name);
   const starts = !uptimeS.known || !services.known || isAutostartingGuests(uptimeS.value, services.value);
   return starts ? 'it was booted meanwhile and may start guests' : undefined;
 }
 
-function planDrainSteps(name: string, snapshot: ClusterState, why: string): readonly Step[] {
+function planDrainSteps(name: string, cluster: ClusterState, why: string): readonly Step[] {
   const drain: Step = { id: buildNodeStepId(name, 'drain'), kind: 'drain', node: name, why };
-  if (!isHaInUse(snapshot)) return [drain];
+  if (!isHaInUse(cluster)) return [drain];
   return [
     {
       id: buildNodeStepId(name, 'maintenance-on'),
@@ -202,9 +208,9 @@ function planDrainSteps(name: string, snapshot: ClusterState, why: string): read
   ];
 }
 
-/** Two are enough: the guard must survive the failure of one. */
-function chooseGuardPeers(name: string, snapshot: ClusterState): readonly string[] {
-  return snapshot.nodes
+/** Two peers are enough for the reboot guard to survive the failure of one. */
+function chooseGuardPeers(name: string, cluster: ClusterState): readonly string[] {
+  return cluster.nodes
     .filter((node) => node.name !== name && node.online && node.host.answered)
     .map((node) => node.name)
     .slice(0, 2);

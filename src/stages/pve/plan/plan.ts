@@ -1,6 +1,6 @@
 /**
- * The plan of the pve stage: which nodes, in which order, with which steps. Pure. The order is fixed here; where a guest
- * goes is decided late, and whether a node reboots is decided anew after its upgrade.
+ * Builds the plan for the Proxmox VE nodes: which nodes are patched, in which order, and with which steps. The order is final. Migration
+ * targets are chosen during the drain, and the reboot is decided again after the upgrade.
  */
 import { compareNames } from '../../../model/text/compare-names.ts';
 import type { Config } from '../../../config/schema.ts';
@@ -25,23 +25,23 @@ import { planStepsAfterUpgrade, planStepsThroughUpgrade } from './node-steps.ts'
 import { describeEarlyShutdown, scheduleGuestShutdown } from './guest-shutdown.ts';
 import { findRebootBlocker, listPlannedRebootReasons } from './reboot-decision.ts';
 
-/** @param only the nodes a person asked for; empty means all */
-export function buildClusterPlan(snapshot: ClusterState, config: Config, only: readonly string[]): Plan {
+/** @param only The requested nodes. An empty list means all nodes. */
+export function buildClusterPlan(cluster: ClusterState, config: Config, only: readonly string[]): Plan {
   const tracks: NodePlan[] = [];
-  const left: SkippedMachine[] = [];
-  for (const node of snapshot.nodes) {
+  const skipped: SkippedMachine[] = [];
+  for (const node of cluster.nodes) {
     const why = findNodeSkipReason(node, config, only);
-    if (why !== undefined) left.push({ subject: node.name, ...why });
+    if (why !== undefined) skipped.push({ subject: node.name, ...why });
     else {
-      const track = buildNodePlan(node.name, snapshot, config);
-      if (track.kind === 'left') left.push({ subject: node.name, ...track.reason });
+      const track = buildNodePlan(node.name, cluster, config);
+      if (track.kind === 'left') skipped.push({ subject: node.name, ...track.reason });
       else tracks.push(track.track);
     }
   }
-  return { takenAtMs: snapshot.takenAtMs, ...addGuestMovesToPlans(sortNodePlans(tracks, snapshot.ownNode), snapshot, config), left };
+  return { takenAtMs: cluster.takenAtMs, ...addGuestMovesToPlans(sortNodePlans(tracks, cluster.ownNode), cluster, config), left: skipped };
 }
 
-/** Nodes that a person keeps out of the run: they are neither refreshed nor patched. @returns the reason, or nothing */
+/** Returns why a node is excluded from the run. Such a node is neither refreshed nor patched. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
   if (config.excluded_nodes.includes(node.name))
     return { why: 'excluded by excluded_nodes', lift: `take ${node.name} out of excluded_nodes` };
@@ -50,9 +50,9 @@ export function findNodeSkipReason(node: NodeFacts, config: Config, only: readon
   if (!node.host.answered) return { why: `does not answer: ${node.host.why}`, lift: fixAndRecheck };
   const { hold } = node.host.facts;
   if (hold.known && hold.value !== 'none') {
-    const words = formatHoldSummary(hold.value.text);
+    const summary = formatHoldSummary(hold.value.text);
     return {
-      why: `held by ${hold.value.path}${words === '' ? '' : `: ${words}`}`,
+      why: `held by ${hold.value.path}${summary === '' ? '' : `: ${summary}`}`,
       lift: `proxroll unhold ${node.name}, or remove that file`,
     };
   }
@@ -63,78 +63,89 @@ const fixAndRecheck = 'fix that, then: proxroll check';
 
 export type NodePlanResult = { readonly kind: 'track'; readonly track: NodePlan } | { readonly kind: 'left'; readonly reason: SkipReason };
 
-/** One node as it is now. @throws when the node did not answer; `findNodeSkipReason` has said so before */
-export function buildNodePlan(name: string, snapshot: ClusterState, config: Config): NodePlanResult {
-  const facts = getHostFacts(snapshot, name);
+/**
+ * Plans one node from its current state.
+ *
+ * @throws If the node is unreachable. Call `findNodeSkipReason` first.
+ */
+export function buildNodePlan(name: string, cluster: ClusterState, config: Config): NodePlanResult {
+  const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
     return { kind: 'left', reason: { why: `what would be installed is unknown: ${facts.pending.why}`, lift: fixAndRecheck } };
   const set = facts.pending.value;
-  const foreseen = listPlannedRebootReasons(facts, set, config);
-  if (isEmptyPackageSet(set) && foreseen.length === 0) return { kind: 'left', reason: { why: nodeUpToDateReason } };
-  const stuck = foreseen.length === 0 ? undefined : findRebootBlocker(name, snapshot, config);
-  const reboots = foreseen.length > 0 && stuck === undefined;
+  const rebootReasons = listPlannedRebootReasons(facts, set, config);
+  if (isEmptyPackageSet(set) && rebootReasons.length === 0) return { kind: 'left', reason: { why: nodeUpToDateReason } };
+  const rebootBlocker = rebootReasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
+  const reboots = rebootReasons.length > 0 && rebootBlocker === undefined;
   if (isEmptyPackageSet(set) && !reboots)
-    return { kind: 'left', reason: { why: `a reboot is due (${foreseen.join('; ')}) but ${stuck ?? ''}`, lift: fixAndRecheck } };
-  const drained = needsDrain(set, reboots, snapshot, config);
+    return {
+      kind: 'left',
+      reason: { why: `a reboot is due (${rebootReasons.join('; ')}) but ${rebootBlocker ?? ''}`, lift: fixAndRecheck },
+    };
+  const drained = needsDrain(set, reboots, cluster, config);
   const planned = [
-    ...planStepsThroughUpgrade(name, snapshot, config, set, drained, reboots ? foreseen : []),
-    ...planStepsAfterUpgrade(name, snapshot, reboots ? foreseen : [], drained ? 'yes' : 'no', config, undefined, set),
+    ...planStepsThroughUpgrade(name, cluster, config, set, drained, reboots ? rebootReasons : []),
+    ...planStepsAfterUpgrade(name, cluster, reboots ? rebootReasons : [], drained ? 'yes' : 'no', config, undefined, set),
   ];
-  const steps = scheduleGuestShutdown(planned, name, set, snapshot, config);
-  const running = listActiveGuests(snapshot, name).map((guest) => planGuestEvacuation(guest, snapshot, config));
-  // Guests that are shut down only for a reboot run on where there is none.
-  const spared = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
+  const steps = scheduleGuestShutdown(planned, name, set, cluster, config);
+  const running = listActiveGuests(cluster, name).map((guest) => planGuestEvacuation(guest, cluster, config));
+  // Guests with a shutdown policy keep running if the node does not reboot.
+  const keepsGuestsRunning = !reboots && steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
   return {
     kind: 'track',
     track: {
       node: name,
       steps,
       set,
-      rebootReasons: reboots ? foreseen : [],
+      rebootReasons: reboots ? rebootReasons : [],
       drained,
-      guests: drained ? running.filter(({ way }) => !spared || !isShutdownMethod(way)) : [],
+      guests: drained ? running.filter(({ way }) => !keepsGuestsRunning || !isShutdownMethod(way)) : [],
       ...buildNote(
         name,
-        snapshot,
-        stuck === undefined ? undefined : `a reboot will be due (${foreseen.join('; ')}) and is left, because ${stuck}`,
-        describeEarlyShutdown(planned, name, set, snapshot, config),
+        cluster,
+        rebootBlocker === undefined
+          ? undefined
+          : `a reboot will be due (${rebootReasons.join('; ')}) and is left, because ${rebootBlocker}`,
+        describeEarlyShutdown(planned, name, set, cluster, config),
       ),
     },
   };
 }
 
-/** Whether the node is emptied before its packages change. */
-function needsDrain(set: PackageSet, reboots: boolean, snapshot: ClusterState, config: Config): boolean {
+/** Returns whether the node must be drained before its packages are upgraded. */
+function needsDrain(set: PackageSet, reboots: boolean, cluster: ClusterState, config: Config): boolean {
   if (reboots) return config.drain !== 'when-rebooting' || isEmptyPackageSet(set);
-  if (snapshot.membership.kind === 'lone') return false;
+  if (cluster.membership.kind === 'lone') return false;
   if (config.drain === 'always') return true;
-  return config.drain === 'auto' && listDisruptivePackages(set, isHaInUse(snapshot)).length > 0;
+  return config.drain === 'auto' && listDisruptivePackages(set, isHaInUse(cluster)).length > 0;
 }
 
-function planGuestEvacuation(guest: GuestFacts, snapshot: ClusterState, config: Config): GuestEvacuation {
+function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: Config): GuestEvacuation {
   const { vmid, kind, memoryBytes } = guest;
-  const way = chooseEvacuationMethod(guest, snapshot, config);
+  const method = chooseEvacuationMethod(guest, cluster, config);
   return {
     vmid,
     title: formatGuestTitle(guest),
-    way,
-    ...(needsTargetNode(way) && methodRestartsGuest(way, kind) ? { restarts: true } : {}),
+    way: method,
+    ...(needsTargetNode(method) && methodRestartsGuest(method, kind) ? { restarts: true } : {}),
     ...(memoryBytes.known ? { memoryBytes: memoryBytes.value } : {}),
   };
 }
 
-/** Least memory to move first; the own node last, once all it relies on is known to work. */
+/** Nodes with the least guest memory to migrate come first. The local node comes last, after the nodes it relies on are known to work. */
 function sortNodePlans(tracks: readonly NodePlan[], ownNode: string): readonly NodePlan[] {
-  const moved = (track: NodePlan) =>
+  const sumMigratedBytes = (track: NodePlan) =>
     track.guests.reduce((sum, guest) => sum + (needsTargetNode(guest.way) ? (guest.memoryBytes ?? 0) : 0), 0);
-  const late = (track: NodePlan) => (track.node === ownNode ? 1 : 0);
-  return [...tracks].sort((a, b) => late(a) - late(b) || moved(a) - moved(b) || compareNames(a.node, b.node));
+  const localNodeLast = (track: NodePlan) => (track.node === ownNode ? 1 : 0);
+  return [...tracks].sort(
+    (a, b) => localNodeLast(a) - localNodeLast(b) || sumMigratedBytes(a) - sumMigratedBytes(b) || compareNames(a.node, b.node),
+  );
 }
 
-function buildNote(name: string, snapshot: ClusterState, ...more: readonly (string | undefined)[]): { readonly note?: string } {
+function buildNote(name: string, cluster: ClusterState, ...extraNotes: readonly (string | undefined)[]): { readonly note?: string } {
   const notes = [
-    ...(name === snapshot.ownNode && snapshot.nodes.length > 1 ? ['last, because proxroll runs here'] : []),
-    ...more.flatMap((note) => note ?? []),
+    ...(name === cluster.ownNode && cluster.nodes.length > 1 ? ['last, because proxroll runs here'] : []),
+    ...extraNotes.flatMap((note) => note ?? []),
   ];
   return notes.length === 0 ? {} : { note: notes.join('; ') };
 }

@@ -1,4 +1,4 @@
-/** Whether a patched node reboots now, on what is known of it. Pure. */
+/** Decides whether a patched node reboots. */
 import type { Config } from '../../../config/schema.ts';
 import { formatGuestTitle } from '../../../model/guests/guest.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
@@ -9,49 +9,49 @@ import { listCurrentRebootReasons, predictRebootReasons, listRebootReasonsAfterU
 import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
 
 /**
- * What must be known before it is decided how a patched node goes on: whether it reboots, what must leave it, what must come back.
- * @returns the first thing that is not known, and why
+ * Checks that all facts are known that decide whether a patched node reboots and which guests must leave or return.
+ *
+ * @returns Why the first unknown fact could not be read, or `undefined` if all are known.
  */
-export function findUnreadableRebootFact(name: string, snapshot: ClusterState): string | undefined {
-  const { membership } = snapshot;
+export function findUnreadableRebootFact(name: string, cluster: ClusterState): string | undefined {
+  const { membership } = cluster;
   if (membership.kind === 'cluster' && membership.unheard !== undefined) return membership.unheard;
-  const { host } = getNodeOrThrow(snapshot, name);
+  const { host } = getNodeOrThrow(cluster, name);
   if (!host.answered) return host.why;
   const { bootId, kernel, rebootRequired } = host.facts;
-  for (const reading of [bootId, kernel, rebootRequired, snapshot.guests, snapshot.ha, snapshot.ceph])
-    if (!reading.known) return reading.why;
+  for (const result of [bootId, kernel, rebootRequired, cluster.guests, cluster.ha, cluster.ceph]) if (!result.known) return result.why;
   return undefined;
 }
 
-/** After the upgrade, on fresh facts: does it reboot, and if not although it should, why not. */
+/** Decides on fresh facts after the upgrade whether the node reboots. `left` explains a reboot that is needed but not allowed. */
 export function decideReboot(
   name: string,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   config: Config,
   installed: PackageSet,
 ): { readonly reasons: readonly string[]; readonly left?: string } {
-  const reasons = applyRebootAlways(listRebootReasonsAfterUpgrade(getHostFacts(snapshot, name), installed), installed, config);
-  const stuck = reasons.length === 0 ? undefined : findRebootBlocker(name, snapshot, config);
-  return stuck === undefined
+  const reasons = applyRebootAlways(listRebootReasonsAfterUpgrade(getHostFacts(cluster, name), installed), installed, config);
+  const blocker = reasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
+  return blocker === undefined
     ? { reasons }
-    : { reasons: [], left: `a reboot is due (${reasons.join('; ')}) and was left, because ${stuck}` };
+    : { reasons: [], left: `a reboot is due (${reasons.join('; ')}) and was left, because ${blocker}` };
 }
 
-/** Why it will have to reboot once `set` is installed, whether or not its guests allow that. */
+/** Returns why the node will need a reboot after `set` is installed, even if its guests prevent one. */
 export function listPlannedRebootReasons(facts: HostFacts, set: PackageSet, config: Config): readonly string[] {
   return applyRebootAlways(isEmptyPackageSet(set) ? listCurrentRebootReasons(facts) : predictRebootReasons(facts, set), set, config);
 }
 
-/** Why a node that should reboot is not rebooted by us, as far as policy says. Everything else is a check's business. */
-export function findRebootBlocker(name: string, snapshot: ClusterState, config: Config): string | undefined {
+/** Returns why the configuration does not let proxroll reboot this node. All other obstacles are reported by the checks. */
+export function findRebootBlocker(name: string, cluster: ClusterState, config: Config): string | undefined {
   if (config.reboot === 'never') return 'reboot is set to never';
-  if (snapshot.membership.kind === 'cluster') return undefined;
-  const staying = listActiveGuests(snapshot, name).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
+  if (cluster.membership.kind === 'cluster') return undefined;
+  const staying = listActiveGuests(cluster, name).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
   if (staying.length === 0) return undefined;
   return `${staying.map(formatGuestTitle).join(', ')} would stop, there is no other node, and their policy does not allow it (guests.default: shutdown)`;
 }
 
-/** With `always` a node reboots without a reason too: after every upgrade, and in a round of reboots that installs nothing. */
+/** With `reboot: always`, a node reboots after every upgrade and in a reboot-only run, even if nothing requires it. */
 function applyRebootAlways(reasons: readonly string[], set: PackageSet, config: Config): readonly string[] {
   if (reasons.length > 0 || config.reboot !== 'always') return reasons;
   if (config.upgrade === 'none') return ['it was asked for'];

@@ -1,4 +1,4 @@
-/** How a node that must restart does so: in the fastest way that the config allows and that is safe for it. Pure. */
+/** Chooses the fastest reboot method that the configuration allows and that is safe for the node. */
 import type { Config } from '../../../config/schema.ts';
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
 import { findSoftRebootObstacle } from '../../../gates/soft-reboot.ts';
@@ -14,46 +14,46 @@ import { predictRebootReasons, findNewKernel } from './reboot-reasons.ts';
 
 export type RebootMethodChoice = Pick<RebootStep, 'by' | 'insteadOf'>;
 
-/** @param coming what will be installed before the reboot; empty once it is */
-export function chooseRebootMethod(name: string, snapshot: ClusterState, config: Config, coming: PackageSet): RebootMethodChoice {
-  const wanted = getConfiguredRebootMethod(name, config);
-  if (wanted === 'normal') return {};
-  const facts = getHostFacts(snapshot, name);
-  const notSoft = wanted === 'quick' ? undefined : findSoftRebootBlocker(name, snapshot, coming);
-  if (notSoft === undefined && wanted !== 'quick') return { by: 'soft' };
-  const soft = notSoft === undefined ? [] : [{ by: 'soft', why: notSoft } as const];
-  if (wanted === 'soft') return { insteadOf: soft };
-  const notQuick = findKexecBlocker(name, snapshot, coming);
-  if (notQuick === undefined) return { by: 'quick' };
-  // That a soft reboot brings no new kernel goes without saying.
-  return { insteadOf: [...(findNewKernel(facts, coming) === undefined ? soft : []), { by: 'quick', why: notQuick }] };
+/** @param pendingPackages The packages that will be installed before the reboot. It is empty after the upgrade. */
+export function chooseRebootMethod(name: string, cluster: ClusterState, config: Config, pendingPackages: PackageSet): RebootMethodChoice {
+  const configured = getConfiguredRebootMethod(name, config);
+  if (configured === 'normal') return {};
+  const facts = getHostFacts(cluster, name);
+  const softBlocker = configured === 'quick' ? undefined : findSoftRebootBlocker(name, cluster, pendingPackages);
+  if (softBlocker === undefined && configured !== 'quick') return { by: 'soft' };
+  const soft = softBlocker === undefined ? [] : [{ by: 'soft', why: softBlocker } as const];
+  if (configured === 'soft') return { insteadOf: soft };
+  const kexecBlocker = findKexecBlocker(name, cluster, pendingPackages);
+  if (kexecBlocker === undefined) return { by: 'quick' };
+  // A soft reboot obviously cannot load a new kernel, so that reason is omitted.
+  return { insteadOf: [...(findNewKernel(facts, pendingPackages) === undefined ? soft : []), { by: 'quick', why: kexecBlocker }] };
 }
 
 /**
- * @param coming what will be installed before the reboot; empty once it is.
- * @returns why the node must boot, or `undefined` if a soft reboot is enough.
+ * @param pendingPackages The packages that will be installed before the reboot. It is empty after the upgrade.
+ * @returns Why the node needs a full reboot, or `undefined` if a soft reboot is enough.
  */
-export function findSoftRebootBlocker(name: string, snapshot: ClusterState, coming: PackageSet): string | undefined {
-  const facts = getHostFacts(snapshot, name);
-  const updated = coming.changes
+export function findSoftRebootBlocker(name: string, cluster: ClusterState, pendingPackages: PackageSet): string | undefined {
+  const facts = getHostFacts(cluster, name);
+  const updated = pendingPackages.changes
     .flatMap((change) => (change.from === undefined ? [] : [stripArchitecture(change.name)]))
     .filter(packageNeedsReboot);
   return findSoftRebootObstacle({
     facts,
-    newKernel: findNewKernel(facts, coming),
+    newKernel: findNewKernel(facts, pendingPackages),
     duePackages: mapQueryResult(facts.changedSinceBoot ?? knownValue([]), (changed) => [
-      ...new Set([...changed.filter((one) => !isUpdateInEffect(one, facts)), ...updated]),
+      ...new Set([...changed.filter((packageName) => !isUpdateInEffect(packageName, facts)), ...updated]),
     ]),
-    cephOsds: mapQueryResult(snapshot.ceph, () => listNodeOsds(snapshot, name)),
+    cephOsds: mapQueryResult(cluster.ceph, () => listNodeOsds(cluster, name)),
   });
 }
 
-/** Devices take their firmware from these when they are reset, and processors theirs from the new kernel's first steps. */
+/** These packages need a normal boot: devices load their firmware when they are reset, and CPUs load microcode early in the boot. */
 const firmwarePackagePattern = /^(?:.+-microcode|pve-firmware|firmware-.+)$/;
 
-/** @returns why the node must boot through its firmware, and nothing if its kernel can start the next one */
-export function findKexecBlocker(name: string, snapshot: ClusterState, coming: PackageSet): string | undefined {
-  const facts = getHostFacts(snapshot, name);
+/** @returns Why the node must boot through its firmware, or `undefined` if kexec is safe. */
+export function findKexecBlocker(name: string, cluster: ClusterState, pendingPackages: PackageSet): string | undefined {
+  const facts = getHostFacts(cluster, name);
   const { kernel, fastRestarts, changedSinceBoot } = facts;
   if (fastRestarts === undefined) return 'nobody has asked whether it can';
   const { hasKexec, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers, quickBoots } = fastRestarts;
@@ -62,26 +62,27 @@ export function findKexecBlocker(name: string, snapshot: ClusterState, coming: P
   if (quickBoots === 'not yet') return 'the first reboot is a normal one, to see that it comes back healthy';
   if (quickBoots === 'lost')
     return `it did not come back healthy from one (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
-  for (const reading of [kernel, changedSinceBoot, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers])
-    if (reading?.known === false) return reading.why;
+  for (const result of [kernel, changedSinceBoot, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers])
+    if (result?.known === false) return result.why;
   if (isLockedDown.known && isLockedDown.value) return 'Secure Boot forbids it';
   if (isKexecOff.known && isKexecOff.value) return 'kexec is switched off (kernel.kexec_load_disabled)';
   if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be switched off';
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
     return 'GRUB boots it from EFI partitions, each with a list of its own';
-  const changed = changedSinceBoot?.known === true ? changedSinceBoot.value.filter((one) => !isUpdateInEffect(one, facts)) : [];
-  const first = [...coming.changes.map((change) => stripArchitecture(change.name)), ...changed].find((one) =>
-    firmwarePackagePattern.test(one),
+  const changed =
+    changedSinceBoot?.known === true ? changedSinceBoot.value.filter((packageName) => !isUpdateInEffect(packageName, facts)) : [];
+  const firmwarePackage = [...pendingPackages.changes.map((change) => stripArchitecture(change.name)), ...changed].find((packageName) =>
+    firmwarePackagePattern.test(packageName),
   );
-  if (first !== undefined) return `${first} only takes effect with a normal boot`;
+  if (firmwarePackage !== undefined) return `${firmwarePackage} only takes effect with a normal boot`;
   const [driver] = unreadyDrivers.known ? unreadyDrivers.value : [];
   if (driver !== undefined) return `devices of ${driver} need the reset of a normal boot`;
-  // A reboot that no package needs may be for new firmware.
-  if (predictRebootReasons(facts, coming).length === 0) return 'no package is the reason';
-  return findPassthroughBlocker(name, snapshot);
+  // A reboot that no package requires may be meant to activate new firmware.
+  if (predictRebootReasons(facts, pendingPackages).length === 0) return 'no package is the reason';
+  return findPassthroughBlocker(name, cluster);
 }
 
-/** Devices that a guest has used are in a state that the next kernel does not expect. */
+/** A device that was passed through to a guest is left in a state that the next kernel does not expect. */
 function findPassthroughBlocker(name: string, { guests }: ClusterState): string | undefined {
   if (!guests.known) return guests.why;
   for (const guest of guests.value.filter(({ node }) => node === name)) {

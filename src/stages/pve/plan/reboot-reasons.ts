@@ -1,4 +1,4 @@
-/** Whether a node must reboot, foreseen from what apt would install and judged from what it runs. One reason an entry. */
+/** Lists the reasons why a node must reboot, either predicted from its pending packages or derived from its current state. */
 import { isUpdateInEffect, isCoreLibraryPackage } from '../clients/boot/needrestart.ts';
 import { packageNeedsReboot } from '../../../clients/apt/dpkg.ts';
 import type { HostFacts } from '../../../model/cluster/node.ts';
@@ -8,8 +8,8 @@ import { compareVersions } from '../../../model/packages/version.ts';
 const kernelPackagePattern = /^(?:proxmox|pve)-kernel-(\d.*-pve)(?:-signed)?$/;
 
 /**
- * @returns why the node will have to reboot once `set` is installed; a pinned kernel stays what it is, whatever is installed, and a kernel of
- * an older series that is kept up beside a newer one is not what boots
+ * Returns why the node will need a reboot after `set` is installed. A new kernel does not count if another one is pinned, or if it belongs
+ * to an older series than the kernel that boots by default.
  */
 export function predictRebootReasons(facts: HostFacts, set: PackageSet): readonly string[] {
   const { kernel } = facts;
@@ -19,58 +19,69 @@ export function predictRebootReasons(facts: HostFacts, set: PackageSet): readonl
   return [
     ...kernels.map((version) => `kernel ${version} will be installed, ${formatRunningKernel(facts)} is running`),
     ...listPackageRebootReasons(set),
-    ...listCurrentRebootReasons(facts).filter((reason) => kernels.length === 0 || !reason.startsWith('kernel ')),
+    ...(kernels.length === 0 ? listKernelRebootReasons(facts) : []),
+    ...listNonKernelRebootReasons(facts),
   ];
 }
 
 /**
- * @param set what will be installed before the reboot; empty once it is
- * @returns the kernel that the node would boot for the first time, where its next boot takes another than runs
+ * Returns the kernel that the next boot will use, if it differs from the running one.
+ *
+ * @param set The packages that will be installed before the reboot. It is empty after the upgrade.
  */
 export function findNewKernel({ kernel }: HostFacts, set: PackageSet): string | undefined {
   if (!kernel.known) return undefined;
   const { running, expected, pinned } = kernel.value;
-  const coming = pinned ? [] : listKernelReleases(set);
-  const next = [...coming, expected].sort((a, b) => compareVersions(b, a))[0];
+  const pendingKernels = pinned ? [] : listKernelReleases(set);
+  const next = [...pendingKernels, expected].sort((a, b) => compareVersions(b, a))[0];
   return next === running ? undefined : next;
 }
 
-/** Releases of the kernels that a set installs. */
 function listKernelReleases(set: PackageSet): readonly string[] {
   return [...new Set(set.changes.flatMap(({ name }) => kernelPackagePattern.exec(name)?.[1] ?? []))];
 }
 
-/** @returns why the node should reboot as it is now, whatever installed that */
+/** Returns why the node needs a reboot now, regardless of who installed the packages. */
 export function listCurrentRebootReasons(facts: HostFacts): readonly string[] {
-  const { kernel, rebootRequired, changedSinceBoot } = facts;
-  const reasons: string[] = [];
-  if (kernel.known && kernel.value.expected !== kernel.value.running)
-    reasons.push(
-      `kernel ${kernel.value.expected} ${kernel.value.pinned ? 'is pinned' : 'is installed'}, ${kernel.value.running} is running`,
-    );
-  if (rebootRequired.known && rebootRequired.value.length > 0) reasons.push(`required by ${rebootRequired.value.join(', ')}`);
-  if (changedSinceBoot?.known === true)
-    reasons.push(
-      ...changedSinceBoot.value.filter((name) => !isUpdateInEffect(name, facts)).map((name) => `${name} was installed after the last boot`),
-    );
-  return [...reasons, ...listStaleLibraryReasons(facts)];
+  return [...listKernelRebootReasons(facts), ...listNonKernelRebootReasons(facts)];
+}
+
+function listKernelRebootReasons({ kernel }: HostFacts): readonly string[] {
+  if (!kernel.known || kernel.value.expected === kernel.value.running) return [];
+  const { expected, running, pinned } = kernel.value;
+  return [`kernel ${expected} ${pinned ? 'is pinned' : 'is installed'}, ${running} is running`];
+}
+
+/** @param omitted The names of packages that the caller reports itself. */
+function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[] = []): readonly string[] {
+  const { rebootRequired, changedSinceBoot } = facts;
+  const changed = changedSinceBoot?.known === true ? changedSinceBoot.value : [];
+  return [
+    ...(rebootRequired.known && rebootRequired.value.length > 0 ? [`required by ${rebootRequired.value.join(', ')}`] : []),
+    ...changed
+      .filter((name) => !omitted.includes(name) && !isUpdateInEffect(name, facts))
+      .map((name) => `${name} was installed after the last boot`),
+    ...listStaleLibraryReasons(facts),
+  ];
 }
 
 /**
- * @param facts read after `installed` went in
- * @returns why the node must reboot. A node that lost its power in between has booted with what was installed by then, and owes
- * no second reboot for that
+ * Returns why the node needs a reboot after its upgrade. If the node lost power in the meantime, it has already booted with the packages
+ * installed until then, and they do not cause a second reboot.
+ *
+ * @param facts The node's facts, read after `installed` was installed.
  */
 export function listRebootReasonsAfterUpgrade(facts: HostFacts, installed: PackageSet): readonly string[] {
-  const names = installed.changes.map(({ name }) => `${stripArchitecture(name)} was installed after the last boot`);
+  const names = installed.changes.map(({ name }) => stripArchitecture(name));
   const { changedSinceBoot } = facts;
-  const since = changedSinceBoot?.known === true ? new Set(changedSinceBoot.value) : undefined;
+  const changedNames = changedSinceBoot?.known === true ? new Set(changedSinceBoot.value) : undefined;
   const changes = installed.changes.filter(
-    ({ name }) => (since?.has(stripArchitecture(name)) ?? true) && !isUpdateInEffect(stripArchitecture(name), facts),
+    ({ name }) => (changedNames?.has(stripArchitecture(name)) ?? true) && !isUpdateInEffect(stripArchitecture(name), facts),
   );
-  // What this upgrade brought is told with its versions.
+  // Packages from this upgrade are listed with their versions instead.
   return [
-    ...listCurrentRebootReasons(facts).filter((reason) => !names.includes(reason)),
+    ...listKernelRebootReasons(facts),
+    ...listNonKernelRebootReasons(facts, names),
     ...listPackageRebootReasons({ ...installed, changes }),
   ];
 }
@@ -81,7 +92,7 @@ function listPackageRebootReasons(set: PackageSet): readonly string[] {
     .map((change) => `${change.name} ${change.from} → ${change.to}`);
 }
 
-/** Services that still use replaced libraries. */
+/** Reports services that still use replaced libraries. */
 function listStaleLibraryReasons({ restarts, changedSinceBoot }: HostFacts): readonly string[] {
   if (restarts?.known !== true || changedSinceBoot?.known !== true || !changedSinceBoot.value.some((name) => isCoreLibraryPackage(name)))
     return [];
@@ -95,11 +106,11 @@ function formatRunningKernel(facts: HostFacts): string {
   return facts.kernel.known ? facts.kernel.value.running : 'an unknown one';
 }
 
-/** Packages whose upgrade restarts something that running guests or the HA manager feel. */
+/** Upgrading these packages restarts something that running guests or the HA manager depend on. */
 const disruptsGuests = /^(corosync|pve-cluster|lxc-pve|lxcfs|openvswitch-switch|ifupdown2|frr|ceph-(osd|mon|mgr|mds|base))$/;
 const disruptsHa = /^(pve-ha-manager|pve-manager|qemu-server|pve-container|libpve-.+|pve-guest-common)$/;
 
-/** @returns the packages for which the node should be empty, foreseen reboot or not */
+/** Returns the pending packages that should only be upgraded on a drained node, even if it does not reboot. */
 export function listDisruptivePackages(set: PackageSet, haInUse: boolean): readonly string[] {
   return set.changes
     .filter((change) => change.from !== undefined && (disruptsGuests.test(change.name) || (haInUse && disruptsHa.test(change.name))))

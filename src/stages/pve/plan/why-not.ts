@@ -1,4 +1,4 @@
-/** Why a node or a guest is not dealt with as one would wish, each reason with the smallest change that would lift it. Pure. */
+/** Explains why a node is not patched or a guest is not migrated, and gives the smallest change that would fix it. */
 import type { Config } from '../../../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../../../model/run/finding.ts';
 import { formatGuestTitle, needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -13,10 +13,10 @@ import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
 
 export interface WhyNotReason {
-  /** The node or guest it is about. */
+  /** This names the node or guest. */
   readonly subject: string;
   readonly why: string;
-  /** What would have to change; empty when nothing needs to. */
+  /** This describes the change that would fix it. It is empty if no change is needed. */
   readonly lift: string;
 }
 
@@ -26,51 +26,54 @@ export interface CheckedPlan {
   readonly plan: Plan;
 }
 
-/** @param asked a node, a vmid or a guest's name; everything when missing @returns nothing when there is no such thing */
-export function explainWhyNot(asked: string | undefined, judged: CheckedPlan, config: Config): readonly WhyNotReason[] | undefined {
-  const { snapshot } = judged;
-  if (asked === undefined)
+/**
+ * @param target A node name, VMID or guest name, or `undefined` for everything.
+ * @returns `undefined` if there is no such node or guest.
+ */
+export function explainWhyNot(target: string | undefined, checked: CheckedPlan, config: Config): readonly WhyNotReason[] | undefined {
+  const { snapshot: cluster } = checked;
+  if (target === undefined)
     return [
-      ...judged.findings.filter(isBlockingFinding).map((finding) => explainFinding(finding, judged, config)),
-      ...explainSkippedNodes(judged.plan),
+      ...checked.findings.filter(isBlockingFinding).map((finding) => explainFinding(finding, checked, config)),
+      ...explainSkippedNodes(checked.plan),
     ];
-  if (snapshot.nodes.some((node) => node.name === asked)) return explainNode(asked, judged, config);
-  const guests = snapshot.guests.known ? snapshot.guests.value : [];
-  const guest = guests.find(({ vmid }) => String(vmid) === asked) ?? guests.find(({ name }) => name !== '' && name === asked);
-  return guest === undefined ? undefined : explainGuest(guest, judged, config);
+  if (cluster.nodes.some((node) => node.name === target)) return explainNode(target, checked, config);
+  const guests = cluster.guests.known ? cluster.guests.value : [];
+  const guest = guests.find(({ vmid }) => String(vmid) === target) ?? guests.find(({ name }) => name !== '' && name === target);
+  return guest === undefined ? undefined : explainGuest(guest, checked, config);
 }
 
-function explainNode(node: string, judged: CheckedPlan, config: Config): readonly WhyNotReason[] {
-  const { snapshot, findings, plan } = judged;
-  const titles = snapshot.guests.known ? snapshot.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
-  const about = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
+function explainNode(node: string, checked: CheckedPlan, config: Config): readonly WhyNotReason[] {
+  const { snapshot: cluster, findings, plan } = checked;
+  const titles = cluster.guests.known ? cluster.guests.value.filter((guest) => guest.node === node).map(formatGuestTitle) : [];
+  const blockers = findings.filter((finding) => isBlockingFinding(finding) && [node, 'cluster', ...titles].includes(finding.subject));
   return [
     ...explainSkippedNodes(plan).filter(({ subject }) => subject === node),
-    ...about.map((finding) => explainFinding(finding, judged, config)),
+    ...blockers.map((finding) => explainFinding(finding, checked, config)),
   ];
 }
 
-function explainGuest(guest: GuestFacts, judged: CheckedPlan, config: Config): readonly WhyNotReason[] {
-  const { findings, plan } = judged;
+function explainGuest(guest: GuestFacts, checked: CheckedPlan, config: Config): readonly WhyNotReason[] {
+  const { findings, plan } = checked;
   const title = formatGuestTitle(guest);
-  const own = findings
+  const guestBlockers = findings
     .filter((finding) => isBlockingFinding(finding) && finding.subject === title)
-    .map((finding) => explainFinding(finding, judged, config));
+    .map((finding) => explainFinding(finding, checked, config));
   const track = plan.tracks.find(({ node }) => node === guest.node);
   const memory = findings.filter((finding) => finding.check === 'memory' && finding.subject === guest.node && isBlockingFinding(finding));
   return [
-    ...own,
-    ...memory.map((finding) => explainFinding(finding, judged, config)),
-    ...explainWhyGuestStays(guest, title, track !== undefined, judged, config),
+    ...guestBlockers,
+    ...memory.map((finding) => explainFinding(finding, checked, config)),
+    ...explainWhyGuestStays(guest, title, track !== undefined, checked, config),
   ];
 }
 
-/** Why it will not move although nothing is wrong, and which nodes could not take it. */
+/** Explains why a guest stays on its node even without a blocking finding, and which nodes cannot accept it. */
 function explainWhyGuestStays(
   guest: GuestFacts,
   title: string,
   hasTurn: boolean,
-  { snapshot, plan }: CheckedPlan,
+  { snapshot: cluster, plan }: CheckedPlan,
   config: Config,
 ): readonly WhyNotReason[] {
   if (!needsEvacuation(guest)) return [{ subject: title, why: `it does not run, so it stays on ${guest.node}`, lift: '' }];
@@ -78,65 +81,67 @@ function explainWhyGuestStays(
     const left = plan.left.find(({ subject }) => subject === guest.node);
     return [{ subject: title, why: `it stays, because nothing is done to ${guest.node}: ${left?.why ?? 'it is not planned'}`, lift: '' }];
   }
-  const way = chooseEvacuationMethod(guest, snapshot, config);
-  if (!needsTargetNode(way))
+  const method = chooseEvacuationMethod(guest, cluster, config);
+  if (!needsTargetNode(method))
     return [{ subject: title, why: `its policy is ${getGuestPolicy(guest, config)}`, lift: `guests.by_vmid.${guest.vmid}: migrate` }];
-  const how = getMigrationOptions(guest, snapshot, config, { olderTargets: 'allow' });
-  return snapshot.nodes
+  const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow' });
+  return cluster.nodes
     .filter((node) => node.name !== guest.node)
     .flatMap((node): readonly WhyNotReason[] => {
-      const against = findMigrationObstacles(guest, node.name, snapshot, how);
-      return against.length === 0 ? [] : [{ subject: title, why: `not to ${node.name}: ${against.join('; ')}`, lift: '' }];
+      const targetObstacles = findMigrationObstacles(guest, node.name, cluster, options);
+      return targetObstacles.length === 0 ? [] : [{ subject: title, why: `not to ${node.name}: ${targetObstacles.join('; ')}`, lift: '' }];
     });
 }
 
-function explainFinding(finding: Finding, { plan, snapshot }: CheckedPlan, config: Config): WhyNotReason {
-  const lifts = finding.check === 'memory' ? suggestMemoryFixes(plan, snapshot, config) : [];
+function explainFinding(finding: Finding, { plan, snapshot: cluster }: CheckedPlan, config: Config): WhyNotReason {
+  const fixes = finding.check === 'memory' ? suggestMemoryFixes(plan, cluster, config) : [];
   const seen = finding.seen === '' ? '' : ` (${finding.seen})`;
-  return { subject: finding.subject, why: `${finding.what}${seen}`, lift: lifts.length === 0 ? finding.next : lifts.join(', or ') };
+  return { subject: finding.subject, why: `${finding.what}${seen}`, lift: fixes.length === 0 ? finding.next : fixes.join(', or ') };
 }
 
 function explainSkippedNodes({ left }: Plan): readonly WhyNotReason[] {
   return left.map(({ subject, why, lift = '' }) => ({ subject, why, lift }));
 }
 
-/** So many guests are tried, the smallest first. */
+/** At most this many guests are tried as candidates for shutdown, smallest first. */
 const maxGuestsTried = 40;
-/** What is freed is sought in steps of this, up to so many of them. */
+/** The amount of memory to free is searched in steps of this size. */
 const stepBytes = gib;
 const maxStepsTried = 256;
 
 /**
- * The smallest changes with which all nodes could be emptied after all, where memory is what is missing. Each is tried, not guessed.
- * @returns each change by itself is enough: `free 6 GiB on pve2`, `allow vm 114 to be stopped`; empty when memory is not what is missing */
-function suggestMemoryFixes(plan: Plan, snapshot: ClusterState, config: Config): readonly string[] {
+ * Finds the smallest changes that would let all nodes be drained when memory is short. Each change is verified with the solver.
+ *
+ * @returns Alternatives such as `free 6 GiB on pve2`, each sufficient on its own. The list is empty if memory is not the problem.
+ */
+function suggestMemoryFixes(plan: Plan, cluster: ClusterState, config: Config): readonly string[] {
   if (plan.moves === undefined || plan.moves.kind === 'planned') return [];
-  const sought = searchMovesForNodePlans(plan.tracks, snapshot, config);
-  if (sought === undefined) return [];
-  const { problem, guests } = sought;
-  const room = findSmallestMemoryIncrease(problem, plan.moves.missingBytes);
-  const without = problem.guests
+  const search = searchMovesForNodePlans(plan.tracks, cluster, config);
+  if (search === undefined) return [];
+  const { problem, guests } = search;
+  const increase = findSmallestMemoryIncrease(problem, plan.moves.missingBytes);
+  const candidate = problem.guests
     .map((guest, index) => ({ guest, index }))
-    .filter(({ guest, index }) => guest.mover === 'us' && canBeShutDown(guests[index], snapshot, config))
+    .filter(({ guest, index }) => guest.mover === 'us' && canBeShutDown(guests[index], cluster, config))
     .sort((a, b) => a.guest.bytes - b.guest.bytes || a.guest.vmid - b.guest.vmid)
     .slice(0, maxGuestsTried)
     .find(({ index }) => isSolvable(withoutGuest(index, problem)));
-  const stopped = without === undefined ? undefined : guests[without.index];
+  const stopped = candidate === undefined ? undefined : guests[candidate.index];
   return [
-    ...(room === undefined ? [] : [`free ${formatBytes(room.bytes)} on ${room.node}`]),
+    ...(increase === undefined ? [] : [`free ${formatBytes(increase.bytes)} on ${increase.node}`]),
     ...(stopped === undefined ? [] : [`allow ${formatGuestTitle(stopped)} to be stopped (guests.by_vmid.${stopped.vmid}: shutdown)`]),
   ];
 }
 
-function canBeShutDown(guest: GuestFacts | undefined, snapshot: ClusterState, config: Config): boolean {
-  return guest !== undefined && canEvacuateWithPolicy('shutdown', guest, snapshot, config);
+function canBeShutDown(guest: GuestFacts | undefined, cluster: ClusterState, config: Config): boolean {
+  return guest !== undefined && canEvacuateWithPolicy('shutdown', guest, cluster, config);
 }
 
 function isSolvable(problem: PlacementProblem): boolean {
   return solvePlacement(problem).kind === 'planned';
 }
 
-/** A guest that is stopped stays on its node, and keeps its memory there. */
+/** A stopped guest stays on its node, and its memory remains reserved there. */
 function withoutGuest(index: number, problem: PlacementProblem): PlacementProblem {
   const node = problem.guests[index]?.node;
   const bytes = problem.guests[index]?.bytes ?? 0;
@@ -147,7 +152,7 @@ function withoutGuest(index: number, problem: PlacementProblem): PlacementProble
   };
 }
 
-/** The node on which the least has to be freed, in whole steps; what is missing in sum is the least it can be. */
+/** Finds the node on which the least memory must be freed. The search starts at the total shortage, which is a lower bound. */
 function findSmallestMemoryIncrease(
   problem: PlacementProblem,
   missingBytes: number,

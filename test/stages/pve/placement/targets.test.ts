@@ -150,10 +150,10 @@ test('guests that fit only in one way are placed in that way', () => {
 test('what is missing is said for each node, once the others are placed', () => {
   const guests = [vm(101, 'pve1', 16), vm(102, 'pve1', 12)];
   const where = site({ pve1: 64, pve2: 18, pve3: 8 }, guests);
-  const { lackingMemory: short, requiredBytes: wantedBytes } = placeGuests(guests, where, noReserve);
-  assert.equal(wantedBytes, 28 * gib);
+  const { lackingMemory, requiredBytes } = placeGuests(guests, where, noReserve);
+  assert.equal(requiredBytes, 28 * gib);
   assert.deepEqual(
-    short.map(({ guest: { vmid }, missing }) => [vmid, missing]),
+    lackingMemory.map(({ guest: { vmid }, missing }) => [vmid, missing]),
     [
       [
         102,
@@ -169,13 +169,13 @@ test('what is missing is said for each node, once the others are placed', () => 
 test('a guest that may go nowhere is homeless and takes no room from the others', () => {
   const pinned = vm(101, 'pve1', 60, { configFacts: { pinnedBy: ['hostpci0'] } });
   const where = site({ pve1: 64, pve2: 16 }, [pinned, vm(102, 'pve1', 8)]);
-  const { unplaceable: homeless, placed, lackingMemory: short } = placeGuests([pinned, vm(102, 'pve1', 8)], where, noReserve);
+  const { unplaceable, placed, lackingMemory } = placeGuests([pinned, vm(102, 'pve1', 8)], where, noReserve);
   assert.deepEqual(
-    homeless.map(({ guest: { vmid }, refused }) => [vmid, refused]),
+    unplaceable.map(({ guest: { vmid }, refused }) => [vmid, refused]),
     [[101, ['pve2: it uses devices of its node (hostpci0)']]],
   );
   assert.deepEqual(placed, [{ vmid: 102, node: 'pve2' }]);
-  assert.deepEqual(short, []);
+  assert.deepEqual(lackingMemory, []);
 });
 
 /** A small seeded generator (mulberry32), so that a failing case can be repeated by its seed. */
@@ -219,8 +219,12 @@ function randomCase(seed: number): Case {
 test('no placement gives a node more memory than it has room for, and none ignores an obstacle (500 seeds)', () => {
   for (let seed = 1; seed <= 500; seed++) {
     const { site: where, leaving } = randomCase(seed);
-    const { placed, unplaceable: homeless, lackingMemory: short } = placeGuests(leaving, where, noReserve);
-    assert.equal(placed.length + homeless.length + short.length, leaving.length, `seed ${seed}: every guest is accounted for once`);
+    const { placed, unplaceable, lackingMemory } = placeGuests(leaving, where, noReserve);
+    assert.equal(
+      placed.length + unplaceable.length + lackingMemory.length,
+      leaving.length,
+      `seed ${seed}: every guest is accounted for once`,
+    );
     const taken = new Map<string, number>();
     for (const { vmid, node: target } of placed) {
       const who = leaving.find((each) => each.vmid === vmid);
@@ -242,9 +246,9 @@ test('no placement gives a node more memory than it has room for, and none ignor
 test('where trying all ways finds a place for every guest, so do we (300 seeds)', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const { site: where, leaving } = randomCase(seed);
-    const { lackingMemory: short, unplaceable: homeless } = placeGuests(leaving, where, noReserve);
-    const movable = leaving.filter((each) => !homeless.some((entry) => entry.guest.vmid === each.vmid));
-    assert.equal(short.length === 0, canPlaceAll(movable, where), `seed ${seed}`);
+    const { lackingMemory, unplaceable } = placeGuests(leaving, where, noReserve);
+    const movable = leaving.filter((each) => !unplaceable.some((entry) => entry.guest.vmid === each.vmid));
+    assert.equal(lackingMemory.length === 0, canPlaceAll(movable, where), `seed ${seed}`);
   }
 });
 

@@ -1,4 +1,4 @@
-/** Ceph can do without one host now: nothing degraded, nothing down, no health code but those known to be harmless. */
+/** Checks that Ceph can tolerate the loss of one host: nothing is degraded or down, and all health codes are known to be harmless. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import type { CephFacts } from '../../../../model/cluster/cluster-state.ts';
 import { compareVersions } from '../../../../model/packages/version.ts';
@@ -13,7 +13,10 @@ import {
   type CheckResult,
 } from '../check-context.ts';
 
-/** What new packages, or the restart of daemons that comes with a reboot, ends by the advice of Ceph itself. It raises the first as an error once there are three versions, the second always. */
+/**
+ * According to Ceph's documentation, new packages or a daemon restart clear these codes. Ceph raises DAEMON_OLD_VERSION as an error once
+ * three versions are running, and MGR_MODULE_ERROR always.
+ */
 const codesClearedByPatching: readonly string[] = [
   'DAEMON_OLD_VERSION',
   'MGR_MODULE_ERROR',
@@ -22,11 +25,11 @@ const codesClearedByPatching: readonly string[] = [
 ];
 
 /**
- * Codes that say nothing about whether a host can be spared. Source: Ceph's documentation, "Health checks". TOO_MANY_PGS is none of them: OSDs that
- * restart may refuse what is over their limit. Nor is what tells of disks that fail, or of room that runs out.
+ * These codes do not affect whether a host can be taken down. TOO_MANY_PGS is excluded because a restarted OSD may refuse placement groups
+ * above its limit. Codes about failing disks or low capacity are excluded too. Source: Ceph's documentation, "Health checks".
  */
 export const harmlessCephCodes: readonly string[] = [
-  // What Proxmox VE itself passes over in rolling restarts.
+  // Proxmox VE itself ignores these during rolling restarts.
   'MON_CLOCK_SKEW',
   'RECENT_CRASH',
   'TELEMETRY_CHANGED',
@@ -38,9 +41,9 @@ export const harmlessCephCodes: readonly string[] = [
   'PG_NOT_DEEP_SCRUBBED',
   'LARGE_OMAP_OBJECTS',
   ...codesClearedByPatching,
-  // What is over.
+  // This code reports a past event.
   'RECENT_MGR_MODULE_CRASH',
-  // Settings that could be better, and stay as they are through a reboot.
+  // These codes report suboptimal settings, which a reboot does not affect.
   'OSD_UPGRADE_FINISHED',
   'MON_MSGR2_NOT_ENABLED',
   'OLD_CRUSH_TUNABLES',
@@ -59,7 +62,7 @@ export const harmlessCephCodes: readonly string[] = [
   'POOL_TARGET_SIZE_BYTES_OVERCOMMITTED',
   'POOL_HAS_TARGET_SIZE_BYTES_AND_RATIO',
   'DASHBOARD_DEBUG',
-  // Slower, or counted less exactly.
+  // These codes report reduced performance or less precise accounting.
   'PG_SLOW_SNAP_TRIMMING',
   'MDS_CLIENT_RECALL',
   'MDS_CLIENT_RECALL_MANY',
@@ -68,16 +71,16 @@ export const harmlessCephCodes: readonly string[] = [
   'BLUESTORE_LEGACY_STATFS',
   'BLUESTORE_NO_PER_POOL_OMAP',
   'BLUESTORE_NO_PER_PG_OMAP',
-  // Raised from 30 % of free space down; how full the disk of a node may be is asked by a check of its own. MON_DISK_CRIT is another matter.
+  // Ceph raises MON_DISK_LOW at 30 % free space, and a separate check covers the nodes' disk usage. MON_DISK_CRIT still blocks.
   'MON_DISK_LOW',
   'MON_DISK_BIG',
 ];
 
-/** Flags of the whole cluster that may stay set while hosts reboot, again by the word of Proxmox VE. Administrators set noout before they patch. */
+/** Proxmox VE allows these cluster-wide flags to stay set while hosts reboot. Administrators often set noout before patching. */
 const harmlessFlags: readonly string[] = ['noout', 'noscrub', 'nodeep-scrub', 'notieragent'];
 
 export const checkCeph: PreflightCheck = (context) => {
-  const { ceph } = context.snapshot;
+  const { ceph } = context.cluster;
   if (!ceph.known) return unknownFinding('cluster', 'the health of Ceph is unknown', ceph.why);
   return ceph.value.kind === 'absent' ? [] : checkCephHealth(ceph.value, context);
 };
@@ -85,26 +88,26 @@ export const checkCeph: PreflightCheck = (context) => {
 type PresentCeph = CephFacts & { readonly kind: 'present' };
 
 function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly FindingDraft[] {
-  const said: FindingDraft[] = [];
-  const blocked = (what: string, seen: string, next: string): void =>
-    void said.push({ severity: 'blocker', subject: 'cluster', what, seen, next });
+  const findings: FindingDraft[] = [];
+  const addBlocker = (what: string, seen: string, next: string): void =>
+    void findings.push({ severity: 'blocker', subject: 'cluster', what, seen, next });
   const isInError = ceph.health === 'HEALTH_ERR' && !hasOnlyErrorsClearedByPatching(ceph);
   if (isInError)
-    blocked(
+    addBlocker(
       'Ceph is in error',
       `${ceph.health}: ${formatList(ceph.checks)}`,
       'ceph health detail; no host may leave before that is repaired',
     );
   else if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(ceph.health))
-    said.push(unknownFinding('cluster', 'the health of Ceph is unknown', `it says ${ceph.health}, which this proxroll does not know`));
+    findings.push(unknownFinding('cluster', 'the health of Ceph is unknown', `it says ${ceph.health}, which this proxroll does not know`));
   if (ceph.osdsUp < ceph.osds)
-    blocked(
+    addBlocker(
       `${pluralize(ceph.osds - ceph.osdsUp, 'OSD')} of Ceph ${ceph.osds - ceph.osdsUp === 1 ? 'is' : 'are'} down`,
       `${ceph.osdsUp} of ${ceph.osds} are up`,
       'ceph osd tree down; bring them back and wait until Ceph is clean',
     );
   if (ceph.unsettledPgs > 0)
-    blocked(
+    addBlocker(
       `${pluralize(ceph.unsettledPgs, 'placement group')} of Ceph ${ceph.unsettledPgs === 1 ? 'is' : 'are'} not active+clean`,
       `health is ${ceph.health}`,
       'wait until ceph -s shows all of them active+clean',
@@ -114,40 +117,42 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
       !harmlessCephCodes.includes(code) && !context.config.harmless_ceph_checks.includes(code) && !isCausedByHarmlessFlags(code, ceph),
   );
   if (codes.length > 0 && !isInError)
-    blocked(
+    addBlocker(
       'Ceph warns of something that may matter',
       `${ceph.health}: ${formatList(codes)}`,
       codes.includes('OSDMAP_FLAGS')
         ? `ceph health detail; remove flags that were left behind, such as: ceph osd unset ${listBlockingFlags(ceph)[0] ?? 'noout'}`
         : 'ceph health detail; repair it, or say that it is harmless: harmless_ceph_checks in the config, or ceph health mute CODE',
     );
-  said.push(...[checkUnmatchedCrushHosts(ceph, context), checkDaemonRedundancy(ceph, context), checkOutdatedDaemons(ceph, context)].flat());
+  findings.push(
+    ...[checkUnmatchedCrushHosts(ceph, context), checkDaemonRedundancy(ceph, context), checkOutdatedDaemons(ceph, context)].flat(),
+  );
   if (ceph.checks.includes('OSDMAP_FLAGS') && isCausedByHarmlessFlags('OSDMAP_FLAGS', ceph))
-    said.push({
+    findings.push({
       severity: 'warning',
       subject: 'cluster',
       what: `${formatList(ceph.flags ?? [])} is set for all of Ceph`,
       seen: 'proxroll did not set it, so it stays',
       next: `if it was left behind: ${(ceph.flags ?? []).map((flag) => `ceph osd unset ${flag}`).join('; ')}`,
     });
-  const foreign = ceph.nooutHosts.filter((host) => !context.ownedByRun.noout.includes(host));
-  if (foreign.length > 0)
-    said.push({
+  const unexpectedNoout = ceph.nooutHosts.filter((host) => !context.ownedByRun.noout.includes(host));
+  if (unexpectedNoout.length > 0)
+    findings.push({
       severity: 'warning',
       subject: 'cluster',
-      what: `noout is set for ${formatList(foreign)}`,
+      what: `noout is set for ${formatList(unexpectedNoout)}`,
       seen: 'proxroll did not set it, so it stays',
-      next: `if it was left behind: ${foreign.map((host) => `ceph osd unset-group noout ${host}`).join('; ')}`,
+      next: `if it was left behind: ${unexpectedNoout.map((host) => `ceph osd unset-group noout ${host}`).join('; ')}`,
     });
-  return said;
+  return findings;
 }
 
-/** Which code is an error is missing in what an older release saved; then each may be it. */
+/** States saved by older releases do not record which codes are errors, so any code may be the error. */
 function hasOnlyErrorsClearedByPatching({ errors = [] }: PresentCeph): boolean {
   return errors.length > 0 && errors.every((code) => codesClearedByPatching.includes(code));
 }
 
-/** Flags are raised as one code, those of single hosts as another; a noout of a host is the one we know. */
+/** Ceph reports all cluster-wide flags as OSDMAP_FLAGS and all per-host flags as OSD_FLAGS. The only known per-host flag is noout. */
 function isCausedByHarmlessFlags(code: string, ceph: PresentCeph): boolean {
   if (code === 'OSDMAP_FLAGS') return ceph.flags !== undefined && ceph.flags.length > 0 && listBlockingFlags(ceph).length === 0;
   return code === 'OSD_FLAGS' && ceph.nooutHosts.length > 0;
@@ -158,27 +163,29 @@ function listBlockingFlags({ flags = [] }: PresentCeph): readonly string[] {
 }
 
 /**
- * OSDs are found by the host they stand below in the CRUSH tree, which is the node's name as a rule. Below another name they may
- * be this node's, and nobody would ask whether they can be spared.
+ * OSDs are matched to nodes by their host bucket in the CRUSH tree, which normally has the node's name. OSDs in a bucket with another name
+ * may belong to this node, and the run would not check whether they can be stopped.
  */
 function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: CheckContext): readonly FindingDraft[] {
-  const nodes = context.snapshot.nodes.map(({ name }) => name);
-  const others = Object.entries(osdsByHost).flatMap(([host, osds]) => (osds.length > 0 && !nodes.includes(host) ? [host] : []));
-  if (others.length === 0) return [];
+  const nodes = context.cluster.nodes.map(({ name }) => name);
+  const unmatchedHosts = Object.entries(osdsByHost).flatMap(([host, osds]) => (osds.length > 0 && !nodes.includes(host) ? [host] : []));
+  if (unmatchedHosts.length === 0) return [];
   return context.checkedNodes.flatMap(({ name }) => {
-    const own = (osdsByHost[name] ?? []).length > 0;
-    // `pve1-ssd` beside `pve1`: the usual way to part the disks of one host.
-    const mayBeIts = own ? others.filter((host) => host.startsWith(name) && /^[^A-Za-z0-9]/.test(host.slice(name.length))) : others;
-    if (mayBeIts.length === 0) return [];
-    const seen = `the CRUSH tree has OSDs below ${formatList(mayBeIts)}, which is no node of this cluster${own ? '' : `, and none below ${name}`}`;
+    const hasOwnOsds = (osdsByHost[name] ?? []).length > 0;
+    // A bucket such as `pve1-ssd` next to `pve1` is the usual way to split the disks of one host.
+    const candidates = hasOwnOsds
+      ? unmatchedHosts.filter((host) => host.startsWith(name) && /^[^A-Za-z0-9]/.test(host.slice(name.length)))
+      : unmatchedHosts;
+    if (candidates.length === 0) return [];
+    const seen = `the CRUSH tree has OSDs below ${formatList(candidates)}, which is no node of this cluster${hasOwnOsds ? '' : `, and none below ${name}`}`;
     return unknownFinding(name, `it is unknown which OSDs live on ${name}`, seen, context.willEvacuate(name) ? 'unknown' : 'warning');
   });
 }
 
-/** Without a quorum of monitors Ceph stops, and without a manager its state is unknown. */
+/** Ceph stops without a monitor quorum, and its state is unknown without a manager. */
 function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: CheckContext): readonly FindingDraft[] {
   return context.checkedNodes.flatMap(({ name }): readonly FindingDraft[] => {
-    const said = (what: string, seen: string, next: string): FindingDraft => ({
+    const toFinding = (what: string, seen: string, next: string): FindingDraft => ({
       severity: getEvacuationSeverity(name, context),
       subject: name,
       what,
@@ -189,7 +196,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
     return [
       ...(monitors?.inQuorum.includes(name) === true && monitors.inQuorum.length - 1 < needed
         ? [
-            said(
+            toFinding(
               `Ceph would lose the quorum of its monitors without ${name}`,
               `${monitors.inQuorum.length} of ${monitors.configured} are in quorum, and ${needed} are needed`,
               'bring the others back (ceph mon stat), or add a monitor on another node',
@@ -198,7 +205,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
         : []),
       ...(managers?.active === name && managers.standbys.every((standby) => standby === name)
         ? [
-            said(
+            toFinding(
               `Ceph would have no manager without ${name}`,
               'its manager is the active one, and there is no standby',
               'add a manager on another node: pveceph mgr create',
@@ -210,23 +217,23 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
 }
 
 /**
- * Daemons of an older version are what a run ends, where it brings the new one and restarts them. All packages of Ceph that a node has come from
- * one repository, so one of them tells the version. Later on the nodes differ because of us.
+ * Reports outdated daemons that this run will not upgrade and restart. All Ceph packages on a node come from one repository, so one
+ * package gives the version. The check runs only at the start, because the run itself makes the versions differ.
  */
 function checkOutdatedDaemons(ceph: PresentCeph, context: CheckContext): CheckResult {
   if (!ceph.checks.includes('DAEMON_OLD_VERSION') || context.scope.when !== 'start') return [];
   const hosts = context.allHosts.filter(({ node }) => runsCephDaemon(node, ceph)).map((host) => forecastCephVersion(host, context));
   const newest = hosts.map(({ version }) => version).reduce((a, b) => (compareVersions(a, b) < 0 ? b : a), '');
   const behind = hosts.filter(({ version }) => version !== '' && version !== newest);
-  const asBefore = hosts.filter((host) => !behind.includes(host) && host.restart === 'wanted');
-  if (behind.length + asBefore.length === 0 && hosts.some(({ restart }) => restart === 'comes')) return [];
+  const notRestarted = hosts.filter((host) => !behind.includes(host) && host.restart === 'wanted');
+  if (behind.length + notRestarted.length === 0 && hosts.some(({ restart }) => restart === 'comes')) return [];
   const seen = [
     ...behind.map(({ node, version }) => `${node} stays at ${version}, and others have ${newest}`),
-    ...asBefore.map(({ node }) => `${node} is not rebooted, so its daemons keep the version they run`),
+    ...notRestarted.map(({ node }) => `${node} is not rebooted, so its daemons keep the version they run`),
   ];
   const next = [
     ...(behind.length === 0 ? [] : [`patch ${formatList(behind.map(({ node }) => node))} as well, from the same repositories`]),
-    ...asBefore.map(({ node }) => `on ${node}, when Ceph is healthy: systemctl restart ceph.target`),
+    ...notRestarted.map(({ node }) => `on ${node}, when Ceph is healthy: systemctl restart ceph.target`),
   ];
   return {
     severity: 'info',
@@ -238,25 +245,25 @@ function checkOutdatedDaemons(ceph: PresentCeph, context: CheckContext): CheckRe
 }
 
 function runsCephDaemon(node: string, { osdsByHost, monitors, managers }: PresentCeph): boolean {
-  const named = [...(monitors?.inQuorum ?? []), ...(managers === undefined ? [] : [managers.active, ...managers.standbys])];
-  return (osdsByHost[node] ?? []).length > 0 || named.includes(node);
+  const daemonHosts = [...(monitors?.inQuorum ?? []), ...(managers === undefined ? [] : [managers.active, ...managers.standbys])];
+  return (osdsByHost[node] ?? []).length > 0 || daemonHosts.includes(node);
 }
 
 interface CephForecast {
   readonly node: string;
-  /** Empty where it is not known. */
+  /** The version is empty if it is unknown. */
   readonly version: string;
-  /** Of daemons that run an older version than the node has by then. */
+  /** Says whether daemons that will be older than the installed version are restarted by the run. */
   readonly restart: 'comes' | 'wanted' | 'needless';
 }
 
-function forecastCephVersion({ node, facts }: ReachableNode, { hosts, snapshot, config }: CheckContext): CephForecast {
+function forecastCephVersion({ node, facts }: ReachableNode, { hosts, cluster, config }: CheckContext): CephForecast {
   const installed = facts.versions.known ? facts.versions.value['ceph-common'] : undefined;
   const patched = hosts.some((host) => host.node === node);
   const pending = patched && facts.pending.known ? facts.pending.value.changes.find(({ name }) => name === 'ceph-common') : undefined;
   const stale =
     facts.staleProcesses?.known === true && facts.staleProcesses.value.some(({ program }) => /\/ceph-(mon|mgr|osd|mds)$/.test(program));
-  const planned = patched ? buildNodePlan(node, snapshot, config) : undefined;
+  const planned = patched ? buildNodePlan(node, cluster, config) : undefined;
   const reboots = planned?.kind === 'track' && planned.track.rebootReasons.length > 0;
   const isOld = pending !== undefined || stale;
   return { node, version: pending?.to ?? installed ?? '', restart: !isOld ? 'needless' : reboots ? 'comes' : 'wanted' };

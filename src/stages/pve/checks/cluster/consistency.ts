@@ -1,4 +1,4 @@
-/** What all nodes must have in common: the release of Proxmox VE, the time, and the configuration of the cluster. */
+/** Checks that all nodes agree on the Proxmox VE release, the time and the corosync configuration. */
 import { extractPveVersion } from '../../../../model/guests/migration-obstacles.ts';
 import { getMajorVersion } from '../../../../model/packages/version.ts';
 import { unknownFinding, type PreflightCheck, type FindingDraft, type CheckContext, type CheckResult } from '../check-context.ts';
@@ -7,43 +7,43 @@ import type { CorosyncConfigFacts } from '../../../../model/cluster/node.ts';
 
 const minSupportedMajor = 8;
 
-/** 8 or newer, and one release in the whole cluster: patches do not cross releases. */
+/** Requires Proxmox VE 8 or newer and the same major release on all nodes, because proxroll does not upgrade across releases. */
 export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => {
-  const unread = hosts.flatMap(({ node, facts }) =>
+  const unreadable = hosts.flatMap(({ node, facts }) =>
     facts.pveVersion.known ? [] : [unknownFinding(node, `the version of Proxmox VE on ${node} is unknown`, facts.pveVersion.why)],
   );
   const versions = allHosts.flatMap(({ node, facts }) =>
     facts.pveVersion.known ? [{ node, version: extractPveVersion(facts.pveVersion.value) }] : [],
   );
-  const odd = versions
+  const unparsable = versions
     .filter(({ version }) => getMajorVersion(version) === undefined)
     .map(({ node, version }) => unknownFinding(node, `the version of Proxmox VE on ${node} is unknown`, `it says ${version}`));
-  const old = versions
+  const unsupported = versions
     .filter(({ version }) => (getMajorVersion(version) ?? minSupportedMajor) < minSupportedMajor)
     .map(describeUnsupportedVersion);
-  const list = versions.map(({ node, version }) => `${node} ${version}`).join(', ');
+  const versionList = versions.map(({ node, version }) => `${node} ${version}`).join(', ');
   if (new Set(versions.map(({ version }) => getMajorVersion(version))).size > 1)
     return [
-      ...unread,
-      ...odd,
-      ...old,
+      ...unreadable,
+      ...unparsable,
+      ...unsupported,
       {
         severity: 'blocker',
         subject: 'cluster',
         what: 'the nodes run different releases of Proxmox VE',
-        seen: list,
+        seen: versionList,
         next: 'finish the upgrade to the new release on all nodes first',
       },
     ];
-  // Later on the nodes differ because of us.
+  // Once a run has started, the versions differ because the run patches one node at a time.
   if (scope.when === 'start' && new Set(versions.map(({ version }) => version)).size > 1)
     return [
-      ...unread,
-      ...odd,
-      ...old,
-      { severity: 'info', subject: 'cluster', what: 'the nodes are patched differently', seen: list, next: '' },
+      ...unreadable,
+      ...unparsable,
+      ...unsupported,
+      { severity: 'info', subject: 'cluster', what: 'the nodes are patched differently', seen: versionList, next: '' },
     ];
-  return [...unread, ...odd, ...old];
+  return [...unreadable, ...unparsable, ...unsupported];
 };
 
 function describeUnsupportedVersion({ node, version }: { readonly node: string; readonly version: string }): FindingDraft {
@@ -56,15 +56,15 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
   };
 }
 
-/** The clocks of the nodes agree: the HA manager and Ceph go by them. */
+/** Checks that the nodes' clocks agree, because the HA manager and Ceph depend on them. */
 export const checkClocks: PreflightCheck = (context) => {
   const { hosts, allHosts } = context;
-  const unread = hosts.flatMap(({ node, facts }) =>
+  const unreadable = hosts.flatMap(({ node, facts }) =>
     facts.clockOffsetMs.known ? [] : [unknownFinding(node, `the clock of ${node} could not be compared`, facts.clockOffsetMs.why)],
   );
   const unsynchronised = allHosts.filter(({ facts }) => !facts.clockSynchronised.known || !facts.clockSynchronised.value);
   return [
-    unread,
+    unreadable,
     checkClockOffset(context),
     unsynchronised.length === 0
       ? []
@@ -78,8 +78,8 @@ export const checkClocks: PreflightCheck = (context) => {
   ].flat();
 };
 
-function checkClockOffset({ allHosts, config, snapshot }: CheckContext): CheckResult {
-  if (snapshot.membership.kind === 'lone') return [];
+function checkClockOffset({ allHosts, config, cluster }: CheckContext): CheckResult {
+  if (cluster.membership.kind === 'lone') return [];
   const offsets = allHosts
     .flatMap(({ node, facts }) => (facts.clockOffsetMs.known ? [{ node, ms: facts.clockOffsetMs.value }] : []))
     .sort((a, b) => a.ms - b.ms);
@@ -94,7 +94,7 @@ function checkClockOffset({ allHosts, config, snapshot }: CheckContext): CheckRe
   };
 }
 
-/** A clock on another host is not read more exactly than that; `seen` has the measured figures. */
+/** A remote clock cannot be read more precisely than this. The finding's `seen` field has the measured offsets. */
 function roundToSeconds(ms: number): number {
   return ms < 1000 ? ms : Math.round(ms / 1000) * 1000;
 }
@@ -103,38 +103,38 @@ const clusterConfigPath = '/etc/pve/corosync.conf';
 const localConfigPath = '/etc/corosync/corosync.conf';
 
 /**
- * Every node starts corosync from the configuration that the cluster has. One that does not runs on with the old one for
- * months, and is refused by the others after its next boot.
+ * Checks that each node's local corosync.conf matches the cluster's. A node with a stale copy can keep running for months, but the other
+ * nodes reject it after its next boot.
  */
-export const checkCorosyncConfig: PreflightCheck = ({ snapshot, allHosts }) => {
-  if (snapshot.membership.kind === 'lone') return [];
-  const ofOwn = allHosts.find(({ node }) => node === snapshot.ownNode)?.facts.corosyncConfig;
-  const version = ofOwn?.known === true ? ofOwn.value.cluster?.version : undefined;
+export const checkCorosyncConfig: PreflightCheck = ({ cluster, allHosts }) => {
+  if (cluster.membership.kind === 'lone') return [];
+  const localNodeConfig = allHosts.find(({ node }) => node === cluster.ownNode)?.facts.corosyncConfig;
+  const version = localNodeConfig?.known === true ? localNodeConfig.value.cluster?.version : undefined;
   return allHosts.flatMap(({ node, facts: { corosyncConfig: config } }) => {
     if (config === undefined) return [];
     if (!config.known) return unknownFinding(node, `it is unknown which configuration corosync on ${node} starts from`, config.why);
-    return compareCorosyncConfigs(node, config.value, snapshot.ownNode, version);
+    return compareCorosyncConfigs(node, config.value, cluster.ownNode, version);
   });
 };
 
 function compareCorosyncConfigs(node: string, config: CorosyncConfigFacts, ownNode: string, version: number | undefined): CheckResult {
-  const { cluster, local: copy } = config;
-  const compare = `on ${node}: diff ${clusterConfigPath} ${localConfigPath}`;
-  if (cluster !== undefined && version !== undefined && cluster.version !== version)
+  const { cluster: clusterFile, local: localFile } = config;
+  const diffCommand = `on ${node}: diff ${clusterConfigPath} ${localConfigPath}`;
+  if (clusterFile !== undefined && version !== undefined && clusterFile.version !== version)
     return {
       severity: 'blocker',
       subject: node,
       what: `/etc/pve on ${node} differs from that on ${ownNode}`,
-      seen: `${clusterConfigPath} has config_version ${cluster.version} on ${node}, and ${version} on ${ownNode}`,
+      seen: `${clusterConfigPath} has config_version ${clusterFile.version} on ${node}, and ${version} on ${ownNode}`,
       next: `on ${node}: systemctl status pve-cluster corosync; journalctl -u pve-cluster`,
     };
-  const wanted = cluster?.version ?? version;
-  if (wanted === undefined || copy?.version === wanted) return [];
+  const expectedVersion = clusterFile?.version ?? version;
+  if (expectedVersion === undefined || localFile?.version === expectedVersion) return [];
   return {
     severity: 'blocker',
     subject: node,
     what: `${node} would not find the cluster after its next boot`,
-    seen: `${localConfigPath} there ${copy === undefined ? 'is missing' : `has config_version ${copy.version}`}, and ${clusterConfigPath} has ${wanted}`,
-    next: `${compare}; when ${clusterConfigPath} is the right one: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
+    seen: `${localConfigPath} there ${localFile === undefined ? 'is missing' : `has config_version ${localFile.version}`}, and ${clusterConfigPath} has ${expectedVersion}`,
+    next: `${diffCommand}; when ${clusterConfigPath} is the right one: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
   };
 }

@@ -1,24 +1,24 @@
-/** The HA manager is alive and at rest: it must neither move guests on its own nor stand still when it is asked to. */
+/** Checks that the HA manager is responsive and idle. It must not be moving guests already, and it must react when the run asks it to. */
 import type { HaFacts, HaNodeFacts, HaServiceFacts } from '../../../../model/cluster/cluster-state.ts';
 import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
 import { formatDuration } from '../../../../model/text/format.ts';
 import { formatClearHaErrorHint } from '../../../../model/guests/guest.ts';
 
-/** From then on the HA manager itself calls a status dead. */
+/** The HA manager itself considers a status of this age stale. */
 const staleAfterS = 30;
 
 export const checkHa: PreflightCheck = (context) => {
-  const { ha, membership } = context.snapshot;
+  const { ha, membership } = context.cluster;
   if (membership.kind === 'lone') return [];
   if (!ha.known) return unknownFinding('cluster', 'the state of the HA manager is unknown', ha.why);
   if (ha.value.kind === 'unused') return [];
-  const used = ha.value;
-  // Without services to care for, master and LRMs may rest, and their times grow old.
-  const atWork = used.services.some((service) => service.requested !== 'ignored');
+  const activeHa = ha.value;
+  // Without active services, the master and the LRMs may go idle and stop updating their timestamps.
+  const hasActiveServices = activeHa.services.some((service) => service.requested !== 'ignored');
   return [
-    atWork ? checkHaMaster(used) : [],
-    context.snapshot.nodes.flatMap((node) => checkHaNode(node.name, used.nodes[node.name], atWork, context)),
-    used.services.flatMap((service) => checkHaService(service, used, context)),
+    hasActiveServices ? checkHaMaster(activeHa) : [],
+    context.cluster.nodes.flatMap((node) => checkHaNode(node.name, activeHa.nodes[node.name], hasActiveServices, context)),
+    activeHa.services.flatMap((service) => checkHaService(service, activeHa, context)),
   ].flat();
 };
 
@@ -46,40 +46,47 @@ function checkHaMaster(ha: ActiveHa): CheckResult {
   };
 }
 
-function checkHaNode(name: string, node: HaNodeFacts | undefined, atWork: boolean, context: CheckContext): readonly FindingDraft[] {
+function checkHaNode(
+  name: string,
+  node: HaNodeFacts | undefined,
+  hasActiveServices: boolean,
+  context: CheckContext,
+): readonly FindingDraft[] {
   if (node === undefined)
-    return !atWork ? [] : [unknownFinding(name, `the HA manager has no status of ${name}`, 'ha-manager status does not list it')];
-  const said = (what: string, seen: string, next: string): readonly FindingDraft[] => [
+    return !hasActiveServices
+      ? []
+      : [unknownFinding(name, `the HA manager has no status of ${name}`, 'ha-manager status does not list it')];
+  const toBlocker = (what: string, seen: string, next: string): readonly FindingDraft[] => [
     { severity: 'blocker', subject: name, what, seen, next },
   ];
   if (node.maintenanceRequested || node.state === 'maintenance' || node.lrmMode === 'maintenance') {
     if (context.ownedByRun.maintenance.includes(name)) return [];
     const next = `when its work is done: ha-manager crm-command node-maintenance disable ${name}`;
-    return said(`${name} is in HA maintenance, and not by this run`, `the manager says ${node.state}, its LRM ${node.lrmMode}`, next);
+    return toBlocker(`${name} is in HA maintenance, and not by this run`, `the manager says ${node.state}, its LRM ${node.lrmMode}`, next);
   }
-  if (!atWork) return [];
+  if (!hasActiveServices) return [];
   if (node.state !== 'online')
-    return said(
+    return toBlocker(
       `the HA manager calls ${name} ${node.state}`,
       `its LRM is ${node.lrmState}, last heard ${formatDuration(node.lrmAgeS * 1000)} ago`,
       `wait until ha-manager status calls ${name} online`,
     );
   if (node.lrmMode === 'disarm')
-    return said('HA is disarmed', `the LRM of ${name} is in mode disarm`, 'when that is over: ha-manager crm-command arm-ha');
+    return toBlocker('HA is disarmed', `the LRM of ${name} is in mode disarm`, 'when that is over: ha-manager crm-command arm-ha');
   if (node.lrmMode !== 'active')
-    return said(
+    return toBlocker(
       `the LRM of ${name} is not active`,
       `its mode is ${node.lrmMode}`,
       `wait a minute; then on ${name}: systemctl status pve-ha-lrm`,
     );
   if (node.lrmState === 'lost_agent_lock')
-    return said(
+    return toBlocker(
       `the LRM of ${name} has lost its lock, the node may be fenced`,
       `its state is ${node.lrmState}`,
       `on ${name}: journalctl -u pve-ha-lrm -u pve-cluster -u corosync`,
     );
   if (node.lrmAgeS > staleAfterS)
-    return said(
+    return toBlocker(
       `the LRM of ${name} does not respond`,
       `its last status is ${formatDuration(node.lrmAgeS * 1000)} old; the limit is ${staleAfterS} s`,
       `on ${name}: systemctl status pve-ha-lrm`,
@@ -87,7 +94,7 @@ function checkHaNode(name: string, node: HaNodeFacts | undefined, atWork: boolea
   return [];
 }
 
-/** Words of the manager for a service that is on its way somewhere or about to be. */
+/** A service in one of these states is being moved, started or stopped, or is about to be. */
 const transitionalStates = [
   'queued',
   'request_start',
@@ -103,17 +110,20 @@ const stableStates = ['started', 'stopped', 'ignored', 'disabled'];
 
 function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckContext): CheckResult {
   const { sid, node, state, target, failback } = service;
-  // The manager remembers it even of one that is to stay where it is.
+  // The HA manager records the maintenance node even for a service that will not fail back.
   const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
   if (service.requested === 'ignored') return [];
   const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, its target ${target}`}; requested is ${service.requested}`;
-  const said = (what: string, next: string): readonly FindingDraft[] => [{ severity: 'blocker', subject: sid, what, seen, next }];
+  const toBlocker = (what: string, next: string): readonly FindingDraft[] => [{ severity: 'blocker', subject: sid, what, seen, next }];
   if (state === 'error')
-    return said(`the HA manager could not start or move ${sid}`, `find out why in the task list, then: ${formatClearHaErrorHint(sid)}`);
+    return toBlocker(
+      `the HA manager could not start or move ${sid}`,
+      `find out why in the task list, then: ${formatClearHaErrorHint(sid)}`,
+    );
   if (state === 'fence' || state === 'recovery')
-    return said(`${sid} has lost its node`, 'wait until the HA manager has recovered it; ha-manager status shows how far it is');
+    return toBlocker(`${sid} has lost its node`, 'wait until the HA manager has recovered it; ha-manager status shows how far it is');
   if (transitionalStates.includes(state) || target !== undefined)
-    return said(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows it as started or stopped');
+    return toBlocker(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows it as started or stopped');
   if (!stableStates.includes(state))
     return {
       severity: 'unknown',
@@ -122,10 +132,15 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckCon
       seen: `it says ${state}, which this proxroll does not know`,
       next: 'ha-manager status; wait until it is started or stopped',
     };
-  // A service waits away from home for as long as its home is in maintenance, and goes back right after.
+  // A service stays on another node while its original node is in maintenance, and moves back right afterwards.
   const home = maintenanceNode === undefined ? undefined : ha.nodes[maintenanceNode];
-  const homeOpen = home !== undefined && home.state === 'online' && !home.maintenanceRequested;
-  if (maintenanceNode !== undefined && maintenanceNode !== node && homeOpen && !context.ownedByRun.maintenance.includes(maintenanceNode))
-    return said(`${sid} is about to go back to ${maintenanceNode}`, 'wait until ha-manager status shows it there');
+  const isHomeAvailable = home !== undefined && home.state === 'online' && !home.maintenanceRequested;
+  if (
+    maintenanceNode !== undefined &&
+    maintenanceNode !== node &&
+    isHomeAvailable &&
+    !context.ownedByRun.maintenance.includes(maintenanceNode)
+  )
+    return toBlocker(`${sid} is about to go back to ${maintenanceNode}`, 'wait until ha-manager status shows it there');
   return [];
 }

@@ -1,30 +1,30 @@
-/** No balancer moves guests while we do: neither ProxLB nor the HA manager's own. */
+/** Checks that neither ProxLB nor the HA manager's own balancer moves guests during the run. */
 import { isHaRebalanceEnabled, withHaRebalanceDisabled } from '../../clients/ha-scheduler.ts';
 import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
 
 export const checkLoadBalancers: PreflightCheck = (context) => [checkProxlbService(context), checkHaRebalancing(context)].flat();
 
-/** From 9.2 on the HA manager may move its guests by itself at any time, onto a node that has just come back too. */
-function checkHaRebalancing({ snapshot: { crs, ha }, config, scope }: CheckContext): readonly FindingDraft[] {
+/** Since Proxmox VE 9.2, the HA manager can rebalance its guests at any time, even onto a node that has just rebooted. */
+function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: CheckContext): readonly FindingDraft[] {
   if (crs === undefined || !isHaRebalanceEnabled(crs) || (ha.known && ha.value.kind === 'unused')) return [];
   const seen = `crs is ${crs} in datacenter.cfg`;
-  const off = `pvesh set /cluster/options --crs ${withHaRebalanceDisabled(crs)}`;
-  const said = (severity: FindingDraft['severity'], what: string, next: string): readonly FindingDraft[] => [
+  const disableCommand = `pvesh set /cluster/options --crs ${withHaRebalanceDisabled(crs)}`;
+  const toFinding = (severity: FindingDraft['severity'], what: string, next: string): readonly FindingDraft[] => [
     { severity, subject: 'cluster', what, seen, next },
   ];
   if (!config.deactivate_rebalance)
-    return said(
+    return toFinding(
       'blocker',
       'the HA manager rebalances by itself and would move guests at the same time',
-      `let it be switched off for the time of the run with deactivate_rebalance: true, or do it yourself: ${off}; afterwards: pvesh set /cluster/options --crs ${crs}`,
+      `let it be switched off for the time of the run with deactivate_rebalance: true, or do it yourself: ${disableCommand}; afterwards: pvesh set /cluster/options --crs ${crs}`,
     );
   if (scope.when === 'before-node')
-    return said(
+    return toFinding(
       'blocker',
       'the HA manager rebalances by itself again, although this run had switched that off',
-      `find out who did it, then: ${off}`,
+      `find out who did it, then: ${disableCommand}`,
     );
-  return said('info', 'rebalancing by the HA manager will be switched off for the time of the run', '');
+  return toFinding('info', 'rebalancing by the HA manager will be switched off for the time of the run', '');
 }
 
 const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>

@@ -1,4 +1,4 @@
-/** Quorum now, and whether it holds while each node is away. */
+/** Checks that the cluster has quorum and keeps it while each node reboots. */
 import { isSetInConfigFile } from '../../../../config/source.ts';
 import { formatList } from '../../../../model/text/format.ts';
 import { formatFixes } from '../../../../model/run/finding.ts';
@@ -16,9 +16,9 @@ import {
 import type { NodeFacts } from '../../../../model/cluster/node.ts';
 
 export const checkQuorum: PreflightCheck = (context) => {
-  const { membership } = context.snapshot;
+  const { membership } = context.cluster;
   if (membership.kind === 'lone') return [];
-  if (membership.unheard !== undefined) return describeIsolatedNode(context.snapshot.ownNode, membership.unheard);
+  if (membership.unheard !== undefined) return describeIsolatedNode(membership.unheard, context);
   if (!membership.quorum.known) return unknownFinding('cluster', 'it is unknown whether the cluster has quorum', membership.quorum.why);
   const quorum = membership.quorum.value;
   if (!quorum.quorate)
@@ -31,20 +31,22 @@ export const checkQuorum: PreflightCheck = (context) => {
     };
   if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted) return describeUnreliableQdevice(quorum.qdevice.seen);
   // A cluster of one node has no other node that could lose quorum.
-  if (context.snapshot.nodes.length === 1) return [];
+  if (context.cluster.nodes.length === 1) return [];
   const losses = context.checkedNodes.flatMap((node) => checkQuorumWithoutNode(node.name, quorum, context));
   return [losses, checkQuorumMargin(quorum, context)].flat();
 };
 
-function describeIsolatedNode(ownNode: string, seen: string): FindingDraft {
-  // What a node keeps that was taken out of its cluster by hand.
-  const leftOver = seen.startsWith('/etc/corosync/') ? '; when it was taken out of it for good: rm /etc/corosync/corosync.conf' : '';
+function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: CheckContext): FindingDraft {
+  const files = allHosts.find(({ node }) => node === ownNode)?.facts.corosyncConfig;
+  // A node that was manually removed from its cluster keeps only its local copy of corosync.conf.
+  const hasOnlyLocalCopy = files?.known === true && files.value.cluster === undefined;
+  const removalHint = hasOnlyLocalCopy ? '; when it was taken out of it for good: rm /etc/corosync/corosync.conf' : '';
   return {
     severity: 'blocker',
     subject: 'cluster',
     what: `${ownNode} belongs to a cluster, but has not joined it`,
     seen,
-    next: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring it back into the cluster first${leftOver}`,
+    next: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring it back into the cluster first${removalHint}`,
   };
 }
 
@@ -58,36 +60,36 @@ function describeUnreliableQdevice(seen: string): FindingDraft {
   };
 }
 
-/** The guest behind the quorum device, where it goes down with its node. */
-function findAffectedQdeviceGuest(node: string, { qdevice }: QuorumFacts, { config, snapshot }: CheckContext): GuestFacts | undefined {
-  if (qdevice.kind === 'none' || qdevice.guest === undefined || !snapshot.guests.known) return undefined;
-  const guest = snapshot.guests.value.find(({ vmid }) => vmid === qdevice.guest);
+/** Finds the guest that runs the quorum device, if that guest stops when this node reboots. */
+function findAffectedQdeviceGuest(node: string, { qdevice }: QuorumFacts, { config, cluster }: CheckContext): GuestFacts | undefined {
+  if (qdevice.kind === 'none' || qdevice.guest === undefined || !cluster.guests.known) return undefined;
+  const guest = cluster.guests.value.find(({ vmid }) => vmid === qdevice.guest);
   if (guest?.node !== node || !isKnownToBeRunning(guest)) return undefined;
-  return stoppingMethods.includes(chooseEvacuationMethod(guest, snapshot, config)) ? guest : undefined;
+  return stoppingMethods.includes(chooseEvacuationMethod(guest, cluster, config)) ? guest : undefined;
 }
 
 const stoppingMethods: readonly EvacuationMethod[] = ['leave', 'shutdown', 'ha-stop'];
 
 function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: CheckContext): CheckResult {
-  const { config, snapshot } = context;
-  const voting = findAffectedQdeviceGuest(node, quorum, context);
-  const verdict = assessQuorumWithoutNode(quorum, snapshot.nodes, node, voting === undefined ? 'stays' : 'goes');
+  const { config, cluster } = context;
+  const qdeviceGuest = findAffectedQdeviceGuest(node, quorum, context);
+  const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node, qdeviceGuest === undefined ? 'stays' : 'goes');
   if (verdict.kind !== 'loses-quorum') return [];
-  if (voting !== undefined && assessQuorumWithoutNode(quorum, snapshot.nodes, node).kind === 'yes')
+  if (qdeviceGuest !== undefined && assessQuorumWithoutNode(quorum, cluster.nodes, node).kind === 'yes')
     return {
       severity: getEvacuationSeverity(node, context),
       subject: node,
-      what: `the cluster would lose quorum while ${node} is away: the quorum device runs in ${formatGuestTitle(voting)}, which goes down with it`,
+      what: `the cluster would lose quorum while ${node} is away: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with it`,
       seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
-      next: `let it move (guests.by_vmid.${voting.vmid}: migrate), or run corosync-qnetd on a machine outside of the cluster`,
+      next: `let it move (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside of the cluster`,
     };
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const what = `the cluster would lose quorum while ${node} is away`;
   const severity = getEvacuationSeverity(node, context);
   if (!verdict.pair) return { severity, subject: node, what, seen, next: `bring all nodes and votes back before ${node} goes away` };
-  const standsStill = 'meanwhile /etc/pve is read-only and no guest can be started or changed';
-  if (!snapshot.ha.known) return unknownFinding(node, `${what}, and it is unknown whether HA is in use`, snapshot.ha.why);
-  if (snapshot.ha.value.kind === 'used')
+  const consequence = 'meanwhile /etc/pve is read-only and no guest can be started or changed';
+  if (!cluster.ha.known) return unknownFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
+  if (cluster.ha.value.kind === 'used')
     return {
       severity,
       subject: node,
@@ -100,42 +102,38 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
       severity: 'warning',
       subject: node,
       what: `${what}, as accept_quorum_loss allows`,
-      seen: `${seen}; ${standsStill}`,
+      seen: `${seen}; ${consequence}`,
       next: 'nothing; a quorum device would avoid it',
     };
-  const accepting = 'accept_quorum_loss: true';
+  const configLine = 'accept_quorum_loss: true';
   const fixes = [
     { how: 'add a quorum device (pvecm qdevice setup)' },
-    isSetInConfigFile(config, ['accept_quorum_loss']) ? { how: `accept it with ${accepting}` } : { how: 'accept it', lines: [accepting] },
+    isSetInConfigFile(config, ['accept_quorum_loss']) ? { how: `accept it with ${configLine}` } : { how: 'accept it', lines: [configLine] },
   ];
-  return { severity, subject: node, what, seen: `${seen}; ${standsStill}`, next: formatFixes(fixes), fixes };
+  return { severity, subject: node, what, seen: `${seen}; ${consequence}`, next: formatFixes(fixes), fixes };
 }
 
-/** A healthy cluster of three cannot lose a second node, so this is said and no more. */
-function checkQuorumMargin(quorum: QuorumFacts, { snapshot, checkedNodes: inQuestion }: CheckContext): CheckResult {
-  const tight = inQuestion.filter((node) => {
-    const verdict = assessQuorumWithoutNode(quorum, snapshot.nodes, node.name);
+/** This finding is only informational, because even a healthy three-node cluster cannot lose a second node. */
+function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: CheckContext): CheckResult {
+  const withoutMargin = checkedNodes.filter((node) => {
+    const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node.name);
     return node.online && verdict.kind === 'yes' && !verdict.survivesOneMore;
   });
-  if (tight.length === 0) return [];
+  if (withoutMargin.length === 0) return [];
   return {
     severity: 'info',
     subject: 'cluster',
-    what: `while ${tight.length === 1 ? '' : 'one of '}${formatList(tight.map((node) => node.name))} reboots, losing another node would cost quorum`,
+    what: `while ${withoutMargin.length === 1 ? '' : 'one of '}${formatList(withoutMargin.map((node) => node.name))} reboots, losing another node would cost quorum`,
     seen: `${quorum.totalVotes} of ${quorum.expectedVotes} votes are present, ${quorum.threshold} are needed`,
     next: '',
   };
 }
 
-/** What of a node counts here. */
 export type VotingNode = Pick<NodeFacts, 'name' | 'votes' | 'online'>;
 
-/**
- * The vote arithmetic of corosync: may this node go down without the others losing quorum? Pure. More than half
- * of the expected votes are needed (`man votequorum`). It has to be asked again right before a reboot, not only when the plan is made.
- */
+/** Says whether the other nodes keep quorum when one node goes down. */
 export type QuorumVerdict =
-  /** `spareVotes` are left above the threshold; `survivesOneMore` when the largest voter could fail on top of it. */
+  /** `spareVotes` is the margin above the threshold. `survivesOneMore` is true if the largest remaining voter could fail as well. */
   | {
       readonly kind: 'yes';
       readonly votesLeft: number;
@@ -143,17 +141,20 @@ export type QuorumVerdict =
       readonly spareVotes: number;
       readonly survivesOneMore: boolean;
     }
-  /** There is no quorum now, so nothing may leave. */
+  /** The cluster has no quorum now, so no node may go down. */
   | { readonly kind: 'not-quorate' }
-  /** A quorum device is configured, but its vote cannot be relied on. */
+  /** A quorum device is configured, but its vote is unreliable. */
   | { readonly kind: 'qdevice-untrusted'; readonly seen: string }
-  /** `pair` for two nodes with nothing to break the tie: the one case that an administrator may accept. */
+  /** `pair` is true for two nodes without a tie-breaker, the only case in which the administrator may accept the loss of quorum. */
   | { readonly kind: 'loses-quorum'; readonly votesLeft: number; readonly threshold: number; readonly pair: boolean };
 
 /**
- * @param nodes all nodes of the cluster, the leaving one included
- * @param leaving the name of the node that is to go down; one that is offline already takes no votes with it
- * @param device `goes`: the machine behind the quorum device goes down, too
+ * Applies corosync's rule that quorum needs more than half of the expected votes (`man votequorum`). It must be evaluated again just
+ * before a reboot, not only during planning.
+ *
+ * @param nodes All nodes of the cluster, including the one that goes down.
+ * @param leaving The node that goes down. If it is already offline, no votes are lost.
+ * @param device `goes` if the machine that runs the quorum device goes down too.
  */
 export function assessQuorumWithoutNode(
   quorum: QuorumFacts,
@@ -163,9 +164,9 @@ export function assessQuorumWithoutNode(
 ): QuorumVerdict {
   if (!quorum.quorate) return { kind: 'not-quorate' };
   if (quorum.qdevice.kind === 'configured' && !quorum.qdevice.trusted) return { kind: 'qdevice-untrusted', seen: quorum.qdevice.seen };
-  const going =
+  const lostVotes =
     sumVotes(nodes.filter((node) => node.online && node.name === leaving)) + (device === 'goes' ? countQdeviceVotes(quorum) : 0);
-  const votesLeft = countCurrentVotes(quorum, nodes) - going;
+  const votesLeft = countCurrentVotes(quorum, nodes) - lostVotes;
   const { threshold } = quorum;
   if (votesLeft < threshold)
     return { kind: 'loses-quorum', votesLeft, threshold, pair: nodes.length === 2 && quorum.qdevice.kind === 'none' };
@@ -174,7 +175,7 @@ export function assessQuorumWithoutNode(
   return { kind: 'yes', votesLeft, threshold, spareVotes: votesLeft - threshold, survivesOneMore: votesLeft - largest >= threshold };
 }
 
-/** Corosync's total and the votes of the nodes that are seen online should be the same; while they differ, the smaller is the careful one. */
+/** Corosync's total should equal the votes of the online nodes. While the two differ, the smaller number is the safe one. */
 function countCurrentVotes(quorum: QuorumFacts, nodes: readonly VotingNode[]): number {
   return Math.min(quorum.totalVotes, sumVotes(nodes.filter((node) => node.online)) + countQdeviceVotes(quorum));
 }

@@ -1,4 +1,4 @@
-/** Whether anything may begin now: the maintenance windows, other runs, and holds. */
+/** Checks whether a run may start now, given the maintenance windows, other runs and holds. */
 import { formatDuration, formatList } from '../../../../model/text/format.ts';
 import { getConfiguredWindowStatus } from '../../../../engine/safety/time-left.ts';
 import { unknownFinding, type PreflightCheck } from '../check-context.ts';
@@ -6,9 +6,9 @@ import type { Finding } from '../../../../model/run/finding.ts';
 import { formatHoldSummary, formatUnholdHint, type ClusterHold } from '../../../../model/cluster/hold.ts';
 import type { HoldFacts } from '../../../../model/cluster/node.ts';
 
-/** Outside of the maintenance windows nothing is begun. */
-export const checkMaintenanceWindow: PreflightCheck = ({ snapshot, config }) => {
-  const window = getConfiguredWindowStatus(config, snapshot.takenAtMs);
+/** Blocks a run outside the maintenance windows. */
+export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
+  const window = getConfiguredWindowStatus(config, cluster.takenAtMs);
   if (window.kind !== 'closed') return [];
   return {
     severity: 'blocker',
@@ -19,9 +19,9 @@ export const checkMaintenanceWindow: PreflightCheck = ({ snapshot, config }) => 
   };
 };
 
-/** One run in the cluster, and nothing of an older one still at work. */
-export const checkClusterLock: PreflightCheck = ({ snapshot, scope, ownedByRun: ours }) => {
-  const { lock } = snapshot;
+/** Checks that no other run holds the cluster lock and that this run has not lost it. */
+export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun }) => {
+  const { lock } = cluster;
   if (!lock.known) return unknownFinding('cluster', 'it is unknown whether another run holds the lock of the cluster', lock.why);
   if (lock.value === 'free') {
     if (scope.when === 'start') return [];
@@ -34,38 +34,38 @@ export const checkClusterLock: PreflightCheck = ({ snapshot, scope, ownedByRun: 
     };
   }
   const { node, run, sinceMs } = lock.value;
-  if (run === ours.run) return [];
+  if (run === ownedByRun.run) return [];
   // A run holds the lock of the state folder as well, so a lock with this node's name was left by a process that has ended.
-  if (scope.when === 'start' && ours.run !== undefined && node === snapshot.ownNode) return [];
+  if (scope.when === 'start' && ownedByRun.run !== undefined && node === cluster.ownNode) return [];
   return {
     severity: 'blocker',
     subject: 'cluster',
     what: `another run is under way, from ${node}`,
-    seen: `run ${run} holds the lock of the cluster since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, snapshot.takenAtMs - sinceMs))})`,
+    seen: `run ${run} holds the lock of the cluster since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`,
     next: `on ${node}: proxroll status; wait for its end, or there: proxroll cancel. When ${node} is gone for good: rm /etc/pve/priv/proxroll-holder.json, after a look at what that run may have left half done`,
   };
 };
 
-export const checkLeftoverUnits: PreflightCheck = ({ allHosts, ownedByRun: ours }) =>
+export const checkLeftoverUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
   allHosts.flatMap(({ node, facts: { ourUnits } }) => {
     if (!ourUnits.known) return unknownFinding(node, `it is unknown whether an earlier run still works on ${node}`, ourUnits.why);
-    const foreign = ourUnits.value.filter((unit) => ours.run === undefined || !belongsToRun(unit, ours.run));
-    if (foreign.length === 0) return [];
+    const leftoverUnits = ourUnits.value.filter((unit) => ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run));
+    if (leftoverUnits.length === 0) return [];
     return {
       severity: 'blocker',
       subject: node,
       what: `units of another run are on ${node}`,
-      seen: formatList(foreign),
-      next: `see whether they still work, on ${node}: systemctl status ${foreign.join(' ')}; when they have ended: systemctl stop ${foreign.join(' ')}; systemctl reset-failed ${foreign.join(' ')}`,
+      seen: formatList(leftoverUnits),
+      next: `see whether they still work, on ${node}: systemctl status ${leftoverUnits.join(' ')}; when they have ended: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
     };
   });
 
-/** `proxroll-upgrade-RUN`, `proxroll-guest-101-RUN-2`, with a suffix or without. */
+/** Unit names look like `proxroll-upgrade-RUN` or `proxroll-guest-101-RUN-2`, with or without a `.service` or `.timer` suffix. */
 function belongsToRun(unit: string, run: string): boolean {
   return `${unit.replace(/\.(service|timer)$/, '')}-`.includes(`-${run}-`);
 }
 
-/** A hold file keeps a node out of the run. */
+/** Reports nodes that a hold file excludes from the run. */
 export const checkHolds: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { hold } }) => {
     if (config.excluded_nodes.includes(node) || (scope.when === 'before-node' && scope.node !== node)) return [];
@@ -80,7 +80,7 @@ export const checkHolds: PreflightCheck = ({ allHosts, config, scope }) =>
     };
   });
 
-/** A person may start a run all the same. */
+/** A cluster-wide hold is only a warning, because an administrator may still start a run manually. */
 export function buildClusterHoldFinding(hold: ClusterHold): Finding {
   return {
     check: 'hold',
@@ -93,6 +93,6 @@ export function buildClusterHoldFinding(hold: ClusterHold): Finding {
 }
 
 function describeHoldFile({ path, text }: HoldFacts): string {
-  const words = formatHoldSummary(text);
-  return `${path}${words === '' ? ' is there' : ` says: ${words}`}`;
+  const summary = formatHoldSummary(text);
+  return `${path}${summary === '' ? ' is there' : ` says: ${summary}`}`;
 }

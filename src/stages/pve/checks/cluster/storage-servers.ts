@@ -1,4 +1,4 @@
-/** Reports the guests whose disks go away with a node, or with a guest that the node's turn restarts. */
+/** Reports guests that would lose access to their disks while a node reboots or while a guest that serves storage restarts. */
 import { identifyGuest, listStorageConsumers } from '../../../../gates/dependencies.ts';
 import { forecastStorageOutages, type StorageConsumerOutcome, type StorageOutage } from '../../../../gates/storage-outage.ts';
 import { formatShortList, pluralize, formatList } from '../../../../model/text/format.ts';
@@ -11,33 +11,34 @@ import { buildPolicyFix } from '../guests/policy-fixes.ts';
 import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
 
 export const checkStorageServers: PreflightCheck = (context) => {
-  const { snapshot, config } = context;
+  const { cluster, config } = context;
   const leaving = context.checkedNodes.filter(({ name }) => context.willEvacuate(name));
-  const unlocated = (leaving.length === 0 ? [] : (snapshot.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
+  const unlocated = (leaving.length === 0 ? [] : (cluster.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
     unknownBecause === undefined
       ? []
       : [unknownFinding('cluster', `it is unknown whether storage server ${server} is a node or a guest`, unknownBecause)],
   );
   const outages = leaving.flatMap((node) =>
-    forecastStorageOutages(node, snapshot, config).flatMap((outage) => describeOutage(outage, node.name, context)),
+    forecastStorageOutages(node, cluster, config).flatMap((outage) => describeOutage(outage, node.name, context)),
   );
   return [...unlocated, ...outages];
 };
 
 function describeOutage(outage: StorageOutage, node: string, context: CheckContext): readonly FindingDraft[] {
   const { provider, moves, storages, consumers } = outage;
-  const withFate = (wanted: StorageConsumerOutcome) => consumers.filter(({ fate }) => fate === wanted).map(({ guest }) => guest);
+  const withFate = (expectedFate: StorageConsumerOutcome) =>
+    consumers.filter(({ fate }) => fate === expectedFate).map(({ guest }) => guest);
   const serves = `${provider === undefined ? node : formatGuestTitle(provider)} serves storage ${formatList(storages)}`;
-  const meanwhile = provider === undefined ? 'while it boots' : moves ? `while it restarts to leave ${node}` : `while ${node} reboots`;
-  const servers = [...new Set(storages.map((storage) => context.snapshot.storageServers?.[storage] ?? ''))];
+  const during = provider === undefined ? 'while it boots' : moves ? `while it restarts to leave ${node}` : `while ${node} reboots`;
+  const servers = [...new Set(storages.map((storage) => context.cluster.storageServers?.[storage] ?? ''))];
   const describe = (guests: readonly GuestFacts[], severity: FindingDraft['severity'], fate: string) => ({
     severity,
     subject: node,
-    what: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${meanwhile}`,
+    what: `${serves}, and ${guests.length === 1 ? 'a guest' : pluralize(guests.length, 'guest')} with disks on it ${fate} ${during}`,
     seen: `its server is ${formatList(servers)}; ${formatShortList(guests.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}`))}`,
   });
   const [stalled, accepted] = [withFate('stalled'), withFate('accepted')];
-  // The plan names the guests of the node itself.
+  // The node's own guests are already listed in the plan.
   const stopped = withFate('stopped').filter((guest) => guest.node !== node);
   const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
   const findings: readonly (FindingDraft | false)[] = [
@@ -60,11 +61,11 @@ function proposeFixes(
   node: string,
   context: CheckContext,
 ): readonly SuggestedFix[] {
-  const { snapshot, config } = context;
-  const hasHaGuest = stalled.some((guest) => isHaManagedGuest(guest, snapshot));
-  const canStopAll = !stalled.some((guest) => isHaManagedGuest(guest, snapshot) && guest.node !== node);
+  const { cluster, config } = context;
+  const hasHaGuest = stalled.some((guest) => isHaManagedGuest(guest, cluster));
+  const canStopAll = !stalled.some((guest) => isHaManagedGuest(guest, cluster) && guest.node !== node);
   const toStop = [...(moves && provider !== undefined ? [provider] : []), ...stalled].filter(
-    (guest) => chooseEvacuationMethod(guest, snapshot, config) !== 'shutdown',
+    (guest) => chooseEvacuationMethod(guest, cluster, config) !== 'shutdown',
   );
   const names = formatShortList(toStop.map(formatGuestTitle));
   return [
@@ -76,14 +77,14 @@ function proposeFixes(
   ];
 }
 
-/** Adds to the advice about a guest that stopping it takes the disks of other guests away. */
-export function addStorageConsumerWarnings(findings: readonly Finding[], snapshot: ClusterState): readonly Finding[] {
-  if (Object.keys(snapshot.storageServers ?? {}).length === 0) return findings;
-  const guestsByTitle = new Map(valueOrDefault(snapshot.guests, []).map((guest) => [formatGuestTitle(guest), guest]));
+/** Adds a warning to findings that suggest stopping a guest that serves the disks of other guests. */
+export function addStorageConsumerWarnings(findings: readonly Finding[], cluster: ClusterState): readonly Finding[] {
+  if (Object.keys(cluster.storageServers ?? {}).length === 0) return findings;
+  const guestsByTitle = new Map(valueOrDefault(cluster.guests, []).map((guest) => [formatGuestTitle(guest), guest]));
   return findings.map((finding) => {
     const warnings = (finding.fixes === undefined ? [] : (finding.guests ?? [finding.subject])).flatMap((title) => {
       const guest = guestsByTitle.get(title);
-      const consumers = guest === undefined ? [] : listStorageConsumers(identifyGuest(guest), snapshot);
+      const consumers = guest === undefined ? [] : listStorageConsumers(identifyGuest(guest), cluster);
       return consumers.length === 0
         ? []
         : [`${title} serves the disks of ${formatShortList(consumers.map(formatGuestTitle))}, which cannot run while it is down`];

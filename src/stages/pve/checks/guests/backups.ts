@@ -1,4 +1,4 @@
-/** Running guests have a recent backup before they or their nodes are patched. */
+/** Checks that running guests have a recent backup before they or their nodes are patched. */
 import { isGuestConfiguredForPatching, getMaxBackupAgeMs } from '../../../../config/machine-settings.ts';
 import { createBackupChecker, getMaxBackupAgeOrDefaultMs, type BackupVerdict } from '../../../../gates/backups.ts';
 import { pluralize, formatDuration } from '../../../../model/text/format.ts';
@@ -13,72 +13,72 @@ interface GuestWithoutBackup {
   readonly why: string;
 }
 
-/** This is checked only before a run, because a run may take longer than a backup stays recent. */
+/** This check runs only at the start, because a backup may become too old during a long run. */
 export const checkBackups: PreflightCheck = (context) => {
-  const { snapshot, config, scope, checkedNodes: inQuestion } = context;
-  if (scope.when !== 'start' || !snapshot.guests.known) return [];
-  // Snapshots saved by 0.2.0 and earlier have no facts about backups.
-  if (snapshot.nodes.every(({ host }) => !host.answered || host.facts.backups === undefined)) return [];
-  const nodes = new Set(inQuestion.map(({ name }) => name));
-  const judge = createBackupChecker(snapshot, config);
-  const lacking = snapshot.guests.value
+  const { cluster, config, scope, checkedNodes } = context;
+  if (scope.when !== 'start' || !cluster.guests.known) return [];
+  // Cluster states saved by 0.2.0 and earlier contain no backup facts.
+  if (cluster.nodes.every(({ host }) => !host.answered || host.facts.backups === undefined)) return [];
+  const nodes = new Set(checkedNodes.map(({ name }) => name));
+  const judge = createBackupChecker(cluster, config);
+  const withoutBackup = cluster.guests.value
     .filter((guest) => nodes.has(guest.node) || isGuestConfiguredForPatching(config, guest))
     .flatMap((guest) => {
       const verdict = judge(guest);
       return verdict.kind === 'ok' ? [] : [{ guest, ...verdict }];
     });
-  if (getMaxBackupAgeMs(config) === undefined) return warnAboutBackups(lacking, context);
+  if (getMaxBackupAgeMs(config) === undefined) return warnAboutBackups(withoutBackup, context);
   return [...nodes].flatMap((node) =>
     checkNodeBackups(
       node,
-      lacking.filter(({ guest }) => guest.node === node),
+      withoutBackup.filter(({ guest }) => guest.node === node),
       context,
     ),
   );
 };
 
-function checkNodeBackups(node: string, lacking: readonly GuestWithoutBackup[], context: CheckContext): readonly FindingDraft[] {
-  if (lacking.length === 0) return [];
-  const { snapshot, config } = context;
-  const isPatched = context.willEvacuate(node) || buildNodePlan(node, snapshot, config).kind === 'track';
+function checkNodeBackups(node: string, withoutBackup: readonly GuestWithoutBackup[], context: CheckContext): readonly FindingDraft[] {
+  if (withoutBackup.length === 0) return [];
+  const { cluster, config } = context;
+  const isPatched = context.willEvacuate(node) || buildNodePlan(node, cluster, config).kind === 'track';
   const severity = isPatched ? 'blocker' : 'warning';
-  const unknown = filterByKind('unknown', lacking);
+  const unknown = filterByKind('unknown', withoutBackup);
   return [
-    ...describeMissingBackups(filterByKind('missing', lacking), node, severity, context),
-    ...describeMissingBackups(filterByKind('running', lacking), node, severity, context).map((finding): FindingDraft => {
+    ...describeMissingBackups(filterByKind('missing', withoutBackup), node, severity, context),
+    ...describeMissingBackups(filterByKind('running', withoutBackup), node, severity, context).map((finding): FindingDraft => {
       return { ...finding, next: 'wait until the backup has finished', passes: true };
     }),
     ...describeUnknownBackups(unknown, node, isPatched).map((finding) => {
-      return { ...finding, next: `make that storage available, or make a new backup ${formatBackupCommands(unknown, snapshot)}` };
+      return { ...finding, next: `make that storage available, or make a new backup ${formatBackupCommands(unknown, cluster)}` };
     }),
   ];
 }
 
-function warnAboutBackups(lacking: readonly GuestWithoutBackup[], context: CheckContext): readonly FindingDraft[] {
-  const { nodes } = context.snapshot;
-  const missing = filterByKind('missing', lacking);
+function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context: CheckContext): readonly FindingDraft[] {
+  const { nodes } = context.cluster;
+  const missing = filterByKind('missing', withoutBackup);
   const hasNoLogs = nodes.every(({ host }) => host.answered && host.facts.backups?.known === true && host.facts.backups.value.length === 0);
   if (hasNoLogs && missing.length > 0)
     return [{ severity: 'info', subject: 'cluster', what: 'Proxmox VE has not made a backup of any guest', seen: '', next: '' }];
-  // Another check names nodes that do not answer.
-  const unknown = nodes.every(({ host }) => host.answered) ? filterByKind('unknown', lacking) : [];
+  // Unreachable nodes are reported by another check.
+  const unknown = nodes.every(({ host }) => host.answered) ? filterByKind('unknown', withoutBackup) : [];
   return [...describeMissingBackups(missing, 'cluster', 'warning', context), ...describeUnknownBackups(unknown, 'cluster', false)];
 }
 
-function filterByKind(kind: GuestWithoutBackup['kind'], lacking: readonly GuestWithoutBackup[]): readonly GuestWithoutBackup[] {
-  return lacking.filter((one) => one.kind === kind);
+function filterByKind(kind: GuestWithoutBackup['kind'], withoutBackup: readonly GuestWithoutBackup[]): readonly GuestWithoutBackup[] {
+  return withoutBackup.filter((entry) => entry.kind === kind);
 }
 
 function describeMissingBackups(
-  lacking: readonly GuestWithoutBackup[],
+  withoutBackup: readonly GuestWithoutBackup[],
   subject: string,
   severity: 'blocker' | 'warning',
-  { snapshot, config }: CheckContext,
+  { cluster, config }: CheckContext,
 ): readonly FindingDraft[] {
-  if (lacking.length === 0) return [];
-  const titles = lacking.map(({ guest }) => formatGuestTitle(guest));
-  const reasons = lacking.map(({ guest, why }) => (titles.length === 1 ? why : `${formatGuestTitle(guest)}: ${why}`));
-  const who =
+  if (withoutBackup.length === 0) return [];
+  const titles = withoutBackup.map(({ guest }) => formatGuestTitle(guest));
+  const reasons = withoutBackup.map(({ guest, why }) => (titles.length === 1 ? why : `${formatGuestTitle(guest)}: ${why}`));
+  const subjectPhrase =
     titles.length === 1
       ? `${titles[0] ?? ''} has`
       : `${pluralize(titles.length, 'guest')}${subject === 'cluster' ? '' : ` on ${subject}`} have`;
@@ -86,30 +86,30 @@ function describeMissingBackups(
     {
       severity,
       subject,
-      what: `${who} no backup of the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
+      what: `${subjectPhrase} no backup of the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
       seen: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
-      next: formatBackupCommands(lacking, snapshot),
+      next: formatBackupCommands(withoutBackup, cluster),
       ...(titles.length === 1 ? {} : { guests: titles }),
     },
   ];
 }
 
-function describeUnknownBackups(unsure: readonly GuestWithoutBackup[], subject: string, isWanted: boolean): readonly FindingDraft[] {
-  const [first] = unsure;
+function describeUnknownBackups(unverified: readonly GuestWithoutBackup[], subject: string, isRequired: boolean): readonly FindingDraft[] {
+  const [first] = unverified;
   if (first === undefined) return [];
-  const what = `whether ${unsure.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unsure.length, 'guest')} have`} a backup is not known`;
-  return [unknownFinding(subject, what, first.why, isWanted ? 'unknown' : 'warning')];
+  const what = `whether ${unverified.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unverified.length, 'guest')} have`} a backup is not known`;
+  return [unknownFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
 }
 
-/** The commands that make them, each on the node of its guests. */
-function formatBackupCommands(lacking: readonly GuestWithoutBackup[], { storages }: Pick<ClusterState, 'storages'>): string {
-  const guests = lacking.map(({ guest }) => guest);
+/** Returns the `vzdump` commands that back up these guests, one for each node. */
+function formatBackupCommands(withoutBackup: readonly GuestWithoutBackup[], { storages }: Pick<ClusterState, 'storages'>): string {
+  const guests = withoutBackup.map(({ guest }) => guest);
   return [...new Set(guests.map(({ node }) => node))]
     .map((node) => {
-      const here = storages.known
+      const backupStorages = storages.known
         ? storages.value.filter((row) => row.node === node && row.available && row.content.includes('backup'))
         : [];
-      const storage = (here.find(({ shared }) => shared) ?? here[0])?.storage;
+      const storage = (backupStorages.find(({ shared }) => shared) ?? backupStorages[0])?.storage;
       const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid);
       return `on ${node}: vzdump ${vmids.join(' ')}${storage === undefined ? '' : ` --storage ${storage}`}`;
     })

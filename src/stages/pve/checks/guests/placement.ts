@@ -1,33 +1,36 @@
-/** Where the guests of a node would go now, all together: what two checks look at. */
+/** Computes where the guests of a node would be migrated now. The migration check and the memory check share the result. */
 import type { GuestFacts } from '../../../../model/guests/guest.ts';
 import { placeGuests, type GuestPlacement } from '../../placement/targets.ts';
 import { needsTargetNode, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import type { CheckContext } from '../check-context.ts';
 
-// It is the costly part of all checks, and asked for twice.
+// This is a pure cache. Placement is the most expensive part of the checks, and two of them need it.
 const placementCache = new WeakMap<CheckContext, Map<string, GuestPlacement>>();
 
 export function getNodePlacement(node: string, context: CheckContext): GuestPlacement {
-  const before = placementCache.get(context) ?? new Map<string, GuestPlacement>();
-  placementCache.set(context, before);
-  const found = before.get(node) ?? computePlacement(node, context);
-  before.set(node, found);
-  return found;
+  const byNode = placementCache.get(context) ?? new Map<string, GuestPlacement>();
+  placementCache.set(context, byNode);
+  const result = byNode.get(node) ?? computePlacement(node, context);
+  byNode.set(node, result);
+  return result;
 }
 
-/** Guests that are to move: HA guests by the HA manager, others by us. What is locked, odd or unknown is named by the checks of guests already. */
-export function listGuestsToMigrate(node: string, { snapshot, config }: CheckContext): readonly GuestFacts[] {
-  return listActiveGuests(snapshot, node).filter(
-    (guest) => canBePlaced(guest) && guest.ha?.requested !== 'stopped' && needsTargetNode(chooseEvacuationMethod(guest, snapshot, config)),
+/**
+ * Lists the guests that proxroll or the HA manager would migrate. It omits guests that are locked or in an abnormal or unknown state,
+ * which other checks report.
+ */
+export function listGuestsToMigrate(node: string, { cluster, config }: CheckContext): readonly GuestFacts[] {
+  return listActiveGuests(cluster, node).filter(
+    (guest) => canBePlaced(guest) && guest.ha?.requested !== 'stopped' && needsTargetNode(chooseEvacuationMethod(guest, cluster, config)),
   );
 }
 
 function computePlacement(node: string, context: CheckContext): GuestPlacement {
-  const { snapshot, config } = context;
+  const { cluster, config } = context;
   const guests = listGuestsToMigrate(node, context);
-  // A drain tries an older QEMU too, and the guest runs on where it is when that fails.
-  return placeGuests(guests, snapshot, config, { olderTargets: 'allow' });
+  // A drain also tries nodes with an older QEMU. If that migration fails, the guest keeps running on its node.
+  return placeGuests(guests, cluster, config, { olderTargets: 'allow' });
 }
 
 function canBePlaced(guest: GuestFacts): boolean {

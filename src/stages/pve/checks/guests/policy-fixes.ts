@@ -1,4 +1,4 @@
-/** Policies that get guests out of the way of their node, as lines to paste into the configuration. */
+/** Suggests guest policies that would let a node be drained, as lines to paste into the configuration. */
 import type { Config } from '../../../../config/schema.ts';
 import { isSetInConfigFile, formatConfigKeyWithLocation } from '../../../../config/source.ts';
 import { formatList } from '../../../../model/text/format.ts';
@@ -20,14 +20,14 @@ const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one
   leave: ['let it go down with its node', 'let them go down with their node'],
 };
 
-/** @returns one for each of these policies with which all of the guests would no longer keep a run from starting */
+/** Returns one fix for each of the given policies under which none of these guests would block the run. */
 export function suggestPolicyFixes(
   policies: readonly Exclude<GuestPolicy, 'block'>[],
   guests: readonly GuestFacts[],
-  { snapshot, config }: Pick<CheckContext, 'snapshot' | 'config'>,
+  { cluster, config }: Pick<CheckContext, 'cluster' | 'config'>,
 ): readonly SuggestedFix[] {
-  return listFeasiblePolicies(policies, guests, snapshot, config).map((policy) => {
-    const keys = shouldChangeDefault(guests, snapshot, config) ? ['default'] : undefined;
+  return listFeasiblePolicies(policies, guests, cluster, config).map((policy) => {
+    const keys = shouldChangeDefault(guests, cluster, config) ? ['default'] : undefined;
     const fix = buildPolicyFix(policyAdvice[policy][guests.length === 1 ? 0 : 1], policy, guests, { config }, keys);
     return policy === 'shutdown' && !guests.some((guest) => hasOwnPolicy(guest, config)) ? { ...fix, shutsDown: true } : fix;
   });
@@ -36,7 +36,7 @@ export function suggestPolicyFixes(
 /**
  * Builds the fix that gives these guests a policy.
  *
- * @param keys the keys below `guests` to set; by default one for each guest
+ * @param keys The keys below `guests` to set. By default there is one for each guest.
  */
 export function buildPolicyFix(
   how: string,
@@ -52,17 +52,17 @@ export function buildPolicyFix(
   return { how: changed.length === 0 ? how : `${how}: change ${formatList(changed)} to ${policy}`, ...lines };
 }
 
-/** A second line for a key that the file already has would be refused. */
+/** The configuration rejects duplicate keys, so an existing per-guest policy must be edited instead of added. */
 function hasOwnPolicy(guest: GuestFacts, config: Config): boolean {
   return getGuestPolicyConfigPath(guest, config)[1] === 'by_vmid';
 }
 
-/** Whether no guest that runs could go on as it does: then one line for all of them, also for those to come, is right. */
-function shouldChangeDefault(guests: readonly GuestFacts[], snapshot: ClusterState, config: Config): boolean {
-  if (guests.length === 1 || !snapshot.guests.known || isSetInConfigFile(config, ['guests', 'default'])) return false;
+/** If no running guest can be evacuated under its current policy, changing the default is the better fix. It also covers future guests. */
+function shouldChangeDefault(guests: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
+  if (guests.length === 1 || !cluster.guests.known || isSetInConfigFile(config, ['guests', 'default'])) return false;
   if (guests.some((guest) => getGuestPolicyConfigPath(guest, config)[1] !== 'default')) return false;
-  return snapshot.guests.value.every(
+  return cluster.guests.value.every(
     (guest) =>
-      !needsEvacuation(guest) || guests.includes(guest) || !canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, snapshot, config),
+      !needsEvacuation(guest) || guests.includes(guest) || !canEvacuateWithPolicy(getGuestPolicy(guest, config), guest, cluster, config),
   );
 }

@@ -1,4 +1,4 @@
-/** No guest keeps its node from rebooting, by its policy or because there is no other node. */
+/** Checks that no guest prevents its node from rebooting, either because of its policy or because there is no other node. */
 import { formatList } from '../../../../model/text/format.ts';
 import type { Config } from '../../../../config/schema.ts';
 import { formatFixes, type SuggestedFix } from '../../../../model/run/finding.ts';
@@ -16,30 +16,32 @@ import { suggestPolicyFixes } from './policy-fixes.ts';
 import { getEvacuationSeverity, type PreflightCheck, type CheckContext, type FindingDraft, type CheckResult } from '../check-context.ts';
 
 export const checkGuestPolicy: PreflightCheck = (context) => {
-  const { config, snapshot } = context;
-  if (snapshot.membership.kind === 'lone') return checkStandaloneNode(context);
+  const { config, cluster } = context;
+  if (cluster.membership.kind === 'lone') return checkStandaloneNode(context);
   return context.checkedNodes.flatMap((node) =>
-    listActiveGuests(snapshot, node.name).flatMap((guest): CheckResult => {
-      const said = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingDraft => {
-        const about = { severity: getEvacuationSeverity(node.name, context), subject: formatGuestTitle(guest) };
-        return { ...about, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatFixes(fixes), fixes };
+    listActiveGuests(cluster, node.name).flatMap((guest): CheckResult => {
+      const toFinding = (what: string, seen: string, fixes: readonly SuggestedFix[]): FindingDraft => {
+        const common = { severity: getEvacuationSeverity(node.name, context), subject: formatGuestTitle(guest) };
+        return { ...common, what: `${formatGuestTitle(guest)} ${what}`, seen, next: formatFixes(fixes), fixes };
       };
       const tags = findConflictingPolicyTags(guest, config);
       if (tags.length > 0)
-        return said(
+        return toFinding(
           `runs on ${node.name}, and its tags have different policies`,
-          formatList(tags.map(({ tag, policy: says }) => `${formatConfigKeyWithLocation(config, ['guests', 'by_tag', tag])} is ${says}`)),
+          formatList(
+            tags.map(({ tag, policy: tagPolicy }) => `${formatConfigKeyWithLocation(config, ['guests', 'by_tag', tag])} is ${tagPolicy}`),
+          ),
           suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
         );
       const policy = getGuestPolicy(guest, config);
       if (policy === 'block')
-        return said(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
+        return toFinding(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
           { how: 'stop it' },
           ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
           { how: `leave ${node.name} out with excluded_nodes` },
         ]);
-      if (policy === 'leave' && isHaManagedGuest(guest, snapshot))
-        return said(`on ${node.name} is an HA resource, and the HA manager does not leave it there`, 'its policy is leave', [
+      if (policy === 'leave' && isHaManagedGuest(guest, cluster))
+        return toFinding(`on ${node.name} is an HA resource, and the HA manager does not leave it there`, 'its policy is leave', [
           { how: 'remove it from HA' },
           ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context),
         ]);
@@ -48,21 +50,24 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
   );
 };
 
-/** The line that says it, where there is one. */
+/** Names the line of the configuration file that sets the guest's policy, if there is one. */
 function formatPolicySource(guest: GuestFacts, config: Config): string {
   const path = getGuestPolicyConfigPath(guest, config);
-  const named = formatConfigKeyWithLocation(config, path);
-  return named === path.join('.') ? '' : `, by ${named}`;
+  const keyLabel = formatConfigKeyWithLocation(config, path);
+  return keyLabel === path.join('.') ? '' : `, by ${keyLabel}`;
 }
 
-/** There is no other node to move a guest to: it is stopped for the reboot where policy allows that, else the reboot waits. */
-function checkStandaloneNode({ config, snapshot, hosts }: CheckContext): readonly FindingDraft[] {
+/**
+ * A standalone node cannot migrate guests. They are shut down if their policy allows it; otherwise the reboot is left to the
+ * administrator.
+ */
+function checkStandaloneNode({ config, cluster, hosts }: CheckContext): readonly FindingDraft[] {
   if (config.reboot === 'never') return [];
   return hosts.flatMap(({ node, facts }): CheckResult => {
     if (facts.pending.known && listPlannedRebootReasons(facts, facts.pending.value, config).length === 0) return [];
-    const staying = listActiveGuests(snapshot, node).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
+    const staying = listActiveGuests(cluster, node).filter((guest) => !['shutdown', 'leave'].includes(getGuestPolicy(guest, config)));
     if (staying.length === 0) return [];
-    const fixes = suggestPolicyFixes(['shutdown'], staying, { snapshot, config });
+    const fixes = suggestPolicyFixes(['shutdown'], staying, { cluster, config });
     const titles = staying.map(formatGuestTitle);
     return {
       severity: 'warning',

@@ -1,4 +1,4 @@
-/** Guests of the nodes in question are in a state in which they can be moved or stopped: known, settled and not locked. */
+/** Checks that the guests on the checked nodes can be migrated or stopped: their state is known and stable, and they are not locked. */
 import { formatFixes } from '../../../../model/run/finding.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation, getGuestCliTool } from '../../../../model/guests/guest.ts';
 import { getGuestPolicy, chooseEvacuationMethod } from '../../../../model/guests/evacuation-method.ts';
@@ -13,15 +13,15 @@ import {
 } from '../check-context.ts';
 
 export const checkGuestLocks: PreflightCheck = (context) => {
-  const { snapshot } = context;
-  if (!snapshot.guests.known) return [];
-  const tasks = snapshot.tasks.known ? snapshot.tasks.value : [];
-  return snapshot.guests.value.flatMap((guest): CheckResult => {
+  const { cluster } = context;
+  if (!cluster.guests.known) return [];
+  const tasks = cluster.tasks.known ? cluster.tasks.value : [];
+  return cluster.guests.value.flatMap((guest): CheckResult => {
     if (guest.lock === undefined || guest.template || !isOnCheckedNode(guest, context)) return [];
     const title = formatGuestTitle(guest);
     const tool = getGuestCliTool(guest.kind);
     const task = tasks.find((candidate) => candidate.id === String(guest.vmid));
-    // Hibernated to disk: it stays where it is, lock and all, and is resumed by its owner.
+    // A hibernated guest stays on its node with its lock until its owner resumes it.
     if (!needsEvacuation(guest) && guest.lock === 'suspended') return [];
     if (task !== undefined)
       return {
@@ -35,30 +35,30 @@ export const checkGuestLocks: PreflightCheck = (context) => {
       severity: needsEvacuation(guest) ? getEvacuationSeverity(guest.node, context) : 'warning',
       subject: title,
       what: `${title} on ${guest.node} is locked (${guest.lock}), and no running task has locked it`,
-      seen: snapshot.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
+      seen: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
       next: `make sure that nothing works on it, then on ${guest.node}: ${tool} unlock ${guest.vmid}`,
     };
   });
 };
 
 export const checkGuestState: PreflightCheck = (context) => {
-  const { guests } = context.snapshot;
+  const { guests } = context.cluster;
   if (!guests.known) return unknownFinding('cluster', 'it is unknown which guests there are', guests.why);
   return guests.value.filter((guest) => !guest.template && isOnCheckedNode(guest, context)).flatMap((guest) => checkGuest(guest, context));
 };
 
 function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
   const title = formatGuestTitle(guest);
-  const firm = context.willEvacuate(guest.node);
-  const open = firm ? 'unknown' : 'warning';
-  const about = (what: string, why: string): FindingDraft => ({
-    severity: open,
+  const isBlocking = context.willEvacuate(guest.node);
+  const severity = isBlocking ? 'unknown' : 'warning';
+  const toUnknown = (what: string, why: string): FindingDraft => ({
+    severity,
     subject: title,
     what,
     seen: why,
     next: `look at it on ${guest.node}: ${getGuestCliTool(guest.kind)} status ${guest.vmid}; then: proxroll check`,
   });
-  if (!guest.status.known) return about(`it is unknown whether ${title} runs on ${guest.node}`, guest.status.why);
+  if (!guest.status.known) return toUnknown(`it is unknown whether ${title} runs on ${guest.node}`, guest.status.why);
   const status = guest.status.value;
   if (status.kind === 'odd')
     return {
@@ -68,16 +68,16 @@ function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
       seen: `its state is ${status.word}`,
       next: `on ${guest.node}: qm status ${guest.vmid} --verbose; then resume, stop or repair it`,
     };
-  if (status.kind === 'stopped' || context.snapshot.membership.kind === 'lone') return [];
-  const way = chooseEvacuationMethod(guest, context.snapshot, context.config);
-  if (way === 'leave') return [];
-  if (['shutdown', 'restart-elsewhere', 'ha-stop'].includes(way) && status.kind === 'paused') return describePausedGuest(guest, context);
-  if (way === 'shutdown') return [];
+  if (status.kind === 'stopped' || context.cluster.membership.kind === 'lone') return [];
+  const method = chooseEvacuationMethod(guest, context.cluster, context.config);
+  if (method === 'leave') return [];
+  if (['shutdown', 'restart-elsewhere', 'ha-stop'].includes(method) && status.kind === 'paused') return describePausedGuest(guest, context);
+  if (method === 'shutdown') return [];
   return [
     ...(guest.config.known
       ? []
-      : [about(`the config of ${title} on ${guest.node} is unknown, so it is not known whether it can move`, guest.config.why)]),
-    ...(guest.memoryBytes.known ? [] : [about(`it is unknown how much memory ${title} on ${guest.node} takes`, guest.memoryBytes.why)]),
+      : [toUnknown(`the config of ${title} on ${guest.node} is unknown, so it is not known whether it can move`, guest.config.why)]),
+    ...(guest.memoryBytes.known ? [] : [toUnknown(`it is unknown how much memory ${title} on ${guest.node} takes`, guest.memoryBytes.why)]),
   ];
 }
 

@@ -1,11 +1,11 @@
-/** Whether a node needs a reboot, and whether it would come back from it. */
+/** Checks whether a node needs a reboot and whether it would boot successfully. */
 import { unknownFinding, type PreflightCheck, type CheckContext, type FindingDraft } from '../check-context.ts';
 import { assessBootReadiness, type BootFinding } from '../../../../gates/boot-readiness.ts';
 import { listCurrentRebootReasons, predictRebootReasons, findNewKernel } from '../../plan/reboot-reasons.ts';
 import { emptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { forecastKernelTrial, type KernelTrialForecast } from '../../plan/kernel-trial.ts';
 
-/** Facts without which it is unknown whether a node must reboot, or did. */
+/** Reports unreadable facts that are needed to decide whether a node must reboot and to verify that it did. */
 export const checkBootFacts: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => [
     ...(facts.bootId.known
@@ -21,64 +21,66 @@ export const checkBootLoader: PreflightCheck = (context) => listBootFindings(con
 
 export const checkNextBoot: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'next-boot');
 
-function listBootFindings({ hosts, scope, config, willEvacuate: leaves }: CheckContext): readonly BootFinding[] {
-  // Right before the reboot nothing more is installed, whatever is pending.
+function listBootFindings({ hosts, scope, config, willEvacuate }: CheckContext): readonly BootFinding[] {
+  // Nothing more is installed just before the reboot, so pending packages are ignored.
   const isImminent = scope.when === 'before-node' && scope.reboots === true;
   return hosts.flatMap(({ node, facts }) => {
     const pending = facts.pending.known && !isImminent ? facts.pending.value : emptyPackageSet;
-    // During a kernel trial the running kernel is pinned, but the next boot takes the new one.
-    const [trial] = (scope.loans ?? []).flatMap((loan) => (loan.kind === 'kernel-trial' && loan.node === node ? [loan.kernel] : []));
+    // During a kernel trial the running kernel is pinned, but the next boot uses the new one.
+    const [trial] = (scope.loans ?? []).flatMap((change) =>
+      change.kind === 'kernel-trial' && change.node === node ? [change.kernel] : [],
+    );
     return assessBootReadiness({
       node,
       facts,
       nextKernel: trial ?? findNewKernel(facts, pending),
       pendingPackages: pending.changes.map(({ name }) => name),
-      willReboot: isImminent || (leaves(node) && config.reboot !== 'never'),
+      willReboot: isImminent || (willEvacuate(node) && config.reboot !== 'never'),
     });
   });
 }
 
-/** Why a node should reboot: the same reasons that the plan foresees and a run decides by. */
+/** Reports why a node needs a reboot. The planner and the run use the same reasons. */
 export const checkRebootDue: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => {
     const due = listCurrentRebootReasons(facts);
-    const foreseen = facts.pending.known ? predictRebootReasons(facts, facts.pending.value).filter((reason) => !due.includes(reason)) : [];
-    const remark = (what: string, reasons: readonly string[]) =>
+    const predicted = facts.pending.known ? predictRebootReasons(facts, facts.pending.value).filter((reason) => !due.includes(reason)) : [];
+    const toInfo = (what: string, reasons: readonly string[]) =>
       reasons.length === 0 ? [] : [{ severity: 'info' as const, subject: node, what, seen: reasons.join('; '), next: '' }];
-    return [...remark(`a reboot of ${node} is due`, due), ...remark(`a reboot of ${node} will be due after its upgrade`, foreseen)];
+    return [...toInfo(`a reboot of ${node} is due`, due), ...toInfo(`a reboot of ${node} will be due after its upgrade`, predicted)];
   });
 
-/** Whether a power cycle brings back the kernel before, where a node boots a new one that does not come up. */
+/** Reports whether a power cycle would restore the previous kernel if the new one fails to boot. */
 export const checkNewKernel: PreflightCheck = ({ hosts, config }) =>
   hosts.flatMap(({ node, facts }) => {
-    const outlook = forecastKernelTrial(facts, facts.pending.known ? facts.pending.value : emptyPackageSet);
-    return outlook === undefined || config.reboot === 'never' ? [] : [describeKernelOutlook(node, outlook, config.new_kernel)];
+    const forecast = forecastKernelTrial(facts, facts.pending.known ? facts.pending.value : emptyPackageSet);
+    return forecast === undefined || config.reboot === 'never' ? [] : [describeKernelOutlook(node, forecast, config.new_kernel)];
   });
 
 const loaderNames = { 'systemd-boot': 'systemd-boot', grub: 'GRUB' } as const;
 
-function describeKernelOutlook(node: string, outlook: KernelTrialForecast, wanted: 'boot' | 'try' | 'try-or-block'): FindingDraft {
-  if (outlook.kind === 'trial') {
-    const { by, kernel, before } = outlook.trial;
+function describeKernelOutlook(node: string, forecast: KernelTrialForecast, setting: 'boot' | 'try' | 'try-or-block'): FindingDraft {
+  if (forecast.kind === 'trial') {
+    const { by, kernel, before } = forecast.trial;
     const seen = `${loaderNames[by]} boots a new kernel once only`;
-    return wanted === 'boot'
+    return setting === 'boot'
       ? { severity: 'info', subject: node, what: `${node} could try kernel ${kernel} once (new_kernel: try)`, seen, next: '' }
       : { severity: 'info', subject: node, what: `${node} tries kernel ${kernel} once; a power cycle boots ${before}`, seen, next: '' };
   }
-  const { kernel, why, pinned, lacks } = outlook;
+  const { kernel, why, pinned, lacks } = forecast;
   const what = `if kernel ${kernel} does not boot on ${node}, the old one must be chosen at its console`;
-  const way = 'in the boot menu, under "Advanced options"';
-  if (wanted === 'boot' || pinned)
-    return { severity: 'info', subject: node, what, seen: `${way}; there is no automatic fallback: ${why}`, next: '' };
+  const menuHint = 'in the boot menu, under "Advanced options"';
+  if (setting === 'boot' || pinned)
+    return { severity: 'info', subject: node, what, seen: `${menuHint}; there is no automatic fallback: ${why}`, next: '' };
   if (lacks !== undefined)
     return {
-      severity: wanted === 'try' ? 'warning' : 'blocker',
+      severity: setting === 'try' ? 'warning' : 'blocker',
       subject: node,
       what,
       seen: why,
       next: `on ${node}: apt-get install ${lacks}; or new_kernel: boot, with its console at hand`,
     };
-  return wanted === 'try'
-    ? { severity: 'warning', subject: node, what, seen: why, next: `have the console of ${node} at hand; the old kernel is ${way}` }
+  return setting === 'try'
+    ? { severity: 'warning', subject: node, what, seen: why, next: `have the console of ${node} at hand; the old kernel is ${menuHint}` }
     : { severity: 'blocker', subject: node, what, seen: why, next: 'new_kernel: try boots it as usual, with its console at hand' };
 }

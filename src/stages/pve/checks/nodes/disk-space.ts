@@ -1,12 +1,15 @@
-/** Room for the packages, one more kernel and its initrd: a full disk stops dpkg halfway, which is worse than not beginning. */
+/**
+ * Checks that there is disk space for the packages, a new kernel and its initrd. A full disk interrupts dpkg, which is worse than not
+ * starting.
+ */
 import { formatBytes, gib, mib } from '../../../../model/text/format.ts';
 import { aptCachePath, findFileSystemForPath } from '../../discovery/node-selectors.ts';
 import { isEmptyPackageSet } from '../../../../model/packages/package-set.ts';
 import { unknownFinding, type ReachableNode, type PreflightCheck, type CheckScope, type CheckResult } from '../check-context.ts';
 
-/** What the archives of a large round of updates take, where apt cannot say it; the kernel, firmware and QEMU make most of it. */
+/** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
 const estimatedDownloadBytes = gib;
-/** On top of what apt says: fresh lists lie on the same file system. */
+/** This is added to apt's download size, because refreshed package lists are stored on the same file system. */
 const downloadMarginBytes = 64 * mib;
 
 export const checkRootSpace: PreflightCheck = ({ hosts, config, scope }) =>
@@ -17,7 +20,7 @@ export const checkBootSpace: PreflightCheck = ({ hosts, config, scope }) =>
     .filter((host) => mayInstallPackages(host, scope))
     .flatMap((host) => listKernelPaths(host).flatMap((path) => checkKernelSpace(host, path, config.limits.boot_free_mib * mib)));
 
-/** Plain GRUB reads its kernels from `/boot`, and has nothing but itself on the EFI partition. */
+/** Plain GRUB reads its kernels from `/boot` and keeps only the boot loader on the EFI partition. */
 function listKernelPaths({ facts: { kernel } }: ReachableNode): readonly string[] {
   return kernel.known && kernel.value.loader?.kind === 'grub' ? ['/boot'] : ['/boot', '/boot/efi'];
 }
@@ -25,7 +28,7 @@ function listKernelPaths({ facts: { kernel } }: ReachableNode): readonly string[
 export const checkAptCacheSpace: PreflightCheck = ({ hosts, scope }) =>
   hosts.filter((host) => mayInstallPackages(host, scope)).flatMap(checkDownloadSpace);
 
-/** Once its packages are in, a node needs no more room to reboot. Before a run anything may still turn out to be pending. */
+/** A node whose packages are installed needs no more space to reboot. At the start of a run, a list refresh may still find updates. */
 function mayInstallPackages({ facts }: ReachableNode, scope: CheckScope): boolean {
   return scope.when === 'start' || !facts.pending.known || !isEmptyPackageSet(facts.pending.value);
 }
@@ -45,19 +48,19 @@ function checkRootUsage({ node, facts }: ReachableNode, limit: number): CheckRes
   };
 }
 
-/** Where `/boot` is no file system of its own, it takes its room from the one it lies on; an EFI partition counts only where it is mounted. */
-function checkKernelSpace({ node, facts }: ReachableNode, path: string, wantedBytes: number): CheckResult {
+/** If `/boot` is not a separate file system, its parent file system is checked. The EFI partition is checked only if it is mounted. */
+function checkKernelSpace({ node, facts }: ReachableNode, path: string, requiredBytes: number): CheckResult {
   if (!facts.fileSystems.known) return [];
   const row =
     path === '/boot'
       ? findFileSystemForPath(path, facts.fileSystems.value)
       : facts.fileSystems.value.find((candidate) => candidate.mountPoint === path);
-  if (row === undefined || row.freeBytes >= wantedBytes) return [];
+  if (row === undefined || row.freeBytes >= requiredBytes) return [];
   return {
     severity: 'blocker',
     subject: node,
     what: `${path} of ${node} has too little room for another kernel`,
-    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(wantedBytes)} are wanted`,
+    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(requiredBytes)} are wanted`,
     next: `remove old kernels on ${node} (apt autoremove; proxmox-boot-tool kernel list), or lower limits.boot_free_mib`,
   };
 }
@@ -65,16 +68,17 @@ function checkKernelSpace({ node, facts }: ReachableNode, path: string, wantedBy
 function checkDownloadSpace({ node, facts }: ReachableNode): CheckResult {
   if (!facts.fileSystems.known) return [];
   const row = findFileSystemForPath(aptCachePath, facts.fileSystems.value);
-  const exact = facts.fetchBytes?.known === true ? facts.fetchBytes.value : undefined;
-  if (exact === 0) return [];
-  const wantedBytes = exact === undefined ? estimatedDownloadBytes : exact + downloadMarginBytes;
-  if (row === undefined || row.freeBytes >= wantedBytes) return [];
-  const wanted = exact === undefined ? `${formatBytes(wantedBytes)} are wanted` : `${formatBytes(exact)} are to be fetched`;
+  const downloadBytes = facts.fetchBytes?.known === true ? facts.fetchBytes.value : undefined;
+  if (downloadBytes === 0) return [];
+  const requiredBytes = downloadBytes === undefined ? estimatedDownloadBytes : downloadBytes + downloadMarginBytes;
+  if (row === undefined || row.freeBytes >= requiredBytes) return [];
+  const requirement =
+    downloadBytes === undefined ? `${formatBytes(requiredBytes)} are wanted` : `${formatBytes(downloadBytes)} are to be fetched`;
   return {
     severity: 'blocker',
     subject: node,
     what: `${node} has too little room to download packages`,
-    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, where ${aptCachePath} lies; ${wanted}`,
+    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, where ${aptCachePath} lies; ${requirement}`,
     next: `free space on ${node} (downloaded packages: apt-get clean)`,
   };
 }

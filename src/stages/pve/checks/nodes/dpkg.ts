@@ -1,9 +1,9 @@
-/** Packages of the node: none is half configured or on hold, and who else installs them. */
+/** Checks a node for half-configured packages, held packages and other programs that install packages. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { wasDpkgBusyDuringAudit, listAuditedPackages, formatDpkgRepairCommands } from '../../../../clients/apt/dpkg.ts';
 import { unknownFinding, type PreflightCheck, type CheckScope, type FindingDraft } from '../check-context.ts';
 
-/** No package on the node is half configured, and none of Proxmox VE is on hold. */
+/** Checks that no package on the node is half configured. */
 export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
   hosts.flatMap(({ node, facts: { dpkgAudit } }) => {
     if (!dpkgAudit.known) return unknownFinding(node, `it is unknown whether the packages of ${node} are fully installed`, dpkgAudit.why);
@@ -14,7 +14,7 @@ export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
       severity: 'blocker',
       subject: node,
       what: `dpkg on ${node} was interrupted`,
-      // Its first lines are a sentence that ends before the names.
+      // The first lines of the audit are only an introductory sentence, so the package names are preferred.
       seen:
         listAuditedPackages(dpkgAudit.value).length > 0
           ? `not fully installed: ${formatList(listAuditedPackages(dpkgAudit.value))}`
@@ -23,11 +23,14 @@ export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
     };
   });
 
-/** It passes by itself. Before anything is done it only tells; what is pending, and what is whole, is decided when it is over. */
+/**
+ * A busy dpkg finishes by itself, so it is only a warning until the package lists are refreshed. After that it blocks, because the pending
+ * and broken packages are not known until it is done.
+ */
 function describeBusyDpkg(node: string, audit: string, scope: CheckScope): FindingDraft {
-  const waits = scope.when === 'before-node' || scope.refreshed === true;
+  const isBlocking = scope.when === 'before-node' || scope.refreshed === true;
   return {
-    severity: waits ? 'blocker' : 'warning',
+    severity: isBlocking ? 'blocker' : 'warning',
     subject: node,
     what: `another program is changing packages on ${node}`,
     seen: `dpkg's database is locked, and these are not finished yet: ${formatList(listAuditedPackages(audit)) || 'unnamed packages'}`,
@@ -53,7 +56,7 @@ export const checkAptHolds: PreflightCheck = ({ hosts }) =>
     };
   });
 
-/** Who else installs packages: nodes may then differ, and a lock of dpkg is waited for. */
+/** Reports unattended-upgrades, which can leave nodes with different versions and make the run wait for the dpkg lock. */
 export const checkUnattendedUpgrades: PreflightCheck = ({ hosts, config }) =>
   hosts.flatMap(({ node, facts: { unattended } }) => {
     if (unattended === undefined || (unattended.known && !unattended.value)) return [];

@@ -1,4 +1,4 @@
-/** What apt would do is an update and nothing else: no release is crossed, nothing goes that a node cannot be without. */
+/** Checks that apt would only install updates: it must not switch to another release or remove packages that the node needs. */
 import { findReleaseUpgrades } from '../../../../gates/release-upgrade.ts';
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { findDowngrades, findForbiddenRemovals, findUnexpectedRemovals } from '../../../../model/packages/package-set.ts';
@@ -16,7 +16,10 @@ function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): C
   return [...checkRemovals(host, allowed), ...checkReleaseUpgrades(host), ...checkDowngrades(host)];
 }
 
-/** Told only on fresh lists, as old ones differ by their age. A repository that moved between two refreshes would give the nodes different versions in one run (design 5). */
+/**
+ * If a repository changes between two refreshes, the nodes would get different versions in one run. This is checked only after a refresh,
+ * because stale package lists differ anyway.
+ */
 function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
   const versions = new Map<string, Map<string, string[]>>();
   for (const { node, facts } of hosts)
@@ -24,15 +27,15 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
       const byVersion = versions.get(name) ?? new Map<string, string[]>();
       versions.set(name, byVersion.set(to, [...(byVersion.get(to) ?? []), node]));
     }
-  const moved = [...versions].filter(([, byVersion]) => byVersion.size > 1);
-  if (moved.length === 0) return [];
-  const texts = moved.map(
+  const mismatched = [...versions].filter(([, byVersion]) => byVersion.size > 1);
+  if (mismatched.length === 0) return [];
+  const texts = mismatched.map(
     ([name, byVersion]) => `${name} ${[...byVersion].map(([version, nodes]) => `${version} on ${formatList(nodes)}`).join(', ')}`,
   );
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `the nodes would get different versions of ${pluralize(moved.length, 'package')}`,
+    what: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
     seen: texts.slice(0, 5).join('; '),
     next: 'a repository has moved, or the nodes use different ones: run apt-get update on all of them and compare their repositories',
   };
@@ -44,7 +47,7 @@ function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[
   const running = facts.kernel.known ? facts.kernel.value.running : undefined;
   const forbidden = findForbiddenRemovals(set, running);
   const surprising = findUnexpectedRemovals(set, running, allowed);
-  const rest = set.removals.filter((name) => !forbidden.includes(name) && !surprising.includes(name));
+  const expected = set.removals.filter((name) => !forbidden.includes(name) && !surprising.includes(name));
   return [
     ...reportIfAny(forbidden, {
       severity: 'blocker',
@@ -60,11 +63,11 @@ function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[
       seen: formatList(surprising),
       next: `see why, on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
     }),
-    ...reportIfAny(rest, {
+    ...reportIfAny(expected, {
       severity: 'info',
       subject: node,
-      what: `apt on ${node} will remove ${pluralize(rest.length, 'package')}`,
-      seen: formatList(rest),
+      what: `apt on ${node} will remove ${pluralize(expected.length, 'package')}`,
+      seen: formatList(expected),
       next: '',
     }),
   ];
@@ -74,7 +77,7 @@ function reportIfAny(names: readonly string[], finding: FindingDraft): readonly 
   return names.length === 0 ? [] : [finding];
 }
 
-/** apt does that only for a pinned version. */
+/** apt downgrades a package only if an older version is pinned. */
 function checkDowngrades({ node, facts }: ReachableNode): readonly FindingDraft[] {
   const older = facts.pending.known ? findDowngrades(facts.pending.value) : [];
   return reportIfAny(

@@ -1,10 +1,10 @@
-/** Where packages come from: the own release only, the same on all nodes, and nothing that will be refused. */
+/** Checks that the apt repositories match the node's Debian release, are the same on all nodes, and will not be rejected by apt. */
 import { formatList } from '../../../../model/text/format.ts';
 import type { RepositoryFacts } from '../../../../model/cluster/node.ts';
 import { unknownFinding, type PreflightCheck, type CheckContext, type ReachableNode, type CheckResult } from '../check-context.ts';
 
 const debianReleases = ['buster', 'bullseye', 'bookworm', 'trixie', 'forky', 'duke', 'sid'];
-/** Names that mean another release from one day to the next. Which one it is now, the release file tells. */
+/** These suite names switch to the next Debian release when it is published. The Release file gives their current codename. */
 const releaseAliases = ['oldstable', 'stable', 'testing', 'unstable'];
 
 export const checkRepositories: PreflightCheck = (context) =>
@@ -41,43 +41,45 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
 
 function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
   if (!facts.codename.known) return unknownFinding(node, `the Debian release of ${node} is unknown`, facts.codename.why);
-  const own = facts.codename.value;
-  const foreign = rows.filter((row) => {
+  const nodeRelease = facts.codename.value;
+  const mismatched = rows.filter((row) => {
     const release = findDebianRelease(resolveSuite(row));
     if (release === undefined) return releaseAliases.includes(stripPocket(row.suite)) && !isThirdParty(row);
-    return release !== own && !isThirdParty(row);
+    return release !== nodeRelease && !isThirdParty(row);
   });
-  if (foreign.length === 0) return [];
+  if (mismatched.length === 0) return [];
   const rowsText = [
-    ...new Set(foreign.map((row) => `${row.uri} ${row.suite}${resolveSuite(row) === row.suite ? '' : ` (${resolveSuite(row)})`}`)),
+    ...new Set(mismatched.map((row) => `${row.uri} ${row.suite}${resolveSuite(row) === row.suite ? '' : ` (${resolveSuite(row)})`}`)),
   ];
   return {
     severity: 'blocker',
     subject: node,
     what: `${node} would get packages of another Debian release`,
-    seen: `${node} runs ${own}; configured: ${formatList(rowsText)}`,
-    next: `change these entries below /etc/apt on ${node} to ${own}; a new release is an upgrade of its own, not a patch`,
+    seen: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
+    next: `change these entries below /etc/apt on ${node} to ${nodeRelease}; a new release is an upgrade of its own, not a patch`,
   };
 }
 
 /**
- * Vendors often have nothing for a new release yet, or one repository for all of them, and their tools go on working. Should one hold packages of the
- * system, the check of what apt would do finds them: they would be older, or cross to another release.
+ * This finding is only informational. Vendors often lag behind a new release or use one repository for all releases, and their tools keep
+ * working. If such a repository contains system packages, the package check reports the downgrade or release change.
  */
 function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
-  const own = facts.codename.known ? facts.codename.value : undefined;
-  const others = rows.filter((row) => own !== undefined && isThirdParty(row) && ![undefined, own].includes(findDebianRelease(row.suite)));
+  const nodeRelease = facts.codename.known ? facts.codename.value : undefined;
+  const others = rows.filter(
+    (row) => nodeRelease !== undefined && isThirdParty(row) && ![undefined, nodeRelease].includes(findDebianRelease(row.suite)),
+  );
   if (others.length === 0) return [];
   return {
     severity: 'info',
     subject: node,
     what: `${node} has third-party repositories for another Debian release`,
-    seen: `${node} runs ${own ?? ''}; configured: ${formatList([...new Set(others.map((row) => `${row.uri} ${row.suite}`))])}`,
+    seen: `${node} runs ${nodeRelease ?? ''}; configured: ${formatList([...new Set(others.map((row) => `${row.uri} ${row.suite}`))])}`,
     next: '',
   };
 }
 
-/** Without checked signatures, packages can be replaced on the way. apt accepts such a repository only when told to. */
+/** Without a verified signature, packages can be tampered with in transit. apt accepts such a repository only if it is configured to. */
 function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
   const untrusted = rows.filter((row) => row.trusted === false);
   if (untrusted.length === 0) return [];
@@ -90,20 +92,20 @@ function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts
   };
 }
 
-/** Compared with the own node, or with the first that answered: one node that differs is named once. */
+/** Compares a node with the local node, or else with the first reachable node, so that a deviating node is reported only once. */
 function compareWithReferenceNode(
   { node, facts }: ReachableNode,
   rows: readonly RepositoryFacts[],
-  { allHosts, snapshot, config }: CheckContext,
+  { allHosts, cluster, config }: CheckContext,
 ): CheckResult {
   const peers = allHosts.filter((host) => host.facts.repositories.known && !config.excluded_nodes.includes(host.node));
-  const model = peers.find((host) => host.node === snapshot.ownNode) ?? peers[0];
-  // The own node is the measure of the others; in its own turn it is compared with one of them.
-  const other = model?.node === node ? undefined : model;
+  const reference = peers.find((host) => host.node === cluster.ownNode) ?? peers[0];
+  // The reference node is not compared with itself.
+  const other = reference?.node === node ? undefined : reference;
   if (other?.facts.repositories.known !== true) return [];
-  const theirs = other.facts.repositories.value;
-  const own = facts.codename.known ? facts.codename.value : undefined;
-  const suites = diffSets(listSystemSuites(rows, own), listSystemSuites(theirs, own));
+  const otherRows = other.facts.repositories.value;
+  const nodeRelease = facts.codename.known ? facts.codename.value : undefined;
+  const suites = diffSets(listSystemSuites(rows, nodeRelease), listSystemSuites(otherRows, nodeRelease));
   if (suites !== undefined)
     return {
       severity: 'blocker',
@@ -112,7 +114,7 @@ function compareWithReferenceNode(
       seen: formatDifference(suites, node, other.node),
       next: `make the entries below /etc/apt on ${node} and ${other.node} alike, so that both get the same packages`,
     };
-  const components = diffSets(listComponents(rows), listComponents(theirs));
+  const components = diffSets(listComponents(rows), listComponents(otherRows));
   if (components === undefined) return [];
   return {
     severity: 'warning',
@@ -138,42 +140,42 @@ function checkProxmoxRepository({ node }: ReachableNode, rows: readonly Reposito
 }
 
 interface SetDifference {
-  readonly more: readonly string[];
-  readonly less: readonly string[];
+  readonly extra: readonly string[];
+  readonly missing: readonly string[];
 }
 
 function diffSets(here: ReadonlySet<string>, there: ReadonlySet<string>): SetDifference | undefined {
-  const more = [...here].filter((word) => !there.has(word)).sort();
-  const less = [...there].filter((word) => !here.has(word)).sort();
-  return more.length + less.length === 0 ? undefined : { more, less };
+  const more = [...here].filter((item) => !there.has(item)).sort();
+  const less = [...there].filter((item) => !here.has(item)).sort();
+  return more.length + less.length === 0 ? undefined : { extra: more, missing: less };
 }
 
-function formatDifference({ more, less }: SetDifference, here: string, there: string): string {
+function formatDifference({ extra, missing }: SetDifference, here: string, there: string): string {
   return [
-    ...(more.length === 0 ? [] : [`only on ${here}: ${formatList(more)}`]),
-    ...(less.length === 0 ? [] : [`only on ${there}: ${formatList(less)}`]),
+    ...(extra.length === 0 ? [] : [`only on ${here}: ${formatList(extra)}`]),
+    ...(missing.length === 0 ? [] : [`only on ${there}: ${formatList(missing)}`]),
   ].join('; ');
 }
 
 /**
- * Suites of the system itself, named after a Debian release: what a vendor calls those of its tools says nothing about it. Of backports apt installs
- * only what somebody asked for (`NotAutomatic` in their release file). A suite of the own release counts from any address, as mirrors have any.
+ * Lists the suites that supply system packages. Third-party suites are ignored, and so are backports, from which apt installs only on
+ * request (`NotAutomatic` in the Release file). A suite of the node's own release counts whatever its URL is, because it may be a mirror.
  */
-function listSystemSuites(rows: readonly RepositoryFacts[], own: string | undefined): ReadonlySet<string> {
-  const isOfSystem = (row: RepositoryFacts) => {
+function listSystemSuites(rows: readonly RepositoryFacts[], nodeRelease: string | undefined): ReadonlySet<string> {
+  const isSystemSuite = (row: RepositoryFacts) => {
     const release = findDebianRelease(resolveSuite(row));
     if (release === undefined || /-backports(-sloppy)?$/.test(row.suite)) return false;
-    return !isThirdParty(row) || (row.origin === undefined && [undefined, release].includes(own));
+    return !isThirdParty(row) || (row.origin === undefined && [undefined, release].includes(nodeRelease));
   };
-  return new Set(rows.filter(isOfSystem).map(resolveSuite));
+  return new Set(rows.filter(isSystemSuite).map(resolveSuite));
 }
 
-/** Our own repository is on one node alone, as proxroll is. */
+/** The proxroll repository is ignored, because proxroll is installed on only one node. */
 function listComponents(rows: readonly RepositoryFacts[]): ReadonlySet<string> {
   return new Set(rows.filter(({ origin }) => origin !== 'proxroll').map((row) => `${resolveSuite(row)} ${row.component}`));
 }
 
-/** `trixie-security` for `stable-security`, while that is what it means. */
+/** Resolves an alias such as `stable-security` to its current codename, such as `trixie-security`. */
 function resolveSuite(row: RepositoryFacts): string {
   return releaseAliases.includes(stripPocket(row.suite)) && row.codename !== undefined && !isThirdParty(row) ? row.codename : row.suite;
 }
@@ -183,19 +185,22 @@ function findDebianRelease(suite: string): string | undefined {
   return debianReleases.includes(name) ? name : undefined;
 }
 
-/** `trixie` of `trixie-security` and of the older `buster/updates`. */
+/** Returns `trixie` for `trixie-security`, and `buster` for the older form `buster/updates`. */
 function stripPocket(suite: string): string {
   return suite.split(/[-/]/)[0] ?? suite;
 }
 
-/** Whether neither Debian nor Proxmox made it. Its release file says so, whatever its address looks like; where apt has none yet, the address must do. */
+/**
+ * Returns whether a repository is from neither Debian nor Proxmox. The Release file decides; the URL is used only if apt has not fetched
+ * that file yet.
+ */
 function isThirdParty(row: RepositoryFacts): boolean {
-  // A release file that apt has read and that names no origin is a vendor's: these two name themselves.
+  // Debian and Proxmox always set an origin, so a Release file without one belongs to a third party.
   if (row.origin !== undefined || row.trusted !== undefined) return !/^(Debian|Proxmox)\b/i.test(row.origin ?? '');
   return !isOfficial(row) && !looksLikeMirror(row);
 }
 
-/** Debian or Proxmox VE from somebody else's server, told by its path and its components. */
+/** Recognises a mirror of Debian or Proxmox VE by its path and component. */
 function looksLikeMirror({ uri, component }: RepositoryFacts): boolean {
   if (/^(pve-|pvetest$)/.test(component) || /proxmox|\/debian\/(pve|ceph-\w+)\/?$/.test(uri)) return true;
   return /^(main|contrib|non-free(-firmware)?)$/.test(component) && /\/debian(-security)?\/?$/.test(uri);

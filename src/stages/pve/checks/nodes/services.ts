@@ -1,28 +1,28 @@
-/** Services and other programs of the node. */
+/** Checks a node's services, failed units and outdated processes. */
 import { pluralize, formatList } from '../../../../model/text/format.ts';
 import { unknownFinding, type PreflightCheck, type CheckResult } from '../check-context.ts';
 
-/** Without these the node is no member. */
+/** A node cannot be a cluster member without these services. */
 const clusterServices = ['pve-cluster', 'corosync'];
-/** Without these nothing that the HA manager has in hand can be moved off it. */
+/** HA guests cannot be moved off a node without these services. */
 const haServices = ['pve-ha-lrm', 'pve-ha-crm'];
 
-/** Services of the node: those it cannot do without are up; what has failed already is known before we touch it. */
-export const checkServices: PreflightCheck = ({ hosts, snapshot }) =>
+/** Checks that the node's essential services are running. */
+export const checkServices: PreflightCheck = ({ hosts, cluster }) =>
   hosts.flatMap(({ node, facts: { services } }) => {
     if (!services.known) return unknownFinding(node, `the state of the services of ${node} is unknown`, services.why);
-    const lone = snapshot.membership.kind === 'lone';
-    const haUnused = snapshot.ha.known && snapshot.ha.value.kind === 'unused';
+    const isStandalone = cluster.membership.kind === 'lone';
+    const haUnused = cluster.ha.known && cluster.ha.value.kind === 'unused';
     return Object.entries(services.value).flatMap(([name, state]): CheckResult => {
-      const short = name.replace(/\.service$/, '');
-      if (state === 'active' || (lone && short === 'corosync')) return [];
+      const shortName = name.replace(/\.service$/, '');
+      if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
       const what = `${name} does not run on ${node}`;
-      // Many switch them off where they have no HA resources; that is no failure.
-      if (haServices.includes(short) && haUnused && state === 'inactive')
+      // Many administrators disable these services when they have no HA resources, so this is not a failure.
+      if (haServices.includes(shortName) && haUnused && state === 'inactive')
         return { severity: 'info', subject: node, what, seen: `it is ${state}, and HA is not in use`, next: '' };
-      const firm = !lone && (clusterServices.includes(short) || (haServices.includes(short) && !haUnused));
+      const isBlocking = !isStandalone && (clusterServices.includes(shortName) || (haServices.includes(shortName) && !haUnused));
       return {
-        severity: firm ? 'blocker' : 'warning',
+        severity: isBlocking ? 'blocker' : 'warning',
         subject: node,
         what,
         seen: `it is ${state}`,
@@ -46,8 +46,8 @@ export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
       : [],
   );
 
-/** What still runs from files that an upgrade has replaced: a remark, as nothing is broken by it. */
-export const checkReplacedPrograms: PreflightCheck = ({ hosts, snapshot }) =>
+/** Reports processes whose executables were replaced by an upgrade. This is only informational, because they still work. */
+export const checkReplacedPrograms: PreflightCheck = ({ hosts, cluster }) =>
   hosts.flatMap(({ node, facts: { staleProcesses, vmProcesses } }) => {
     if (staleProcesses === undefined || !staleProcesses.known) return [];
     const pids = new Set(staleProcesses.value.map(({ pid }) => pid));
@@ -55,7 +55,7 @@ export const checkReplacedPrograms: PreflightCheck = ({ hosts, snapshot }) =>
       vmProcesses?.known === true ? Object.entries(vmProcesses.value).flatMap(([vmid, pid]) => (pids.has(pid) ? [vmid] : [])) : [];
     const daemons = staleProcesses.value.filter(({ program }) => !/\/(qemu-system-[^/]*|kvm)$/.test(program));
     return [
-      describeOutdatedVms(node, vms, snapshot.membership.kind === 'lone'),
+      describeOutdatedVms(node, vms, cluster.membership.kind === 'lone'),
       describeOutdatedDaemons(
         node,
         daemons.map(({ program }) => program.replace(/^.*\//, '')),
@@ -63,13 +63,13 @@ export const checkReplacedPrograms: PreflightCheck = ({ hosts, snapshot }) =>
     ].flat();
   });
 
-function describeOutdatedVms(node: string, vms: readonly string[], lone: boolean): CheckResult {
+function describeOutdatedVms(node: string, vms: readonly string[], isStandalone: boolean): CheckResult {
   if (vms.length === 0) return [];
   return {
     severity: 'info',
     subject: node,
     what: `${pluralize(vms.length, 'VM')} on ${node} ${vms.length === 1 ? 'runs' : 'run'} an older QEMU than is installed`,
-    seen: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${lone ? 'it gets the new one when it is stopped and started' : 'a migration to another node is enough'}`,
+    seen: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${isStandalone ? 'it gets the new one when it is stopped and started' : 'a migration to another node is enough'}`,
     next: '',
   };
 }
@@ -77,8 +77,8 @@ function describeOutdatedVms(node: string, vms: readonly string[], lone: boolean
 function describeOutdatedDaemons(node: string, names: readonly string[]): CheckResult {
   if (names.length === 0) return [];
   const counts = [...new Set(names)].sort().map((name) => {
-    const times = names.filter((each) => each === name).length;
-    return times === 1 ? name : `${name} (${times})`;
+    const count = names.filter((each) => each === name).length;
+    return count === 1 ? name : `${name} (${count})`;
   });
   return {
     severity: 'info',

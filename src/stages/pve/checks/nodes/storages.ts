@@ -1,27 +1,29 @@
-/** Storages and ZFS pools work. */
+/** Checks that storages are available and ZFS pools are healthy. */
 import type { StorageFacts } from '../../../../model/cluster/cluster-state.ts';
 import { mayBeServedByStoppedGuest } from '../../discovery/node-selectors.ts';
 import { unknownFinding, type PreflightCheck, type FindingDraft, type CheckResult } from '../check-context.ts';
 import { describeZfsPoolProblem, type ZfsPoolFacts } from '../../../../model/cluster/node.ts';
 
-/** Every storage works on every node where it is enabled: a guest that needs it could not start there. */
-export const checkStorages: PreflightCheck = ({ snapshot, checkedNodes: inQuestion, scope }) => {
-  if (snapshot.membership.kind === 'lone') return [];
-  if (!snapshot.storages.known) return unknownFinding('cluster', 'it is unknown which storages work', snapshot.storages.why);
-  const online = snapshot.nodes.filter((node) => node.online).map((node) => node.name);
-  const rows = snapshot.storages.value;
-  const stopped = (scope.loans ?? []).flatMap((loan) => (loan.kind === 'guest-stopped' || loan.kind === 'ha-stopped' ? [loan.vmid] : []));
+/** Checks that every storage is available on all nodes where it is enabled, because guests that need it could not start otherwise. */
+export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
+  if (cluster.membership.kind === 'lone') return [];
+  if (!cluster.storages.known) return unknownFinding('cluster', 'it is unknown which storages work', cluster.storages.why);
+  const online = cluster.nodes.filter((node) => node.online).map((node) => node.name);
+  const rows = cluster.storages.value;
+  const stopped = (scope.loans ?? []).flatMap((change) =>
+    change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.vmid] : [],
+  );
   return rows
     .filter((row) => !row.available && online.includes(row.node))
     .map((row) => {
-      const served = mayBeServedByStoppedGuest(row.storage, rows, stopped);
-      const firm = storesGuestDisks(row) && !served && inQuestion.some((node) => node.name === row.node);
+      const isServerStopped = mayBeServedByStoppedGuest(row.storage, rows, stopped);
+      const isBlocking = storesGuestDisks(row) && !isServerStopped && checkedNodes.some((node) => node.name === row.node);
       return {
-        severity: firm ? 'blocker' : 'warning',
+        severity: isBlocking ? 'blocker' : 'warning',
         subject: row.node,
         what: `storage ${row.storage} is not available on ${row.node}`,
         seen: `${row.node} reports no status of it; type ${row.plugin}, for ${row.content.length === 0 ? 'nothing' : row.content.join(', ')}`,
-        next: served
+        next: isServerStopped
           ? 'nothing, if a guest that this run has stopped serves it'
           : `on ${row.node}: pvesm status --storage ${row.storage}; bring it back, or disable it there`,
       };
@@ -32,7 +34,7 @@ function storesGuestDisks(row: StorageFacts): boolean {
   return row.content.includes('images') || row.content.includes('rootdir');
 }
 
-/** ZFS pools are healthy: a pool that has lost a disk may not come back from a reboot. */
+/** Checks the health of ZFS pools, because a pool that has lost a disk may not import after a reboot. */
 export const checkZfs: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts: { zfs } }): CheckResult => {
     if (!zfs.known) return unknownFinding(node, `the state of the ZFS pools of ${node} is unknown`, zfs.why);
@@ -45,7 +47,7 @@ export const checkZfs: PreflightCheck = ({ hosts }) =>
       what: `a ZFS pool of ${node} is not healthy`,
       seen: text
         .trim()
-        .replace(/\s+/g, (blanks) => (blanks.includes('\n') ? ' / ' : blanks))
+        .replace(/\s+/g, (whitespace) => (whitespace.includes('\n') ? ' / ' : whitespace))
         .slice(0, 300),
       next: `on ${node}: zpool status -v, and do what it advises`,
     };
@@ -85,10 +87,13 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingDraft {
   }
 }
 
-/** ZFS's own advice. The pool that a node runs from cannot be exported, but its initramfs takes the node's id along, and imports it with that. */
+/**
+ * Returns ZFS's own advice, plus a fix for a hostid mismatch on the root pool. That pool cannot be exported, but a rebuilt initramfs
+ * imports it with the node's current hostid.
+ */
 function getPoolAdvice({ status, action }: ZfsPoolFacts): string {
-  const isOldId = /^Mismatch between pool hostid and system hostid/.test(status);
-  return isOldId
+  const hasHostidMismatch = /^Mismatch between pool hostid and system hostid/.test(status);
+  return hasHostidMismatch
     ? `${action} For the pool that the node runs from: zgenhostid -f "$(hostid)", update-initramfs -u -k all, and a reboot`
     : action;
 }

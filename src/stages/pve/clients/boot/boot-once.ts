@@ -1,8 +1,10 @@
 /**
- * Whether the boot loader takes a kernel for one boot and forgets it before that kernel starts, so that a power cycle boots the one before.
- * systemd-boot deletes the EFI variable LoaderEntryOneShot as it reads it; GRUB empties `next_entry` of its grubenv, where it can write
- * (GRUB's manual, "Environment block": a plain partition, no LVM, RAID, ZFS or btrfs). A pin made with `--next-boot` is taken away only by a
- * service of the system that it booted, so a kernel that hangs is booted again.
+ * Determines whether the boot loader can select a kernel for a single boot, so that a power cycle falls back to the previous kernel. The
+ * loader must clear the selection before the kernel starts.
+ *
+ * systemd-boot deletes the EFI variable LoaderEntryOneShot when it reads it. GRUB clears `next_entry` in grubenv, but it can write only to
+ * a plain partition, not to LVM, RAID, ZFS or btrfs (GRUB manual, "Environment block"). A pin made with `--next-boot` is not enough: only
+ * the booted system removes it, so a kernel that hangs would be booted again.
  */
 import { z } from 'zod';
 import type { BootLoader, BootOnceSupport } from '../../../../model/cluster/node.ts';
@@ -13,32 +15,40 @@ import type { InstalledVersions } from '../../../../clients/apt/dpkg.ts';
 import { parseJsonOutput } from '../../../../clients/core/lenient-json.ts';
 import { rawQuery, isFileNotFound, unparsableOutput, type Query } from '../../../../clients/core/query.ts';
 
-/** A variable of systemd's boot loader interface. */
+/** Returns the path of an EFI variable of systemd's Boot Loader Interface. */
 export function getLoaderVariablePath(name: string): string {
   return `/sys/firmware/efi/efivars/${name}-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f`;
 }
 
-/** Whether the boot loader knows entries for one boot. Only systemd-boot does. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * Reads whether the boot loader advertises one-shot entries. Only systemd-boot does.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export const supportsOneShotBootQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'od', '-An', '-v', '-tx1', getLoaderVariablePath('LoaderFeatures')),
-  (answer, source, fail) => {
-    if (isFileNotFound(answer)) return false;
-    if (answer.exitCode !== 0) throw fail();
-    // Four bytes of attributes, then a number of eight, the lowest first; an entry for one boot is its fourth bit.
-    const bytes = answer.stdout.trim().split(/\s+/);
+  (result, source, fail) => {
+    if (isFileNotFound(result)) return false;
+    if (result.exitCode !== 0) throw fail();
+    // The variable has four attribute bytes and then a little-endian 64-bit number. Its fourth bit indicates one-shot support.
+    const bytes = result.stdout.trim().split(/\s+/);
     if (bytes.length !== 12 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte)))
-      throw unparsableOutput(source, 'twelve bytes', answer.stdout);
+      throw unparsableOutput(source, 'twelve bytes', result.stdout);
     return (parseInt(bytes[4] ?? '', 16) & 0b1000) !== 0;
   },
 );
 
-/** Whether a default was left in the loader itself, which goes before what proxmox-boot-tool writes. @throws CommandFailedError */
+/**
+ * Reads whether a default entry is set in systemd-boot itself, which overrides the one that proxmox-boot-tool writes.
+ *
+ * @throws CommandFailedError
+ */
 export const hasLoaderDefaultQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', getLoaderVariablePath('LoaderEntryDefault')),
-  (answer, source, fail) => {
-    if (isFileNotFound(answer)) return false;
-    if (answer.exitCode !== 0) throw fail();
-    if (answer.stdout.trim() !== getLoaderVariablePath('LoaderEntryDefault')) throw unparsableOutput(source, 'the name', answer.stdout);
+  (result, source, fail) => {
+    if (isFileNotFound(result)) return false;
+    if (result.exitCode !== 0) throw fail();
+    if (result.stdout.trim() !== getLoaderVariablePath('LoaderEntryDefault')) throw unparsableOutput(source, 'the name', result.stdout);
     return true;
   },
 );
@@ -51,14 +61,18 @@ export interface MountFacts {
 
 const findmntSchema = z.object({ filesystems: z.array(z.object({ fstype: z.string(), source: z.string(), options: z.string() })).min(1) });
 
-/** What GRUB's own files lie on; `none` where there are none. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * Reads the file system that holds `/boot/grub`, or `none` if that folder does not exist.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export const grubMountQuery: Query<MountFacts | 'none'> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'findmnt', '--json', '--output', 'FSTYPE,SOURCE,OPTIONS', '--target', '/boot/grub'),
-  (answer, source, fail) => {
-    if (answer.exitCode === 1 && answer.stdout.trim() === '') return 'none';
-    if (answer.exitCode !== 0) throw fail();
-    const found = parseJsonOutput(findmntSchema, answer.stdout, source).filesystems.at(-1);
-    if (found === undefined) throw unparsableOutput(source, 'filesystems', answer.stdout);
+  (result, source, fail) => {
+    if (result.exitCode === 1 && result.stdout.trim() === '') return 'none';
+    if (result.exitCode !== 0) throw fail();
+    const found = parseJsonOutput(findmntSchema, result.stdout, source).filesystems.at(-1);
+    if (found === undefined) throw unparsableOutput(source, 'filesystems', result.stdout);
     return { type: found.fstype, source: found.source, options: found.options };
   },
 );
@@ -95,12 +109,12 @@ export function assessBootOnceSupport({
   return assessGrubMount(grubFolder.value);
 }
 
-/** As the kernel names partitions of plain disks; whatever else a file system lies on, GRUB may not be able to write there. */
+/** This matches the partitions of plain disks. GRUB may be unable to write to any other kind of device. */
 const plainPartition = /^\/dev\/(?:(?:sd|vd|xvd|hd)[a-z]+\d+|nvme\d+n\d+p\d+|mmcblk\d+p\d+)$/;
 
-function assessGrubMount(folder: MountFacts | 'none'): QueryResult<BootOnceSupport> {
-  if (folder === 'none') return unsupported('/boot/grub is not there');
-  const { type, source, options } = folder;
+function assessGrubMount(mount: MountFacts | 'none'): QueryResult<BootOnceSupport> {
+  if (mount === 'none') return unsupported('/boot/grub is not there');
+  const { type, source, options } = mount;
   if (!/^(?:ext[234]|vfat)$/.test(type))
     return unsupported(`/boot/grub lies on ${type}, where GRUB cannot note that it has taken an entry`);
   if (!plainPartition.test(source))
@@ -110,8 +124,10 @@ function assessGrubMount(folder: MountFacts | 'none'): QueryResult<BootOnceSuppo
 }
 
 /**
- * Debian 11 had it in systemd itself, 12 has it in systemd-boot, and 13 in systemd-boot-tools, so an upgrade of the release may leave a node without.
- * @returns the package to install, nothing where it is there
+ * bootctl is in the systemd package on Debian 11, in systemd-boot on 12 and in systemd-boot-tools on 13, so a release upgrade can remove
+ * it.
+ *
+ * @returns The package to install, or `undefined` if bootctl is installed.
  */
 function findMissingBootctlPackage(installed: InstalledVersions): string | undefined {
   if (installed['systemd-boot'] !== undefined || installed['systemd-boot-tools'] !== undefined) return undefined;

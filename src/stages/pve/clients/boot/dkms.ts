@@ -49,10 +49,10 @@ export const outOfTreeModulesQuery: Query<readonly string[]> = textQuery(
  * @returns `undefined` if dkms is not installed.
  * @throws ShellError
  */
-export async function readDkms(at: HostShell, installed: QueryResult<InstalledVersions>): Promise<QueryResult<DkmsFacts> | undefined> {
+export async function readDkms(target: HostShell, installed: QueryResult<InstalledVersions>): Promise<QueryResult<DkmsFacts> | undefined> {
   if (!installed.known) return installed;
   if (installed.value['dkms'] === undefined) return undefined;
-  const { builds, modules, loaded } = await runQueries(at, {
+  const { builds, modules, loaded } = await runQueries(target, {
     builds: dkmsStatusQuery,
     modules: dkmsModulesQuery,
     loaded: outOfTreeModulesQuery,

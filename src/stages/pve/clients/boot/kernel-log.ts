@@ -1,15 +1,19 @@
-/** What the kernel called an error since the boot. */
+/** Reads the errors that the kernel has logged since the boot. */
 import { mapQueryResult, type QueryResult } from '../../../../model/query-result.ts';
 import { redactLikelySecrets } from '../../../../model/text/redact.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { nonEmptyLines, textQuery, type Query } from '../../../../clients/core/query.ts';
 
-/** From the end: messages of the boot must not be pushed out by a kernel that has repeated itself for months, or they look new after the next boot. */
+/**
+ * journalctl returns the last lines. The limit is high so that months of repeated errors do not push out the boot messages, which would
+ * then look new after the next boot.
+ */
 const maxLines = 5_000;
 
 /**
- * Messages of the running boot with priority `err` and worse, each once, with `#` in place of numbers, which differ from boot to boot. Source: `man
- * journalctl`.
+ * Reads the distinct kernel messages of the current boot with priority `err` or worse. Numbers are replaced by `#`, because they differ
+ * between boots. Source: `man journalctl`.
+ *
  * @throws CommandFailedError
  */
 export const kernelErrorsQuery: Query<readonly string[]> = textQuery(
@@ -27,18 +31,23 @@ export const kernelErrorsQuery: Query<readonly string[]> = textQuery(
   parseKernelErrors,
 );
 
-/** The thread or processor of a message: dmesg puts it first from util-linux 2.40 on; the journal never does. */
+/** Since util-linux 2.40, dmesg prefixes each message with its thread or CPU. The journal never does. */
 const callerPrefix = /^\[ *[TC]\d+\] /gm;
 
-/** The same from the kernel's own buffer. Source: `man dmesg`. @throws CommandFailedError */
+/**
+ * Reads the same errors from the kernel's ring buffer. Source: `man dmesg`.
+ *
+ * @throws CommandFailedError
+ */
 export const dmesgErrorsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.journal, 'dmesg', '--kernel', '--notime', '--level=emerg,alert,crit,err'),
   (text) => parseKernelErrors(text.replace(callerPrefix, '')),
 );
 
 /**
- * Messages of the boot may have left the journal and still be in the kernel's buffer, or the other way round.
- * @returns the errors of both; those of the journal where the buffer may not be read
+ * Boot messages may have been rotated out of the journal but still be in the ring buffer, or the other way round.
+ *
+ * @returns The errors from both sources, or only those from the journal if the ring buffer is unreadable.
  */
 export function mergeKernelErrors(
   journal: QueryResult<readonly string[]>,
@@ -51,10 +60,10 @@ function parseKernelErrors(text: string): readonly string[] {
   return [...new Set(nonEmptyLines(redactLikelySecrets(text)).map(maskNumbers))];
 }
 
-/** The parts of an address, of PCI or of a network card: `0000:af:00.0`. Lines that an older release has shortened have `#` there already. */
+/** This matches PCI and MAC addresses such as `0000:af:00.0`. It accepts `#`, because lines stored by older releases are partly masked. */
 const hardwareAddress = /(?<![\w#])(?:[0-9a-f]{1,4}|#)(?:[:.](?:[0-9a-f]{1,4}|#))+(?![\w#])/gi;
 
-/** @returns the message with `#` in place of numbers; shortened twice it stays the same */
+/** Replaces the numbers in a message with `#`. Applying it twice gives the same result. */
 export function maskNumbers(line: string): string {
   return line
     .trim()

@@ -1,6 +1,6 @@
 /**
- * Trying a kernel once: the running one is pinned as the default, and the boot loader is told to take another for one boot. That is read back,
- * since firmware may refuse to write.
+ * Sets up a kernel trial: the running kernel is pinned as the default, and the boot loader uses the new one for a single boot. The setting
+ * is read back, because firmware may refuse the write.
  */
 import type { KernelTrial, BootOnceLoader } from '../../../../model/cluster/node.ts';
 import type { ShellCommand } from '../../../../ports/shell.ts';
@@ -24,49 +24,62 @@ import {
   type Query,
 } from '../../../../clients/core/query.ts';
 
-/** Copies kernels and what is pinned to every EFI partition. */
+/** The command copies the kernels and the pin to every EFI partition. */
 function refreshCommand(): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'refresh');
 }
 
-/** @param entry empty to take back what was set */
+/** @param entry The boot entry, or an empty string to clear it. */
 function oneShotCommand(entry: string): ShellCommand {
   return mutatingCommand(commandTimeoutsMs.file, 'bootctl', 'set-oneshot', assertNotOption(entry));
 }
 
-/** As proxmox-boot-tool names it. */
+/** Returns the name that proxmox-boot-tool gives to a kernel's boot entry. */
 export function getSystemdBootEntry(kernel: string): string {
   return `proxmox-${kernel}.conf`;
 }
 
-/** The entry that systemd-boot will take once. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * Reads the entry that systemd-boot will use for the next boot only.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export const oneShotBootEntryQuery: Query<string | 'none'> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'od', '-An', '-v', '-tx1', getLoaderVariablePath('LoaderEntryOneShot')),
-  (answer, source, fail) => {
-    if (isFileNotFound(answer)) return 'none';
-    if (answer.exitCode !== 0) throw fail();
-    const words = answer.stdout.trim().split(/\s+/);
-    if (words.length < 6 || words.some((word) => !/^[0-9a-f]{2}$/.test(word))) throw unparsableOutput(source, 'the bytes', answer.stdout);
-    // Four bytes of attributes, then a text in UTF-16 that ends with a zero.
-    const text = Buffer.from(words.slice(4).join(''), 'hex')
+  (result, source, fail) => {
+    if (isFileNotFound(result)) return 'none';
+    if (result.exitCode !== 0) throw fail();
+    const bytes = result.stdout.trim().split(/\s+/);
+    if (bytes.length < 6 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte))) throw unparsableOutput(source, 'the bytes', result.stdout);
+    // The variable has four attribute bytes and then a null-terminated UTF-16 string.
+    const text = Buffer.from(bytes.slice(4).join(''), 'hex')
       .toString('utf16le')
       .replace(/(?<!\0)\0+$/, '');
     return text === '' ? 'none' : text;
   },
 );
 
-/** The entry that GRUB will take once. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * Reads the entry that GRUB will use for the next boot only.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export const grubNextEntryQuery: Query<string | 'none'> = grubVariableQuery('next_entry');
 
-/** GRUB's list, as `update-grub` writes it. @throws CommandFailedError, UnparsableOutputError */
+/**
+ * Reads the GRUB menu that `update-grub` generates.
+ *
+ * @throws CommandFailedError, UnparsableOutputError
+ */
 export const grubMenuQuery: Query<ReadonlyMap<string, string>> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/boot/grub/grub.cfg'),
   parseGrubEntries,
 );
 
 /**
- * @returns the entry of every kernel, by release, as `grub-reboot` wants it
- * @throws UnparsableOutputError for a list that does not take an entry for one boot, or has no kernels
+ * Maps each kernel release to its menu entry, in the form that `grub-reboot` expects.
+ *
+ * @throws UnparsableOutputError if the menu has no kernels or does not support one-shot entries.
  */
 export function parseGrubEntries(text: string, source: OutputOrigin): ReadonlyMap<string, string> {
   if (!/^[ \t]*save_env next_entry$/m.test(text)) throw unparsableOutput(source, 'save_env next_entry', '');
@@ -79,36 +92,55 @@ export function parseGrubEntries(text: string, source: OutputOrigin): ReadonlyMa
   return new Map(entries.map(([kernel, id]) => [kernel, `${submenu}>${id}`]));
 }
 
-/** Whether the loader will take it at the next boot. @throws CommandFailedError, UnparsableOutputError, ShellError */
-export async function isKernelTrialArmed(at: HostShell, { by, kernel }: KernelTrial): Promise<boolean> {
-  if (by === 'systemd-boot') return (await runQuery(at, oneShotBootEntryQuery)) === getSystemdBootEntry(kernel);
-  const next = await runQuery(at, grubNextEntryQuery);
-  return next !== 'none' && (await runQuery(at, grubMenuQuery)).get(kernel) === next;
+/**
+ * Returns whether the boot loader will use the trial kernel at the next boot.
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function isKernelTrialArmed(target: HostShell, { by, kernel }: KernelTrial): Promise<boolean> {
+  if (by === 'systemd-boot') return (await runQuery(target, oneShotBootEntryQuery)) === getSystemdBootEntry(kernel);
+  const next = await runQuery(target, grubNextEntryQuery);
+  return next !== 'none' && (await runQuery(target, grubMenuQuery)).get(kernel) === next;
 }
 
-/** Without EFI partitions of proxmox-boot-tool a pin writes GRUB's list anew, with them only `refresh` does (its manual). The default first: if this is interrupted, the node boots the kernel that it runs. May be done twice. @throws CommandFailedError, UnparsableOutputError, ShellError */
-export async function armKernelTrial(at: HostShell, { by, kernel, before }: KernelTrial): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'pin', assertNotOption(before)));
+/**
+ * Pins the running kernel and then selects the new one for a single boot. In this order, an interruption leaves the node booting its
+ * current kernel. The function is idempotent.
+ *
+ * Pinning regenerates the GRUB menu, but EFI partitions managed by proxmox-boot-tool are updated only by `refresh` (see its manual).
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function armKernelTrial(target: HostShell, { by, kernel, before }: KernelTrial): Promise<void> {
+  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'pin', assertNotOption(before)));
   if (by === 'systemd-boot') {
-    await runOrThrow(at, refreshCommand());
-    await runOrThrow(at, oneShotCommand(getSystemdBootEntry(kernel)));
+    await runOrThrow(target, refreshCommand());
+    await runOrThrow(target, oneShotCommand(getSystemdBootEntry(kernel)));
     return;
   }
-  const entry = (await runQuery(at, grubMenuQuery)).get(kernel);
-  if (entry === undefined) throw unparsableOutput({ host: at.host.name, command: 'cat /boot/grub/grub.cfg' }, `kernel ${kernel}`, '');
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.dpkg, 'grub-reboot', assertNotOption(entry)));
+  const entry = (await runQuery(target, grubMenuQuery)).get(kernel);
+  if (entry === undefined) throw unparsableOutput({ host: target.host.name, command: 'cat /boot/grub/grub.cfg' }, `kernel ${kernel}`, '');
+  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.dpkg, 'grub-reboot', assertNotOption(entry)));
 }
 
-/** Unsets the entry for one boot, if it is still there. @throws CommandFailedError, UnparsableOutputError, ShellError */
-export async function clearOneShotBootEntry(at: HostShell, by: BootOnceLoader): Promise<void> {
+/**
+ * Clears the one-shot boot entry if it is still set.
+ *
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
+export async function clearOneShotBootEntry(target: HostShell, by: BootOnceLoader): Promise<void> {
   if (by === 'systemd-boot') {
-    if ((await runQuery(at, oneShotBootEntryQuery)) !== 'none') await runOrThrow(at, oneShotCommand(''));
-  } else if ((await runQuery(at, grubNextEntryQuery)) !== 'none')
-    await runOrThrow(at, mutatingCommand(commandTimeoutsMs.file, 'grub-editenv', '/boot/grub/grubenv', 'unset', 'next_entry'));
+    if ((await runQuery(target, oneShotBootEntryQuery)) !== 'none') await runOrThrow(target, oneShotCommand(''));
+  } else if ((await runQuery(target, grubNextEntryQuery)) !== 'none')
+    await runOrThrow(target, mutatingCommand(commandTimeoutsMs.file, 'grub-editenv', '/boot/grub/grubenv', 'unset', 'next_entry'));
 }
 
-/** Makes the newest kernel the default again. May be done twice. @throws CommandFailedError, ShellError */
-export async function unpinKernel(at: HostShell, by: BootOnceLoader): Promise<void> {
-  await runOrThrow(at, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'unpin'));
-  if (by === 'systemd-boot') await runOrThrow(at, refreshCommand());
+/**
+ * Makes the newest kernel the default again. The function is idempotent.
+ *
+ * @throws CommandFailedError, ShellError
+ */
+export async function unpinKernel(target: HostShell, by: BootOnceLoader): Promise<void> {
+  await runOrThrow(target, mutatingCommand(commandTimeoutsMs.loader, 'proxmox-boot-tool', 'kernel', 'unpin'));
+  if (by === 'systemd-boot') await runOrThrow(target, refreshCommand());
 }

@@ -1,11 +1,12 @@
-/** What still runs with replaced libraries, and whether newer microcode is pending, where needrestart is installed. */
+/** Uses needrestart to find services that still use replaced libraries, and to check whether newer microcode is pending. */
 import type { HostFacts, NeedrestartFacts } from '../../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../../../../clients/core/query.ts';
 
 /**
- * In batch mode it restarts nothing. What it says about kernels is ignored: it does not know which one Proxmox VE boots. Source: its
- * README.batch.md.
+ * In batch mode needrestart restarts nothing. Its kernel status is ignored, because it does not know which kernel Proxmox VE will boot.
+ * Source: needrestart's README.batch.md.
+ *
  * @throws CommandFailedError, UnparsableOutputError
  */
 export const needrestartQuery: Query<NeedrestartFacts> = textQuery(
@@ -13,11 +14,12 @@ export const needrestartQuery: Query<NeedrestartFacts> = textQuery(
   (text, source) => {
     const lines = nonEmptyLines(text);
     if (!lines.some((line) => line.startsWith('NEEDRESTART-VER: '))) throw unparsableOutput(source, 'NEEDRESTART-VER', text);
-    const said = (key: string) => lines.flatMap((line) => (line.startsWith(`NEEDRESTART-${key}: `) ? [line.slice(key.length + 14)] : []));
-    const [state] = said('UCSTA');
+    const getValues = (key: string) =>
+      lines.flatMap((line) => (line.startsWith(`NEEDRESTART-${key}: `) ? [line.slice(key.length + 14)] : []));
+    const [state] = getValues('UCSTA');
     return {
-      services: [...new Set([...said('SVC'), ...said('CONT')])].sort(),
-      // 0 is "unknown or failed", and missing where it does not look, as in a VM.
+      services: [...new Set([...getValues('SVC'), ...getValues('CONT')])].sort(),
+      // The state 0 means "unknown or failed". The line is absent if needrestart skips the check, as it does in a VM.
       microcode: state === '1' ? 'current' : state === '2' ? 'pending' : 'unknown',
     };
   },
@@ -30,12 +32,12 @@ export function isCoreLibraryPackage(name: string): boolean {
   return coreLibraryPattern.test(name);
 }
 
-/** Whether needrestart can tell that the new version of this package is in use without a boot. */
+/** Returns whether needrestart can tell if an update of this package has taken effect without a reboot. */
 export function isCoveredByNeedrestart(name: string): boolean {
   return coreLibraryPattern.test(name) || microcodePattern.test(name);
 }
 
-/** Whether everything that used the old version was restarted, or the processor has nothing newer to load. */
+/** Returns whether all users of an updated library have restarted, or the CPU already runs the newest microcode. */
 export function isUpdateInEffect(name: string, { restarts }: HostFacts): boolean {
   if (restarts?.known !== true) return false;
   if (coreLibraryPattern.test(name)) return restarts.value.services.length === 0;

@@ -1,14 +1,19 @@
-/** What a node needs to come back from a boot besides its kernel: its own address under its own name, and the disks that it mounts. */
+/**
+ * Reads what a node needs for a successful boot besides its kernel: a hostname that resolves to its own address, and the disks in its
+ * fstab.
+ */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { rawQuery, nonEmptyLines, textQuery, type Query } from '../../../../clients/core/query.ts';
 
 /**
- * Addresses that a node's name leads to on the node itself, each once; none where it leads nowhere. pmxcfs asks the same (`getaddrinfo`) when it
- * starts, and ends where it gets nothing but a loopback address. Source: `man getent`, recorded from glibc 2.36. @throws CommandFailedError
+ * Resolves a hostname on the node to its distinct addresses, or to none. pmxcfs does the same lookup (`getaddrinfo`) at startup and exits
+ * if it finds only a loopback address. Source: `man getent`, recorded with glibc 2.36.
+ *
+ * @throws CommandFailedError
  */
 export function resolveHostnameQuery(node: string): Query<readonly string[]> {
   return rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'getent', 'ahosts', node), ({ exitCode, stdout }, _source, fail) => {
-    // 2: the name was not found.
+    // Exit code 2 means that the name was not found.
     if (exitCode !== 0 && exitCode !== 2) throw fail();
     return [...new Set(nonEmptyLines(stdout).flatMap((line) => line.split(/\s+/)[0] ?? []))];
   });
@@ -19,7 +24,7 @@ export interface FstabMount {
   readonly uuid: string;
 }
 
-/** Without one of these a boot ends in emergency mode. */
+/** If a mount has none of these options and its disk is missing, the node boots into emergency mode. */
 const optionalMountOption = /^(noauto|nofail|_netdev|x-systemd\.automount)$/;
 
 const fstabCommand = readOnlyCommand(
@@ -33,14 +38,16 @@ const fstabCommand = readOnlyCommand(
 );
 
 /**
- * File systems that a boot waits for and that are named by their UUID. Source: `man fstab`, `man systemd.mount`, recorded from util-linux 2.38.
+ * Lists the fstab entries that are required for booting and identified by UUID. Source: `man fstab` and `man systemd.mount`, recorded with
+ * util-linux 2.38.
+ *
  * @throws CommandFailedError
  */
 export const requiredMountsQuery: Query<readonly FstabMount[]> = rawQuery(fstabCommand, ({ exitCode, stdout }, _source, fail) => {
-  // 1: fstab is empty.
+  // Exit code 1 means that fstab is empty.
   if (exitCode > 1) throw fail();
   return nonEmptyLines(stdout).flatMap((line) => {
-    const [source = '', place = '', options = ''] = line.split(' ').map((word) => word.replaceAll('\\x20', ' '));
+    const [source = '', place = '', options = ''] = line.split(' ').map((field) => field.replaceAll('\\x20', ' '));
     const [, uuid] = /^(?:UUID=|\/dev\/disk\/by-uuid\/)"?([0-9a-f-]+)"?$/i.exec(source) ?? [];
     return uuid === undefined || !place.startsWith('/') || options.split(',').some((option) => optionalMountOption.test(option))
       ? []
@@ -48,7 +55,11 @@ export const requiredMountsQuery: Query<readonly FstabMount[]> = rawQuery(fstabC
   });
 });
 
-/** UUIDs of all file systems that are there, as udev names them. @throws CommandFailedError where there is no such folder */
+/**
+ * Lists the UUIDs of all file systems that udev has found.
+ *
+ * @throws CommandFailedError if `/dev/disk/by-uuid` does not exist.
+ */
 export const diskUuidsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/dev/disk/by-uuid'),
   nonEmptyLines,

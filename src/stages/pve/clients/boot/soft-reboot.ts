@@ -1,4 +1,4 @@
-/** Facts for soft reboots of a node (`systemctl soft-reboot`): the kernel goes on, and all programs start anew. */
+/** Reads the facts that decide whether a node can use `systemctl soft-reboot`, which restarts user space and keeps the kernel running. */
 import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/command.ts';
 import { parseUnitProperties } from '../../../../clients/linux/systemd.ts';
 import {
@@ -15,16 +15,16 @@ import type { BlockDevice } from '../../../../model/cluster/boot.ts';
 const watchdogPath = '/sys/class/watchdog/watchdog0';
 
 /**
- * Whether the watchdog resets the node once nobody feeds it. watchdog-mux holds it on every node and switches it off when it ends, which the
- * kernel refuses with `nowayout`. A normal reboot resets it in time. Source: watchdog-mux.c of pve-ha-manager 5, the kernel's
- * sysfs-class-watchdog. Not proven on a real node.
+ * Reads whether the watchdog would reset the node during a soft reboot. watchdog-mux disarms the watchdog when it exits, but the kernel
+ * refuses that if `nowayout` is set. A normal reboot resets the watchdog in time. Sources: watchdog-mux.c in pve-ha-manager 5 and the
+ * kernel's sysfs-class-watchdog. This has not been verified on a real node.
  */
 export const isWatchdogUnstoppableQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', `${watchdogPath}/dev`, `${watchdogPath}/nowayout`),
   ({ exitCode, stdout }, source, fail) => {
     if (exitCode > 1) throw fail();
     if (stdout === '') return false;
-    // Without the second file the kernel does not tell.
+    // If the `nowayout` file is missing, the watchdog is assumed to be unstoppable.
     const [, noWayOut] = matchOrThrow(stdout, /^(\d+:\d+)\n([01]?)\s*$/, 'a device and whether it can be switched off', source);
     return noWayOut !== '0';
   },
@@ -33,16 +33,16 @@ export const isWatchdogUnstoppableQuery: Query<boolean> = rawQuery(
 const fileExistsQuery = (path: string): Query<boolean> =>
   optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', path), false, () => true);
 
-/** Network settings that the next boot takes: they would be applied to a network that is still up. */
+/** The next boot applies pending network settings. After a soft reboot they would be applied to a network that is still up. */
 export const hasPendingNetworkConfigQuery = fileExistsQuery('/etc/network/interfaces.new');
 
-/** pve-sdn-commit sets up the rest of SDN once a boot: it stays active over a soft reboot, and is not started again. */
+/** pve-sdn-commit completes the SDN setup once per boot. It stays active across a soft reboot, so it would not run again. */
 export const hasSdnConfigQuery = fileExistsQuery('/etc/network/interfaces.d/sdn');
 
 /**
- * Services that must run again and would not: a soft reboot stops only those that conflict with one of its targets, and all others still count as active
- * afterwards (seen with systemd 257). zfs-mount of OpenZFS 2.3 is one, so file systems would be missing; later ones have the conflict. Open vSwitch
- * would be killed.
+ * Lists essential services that a soft reboot would not restart. systemd stops only services that conflict with one of the shutdown
+ * targets, and considers all others still active afterwards (observed with systemd 257). This affects zfs-mount in OpenZFS 2.3, so file
+ * systems would be missing; later versions declare the conflict. Open vSwitch would be killed.
  */
 export const softRebootUnsafeUnitsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
@@ -79,7 +79,7 @@ export interface RunningProgram {
   readonly forS: number;
 }
 
-/** All but the first process, which goes on with a new program, and those of the kernel. Source: `man ps`. */
+/** Lists all processes except kernel threads and PID 1, which re-executes itself in a soft reboot. Source: `man ps`. */
 export const runningProgramsQuery: Query<readonly RunningProgram[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ps', '-e', '-o', 'pid=,ppid=,etimes=,comm='),
   (text, source) => {

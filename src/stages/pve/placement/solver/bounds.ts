@@ -1,4 +1,4 @@
-/** The least memory that must be moved, what is certainly impossible, and what moving without a plan would do. */
+/** Computes bounds for a placement problem: the least memory to move, provable shortages, and the result of a greedy placement. */
 import { computeMinBytesMovedTwice } from './node-order.ts';
 import {
   getGuestBytes,
@@ -13,28 +13,30 @@ import {
 } from './problem.ts';
 
 /**
- * The memory that must be moved over the whole run, in bytes. Guests that return are moved twice. Where guests rotate, those of the first node can
- * only go where a turn is still to come, and so can those that do not fit onto nodes that are done: they are moved twice as well.
+ * Returns a lower bound for the memory moved during the whole run. Guests that move back count twice. If guests do not move back, some
+ * still count twice: those of the first node and those that do not fit on patched nodes must go to a node that is drained later.
  */
 export function computeMinMovedBytes(problem: PlacementProblem): number {
   const leaving = problem.guests.filter(({ node }) => problem.turns.includes(node));
   const once = leaving.reduce((sum, { bytes }) => sum + bytes, 0);
   if (problem.returns) return 2 * once;
-  const managed = leaving.reduce((sum, { bytes, mover, stays }) => sum + (mover === 'manager' && stays !== true ? bytes : 0), 0);
+  const managed = leaving.reduce((sum, { bytes, mover, noFailback }) => sum + (mover === 'manager' && noFailback !== true ? bytes : 0), 0);
   return once + managed + computeMinBytesMovedTwice(problem);
 }
 
-/** A node that cannot be emptied. */
+/** Describes a node that cannot be drained. */
 export interface MemoryShortage {
   readonly node: number;
   readonly missingBytes: number;
-  /** Nodes the guests in question could use; all of them when it is only a matter of memory. */
+  /** The affected guests may use these nodes. The list contains all nodes if only the total memory is short. */
   readonly among: readonly number[];
 }
 
 /**
- * Adds up what the others can hold while a node is away, for all guests and for each group of guests that may use the same few nodes.
- * @returns the worst shortage that is certain; nothing does not mean that a plan exists
+ * Compares the guests' memory with the capacity that remains while a node is down. It does so for all guests and for each group that is
+ * restricted to the same nodes.
+ *
+ * @returns The largest provable shortage. `undefined` does not guarantee that a solution exists.
  */
 export function findMemoryShortage(problem: PlacementProblem): MemoryShortage | undefined {
   const { nodes, guests, turns } = problem;
@@ -45,23 +47,25 @@ export function findMemoryShortage(problem: PlacementProblem): MemoryShortage | 
     groups.set(maskToKey(mask), mask);
   }
   let worst: MemoryShortage | undefined;
-  const offer = (shortage: MemoryShortage) => {
+  const consider = (shortage: MemoryShortage) => {
     if (shortage.missingBytes > 0 && (worst === undefined || shortage.missingBytes > worst.missingBytes)) worst = shortage;
   };
   for (const mask of groups.values()) {
     const among = nodes.flatMap((_, node) => (mask[node] === true ? [node] : []));
-    const tied = guests.filter((guest) => mask[guest.node] === true && guest.allowed.every((may, node) => !may || mask[node] === true));
-    const wanted = tied.reduce((sum, guest) => sum + guest.bytes, 0);
-    const room = among.reduce((sum, node) => sum + Math.max(0, nodes[node]?.capacityBytes ?? 0), 0);
+    const confined = guests.filter(
+      (guest) => mask[guest.node] === true && guest.allowed.every((isAllowed, node) => !isAllowed || mask[node] === true),
+    );
+    const requiredBytes = confined.reduce((sum, guest) => sum + guest.bytes, 0);
+    const capacityBytes = among.reduce((sum, node) => sum + Math.max(0, nodes[node]?.capacityBytes ?? 0), 0);
     for (const node of turns.filter((turn) => mask[turn] === true))
-      offer({ node, among, missingBytes: wanted - (room - Math.max(0, nodes[node]?.capacityBytes ?? 0)) });
+      consider({ node, among, missingBytes: requiredBytes - (capacityBytes - Math.max(0, nodes[node]?.capacityBytes ?? 0)) });
   }
-  // A guest that is larger than every node it may go to.
+  // A single guest may be larger than every node that it is allowed on.
   for (const guest of guests) {
     if (!turns.includes(guest.node)) continue;
     const among = nodes.flatMap((_, node) => (node !== guest.node && guest.allowed[node] === true ? [node] : []));
-    const room = Math.max(0, ...among.map((node) => nodes[node]?.capacityBytes ?? 0));
-    offer({ node: guest.node, among, missingBytes: guest.bytes - room });
+    const capacityBytes = Math.max(0, ...among.map((node) => nodes[node]?.capacityBytes ?? 0));
+    consider({ node: guest.node, among, missingBytes: guest.bytes - capacityBytes });
   }
   return worst;
 }
@@ -70,82 +74,82 @@ function maskToKey(mask: readonly boolean[]): string {
   return mask.map(Number).join('');
 }
 
-/** What happens without a plan: node by node, each guest to the node with most free memory, home again where guests return. */
+/** Simulates a run without planning: each guest moves to the node with the most free memory, and moves back if guests return. */
 export function simulateGreedyMoves(
   problem: PlacementProblem,
   nodes: readonly number[],
   order: (guests: readonly number[]) => readonly number[] = (guests) => guests,
 ): { readonly movedBytes: number; readonly stranded: readonly number[] } {
-  const standing = createPlacementState(problem);
+  const state = createPlacementState(problem);
   const stranded: number[] = [];
   let moved = 0;
   for (const node of nodes) {
-    const own = standing.nodeByGuest.flatMap((at, guest) => (at === node ? [guest] : []));
+    const own = state.nodeByGuest.flatMap((at, guest) => (at === node ? [guest] : []));
     const away: PlacementMove[] = [];
     for (const guest of order(own)) {
       let to: number | undefined;
       for (let target = 0; target < problem.nodes.length; target++)
-        if (target !== node && canMoveTo(guest, target, problem, standing))
-          if (to === undefined || (standing.freeBytes[target] ?? 0) > (standing.freeBytes[to] ?? 0)) to = target;
-      if (to === undefined || (standing.freeBytes[to] ?? 0) < getGuestBytes(guest, problem)) {
+        if (target !== node && canMoveTo(guest, target, problem, state))
+          if (to === undefined || (state.freeBytes[target] ?? 0) > (state.freeBytes[to] ?? 0)) to = target;
+      if (to === undefined || (state.freeBytes[to] ?? 0) < getGuestBytes(guest, problem)) {
         stranded.push(guest);
         continue;
       }
       away.push({ guest, from: node, to });
-      applyMoves(away.slice(-1), problem, standing);
+      applyMoves(away.slice(-1), problem, state);
       moved += getGuestBytes(guest, problem);
     }
-    standing.patched[node] = true;
+    state.patched[node] = true;
     const back = away.filter(({ guest }) => problem.returns || isMovedBackByHa(guest, problem));
     applyMoves(
       back.map(({ guest, from, to }) => ({ guest, from: to, to: from })),
       problem,
-      standing,
+      state,
     );
     moved += back.reduce((sum, { guest }) => sum + getGuestBytes(guest, problem), 0);
   }
   return { movedBytes: moved, stranded };
 }
 
-/** Whether all guests would still have a place if one more node failed while another is away. */
+/** Describes the memory that would be missing if a second node failed while one is being patched. */
 export interface FailoverShortage {
   readonly node: number;
-  /** The node that must not fail while `node` is away. */
+  /** This node must not fail while `node` is down. */
   readonly also: number;
   readonly missingBytes: number;
 }
 
-/** @returns for each turn the node whose failure would leave most without a place; turns that could bear any are not in it */
+/** Returns, for each turn, the node whose failure would cause the largest shortage. Turns that tolerate any failure are omitted. */
 export function findFailoverShortages(problem: PlacementProblem, turns: readonly PlacementTurn[]): readonly FailoverShortage[] {
-  const standing = createPlacementState(problem);
+  const state = createPlacementState(problem);
   return turns.flatMap(({ node, out, back }) => {
-    applyMoves(out, problem, standing);
+    applyMoves(out, problem, state);
     let worst: FailoverShortage | undefined;
-    const living: number[][] = problem.nodes.map(() => []);
-    standing.nodeByGuest.forEach((at, guest) => living[at]?.push(guest));
+    const guestsByNode: number[][] = problem.nodes.map(() => []);
+    state.nodeByGuest.forEach((at, guest) => guestsByNode[at]?.push(guest));
     for (let also = 0; also < problem.nodes.length; also++) {
-      const missingBytes = also === node ? 0 : computeFailoverShortageBytes(also, node, living[also] ?? [], problem, standing);
+      const missingBytes = also === node ? 0 : computeFailoverShortageBytes(also, node, guestsByNode[also] ?? [], problem, state);
       if (missingBytes > (worst?.missingBytes ?? 0)) worst = { node, also, missingBytes };
     }
-    applyMoves(back, problem, standing);
+    applyMoves(back, problem, state);
     return worst === undefined ? [] : [worst];
   });
 }
 
-/** In bytes; only guests that may run elsewhere are counted. */
+/** Sums the memory of the failed node's guests that fit on none of their allowed nodes. */
 function computeFailoverShortageBytes(
   failed: number,
   away: number,
-  lost: readonly number[],
+  displaced: readonly number[],
   problem: PlacementProblem,
-  standing: PlacementState,
+  state: PlacementState,
 ): number {
-  const free = standing.freeBytes.map((bytes, node) => (node === failed || node === away ? 0 : Math.max(0, bytes)));
+  const free = state.freeBytes.map((bytes, node) => (node === failed || node === away ? 0 : Math.max(0, bytes)));
   let missing = 0;
-  // The first node with room, not the best: it is asked for every pair of nodes.
-  for (const guest of [...lost].sort((a, b) => getGuestBytes(b, problem) - getGuestBytes(a, problem) || a - b)) {
+  // First fit is used instead of best fit, because this runs for every pair of nodes.
+  for (const guest of [...displaced].sort((a, b) => getGuestBytes(b, problem) - getGuestBytes(a, problem) || a - b)) {
     const { bytes, allowed } = problem.guests[guest] ?? { bytes: 0, allowed: [] };
-    const to = free.findIndex((room, node) => room >= bytes && allowed[node] === true);
+    const to = free.findIndex((capacityBytes, node) => capacityBytes >= bytes && allowed[node] === true);
     if (to < 0) missing += bytes;
     else free[to] = (free[to] ?? 0) - bytes;
   }

@@ -1,6 +1,6 @@
 /**
- * Where each guest of a node goes, which others make room for them where that must be, and in which order. Rules of thumb come first; where guests
- * are left without a place, others are moved until it fits.
+ * Finds a target for each guest of one node, and the order of the moves. Greedy placement is tried first. If some guests do not fit,
+ * guests on other nodes are moved to free up memory.
  */
 import { PlacementDraft, type PackingStrategy, type NodeRanking } from './draft.ts';
 import { MinHeap } from './min-heap.ts';
@@ -16,11 +16,11 @@ import {
 } from './problem.ts';
 
 export interface UnplacedGuests {
-  /** Guests without a place when the node is emptied. */
+  /** These guests do not fit anywhere when the node is drained. */
   readonly unplaced: readonly number[];
-  /** What the best place for the first of them lacks. */
+  /** The best target for the first unplaced guest lacks this much memory. */
   readonly missingBytes: number;
-  /** Where the HA manager sends the first of them. */
+  /** The HA manager would send the first unplaced guest to this node. */
   readonly sentTo?: number;
 }
 
@@ -28,39 +28,40 @@ export type EvacuationResult =
   | { readonly kind: 'emptied'; readonly moves: readonly PlacementMove[] }
   | ({ readonly kind: 'stuck' } & UnplacedGuests);
 
-/** What one plan may still spend on searching; it is changed as that is spent, so that a crowded cluster does not cost much time in each turn. */
+/** Counts down the search steps that remain for the whole plan, so that a crowded cluster does not cause a long search in every turn. */
 export interface SearchBudget {
-  looks: number;
+  steps: number;
 }
 
-/** A few seconds of CPU at most. */
+/** The budget amounts to a few seconds of CPU time at most. */
 export function createSearchBudget(): SearchBudget {
-  return { looks: 8 * maxStepsPerSearch };
+  return { steps: 8 * maxStepsPerSearch };
 }
 
 export function solveNodeEvacuation(
   node: number,
   problem: PlacementProblem,
-  standing: PlacementState,
+  state: PlacementState,
   rank: NodeRanking,
   fit: PackingStrategy,
-  effort: SearchBudget,
+  budget: SearchBudget,
 ): EvacuationResult {
   let stuck: EvacuationResult | undefined;
-  for (const way of fit === 'even' ? (['even', 'full'] as const) : (['full', 'even'] as const)) {
-    const draft = new PlacementDraft(node, problem, standing, rank);
-    draft.placeAll(way);
+  for (const strategy of fit === 'even' ? (['even', 'full'] as const) : (['full', 'even'] as const)) {
+    const draft = new PlacementDraft(node, problem, state, rank);
+    draft.placeAll(strategy);
     stuck ??=
       draft.unplaced.length === 0
         ? undefined
-        : { kind: 'stuck', unplaced: [...draft.unplaced], missingBytes: draft.missingBytes(), ...draft.astray() };
-    const inReach = draft.unplaced.length === 0 ? sequenceMoves(draft.changes(), node, problem, standing) : undefined;
-    if (inReach !== undefined) return { kind: 'emptied', moves: inReach };
+        : { kind: 'stuck', unplaced: [...draft.unplaced], missingBytes: draft.getMissingBytes(), ...draft.describeHaTarget() };
+    const sequenced = draft.unplaced.length === 0 ? sequenceMoves(draft.listMoves(), node, problem, state) : undefined;
+    if (sequenced !== undefined) return { kind: 'emptied', moves: sequenced };
   }
-  // The search finds the cheapest way where it ends in time, which it does on small clusters.
-  const ways = problem.guests.length <= maxGuestsToRepackFirst ? [solveByRepacking, solveByShifting] : [solveByShifting, solveByRepacking];
-  for (const way of ways) {
-    const moves = way(node, problem, standing, rank, fit, effort);
+  // Repacking finds the cheapest solution if it finishes in time, which it does on small clusters.
+  const solvers =
+    problem.guests.length <= maxGuestsToRepackFirst ? [solveByRepacking, solveByShifting] : [solveByShifting, solveByRepacking];
+  for (const solve of solvers) {
+    const moves = solve(node, problem, state, rank, fit, budget);
     if (moves !== undefined) return { kind: 'emptied', moves };
   }
   return stuck ?? { kind: 'stuck', unplaced: [], missingBytes: 0 };
@@ -71,58 +72,62 @@ const maxGuestsToRepackFirst = 60;
 function solveByShifting(
   node: number,
   problem: PlacementProblem,
-  standing: PlacementState,
+  state: PlacementState,
   rank: NodeRanking,
   fit: PackingStrategy,
 ): readonly PlacementMove[] | undefined {
-  const draft = new PlacementDraft(node, problem, standing, rank);
+  const draft = new PlacementDraft(node, problem, state, rank);
   draft.placeAll(fit);
-  draft.makeRoom();
-  return draft.unplaced.length === 0 ? sequenceMoves(draft.changes(), node, problem, standing) : undefined;
+  draft.freeUpMemory();
+  return draft.unplaced.length === 0 ? sequenceMoves(draft.listMoves(), node, problem, state) : undefined;
 }
 
-/** How much one search may look at: tenths of a second of CPU. */
+/** This limits one search to a few tenths of a second of CPU time. */
 const maxStepsPerSearch = 1_500_000;
-/** How many placements are tried for one choice of other guests. */
+/** This limits the assignments tried for one set of displaced guests. */
 const maxStepsPerChoice = 4_000;
 
-/** Looks for the cheapest choice of other guests whose moving makes all of them fit. @returns nothing when there is none or the search gave up */
+/**
+ * Searches for the cheapest set of other guests to displace so that all guests fit.
+ *
+ * @returns `undefined` if there is none or the search budget is used up.
+ */
 function solveByRepacking(
   node: number,
   problem: PlacementProblem,
-  standing: PlacementState,
+  state: PlacementState,
   rank: NodeRanking,
   fit: PackingStrategy,
-  effort: SearchBudget,
+  budget: SearchBudget,
 ): readonly PlacementMove[] | undefined {
-  if (effort.looks <= 0) return undefined;
-  const base = new PlacementDraft(node, problem, standing, rank);
-  if (!base.fresh().placesManaged()) return undefined;
+  if (budget.steps <= 0) return undefined;
+  const base = new PlacementDraft(node, problem, state, rank);
+  if (!base.createEmpty().tryPlaceHaGuests()) return undefined;
   const others = problem.guests
-    .flatMap((_, guest) => (standing.nodeByGuest[guest] !== node && canBeDisplaced(guest, problem) ? [guest] : []))
+    .flatMap((_, guest) => (state.nodeByGuest[guest] !== node && canBeDisplaced(guest, problem) ? [guest] : []))
     .sort((a, b) => getGuestBytes(a, problem) - getGuestBytes(b, problem) || a - b);
   const queue = new MinHeap<{ readonly choice: readonly number[]; readonly bytes: number }>((one, other) => one.bytes - other.bytes);
   const costOf = (index: number) => getGuestBytes(others[index] ?? 0, problem);
-  let left = Math.min(maxStepsPerSearch, effort.looks);
-  // Each choice has two successors: its last one replaced by the next larger, or the next larger added.
+  let remainingSteps = Math.min(maxStepsPerSearch, budget.steps);
+  // Each set has two successors: one adds the next larger guest, and the other replaces the last guest with it.
   for (
     let next: { readonly choice: readonly number[]; readonly bytes: number } | undefined = { choice: [], bytes: 0 };
     next !== undefined;
   ) {
     const { choice, bytes } = next;
-    const draft = base.fresh();
-    const looked = draft.placeWith(
+    const draft = base.createEmpty();
+    const usedSteps = draft.placeWith(
       choice.map((index) => others[index] ?? 0),
       fit,
-      Math.min(left, maxStepsPerChoice),
+      Math.min(remainingSteps, maxStepsPerChoice),
     );
-    left -= looked;
-    effort.looks -= looked;
+    remainingSteps -= usedSteps;
+    budget.steps -= usedSteps;
     if (draft.unplaced.length === 0) {
-      const moves = sequenceMoves(draft.changes(), node, problem, standing);
+      const moves = sequenceMoves(draft.listMoves(), node, problem, state);
       if (moves !== undefined) return moves;
     }
-    if (left <= 0) return undefined;
+    if (remainingSteps <= 0) return undefined;
     const last = choice.at(-1) ?? -1;
     if (last + 1 < others.length) {
       queue.push({ choice: [...choice, last + 1], bytes: bytes + costOf(last + 1) });
@@ -134,9 +139,10 @@ function solveByRepacking(
 }
 
 /**
- * The order in which each move fits at its time: first those that make room, biggest first. Two that wait for each other take a detour over a third
- * node, or over the one that is being emptied.
- * @returns nothing when there is no such order
+ * Orders the moves so that each one fits when it is made. Moves that free up memory come first, largest first. If two moves wait for each
+ * other, one guest takes a detour through a third node or through the node being drained.
+ *
+ * @returns `undefined` if there is no such order.
  */
 export function sequenceMoves(
   changes: readonly PlacementMove[],
@@ -144,11 +150,11 @@ export function sequenceMoves(
   problem: PlacementProblem,
   before: PlacementState,
 ): readonly PlacementMove[] | undefined {
-  const standing = clonePlacementState(before);
+  const state = clonePlacementState(before);
   const moves: PlacementMove[] = [];
-  const make = (move: PlacementMove) => {
+  const applyMove = (move: PlacementMove) => {
     moves.push(move);
-    applyMoves([move], problem, standing);
+    applyMoves([move], problem, state);
   };
   let pending = [...changes].sort(
     (a, b) =>
@@ -156,51 +162,51 @@ export function sequenceMoves(
       getGuestBytes(b.guest, problem) - getGuestBytes(a.guest, problem) ||
       a.guest - b.guest,
   );
-  // At most one for each guest, so this ends.
+  // Each guest takes at most one detour, so the loop terminates.
   const detoured = new Set<number>();
   while (pending.length > 0) {
     const waiting = pending.filter(({ from }) => from !== node);
-    const fits = ({ guest, to }: PlacementMove) => (standing.freeBytes[to] ?? 0) >= getGuestBytes(guest, problem);
+    const fits = ({ guest, to }: PlacementMove) => (state.freeBytes[to] ?? 0) >= getGuestBytes(guest, problem);
     const next = waiting.length > 0 ? waiting.find(fits) : pending.find(fits);
     if (next !== undefined) {
-      make(next);
+      applyMove(next);
       pending = pending.filter((move) => move !== next);
       continue;
     }
-    const detour = waiting.length === 0 ? undefined : findDetour(waiting, detoured, problem, standing);
-    const own = pending.find((move) => move.from === node && fits(move));
+    const detour = waiting.length === 0 ? undefined : findDetour(waiting, detoured, problem, state);
+    const drainMove = pending.find((move) => move.from === node && fits(move));
     if (detour !== undefined) {
       detoured.add(detour.guest);
-      make(detour);
+      applyMove(detour);
       pending = pending.map((move) => (move.guest === detour.guest ? { ...move, from: detour.to } : move));
-      // A guest that goes over the emptied node is one of its guests from now on.
-    } else if (own !== undefined) {
-      make(own);
-      pending = pending.filter((move) => move !== own);
+      // A guest whose detour leads through the drained node is now treated as one of that node's guests.
+    } else if (drainMove !== undefined) {
+      applyMove(drainMove);
+      pending = pending.filter((move) => move !== drainMove);
     } else return undefined;
   }
   return moves;
 }
 
-/** The smallest guest that can go to a third node meanwhile. */
+/** Finds the smallest waiting guest that can temporarily move to a third node. */
 function findDetour(
   waiting: readonly PlacementMove[],
   detoured: ReadonlySet<number>,
   problem: PlacementProblem,
-  standing: PlacementState,
+  state: PlacementState,
 ): PlacementMove | undefined {
   const bySize = [...waiting].sort((a, b) => getGuestBytes(a.guest, problem) - getGuestBytes(b.guest, problem) || a.guest - b.guest);
   for (const { guest, from, to } of bySize) {
     if (detoured.has(guest)) continue;
-    const over = problem.nodes.findIndex(
+    const via = problem.nodes.findIndex(
       (_, node) =>
         node !== from &&
         node !== to &&
-        canMoveTo(guest, node, problem, standing) &&
-        (!problem.oneWay || standing.patched[node] !== true || standing.patched[to] === true) &&
-        (standing.freeBytes[node] ?? 0) >= getGuestBytes(guest, problem),
+        canMoveTo(guest, node, problem, state) &&
+        (!problem.oneWay || state.patched[node] !== true || state.patched[to] === true) &&
+        (state.freeBytes[node] ?? 0) >= getGuestBytes(guest, problem),
     );
-    if (over >= 0) return { guest, from, to: over };
+    if (via >= 0) return { guest, from, to: via };
   }
   return undefined;
 }

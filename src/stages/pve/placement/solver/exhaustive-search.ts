@@ -1,4 +1,4 @@
-/** Tries everything on a small cluster, cheapest first: it shows whether there is a plan at all where rules of thumb find none. */
+/** Searches all placements of a small cluster, cheapest first. This settles whether a solution exists when the heuristics find none. */
 import { MinHeap } from './min-heap.ts';
 import {
   getGuestBytes,
@@ -17,17 +17,17 @@ export type ExhaustiveSearchResult =
   | { readonly kind: 'none' }
   | { readonly kind: 'too-many' };
 
-/** About a second of CPU. */
+/** This limits the search to about a second of CPU time. */
 const maxStates = 150_000;
 
 interface SearchState {
-  readonly standing: PlacementState;
+  readonly placement: PlacementState;
   readonly movedBytes: number;
-  readonly before?: SearchState;
-  readonly by?: PlacementMove | number;
+  readonly parent?: SearchState;
+  readonly action?: PlacementMove | number;
 }
 
-/** Guests that we cannot send where they are needed, such as those of the HA manager, leave nothing to try. */
+/** Gives up at once if any guest cannot be placed freely, such as an HA guest. */
 export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearchResult {
   const { nodes, guests, turns, last } = problem;
   if (guests.some((_, guest) => !canBeDisplaced(guest, problem))) return { kind: 'too-many' };
@@ -35,49 +35,49 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearch
   const home = guests.map(({ node }) => node).join(',');
   const queue = new MinHeap<SearchState>((one, other) => one.movedBytes - other.movedBytes);
   const best = new Map<string, number>();
-  const keyOf = ({ nodeByGuest: at, patched }: PlacementState) => `${at.join(',')}|${patched.map(Number).join('')}`;
-  const offer = (state: SearchState) => {
-    const key = keyOf(state.standing);
+  const toKey = ({ nodeByGuest, patched }: PlacementState) => `${nodeByGuest.join(',')}|${patched.map(Number).join('')}`;
+  const enqueue = (state: SearchState) => {
+    const key = toKey(state.placement);
     if ((best.get(key) ?? Infinity) <= state.movedBytes) return;
     best.set(key, state.movedBytes);
     queue.push(state);
   };
-  offer({ standing: createPlacementState(problem), movedBytes: 0 });
+  enqueue({ placement: createPlacementState(problem), movedBytes: 0 });
   let tried = 0;
   for (let state = queue.pop(); state !== undefined; state = queue.pop()) {
-    const { standing, movedBytes } = state;
-    if ((best.get(keyOf(standing)) ?? 0) < movedBytes) continue;
+    const { placement, movedBytes } = state;
+    if ((best.get(toKey(placement)) ?? 0) < movedBytes) continue;
     if (++tried > maxStates) return { kind: 'too-many' };
-    const waiting = turns.filter((node) => standing.patched[node] !== true);
-    if (waiting.length === 0 && (!problem.returns || standing.nodeByGuest.join(',') === home))
+    const waiting = turns.filter((node) => placement.patched[node] !== true);
+    if (waiting.length === 0 && (!problem.returns || placement.nodeByGuest.join(',') === home))
       return { kind: 'found', turns: reconstructTurns(state), movedBytes };
     for (const node of waiting) {
-      if ((node === last && waiting.length > 1) || standing.nodeByGuest.includes(node)) continue;
-      const next = clonePlacementState(standing);
+      if ((node === last && waiting.length > 1) || placement.nodeByGuest.includes(node)) continue;
+      const next = clonePlacementState(placement);
       next.patched[node] = true;
       next.settled[node] = true;
-      offer({ standing: next, movedBytes, before: state, by: node });
+      enqueue({ placement: next, movedBytes, parent: state, action: node });
     }
     for (let guest = 0; guest < guests.length; guest++)
       for (let to = 0; to < nodes.length; to++) {
-        const from = standing.nodeByGuest[guest] ?? to;
+        const from = placement.nodeByGuest[guest] ?? to;
         const bytes = getGuestBytes(guest, problem);
-        if (to === from || (standing.freeBytes[to] ?? 0) < bytes || !canMoveTo(guest, to, problem, standing)) continue;
-        const next = clonePlacementState(standing);
+        if (to === from || (placement.freeBytes[to] ?? 0) < bytes || !canMoveTo(guest, to, problem, placement)) continue;
+        const next = clonePlacementState(placement);
         next.nodeByGuest[guest] = to;
         next.freeBytes[from] = (next.freeBytes[from] ?? 0) + bytes;
         next.freeBytes[to] = (next.freeBytes[to] ?? 0) - bytes;
-        offer({ standing: next, movedBytes: movedBytes + bytes, before: state, by: { guest, from, to } });
+        enqueue({ placement: next, movedBytes: movedBytes + bytes, parent: state, action: { guest, from, to } });
       }
   }
   return { kind: 'none' };
 }
 
-/** Moves belong to the turn that follows them; those after the last turn are its way back. */
+/** Each move is assigned to the turn that follows it. Moves after the last turn become that turn's return moves. */
 function reconstructTurns(end: SearchState): readonly PlacementTurn[] {
   const steps: (PlacementMove | number)[] = [];
-  for (let state: SearchState | undefined = end; state !== undefined; state = state.before)
-    if (state.by !== undefined) steps.unshift(state.by);
+  for (let state: SearchState | undefined = end; state !== undefined; state = state.parent)
+    if (state.action !== undefined) steps.unshift(state.action);
   const turns: PlacementTurn[] = [];
   let moves: PlacementMove[] = [];
   for (const step of steps)

@@ -1,4 +1,4 @@
-/** A priority queue: the least first, equals in the order in which they came. */
+/** A priority queue that returns the smallest item first, and equal items in insertion order. */
 export class MinHeap<T> {
   readonly #compare: (one: T, other: T) => number;
   readonly #items: { readonly item: T; readonly order: number }[] = [];
@@ -11,11 +11,11 @@ export class MinHeap<T> {
   push(item: T): void {
     const items = this.#items;
     items.push({ item, order: this.#count++ });
-    for (let at = items.length - 1; at > 0;) {
-      const up = (at - 1) >> 1;
-      if (!this.#before(at, up)) break;
-      this.#swap(at, up);
-      at = up;
+    for (let index = items.length - 1; index > 0;) {
+      const parent = (index - 1) >> 1;
+      if (!this.#isBefore(index, parent)) break;
+      this.#swap(index, parent);
+      index = parent;
     }
   }
 
@@ -26,16 +26,16 @@ export class MinHeap<T> {
     if (first === undefined || end === undefined) return undefined;
     if (items.length === 0) return first.item;
     items[0] = end;
-    for (let at = 0; ;) {
-      const left = 2 * at + 1;
-      const next = left + 1 < items.length && this.#before(left + 1, left) ? left + 1 : left;
-      if (next >= items.length || !this.#before(next, at)) return first.item;
-      this.#swap(next, at);
-      at = next;
+    for (let index = 0; ;) {
+      const left = 2 * index + 1;
+      const next = left + 1 < items.length && this.#isBefore(left + 1, left) ? left + 1 : left;
+      if (next >= items.length || !this.#isBefore(next, index)) return first.item;
+      this.#swap(next, index);
+      index = next;
     }
   }
 
-  #before(a: number, b: number): boolean {
+  #isBefore(a: number, b: number): boolean {
     const [one, other] = [this.#items[a], this.#items[b]];
     if (one === undefined || other === undefined) return false;
     const order = this.#compare(one.item, other.item);

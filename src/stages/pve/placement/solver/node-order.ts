@@ -1,23 +1,22 @@
 /**
- * The order of nodes in which guests rotate, each node's guests onto those that are done already, and the least that has to be moved
- * for it. Reckoned on sums of memory, as if it were a liquid; whether guests fit is seen when a turn is planned. Pure.
+ * Chooses the order of nodes when guests do not move back, so that most guests move only once, to a node that is already patched. The
+ * calculation uses only memory totals. Whether the individual guests fit is checked when each turn is planned.
  *
- * A turn needs as much room on nodes that are done as its node holds, and leaves as much as its node can hold. What does not fit goes
- * to nodes whose turn is still to come and is moved once more. So this is the old question in which order jobs are done that each need
- * something and give something back: those that give more than they need first, smallest need first, the others after them, largest
- * gift first. No other order needs less at its worst moment.
+ * A turn needs as much free memory on patched nodes as its node's guests use, and afterwards adds its node's capacity. Whatever does not
+ * fit goes to unpatched nodes and must move again. This is the classic problem of scheduling jobs that consume and return a resource. Jobs
+ * with a net gain come first, smallest need first, and the rest follow, largest return first. No other order has a lower peak.
  */
 import { createPlacementState, type PlacementProblem } from './problem.ts';
 
-/** How many orders are planned guest by guest. */
+/** At most this many orders are planned in detail. */
 const maxOrders = 24;
 
-/** @returns orders of the turns, the most promising first; the node proxroll runs on is always last */
+/** Returns candidate orders for the turns, most promising first. The node that runs proxroll is always last. */
 export function listCandidateNodeOrders(problem: PlacementProblem): readonly (readonly number[])[] {
-  const liquid = sumMemoryByNode(problem);
-  const best = findBestOrder(problem, liquid);
-  const end = problem.last !== undefined && best.includes(problem.last) ? 1 : 0;
-  const free = best.slice(0, best.length - end);
+  const totals = sumMemoryByNode(problem);
+  const best = findBestOrder(problem, totals);
+  const fixedCount = problem.last !== undefined && best.includes(problem.last) ? 1 : 0;
+  const free = best.slice(0, best.length - fixedCount);
   const given = [...problem.turns.filter((node) => node !== problem.last), ...best.slice(free.length)];
   const orders = [
     given,
@@ -27,7 +26,7 @@ export function listCandidateNodeOrders(problem: PlacementProblem): readonly (re
   const seen = new Set<string>();
   return orders
     .filter((order) => !seen.has(order.join(' ')) && seen.add(order.join(' ')))
-    .map((order, index) => ({ order, index, bytes: computeBytesMovedTwice(order, liquid) }))
+    .map((order, index) => ({ order, index, bytes: computeBytesMovedTwice(order, totals) }))
     .sort((a, b) => a.bytes - b.bytes || a.index - b.index)
     .slice(0, maxOrders)
     .map(({ order }) => order);
@@ -39,7 +38,7 @@ function listPermutations(nodes: readonly number[]): readonly (readonly number[]
     : nodes.flatMap((node) => listPermutations(nodes.filter((other) => other !== node)).map((rest) => [node, ...rest]));
 }
 
-/** Two neighbours swapped, or one node first or last. */
+/** Returns the orders that result from swapping two neighbours or moving one node to the start or the end. */
 function listSimilarOrders(nodes: readonly number[]): readonly (readonly number[])[] {
   const without = (node: number) => nodes.filter((other) => other !== node);
   return [
@@ -49,30 +48,34 @@ function listSimilarOrders(nodes: readonly number[]): readonly (readonly number[
   ];
 }
 
-/** The memory that every plan must move twice when guests rotate, in bytes. */
+/** Returns how much memory any solution must move twice when guests do not move back. */
 export function computeMinBytesMovedTwice(problem: PlacementProblem): number {
-  const liquid = sumMemoryByNode(problem);
-  return computeBytesMovedTwice(findBestOrder(problem, liquid), liquid);
+  const totals = sumMemoryByNode(problem);
+  return computeBytesMovedTwice(findBestOrder(problem, totals), totals);
 }
 
 interface MemoryTotals {
-  /** What our guests may take on a node, in bytes; the manager's come home and take the rest. */
+  /** This is each node's capacity in bytes, minus the memory of the HA guests that will fail back to it. */
   readonly capacity: readonly number[];
   readonly load: readonly number[];
-  /** Free on nodes that have no turn: guests that go there need not move again. */
-  readonly room: number;
+  /** This much memory is free on nodes that are not drained. Guests that move there do not have to move again. */
+  readonly undrainedFreeBytes: number;
 }
 
 function sumMemoryByNode(problem: PlacementProblem): MemoryTotals {
   const load = problem.nodes.map(() => 0);
   const capacity = problem.nodes.map((node) => node.capacityBytes);
   for (const guest of problem.guests) {
-    const rotates = guest.mover === 'us' || guest.stays === true;
+    const rotates = guest.mover === 'us' || guest.noFailback === true;
     const counted = rotates ? load : capacity;
     counted[guest.node] = (counted[guest.node] ?? 0) + (rotates ? guest.bytes : -guest.bytes);
   }
-  const { freeBytes: free, settled } = createPlacementState(problem);
-  return { load, capacity, room: free.reduce((sum, bytes, node) => sum + (settled[node] === true ? Math.max(0, bytes) : 0), 0) };
+  const { freeBytes, settled } = createPlacementState(problem);
+  return {
+    load,
+    capacity,
+    undrainedFreeBytes: freeBytes.reduce((sum, bytes, node) => sum + (settled[node] === true ? Math.max(0, bytes) : 0), 0),
+  };
 }
 
 function findBestOrder({ turns, last }: PlacementProblem, { load, capacity }: MemoryTotals): readonly number[] {
@@ -84,13 +87,13 @@ function findBestOrder({ turns, last }: PlacementProblem, { load, capacity }: Me
   return [...gaining, ...losing, ...turns.filter((node) => node === last)];
 }
 
-/** The most memory that is, at any time, on nodes whose turn is still to come although it was moved already. */
-function computeBytesMovedTwice(order: readonly number[], { load, capacity, room }: MemoryTotals): number {
-  let most = 0;
-  let free = room;
+/** Returns the peak amount of already migrated memory on nodes that have yet to be drained. */
+function computeBytesMovedTwice(order: readonly number[], { load, capacity, undrainedFreeBytes }: MemoryTotals): number {
+  let peakBytes = 0;
+  let free = undrainedFreeBytes;
   for (const node of order) {
-    most = Math.max(most, (load[node] ?? 0) - free);
+    peakBytes = Math.max(peakBytes, (load[node] ?? 0) - free);
     free += (capacity[node] ?? 0) - (load[node] ?? 0);
   }
-  return most;
+  return peakBytes;
 }

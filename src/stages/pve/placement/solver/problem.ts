@@ -1,11 +1,11 @@
 /**
- * Moving guests off several nodes, one after the other, as plain numbers. Nodes and guests are named by their index. A guest that may not move is
- * left out, and its memory is taken off its node.
+ * Models the draining of several nodes in sequence as a numeric problem. Nodes and guests are identified by their index. Guests that
+ * cannot move are omitted, and their memory is subtracted from their node's capacity.
  */
 
 export interface PlacementNode {
   readonly name: string;
-  /** What these guests may take there together, in bytes; negative when the node has promised too much already. */
+  /** This is the memory available to the guests of the problem. It is negative if the node is already overcommitted. */
   readonly capacityBytes: number;
 }
 
@@ -13,19 +13,19 @@ export interface PlacementGuest {
   readonly vmid: number;
   readonly bytes: number;
   readonly node: number;
-  /** By node; its own node counts when it may come back. */
+  /** For each node index, this says whether the guest may move there. Its own node is included if it may move back. */
   readonly allowed: readonly boolean[];
-  /** Guests of the HA manager go where it sends them, and come home when their node is back. */
+  /** The HA manager picks the targets of its guests itself, and moves them back when their node returns. */
   readonly mover: 'us' | 'manager';
-  /** How much the manager wants it on each node, and its service name. Missing: on every node alike. */
+  /** This holds the HA service ID and the guest's priority for each node. If it is absent, all nodes have the same priority. */
   readonly managed?: { readonly sid: string; readonly priorities: readonly (number | undefined)[] };
-  /** Whether the manager leaves it where it was sent when its node is back. */
-  readonly stays?: boolean;
-  /** It does not make room for others: moving it costs more than memory. */
-  readonly onlyInTurn?: boolean;
+  /** If true, the HA manager does not move the guest back when its node returns. */
+  readonly noFailback?: boolean;
+  /** If true, the guest is never displaced to free up memory, because moving it costs more than copying its memory. */
+  readonly neverDisplaced?: boolean;
 }
 
-/** A rule of the HA manager about its guests. */
+/** Describes an HA resource affinity rule. */
 export interface PlacementRule {
   readonly kind: 'together' | 'apart';
   readonly guests: readonly number[];
@@ -34,24 +34,24 @@ export interface PlacementRule {
 export interface PlacementProblem {
   readonly nodes: readonly PlacementNode[];
   readonly guests: readonly PlacementGuest[];
-  /** The nodes to be emptied, in the order that is kept where nothing is gained by another. */
+  /** These nodes are drained. This order is kept unless another one is better. */
   readonly turns: readonly number[];
-  /** The last of them: proxroll runs there. */
+  /** This node runs proxroll, so it is drained last. */
   readonly last?: number;
-  /** Whether guests go home as soon as their node is back. Else they stay, and rotate. */
+  /** If true, guests move back as soon as their node returns. Otherwise they stay on their new node. */
   readonly returns: boolean;
-  /** Whether a guest cannot go from a patched node to one that is not: its QEMU would be older. */
+  /** If true, guests cannot move from a patched node to an unpatched one, because it has an older QEMU. */
   readonly oneWay: boolean;
   readonly rules?: readonly PlacementRule[];
-  /** Services that are no guests here, by node, where the manager only counts services. Missing: it looks at memory too. */
+  /** This counts each node's other HA services. It is set only if the HA scheduler counts services and ignores memory. */
   readonly services?: readonly number[];
-  /** Where the manager goes by the memory that nodes report as in use, though some of it is free. Missing: it finds the room there is. */
+  /** This is set if the HA scheduler uses the memory usage that nodes report and that usage includes a ZFS cache. */
   readonly reportedMemory?: readonly ReportedMemory[];
 }
 
 export interface ReportedMemory {
   readonly totalBytes: number;
-  /** ZFS's cache: counted as taken, but given to guests when they need it. */
+  /** The ZFS cache is reported as used, but it shrinks when guests need the memory. */
   readonly cachedBytes: number;
 }
 
@@ -61,18 +61,18 @@ export interface PlacementMove {
   readonly to: number;
 }
 
-/** One node is emptied, patched, and gets its guests back. Each move fits at its time. */
+/** In one turn, a node is drained, patched and refilled. The moves are ordered so that each one fits when it is made. */
 export interface PlacementTurn {
   readonly node: number;
   readonly out: readonly PlacementMove[];
   readonly back: readonly PlacementMove[];
 }
 
-/** Changed in place: a search goes through very many of them. */
+/** The state is mutated in place, because a search visits a very large number of states. */
 export interface PlacementState {
   readonly nodeByGuest: number[];
   readonly freeBytes: number[];
-  /** By node: whether it was patched, or never will be. Guests there need not move again. */
+  /** A node is settled if it has been patched or is not part of the run. Guests on it do not have to move again. */
   readonly settled: boolean[];
   readonly patched: boolean[];
 }
@@ -88,33 +88,33 @@ export function createPlacementState({ nodes, guests, turns }: PlacementProblem)
   };
 }
 
-export function clonePlacementState({ nodeByGuest: at, freeBytes: free, settled, patched }: PlacementState): PlacementState {
-  return { nodeByGuest: [...at], freeBytes: [...free], settled: [...settled], patched: [...patched] };
+export function clonePlacementState({ nodeByGuest, freeBytes, settled, patched }: PlacementState): PlacementState {
+  return { nodeByGuest: [...nodeByGuest], freeBytes: [...freeBytes], settled: [...settled], patched: [...patched] };
 }
 
-export function applyMoves(moves: readonly PlacementMove[], problem: PlacementProblem, standing: PlacementState): void {
+export function applyMoves(moves: readonly PlacementMove[], problem: PlacementProblem, state: PlacementState): void {
   for (const { guest, from, to } of moves) {
     const bytes = getGuestBytes(guest, problem);
-    standing.nodeByGuest[guest] = to;
-    standing.freeBytes[from] = (standing.freeBytes[from] ?? 0) + bytes;
-    standing.freeBytes[to] = (standing.freeBytes[to] ?? 0) - bytes;
+    state.nodeByGuest[guest] = to;
+    state.freeBytes[from] = (state.freeBytes[from] ?? 0) + bytes;
+    state.freeBytes[to] = (state.freeBytes[to] ?? 0) - bytes;
   }
 }
 
-export function canMoveTo(guest: number, to: number, problem: PlacementProblem, standing: PlacementState): boolean {
+export function canMoveTo(guest: number, to: number, problem: PlacementProblem, state: PlacementState): boolean {
   if (problem.guests[guest]?.allowed[to] !== true) return false;
-  return !problem.oneWay || standing.patched[standing.nodeByGuest[guest] ?? 0] !== true || standing.patched[to] === true;
+  return !problem.oneWay || state.patched[state.nodeByGuest[guest] ?? 0] !== true || state.patched[to] === true;
 }
 
-/** The manager brings its guests home also where guests rotate. */
+/** The HA manager moves its guests back even if the other guests stay on their new nodes. */
 export function isMovedBackByHa(guest: number, problem: PlacementProblem): boolean {
-  const { mover, stays } = problem.guests[guest] ?? { mover: 'us' };
-  return mover === 'manager' && stays !== true;
+  const { mover, noFailback } = problem.guests[guest] ?? { mover: 'us' };
+  return mover === 'manager' && noFailback !== true;
 }
 
 export function canBeDisplaced(guest: number, problem: PlacementProblem): boolean {
-  const { mover, onlyInTurn } = problem.guests[guest] ?? { mover: 'manager' };
-  return mover === 'us' && onlyInTurn !== true;
+  const { mover, neverDisplaced } = problem.guests[guest] ?? { mover: 'manager' };
+  return mover === 'us' && neverDisplaced !== true;
 }
 
 export function getGuestBytes(guest: number, problem: PlacementProblem): number {
@@ -125,7 +125,7 @@ export function sumMovedBytes(moves: readonly PlacementMove[], problem: Placemen
   return moves.reduce((sum, { guest }) => sum + getGuestBytes(guest, problem), 0);
 }
 
-/** Each move freed what it takes on the way back, so they fit. */
+/** The reversed moves always fit, because each original move freed the memory that its reverse needs. */
 export function reverseMoves(moves: readonly PlacementMove[]): readonly PlacementMove[] {
   return moves.map(({ guest, from, to }) => ({ guest, from: to, to: from })).reverse();
 }

@@ -1,6 +1,6 @@
 /**
- * Plans the moves of a whole run: the order of nodes and where each guest goes, so that little memory is moved and everything fits at every step,
- * also on the way home. Deterministic.
+ * Chooses the order of the nodes and a target for each guest. It minimises the migrated memory and ensures that every move fits, including
+ * the moves back. The result is deterministic.
  */
 import { findMemoryShortage, computeMinMovedBytes, type MemoryShortage } from './bounds.ts';
 import type { PackingStrategy, NodeRanking } from './draft.ts';
@@ -21,9 +21,9 @@ import {
 
 export type PlacementSolution =
   | { readonly kind: 'planned'; readonly turns: readonly PlacementTurn[]; readonly movedBytes: number; readonly boundBytes: number }
-  /** It is certain that no plan exists. */
+  /** It is proven that no solution exists. */
   | ({ readonly kind: 'impossible' } & MemoryShortage)
-  /** None was found, and there is too much to try everything. */
+  /** The heuristics found no solution, and the problem is too large for an exhaustive search. */
   | ({ readonly kind: 'not-found'; readonly node: number } & UnplacedGuests);
 
 export function solvePlacement(problem: PlacementProblem): PlacementSolution {
@@ -32,15 +32,16 @@ export function solvePlacement(problem: PlacementProblem): PlacementSolution {
   const boundBytes = computeMinMovedBytes(problem);
   const attempt = solveWithHeuristics(problem, boundBytes);
   if (attempt.kind === 'planned') return { ...attempt, boundBytes };
-  const everything = searchAllPlacements(problem);
-  if (everything.kind === 'found') return { kind: 'planned', turns: everything.turns, movedBytes: everything.movedBytes, boundBytes };
+  const exhaustiveResult = searchAllPlacements(problem);
+  if (exhaustiveResult.kind === 'found')
+    return { kind: 'planned', turns: exhaustiveResult.turns, movedBytes: exhaustiveResult.movedBytes, boundBytes };
   const { node, unplaced, missingBytes, sentTo } = attempt;
-  return everything.kind === 'none'
+  return exhaustiveResult.kind === 'none'
     ? { kind: 'impossible', node, missingBytes, among: problem.nodes.map((_, index) => index) }
     : { kind: 'not-found', node, unplaced, missingBytes, ...(sentTo === undefined ? {} : { sentTo }) };
 }
 
-/** Rules of thumb find nearly every plan there is. */
+/** The heuristics solve nearly every problem that has a solution. */
 export function solveWithHeuristics(problem: PlacementProblem, boundBytes: number): HeuristicResult {
   return problem.returns ? solveWithReturn(problem) : solveWithRotation(problem, boundBytes);
 }
@@ -49,28 +50,28 @@ type HeuristicResult =
   | { readonly kind: 'planned'; readonly turns: readonly PlacementTurn[]; readonly movedBytes: number }
   | ({ readonly kind: 'stuck'; readonly node: number; readonly done: number } & UnplacedGuests);
 
-/** Its guests leave each node and come back, and so do those that made room for them. */
+/** After each turn, the node's guests move back, and so do the guests that were displaced for them. */
 function solveWithReturn(problem: PlacementProblem): HeuristicResult {
-  const standing = createPlacementState(problem);
-  const effort = createSearchBudget();
+  const state = createPlacementState(problem);
+  const budget = createSearchBudget();
   const turns: PlacementTurn[] = [];
   for (const node of [...problem.turns].sort((a, b) => Number(a === problem.last) - Number(b === problem.last))) {
-    const emptied = solveNodeEvacuation(node, problem, standing, () => 0, 'even', effort);
-    if (emptied.kind === 'stuck') return { ...emptied, node, done: turns.length };
-    turns.push({ node, out: emptied.moves, back: reverseMoves(emptied.moves) });
-    standing.settled[node] = true;
-    standing.patched[node] = true;
+    const evacuation = solveNodeEvacuation(node, problem, state, () => 0, 'even', budget);
+    if (evacuation.kind === 'stuck') return { ...evacuation, node, done: turns.length };
+    turns.push({ node, out: evacuation.moves, back: reverseMoves(evacuation.moves) });
+    state.settled[node] = true;
+    state.patched[node] = true;
   }
   return { kind: 'planned', turns, movedBytes: sumTurnBytes(turns, problem) };
 }
 
-/** Tries promising orders until one moves no more than it must. */
+/** Tries the candidate orders until one reaches the lower bound. */
 function solveWithRotation(problem: PlacementProblem, boundBytes: number): HeuristicResult {
   let best: HeuristicResult | undefined;
-  const effort = createSearchBudget();
+  const budget = createSearchBudget();
   for (const order of listCandidateNodeOrders(problem))
     for (const fit of ['even', 'full'] as const) {
-      const attempt = solveInOrder(order, fit, problem, effort);
+      const attempt = solveInOrder(order, fit, problem, budget);
       if (best === undefined || isBetter(attempt, best)) best = attempt;
       if (best.kind === 'planned' && best.movedBytes <= boundBytes) return best;
     }
@@ -82,40 +83,40 @@ function isBetter(a: HeuristicResult, b: HeuristicResult): boolean {
   return b.kind === 'stuck' && a.done > b.done;
 }
 
-function solveInOrder(order: readonly number[], fit: PackingStrategy, problem: PlacementProblem, effort: SearchBudget): HeuristicResult {
-  const standing = createPlacementState(problem);
+function solveInOrder(order: readonly number[], fit: PackingStrategy, problem: PlacementProblem, budget: SearchBudget): HeuristicResult {
+  const state = createPlacementState(problem);
   const turns: PlacementTurn[] = [];
   for (const [index, node] of order.entries()) {
-    const emptied = solveNodeEvacuation(node, problem, standing, rankTargets(index, order, standing), fit, effort);
-    if (emptied.kind === 'stuck') return { ...emptied, node, done: turns.length };
-    applyMoves(emptied.moves, problem, standing);
-    standing.settled[node] = true;
-    standing.patched[node] = true;
-    const back = planHaFailback(node, emptied.moves, problem, standing);
+    const evacuation = solveNodeEvacuation(node, problem, state, rankTargets(index, order, state), fit, budget);
+    if (evacuation.kind === 'stuck') return { ...evacuation, node, done: turns.length };
+    applyMoves(evacuation.moves, problem, state);
+    state.settled[node] = true;
+    state.patched[node] = true;
+    const back = planHaFailback(node, evacuation.moves, problem, state);
     if (back === undefined) return { kind: 'stuck', node, unplaced: [], missingBytes: 0, done: turns.length };
-    applyMoves(back, problem, standing);
-    turns.push({ node, out: emptied.moves, back });
+    applyMoves(back, problem, state);
+    turns.push({ node, out: evacuation.moves, back });
   }
   return { kind: 'planned', turns, movedBytes: sumTurnBytes(turns, problem) };
 }
 
-/** Nodes that are done come first, then those whose turn is furthest away: there will be most room then. */
-function rankTargets(index: number, order: readonly number[], standing: PlacementState): NodeRanking {
-  const place = new Map(order.map((node, at) => [node, at]));
-  return (node) => (standing.settled[node] === true ? 0 : 1 + order.length - Math.max(index, place.get(node) ?? index));
+/** Patched nodes rank first. They are followed by the nodes that are drained last, because the most memory will be free by then. */
+function rankTargets(index: number, order: readonly number[], state: PlacementState): NodeRanking {
+  const positions = new Map(order.map((node, position) => [node, position]));
+  return (node) => (state.settled[node] === true ? 0 : 1 + order.length - Math.max(index, positions.get(node) ?? index));
 }
 
-/** Where guests rotate, only those that the HA manager brings back go home. */
+/** If guests do not return, only those that the HA manager fails back are moved back. */
 function planHaFailback(
   node: number,
   out: readonly PlacementMove[],
   problem: PlacementProblem,
-  standing: PlacementState,
+  state: PlacementState,
 ): readonly PlacementMove[] | undefined {
   const back = out
     .filter(({ guest, from }) => isMovedBackByHa(guest, problem) && from === node)
     .map(({ guest, from, to }) => ({ guest, from: to, to: from }));
-  return sumMovedBytes(back, problem) <= (standing.freeBytes[node] ?? 0) ? back : undefined;
+  return sumMovedBytes(back, problem) <= (state.freeBytes[node] ?? 0) ? back : undefined;
 }
 
 function sumTurnBytes(turns: readonly PlacementTurn[], problem: PlacementProblem): number {

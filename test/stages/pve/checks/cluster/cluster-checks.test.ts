@@ -29,7 +29,7 @@ import { kernelPending, ourLock, runCheck, testCheck, buildThreeNodes, beforeNod
 test('a healthy cluster with updates pending gives no reason to stop, only the remarks that quorum has nothing to spare and that reboots will be due', () => {
   const findings = runPreflightChecks(snapshot({ nodes: buildThreeNodes() }), config(), { when: 'start' });
   assert.deepEqual(
-    findings.filter(({ check: word }) => word !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
+    findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
     [['quorum', 'info']],
   );
 });
@@ -39,7 +39,7 @@ test('a reboot that is due for several reasons is told once', () => {
     snapshot({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed', 'libc6')) }) }),
     config(),
     { when: 'start' },
-  ).filter(({ check: word, subject }) => word === 'reboot-due' && subject === 'pve2');
+  ).filter(({ check, subject }) => check === 'reboot-due' && subject === 'pve2');
   assert.equal(due.length, 1);
 });
 
@@ -48,7 +48,7 @@ test('the votes that are left while a node is away must not be told of one that 
   const quorate = quorum(buildThreeNodes(), { kind: 'none' }, { totalVotes: 2 });
   const found = runPreflightChecks(snapshot({ nodes, membership: cluster(quorate) }), config(), { when: 'start' });
   assert.deepEqual(
-    found.flatMap(({ severity, subject, check: word }) => (word === 'quorum' ? [`${severity} ${subject}`] : [])),
+    found.flatMap(({ severity, subject, check }) => (check === 'quorum' ? [`${severity} ${subject}`] : [])),
     ['blocker pve1', 'blocker pve2'],
   );
 });
@@ -56,7 +56,7 @@ test('the votes that are left while a node is away must not be told of one that 
 test('a healthy cluster gives no reason to stop before a node either', () => {
   const findings = runPreflightChecks(snapshot({ nodes: buildThreeNodes(), lock: ourLock }), config(), beforeNodeScope('pve2'));
   assert.deepEqual(
-    findings.filter(({ check: word }) => word !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
+    findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
     [['quorum', 'info']],
   );
 });
@@ -163,13 +163,14 @@ testCheck('quorum', [
     {
       snapshot: snapshot({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: 'corosync.conf names pve2' } }),
     },
-    ['blocker', /pve1 belongs to a cluster, but has not joined it/, /corosync\.conf names pve2/],
+    ['blocker', /pve1 belongs to a cluster, but has not joined it/, /corosync\.conf names pve2/, /back into the cluster first$/],
   ],
   [
     'what is left of a cluster that the own node was taken out of may be removed',
     {
       snapshot: snapshot({
         membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: '/etc/corosync/corosync.conf names pve2' },
+        nodes: buildThreeNodes('pve1', { corosyncConfig: knownValue({ local: { version: 3, clusterName: 'prod', nodes: [] } }) }),
       }),
     },
     ['blocker', /rm \/etc\/corosync\/corosync\.conf/],
@@ -817,7 +818,7 @@ test('a node in maintenance by us, patched and with its disk filled by that, may
   });
   const findings = runPreflightChecks(seen, config(), beforeNodeScope('pve2', maintenanceLoan));
   assert.deepEqual(
-    findings.filter(({ check: word }) => word !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
+    findings.filter(({ check }) => check !== 'reboot-due').map((finding) => [finding.check, finding.severity]),
     [['quorum', 'info']],
   );
 });

@@ -34,7 +34,7 @@ export function brokenPromises(problem: PlacementProblem, turns: readonly Placem
   if ([...patched].sort().join() !== [...problem.turns].sort().join() || turns.length !== problem.turns.length)
     broken.push('not each node has one turn');
   guests.forEach((guest, index) => {
-    if ((problem.returns || (guest.mover === 'manager' && guest.stays !== true)) && at[index] !== guest.node)
+    if ((problem.returns || (guest.mover === 'manager' && guest.noFailback !== true)) && at[index] !== guest.node)
       broken.push(`guest ${guest.vmid} is not back home`);
   });
   return broken;

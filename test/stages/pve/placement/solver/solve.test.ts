@@ -125,7 +125,7 @@ test('a manager that counts services must be foreseen where it goes, room or not
   const full = problem([20, 20, 20], [[8], [14], [1]], { turns: [0], services: [0, 0, 0] });
   const stuck = {
     ...only(full, 101, managed([0, 0, 0])),
-    guests: only(full, 101, managed([0, 0, 0])).guests.map((guest) => ({ ...guest, onlyInTurn: true })),
+    guests: only(full, 101, managed([0, 0, 0])).guests.map((guest) => ({ ...guest, neverDisplaced: true })),
   };
   assert.equal(where(stuck), -1, 'no second choice where the first has no room');
   const { services: _, ...reckoning } = stuck;
@@ -140,7 +140,7 @@ test("a manager that takes ZFS's cache for memory in use must be foreseen on the
     const plan = solvePlacement({
       ...managed,
       reportedMemory: seeming,
-      guests: managed.guests.map((guest) => ({ ...guest, onlyInTurn: true })),
+      guests: managed.guests.map((guest) => ({ ...guest, neverDisplaced: true })),
     });
     if (plan.kind === 'planned') return { goes: plan.turns[0]?.out.find(({ guest }) => guest === 0)?.to };
     return { isSent: plan.kind === 'not-found' ? plan.sentTo : undefined };
@@ -161,7 +161,7 @@ test('where the manager sends a guest to a node without room, another guest must
 });
 
 test('guests that the manager does not bring back must stay where it sent them when guests rotate', () => {
-  const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager', stays: true }));
+  const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager', noFailback: true }));
   assert.equal(plan.movedBytes, 15 + 5);
   assert.ok(plan.turns.every(({ back }) => back.length === 0));
 });
