@@ -1,20 +1,20 @@
-/** What only the process that runs proxroll now knows of a run; after a restart the next process begins anew. */
+/** Holds in-memory state for a run. It is not journaled, so a process that resumes the run starts without it. */
 import type { RunContext } from './run-context.ts';
 
-/** @returns what this process keeps for the run of a context */
-export function createPerRunState<T>(begin: () => T): (context: Pick<RunContext, 'hosts'>) => T {
-  const kept = new WeakMap<RunContext['hosts'], T>();
+/** Creates an accessor for a value that is initialized once per run and process. */
+export function createPerRunState<T>(create: () => T): (context: Pick<RunContext, 'hosts'>) => T {
+  const cache = new WeakMap<RunContext['hosts'], T>();
   return ({ hosts }) => {
-    const known = kept.get(hosts) ?? begin();
-    kept.set(hosts, known);
-    return known;
+    const value = cache.get(hosts) ?? create();
+    cache.set(hosts, value);
+    return value;
   };
 }
 
-/** Long enough to write the journal and to ask the own node one question. */
+/** This is just long enough to write a journal entry and run one query on the local node. */
 export const maxCachedResultAgeMs = 100;
 
-/** An answer read while a step was journaled serves its first attempt right after. */
+/** Caches a result that was read just before a step was journaled, so that the step's first attempt can reuse it. */
 export class SingleUseStepCache<T> {
   readonly #kept = new WeakMap<RunContext, { readonly step: string; readonly answer: T; readonly atMs: number }>();
 
@@ -23,11 +23,11 @@ export class SingleUseStepCache<T> {
     return answer;
   }
 
-  /** The kept answer serves once: a repeated attempt needs a new one. */
-  async takeOrQuery(step: string, context: RunContext, ask: () => Promise<T>): Promise<T> {
-    const kept = this.#kept.get(context);
+  /** A cached result is used only once, because a retry needs fresh data. */
+  async takeOrQuery(step: string, context: RunContext, query: () => Promise<T>): Promise<T> {
+    const cache = this.#kept.get(context);
     this.#kept.delete(context);
-    const isFresh = kept?.step === step && context.runtime.ports.clock.elapsed() - kept.atMs <= maxCachedResultAgeMs;
-    return isFresh ? kept.answer : await ask();
+    const isFresh = cache?.step === step && context.runtime.ports.clock.elapsed() - cache.atMs <= maxCachedResultAgeMs;
+    return isFresh ? cache.answer : await query();
   }
 }

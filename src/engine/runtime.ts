@@ -1,4 +1,4 @@
-/** What a run works with, and what it needs from each kind of machine. */
+/** Defines the runtime that the engine works with, and the interfaces that each stage implements. */
 import type { Config } from '../config/schema.ts';
 import type { CredentialsByConfigKey } from '../model/network/credentials.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
@@ -16,98 +16,98 @@ import type { MachineStep, Step } from '../model/plan/step.ts';
 import type { Argv, Host } from '../ports/shell.ts';
 import type { RunContext, NodeStepHandlers, MachineStepHandler } from './run-context.ts';
 
-/** Made once, in `main.ts` or by the simulator. */
+/** Bundles the ports, configuration and stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {
   readonly ports: Ports;
   readonly config: Config;
   readonly stages: Stages;
-  /** The stages a person asked for; all if missing. */
+  /** The stages selected with `--stage`. All stages run if it is missing. */
   readonly onlyStages?: readonly string[];
   readonly logins?: CredentialsByConfigKey;
-  /** Renew certificates now, also those that are valid for long enough. */
+  /** If true, certificates are renewed even if they are not yet due. */
   readonly renew?: true;
-  /** Resolves when the notifications so far are sent or given up. Missing without receivers. */
+  /** Resolves when all pending notifications have been sent or have failed. It is missing if no receivers are configured. */
   readonly flushNotifications?: () => Promise<void>;
-  /** Called with an unexpected error that ends the turn of one machine and not the run. */
+  /** Is called with an unexpected error that ends one machine's turn but not the whole run. */
   readonly onBug?: (machine: string, error: unknown) => void;
   readonly version: string;
   /**
-   * What a peer gives to curl if the node that runs proxroll is not back after `waitedMs`; nothing if there is nothing to send. Holds secrets.
-   * Missing without receivers.
+   * Returns the curl configuration with which a peer sends an alert if the node that runs proxroll is not back after `waitedMs`, or
+   * `undefined` if there is nothing to send. The result contains secrets. The function is missing if no receivers are configured.
    */
   readonly buildRebootAlert?: (state: RunState, peer: string, waitedMs: number) => string | undefined;
 }
 
-/** The same site for a round of reboots: nothing is installed, and every node reboots once. */
-export function withRebootOnly(site: Runtime): Runtime {
-  return { ...site, config: { ...site.config, upgrade: 'none', reboot: 'always' } };
+/** Returns a copy of the runtime in which nothing is installed and every node reboots once. */
+export function withRebootOnly(runtime: Runtime): Runtime {
+  return { ...runtime, config: { ...runtime.config, upgrade: 'none', reboot: 'always' } };
 }
 
 export function listStageNames({ nodes, later }: Stages): readonly string[] {
   return [nodes.name, ...later.map(({ name }) => name)];
 }
 
-/** The same site for a run of these stages only. */
-export function restrictToStages(site: Runtime, names: readonly string[]): Runtime {
-  const { nodes, later } = site.stages;
-  const wanted = {
+/** Returns a copy of the runtime that runs only the named stages. */
+export function restrictToStages(runtime: Runtime, names: readonly string[]): Runtime {
+  const { nodes, later } = runtime.stages;
+  const selection = {
     nodes: names.includes(nodes.name) ? nodes : excludeAllNodes(nodes),
     later: later.filter(({ name }) => names.includes(name)),
   };
-  return { ...site, stages: wanted, onlyStages: names };
+  return { ...runtime, stages: selection, onlyStages: names };
 }
 
-/** The cluster is looked at as always, and all nodes are excluded from the run. */
+/** The node stage cannot be removed, because it discovers the cluster. It is disabled by excluding all nodes instead. */
 function excludeAllNodes(nodes: NodeStage): NodeStage {
-  const without = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config => ({
+  const withAllExcluded = (config: Config, { nodes: all }: Pick<ClusterState, 'nodes'>): Config => ({
     ...config,
     excluded_nodes: all.map(({ name }) => name),
   });
   return {
     ...nodes,
-    check: (seen, config, wanted) => nodes.check(seen, without(config, seen), wanted),
+    check: (cluster, config, selection) => nodes.check(cluster, withAllExcluded(config, cluster), selection),
     prepare: (context, wasPaused) =>
       nodes.prepare(
-        { ...context, runtime: { ...context.runtime, config: without(context.runtime.config, context.getClusterState()) } },
+        { ...context, runtime: { ...context.runtime, config: withAllExcluded(context.runtime.config, context.getClusterState()) } },
         wasPaused,
       ),
     listRefreshes: () => [],
-    plan: (seen, config, only) => ({ ...nodes.plan(seen, without(config, seen), only), left: [] }),
+    plan: (cluster, config, only) => ({ ...nodes.plan(cluster, withAllExcluded(config, cluster), only), left: [] }),
   };
 }
 
 /** Each folder of `stages/` has one stage; `stages/index.ts` lists them in their order. */
 export interface Stages {
-  /** The first stage, which every run needs: it looks at the cluster, whose lock the run takes. */
+  /** Every run needs this stage, because it discovers the cluster that the run locks. */
   readonly nodes: NodeStage;
   readonly later: readonly MachineStage[];
 }
 
 export interface MachineStage {
-  /** One word: in the ids of its steps, and above its machines in the plan. */
+  /** A single word that appears in the stage's step ids and as its heading in the plan. */
   readonly name: string;
   readonly steps: Readonly<Record<string, MachineStepHandler>>;
-  /** Updates what the plan is made from, such as package lists. A machine on which it fails is left out. */
-  refresh?(site: Runtime, seen: ClusterState, stop: AbortSignal): Promise<readonly MachineListRefresh[]>;
-  /** Looks at its machines and changes nothing. A machine that does not answer is left out with the reason. */
-  plan(site: Runtime, seen: ClusterState): Promise<StagePlan>;
-  /** Titles of all machines that the configuration names for it; nothing if that is unknown. Asks no machine. */
-  listConfiguredMachines?(config: Config, seen: ClusterState): readonly string[] | undefined;
-  /** What is pending now in its machines, for monitoring; those that do not answer are missing. */
-  readPatchStatus?(site: Runtime, seen: ClusterState): Promise<readonly MachinePatchStatus[]>;
-  /** The command that prints the lines of the configuration for its machines. */
+  /** Returns how to refresh the data that the plan is based on, such as package lists. A machine whose refresh fails is skipped. */
+  refresh?(runtime: Runtime, cluster: ClusterState, stop: AbortSignal): Promise<readonly MachineListRefresh[]>;
+  /** Inspects the stage's machines without changing anything. An unreachable machine is skipped, with the reason. */
+  plan(runtime: Runtime, cluster: ClusterState): Promise<StagePlan>;
+  /** Returns the titles of the machines configured for this stage without contacting them, or `undefined` if they cannot be determined. */
+  listConfiguredMachines?(config: Config, cluster: ClusterState): readonly string[] | undefined;
+  /** Reads the pending updates of the stage's machines for monitoring. Unreachable machines are omitted. */
+  readPatchStatus?(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]>;
+  /** The command that prints example configuration for this stage's machines. */
   readonly configHintCommand?: string;
-  /** How many of its machines may have their turn at once; four if missing. */
+  /** Returns how many machines may be patched at once. The default is four. */
   getMaxConcurrency?(config: Config): number;
-  /** Why a machine is skipped after what happened to others. */
+  /** Returns a reason to skip a machine because of what happened to earlier machines. */
   findSkipReason?(track: MachinePlan, context: RunContext): string | undefined;
   /** Asks the machine of this step why its installed packages need a restart; the list is empty if they do not. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
-  /** How to undo the changes to a machine that failed at this step; nothing if it stays as it is. */
+  /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): UndoPlan | undefined;
-  /** How the last health check probes a machine whose turn succeeded. */
+  /** Returns how the final health check probes a machine whose turn succeeded. */
   recoveryTarget?(track: MachinePlan, context: RunContext): RecoveryTarget | undefined;
-  /** What else a person should know of a machine that failed at this step. */
+  /** Returns additional notes for the user about a machine that failed at this step. */
   afterFailure?(step: MachineStep, context: RunContext): readonly string[];
 }
 
@@ -122,7 +122,7 @@ export interface MachineListRefresh extends PackageListRefresh {
 
 export interface UndoPlan {
   readonly steps: readonly MachineStep[];
-  /** What is reported afterwards, with what a person can do next. */
+  /** The message to report after the undo, including what the user can do next. */
   readonly undone: string;
 }
 
@@ -132,11 +132,11 @@ export interface StagePlan {
 }
 
 export interface PlannedMachine extends MachinePlan {
-  /** Why it has to be restarted; missing if it has not. */
+  /** The reason why the machine needs a restart, if it does. */
   readonly restart?: string;
-  /** What it gets if the turn of its node restarts it anyway, if that is something else. */
+  /** Replaces `gets` if the guest is restarted by its node's reboot. */
   readonly getsWithNode?: readonly string[];
-  /** It is rolled back automatically if its upgrade breaks it. */
+  /** True if the guest is rolled back automatically when its upgrade breaks it. */
   readonly mayRollBack?: true;
 }
 
@@ -144,33 +144,50 @@ export interface NodeStage {
   readonly name: string;
   readonly steps: NodeStepHandlers;
   /**
-   * @param previous an earlier snapshot of the same run, from which expensive readings are reused.
-   * @returns everything that could be read, and why the rest could not
-   * @throws when not even the own node tells who it is
+   * Reads the cluster state. Anything unreadable is recorded as unknown; it throws only if the local node cannot be identified.
+   *
+   * @param previous - An earlier state from the same run, whose expensive results are reused.
    */
-  discover(site: Runtime, previous?: ClusterState): Promise<ClusterState>;
-  check(seen: ClusterState, config: Config, wanted: CheckScope): readonly Finding[];
-  /** The package lists that a plan is made from. */
-  listRefreshes(seen: ClusterState, config: Config, only: readonly string[]): readonly PackageListRefresh[];
-  /** Updates those lists, and waits for what passes by itself. @returns the cluster to plan for @throws PauseError, ProcessStoppedError */
+  discover(runtime: Runtime, previous?: ClusterState): Promise<ClusterState>;
+  check(cluster: ClusterState, config: Config, selection: CheckScope): readonly Finding[];
+  /** Lists the commands that refresh the package lists on the selected nodes. */
+  listRefreshes(cluster: ClusterState, config: Config, only: readonly string[]): readonly PackageListRefresh[];
+  /**
+   * Refreshes the package lists and waits for transient blockers to clear.
+   *
+   * @returns The cluster state to plan from.
+   * @throws PauseError or ProcessStoppedError.
+   */
   prepare(context: RunContext, wasPaused: boolean): Promise<ClusterState>;
-  /** @param only the nodes a person asked for; empty means all */
-  plan(seen: ClusterState, config: Config, only: readonly string[]): Plan;
-  /** What the journal calls done is not done again. @throws PauseError, ProcessStoppedError, CancelRequestedError */
+  /**
+   * Plans the nodes.
+   *
+   * @param only - The nodes selected with `--node`. An empty list means all.
+   */
+  plan(cluster: ClusterState, config: Config, only: readonly string[]): Plan;
+  /**
+   * Patches the nodes, skipping the steps that the journal records as done.
+   *
+   * @throws PauseError, ProcessStoppedError or CancelRequestedError.
+   */
   execute(context: RunContext, wasPaused: boolean): Promise<void>;
-  /** Where guests are at the end of the run; nothing if no node was worked on. */
+  /** Reads where the guests are at the end of the run. Returns `undefined` if no node was changed. */
   readFinalGuestState(context: RunContext): Promise<FinalGuestState | undefined>;
-  /** Whether the cluster can wait for a person; nothing without a cluster, or if it is not known. */
+  /** Reads the quorum votes, which show how urgent a pause is. Returns `undefined` on a standalone node or if they are unknown. */
   readVotes(context: RunContext): Promise<QuorumVotes | undefined>;
-  /** @returns the steps that undo these temporary changes, in their order */
-  planRevertSteps(loans: readonly TemporaryChange[]): readonly Step[];
-  /** @returns the steps that undo what should not last during a pause @param isEnding this process ends, so it waits for nothing new */
+  /** Returns the steps that revert these temporary changes, in execution order. */
+  planRevertSteps(changes: readonly TemporaryChange[]): readonly Step[];
+  /**
+   * Returns the steps that revert the changes which should not last through a pause.
+   *
+   * @param isEnding - True if the process is stopping, so that no step may start a new wait.
+   */
   planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[];
 }
 
 export interface CheckScope {
   readonly run?: string;
-  /** Temporary changes of that run, which are no findings. */
+  /** The run's own temporary changes, which the checks must not report as problems. */
   readonly loans?: readonly TemporaryChange[];
   readonly only: readonly string[];
   readonly refreshed?: true;

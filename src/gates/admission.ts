@@ -13,12 +13,12 @@ import { isEmptyPlan, type Plan } from '../model/plan/plan.ts';
 import type { MaintenanceWindowStatus } from '../model/time/maintenance-window.ts';
 
 /**
- * Who is asking. `operator` is everything but the timer: the command line, the web page, `systemctl start`, and the boot unit that
- * resumes an interrupted run. Its `plan` is the digest of the only plan that it wants.
+ * Who starts or resumes the run. `operator` covers everything except the timer: the command line, the web UI, `systemctl start`, and the
+ * boot unit that resumes an interrupted run. If it has a `plan`, only the plan with that digest may run.
  */
 export type RunTrigger = { readonly kind: 'timer' } | { readonly kind: 'operator'; readonly plan?: string };
 
-/** What the gate needs to know of a run that has begun and is not over. */
+/** The part of an unfinished run's state that the gate needs. */
 export interface UnfinishedRun {
   readonly phase: string;
   readonly paused?: { readonly code: PauseCode };
@@ -40,7 +40,7 @@ export interface StoredApproval {
 /** How long a start has been waiting. */
 export interface AdmissionWaitProgress {
   readonly elapsedMs: number;
-  /** Since transient work such as a backup was last seen, or since the start if none was. */
+  /** The time since transient work such as a backup was last seen, or since the start if there was none. */
   readonly sinceTransientMs: number;
   readonly window: MaintenanceWindowStatus;
 }
@@ -62,17 +62,20 @@ export interface AdmissionRequest {
 
 export type AdmissionVerdict =
   | { readonly kind: 'admit' }
-  /** Nothing speaks against the run so far, but findings or plan are missing. Only package lists may change. */
+  /** Nothing blocks the run so far, but the findings or the plan are still missing. Until then, the run may only refresh package lists. */
   | { readonly kind: 'undecided' }
   | { readonly kind: 'wait'; readonly findings: readonly Finding[]; readonly isTransient: boolean; readonly remainingMs: number }
   | { readonly kind: 'held'; readonly hold: ClusterHold }
   | { readonly kind: 'needs-operator' }
-  /** `findings` are all findings, and at least one of them blocks. */
+  /** `findings` contains all findings, of which at least one is a blocker. */
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
-  /** The operator asked for the plan with this digest, and the plan is now another one. */
+  /** The operator asked for the plan with this digest, but the current plan is different. */
   | { readonly kind: 'plan-changed'; readonly requested: string };
 
-/** Any blocker gets this long to clear: an HA master may be changing, or a lock may outlast its backup for a moment. */
+/**
+ * The timer waits this long for any blocker to clear, because the HA master may be changing or a guest's lock may briefly outlast its
+ * backup.
+ */
 const gracePeriodMs = 120_000;
 const minuteMs = 60_000;
 
@@ -82,7 +85,7 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
     if (hold !== undefined) return { kind: 'held', hold };
     if (run !== undefined && needsOperator(run)) return { kind: 'needs-operator' };
   }
-  // From here on such a run checks the window and the blockers itself, before each machine.
+  // A run that was admitted earlier checks the maintenance window and the blockers itself, before each machine.
   if (run?.plan !== undefined) return { kind: 'admit' };
   if (findings === undefined) return { kind: 'undecided' };
 
@@ -109,7 +112,7 @@ export function requiresApproval(origin: RunTrigger, config: Pick<Config, 'timer
   return origin.kind === 'timer' && config.timer !== 'any-plan';
 }
 
-/** Whether the timer must leave this run alone instead of resuming it. */
+/** Returns true if the timer must not resume this run because it needs a decision from the operator. */
 export function needsOperator({ phase, paused, cancelling }: UnfinishedRun): boolean {
   return phase === 'paused' && cancelling === undefined && (paused === undefined || describePauseWaitsFor(paused.code) === 'you');
 }
@@ -120,7 +123,7 @@ export function isPlanApproved(plan: Plan, approval: StoredApproval | undefined,
   return config.moved_packages === 'go-on' && approval.plan !== undefined && differsInPackagesOnly(approval.plan, plan);
 }
 
-/** An operator is refused at once and can try again. The timer would lose a week, so it waits. */
+/** An operator is refused immediately and can try again. The timer would lose a week, so it waits for blockers to clear. */
 function judgeFindings(origin: RunTrigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): AdmissionVerdict | undefined {
   if (origin.kind === 'operator') return findings.some(isBlockingFinding) ? { kind: 'blocked', findings } : undefined;
 

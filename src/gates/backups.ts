@@ -15,7 +15,7 @@ export type BackupVerdict =
 
 type BackupState = Pick<ClusterState, 'nodes' | 'takenAtMs' | 'backupListings'>;
 
-/** Without `backups.newest`, a weekly job and the night after it are enough to avoid the warning. */
+/** The default for `backups.newest`. Eight days cover a weekly backup job plus the night it runs. */
 const defaultMaxAgeMs = 8 * 86_400_000;
 
 export function getMaxBackupAgeOrDefaultMs(config: Pick<Config, 'backups'>): number {
@@ -23,10 +23,10 @@ export function getMaxBackupAgeOrDefaultMs(config: Pick<Config, 'backups'>): num
 }
 
 /**
- * Where `backups.newest` makes a backup a condition, only a backup that a storage lists counts. Otherwise the verdict only leads to a warning, and
- * vzdump's logs are enough, so that no storage has to be woken up.
+ * Creates a function that checks one guest's backups in constant time.
  *
- * @returns a function that judges one guest in constant time.
+ * If `backups.newest` is set, a backup is required, and only one that a storage lists counts. Otherwise a missing backup is only a warning,
+ * so vzdump's logs are enough and no storage has to be woken up.
  */
 export function createBackupChecker(state: BackupState, config: Pick<Config, 'backups'>): (guest: GuestFacts) => BackupVerdict {
   const isRequired = getMaxBackupAgeMs(config) !== undefined;

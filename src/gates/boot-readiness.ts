@@ -7,7 +7,7 @@ import type { HostFacts } from '../model/cluster/node.ts';
 export interface BootReadinessInput {
   readonly node: string;
   readonly facts: Pick<HostFacts, 'kernel' | 'dkms' | 'neededDisks' | 'diskUuids' | 'fileSystems' | 'addressesOfName'>;
-  /** The kernel of the next boot, if a pending upgrade or a kernel trial makes it another one than `facts.kernel` expects. */
+  /** The kernel of the next boot, if a pending upgrade or a kernel trial makes it differ from `facts.kernel.expected`. */
   readonly nextKernel?: string | undefined;
   /** The names of the packages that will be installed before the reboot. */
   readonly pendingPackages: readonly string[];
@@ -21,7 +21,7 @@ export interface BootFinding extends Finding {
 
 type Obstacle = Omit<BootFinding, 'subject'>;
 
-/** @returns what may keep the node from coming back; it must not reboot if one of the findings blocks. */
+/** Lists everything that may keep the node from booting. The node must not reboot if any of the findings is a blocker. */
 export function assessBootReadiness(input: BootReadinessInput): readonly BootFinding[] {
   const obstacles = [...checkEfiPartitions(input), ...checkFstabDisks(input), ...checkOwnNameResolves(input), ...checkDkmsModules(input)];
   return obstacles.map((obstacle) => ({ ...obstacle, subject: input.node, severity: input.willReboot ? obstacle.severity : 'warning' }));
@@ -118,7 +118,8 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     const install = `apt install ${[...getSeriesHeaderPackage(next), getHeaderPackage(next)].join(' ')}`;
     const build = `dkms install --force ${name}/${version} -k ${next} && update-initramfs -u -k ${next}`;
     const fix = isKernelPending ? install : hasHeaders ? build : `${install} && ${build}`;
-    // An installed kernel that boots although it is not the default is on trial, and a resumed run would set it again.
+    // If the next kernel is installed but is not the default, it is on trial. Resuming would select it again, so the run must be cancelled
+    // first.
     const cancel = isKernelPending || next === expected ? '' : 'proxroll cancel, then ';
     const pin = next === running ? '' : `; or stay on the running kernel: ${cancel}proxmox-boot-tool kernel pin ${running}`;
     return [

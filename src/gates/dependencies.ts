@@ -6,13 +6,13 @@ import { needsEvacuation, type GuestFacts, type GuestVolume } from '../model/gue
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
 
-/** Everything by which a node, a guest or another machine can be recognised as somebody's server. */
+/** The names and addresses by which a node, guest or other machine can be recognised as the server of a storage. */
 export interface MachineIdentity {
   readonly name: string;
   readonly addresses: readonly string[];
-  /** Set if the machine is a node of the cluster. */
+  /** This is set only if the machine is a node of the cluster. */
   readonly node?: string;
-  /** Set if the machine is a guest of the cluster. */
+  /** This is set only if the machine is a guest of the cluster. */
   readonly vmid?: number;
 }
 

@@ -6,19 +6,19 @@ import type { QueryResult } from '../model/query-result.ts';
 export type Dependency =
   /** `consumers` are the titles of the running guests with disks on it. */
   | { readonly kind: 'storage'; readonly consumers: readonly string[] }
-  /** It is the quorum device. `requiredVotes` is missing if no node with quorum answers. */
+  /** The machine is the quorum device. `requiredVotes` is missing if no quorate node is reachable. */
   | { readonly kind: 'quorum'; readonly remainingVotes: number; readonly requiredVotes?: number }
-  /** It is a DNS server. `peers` are the other name servers of the node that runs proxroll. */
+  /** The machine is a DNS server. `peers` are the other name servers of the node that runs proxroll. */
   | { readonly kind: 'dns'; readonly peers: readonly { readonly address: string; readonly answers: boolean }[] }
   | { readonly kind: 'backup-server'; readonly runningTasks: number }
-  /** It is a network device. `outage` describes what its restart would cut off, if anything. */
+  /** The machine is a network device. `outage` describes what its restart would cut off, if anything. */
   | { readonly kind: 'network'; readonly outage?: DisruptionObjection };
 
 export interface DisruptionObjection {
   readonly why: string;
   /** What the administrator can do about it. */
   readonly fix: string;
-  /** It may end by itself, so waiting makes sense. */
+  /** True if the problem may clear by itself, so that waiting makes sense. */
   readonly transient: boolean;
 }
 

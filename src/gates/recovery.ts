@@ -7,7 +7,7 @@ import type { StorageFacts } from '../model/cluster/cluster-state.ts';
 
 export interface ProbeResult {
   readonly name: string;
-  /** It is missing if the probe succeeded. */
+  /** The error message, which is missing if the probe succeeded. */
   readonly failure?: string;
 }
 
@@ -18,7 +18,7 @@ export interface RecoveryFacts {
   readonly observed: QueryResult<readonly ProbeResult[]>;
 }
 
-/** Returns nothing if the machine is back. An expected probe without a result has failed. */
+/** Returns `undefined` if the machine has recovered. An expected probe without a result counts as failed. */
 export function assessRecovery({ subject, expected, observed }: RecoveryFacts): HealthProblem | undefined {
   if (!observed.known) return { subject, problem: `it could not be checked (${observed.why})` };
   const failures = expected.flatMap((name) => {
@@ -29,10 +29,10 @@ export function assessRecovery({ subject, expected, observed }: RecoveryFacts): 
 }
 
 /**
- * Whether a storage that is missing on a rebooted node says nothing about that node: it is shared, holds no guest disks, and no node sees it. A
- * backup server that has switched itself off is the usual case.
+ * Returns true if a storage that is missing on a rebooted node says nothing about that node: the storage is shared, holds no guest disks,
+ * and is unavailable on every node. The usual case is a backup server that has powered itself off.
  *
- * @param rows the status of every storage on every node
+ * @param rows - The status of every storage on every node.
  */
 export function isUnrelatedStorageOutage(storage: string, rows: readonly StorageFacts[]): boolean {
   const own = rows.filter((row) => row.storage === storage);
@@ -41,8 +41,8 @@ export function isUnrelatedStorageOutage(storage: string, rows: readonly Storage
 }
 
 /** Lists what the last observation of the cluster and the journal show to be down or unknown. */
-export function listOutages(after: FinalGuestState | undefined, loans: readonly TemporaryChange[]): readonly HealthProblem[] {
-  const stoppedByRun = loans.flatMap((loan) => (loan.kind === 'guest-stopped' || loan.kind === 'ha-stopped' ? [loan.title] : []));
+export function listOutages(after: FinalGuestState | undefined, changes: readonly TemporaryChange[]): readonly HealthProblem[] {
+  const stoppedByRun = changes.flatMap((change) => (change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.title] : []));
   const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);
   return [
     ...(after?.silent ?? []).map(({ node }) => ({ subject: node, problem: 'it does not answer' })),

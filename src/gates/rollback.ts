@@ -2,7 +2,7 @@
 import type { GuestKind } from '../model/guests/guest.ts';
 import type { PauseCode } from '../model/run/pause.ts';
 
-/** How long a guest may have been serving since its snapshot. */
+/** A guest is rolled back automatically only within this time after its snapshot, which limits how much data can be lost. */
 export const rollbackWindowMs = 30 * 60_000;
 
 export interface RollbackFacts {
@@ -12,8 +12,8 @@ export interface RollbackFacts {
   readonly isHaManaged: boolean;
   readonly isSnapshotOfThisRun: boolean;
   /**
-   * The time since the snapshot was ordered; `undefined` if unknown. All of it counts as serving: a guest that does not answer proxroll may
-   * still accept mail, and anybody may have started it while the run was paused.
+   * The time since the snapshot was requested, or `undefined` if unknown. The guest may have written data during all of it: it may accept
+   * mail even if it does not answer proxroll, and anyone may have started it while the run was paused.
    */
   readonly snapshotAgeMs: number | undefined;
   /** Whether {@link isCausedByUpgrade} held for the failure. */
@@ -46,7 +46,7 @@ export interface GuestFailure {
   readonly isVerified: boolean;
 }
 
-/** After these failures no package is being installed any more, and the guest is worse than before. */
+/** These failures mean that no package is being installed any more and that the guest is in a worse state than before. */
 const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
 
 /** Whether the failure is damage that the upgrade did, which the old packages would repair. */
@@ -61,7 +61,10 @@ export interface StartFailure {
   readonly areStoragesActive: boolean;
 }
 
-/** Starting a container runs its init system and reads its release. Starting a VM only launches QEMU, whatever is installed inside. */
+/**
+ * Only a container's start can fail because of its upgrade, since it runs the guest's init system and reads its release file. Starting a VM
+ * just launches QEMU.
+ */
 export function isStartFailureCausedByUpgrade({ kind, namesHostProblem, areStoragesActive }: StartFailure): boolean {
   return kind === 'lxc' && !namesHostProblem && areStoragesActive;
 }

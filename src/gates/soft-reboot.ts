@@ -12,13 +12,16 @@ export interface SoftRebootInput {
   readonly cephOsds: QueryResult<readonly number[]>;
 }
 
-/** dbus is not among them: its package creates `/run/reboot-required`, which outlives a soft reboot and would ask for another one. */
+/**
+ * A soft reboot is enough for these packages. dbus is excluded because it creates `/run/reboot-required`, which survives a soft reboot and
+ * would trigger another one.
+ */
 const softPackages: readonly string[] = ['libc6', 'systemd'];
 
-/** Nothing deactivates these block devices on the way down. */
+/** These block device types stay active during shutdown. */
 const plainDeviceTypes: readonly string[] = ['disk', 'part', 'rom', 'loop'];
 
-/** @returns why the node needs a real boot, or `undefined` if a soft reboot is both enough and safe. */
+/** Returns the reason why the node needs a full boot, or `undefined` if a soft reboot is both sufficient and safe. */
 export function findSoftRebootObstacle(input: SoftRebootInput): string | undefined {
   const { fastRestarts, zfs } = input.facts;
   if (fastRestarts === undefined) return 'its set-up was not checked for one';
@@ -49,9 +52,9 @@ function findServiceObstacle(facts: FastRestartFacts, zfs: HostFacts['zfs']): st
     [facts.newNetwork, false, 'new network settings wait for its next boot'],
     [facts.sdn, false, 'its software-defined networks are set up by a boot'],
   ] as const;
-  for (const [reading, required, refusal] of conditions) {
-    if (!reading.known) return reading.why;
-    if (reading.value !== required) return refusal;
+  for (const [result, required, refusal] of conditions) {
+    if (!result.known) return result.why;
+    if (result.value !== required) return refusal;
   }
   if (!facts.notStartedAgain.known) return facts.notStartedAgain.why;
   if (!zfs.known) return zfs.why;

@@ -23,13 +23,13 @@ export type StorageConsumerOutcome = 'stopped' | 'rebooted' | 'accepted' | 'stal
 export interface StorageOutage {
   /** The guest that serves the storages. It is missing if the node itself does. */
   readonly provider?: GuestFacts;
-  /** The provider restarts in order to move, at a moment when consumers cannot be held back. */
+  /** True if the provider has to restart in order to migrate, at a point when its consumers cannot be stopped first. */
   readonly moves: boolean;
   readonly storages: readonly string[];
   readonly consumers: readonly { readonly guest: GuestFacts; readonly fate: StorageConsumerOutcome }[];
 }
 
-/** Follows chains too: a consumer on another node that is shut down may serve storage itself. */
+/** Predicts the storage outages of a node's turn. It follows chains, because a consumer that is shut down may itself serve storage. */
 export function forecastStorageOutages(
   node: Pick<NodeFacts, 'name' | 'address'>,
   cluster: ClusterState,
@@ -64,9 +64,9 @@ export function forecastStorageOutages(
 
 interface Consumer {
   readonly way: EvacuationMethod;
-  /** It runs on the node whose turn it is. */
+  /** True if the guest runs on the node that is being patched. */
   readonly isLocal: boolean;
-  /** It is the quorum device, whose vote the cluster needs while the node is away. */
+  /** True if the guest is the quorum device, whose vote the cluster needs while the node is down. */
   readonly votes: boolean;
 }
 

@@ -1,45 +1,47 @@
-/** Figures for monitoring; `report/metrics-text.ts` writes them for Prometheus. What is unknown is missing, never 0. */
+/** The values that are exported to Prometheus. An unknown value is omitted and never reported as 0. */
 import type { StepProgress } from './run/progress.ts';
 import type { TemporaryChange } from './run/temporary-change.ts';
 
-/** `incomplete`: finished, but a machine failed. `failed`: the run is not over, and no process carries it out. */
+/**
+ * `incomplete` means that the run finished but a machine failed. `failed` means that the run is unfinished and no process is executing it.
+ */
 export const runResults = ['running', 'finished', 'incomplete', 'paused', 'abandoned', 'failed'] as const;
 export type RunResult = (typeof runResults)[number];
 
-/** `kernel`: the next boot takes another one. `system`: packages ask for a reboot. */
+/** `kernel` means that the next boot uses a different kernel, and `system` that packages have requested a reboot. */
 export const rebootReasons = ['kernel', 'system'] as const;
 export type RebootReason = (typeof rebootReasons)[number];
 
 export interface ClusterMetrics {
   readonly version: string;
   readonly cluster: string;
-  /** Where Proxmox VE is opened in a browser. */
+  /** The URL of the Proxmox VE web interface. */
   readonly web?: string;
   readonly lookedAtMs?: number;
   readonly lastSuccessMs?: number;
-  /** When a run was last refused: blocked or busy. */
+  /** The last time that a start was refused because the cluster was blocked or busy. */
   readonly refusedAtMs?: number;
   readonly lastRun?: RunMetrics;
   readonly nodes: readonly NodeMetrics[];
   readonly machines?: readonly MachineMetrics[];
 }
 
-/** A machine that is not a node, at the last look. */
+/** The last observed patch status of a machine that is not a node. */
 export interface MachinePatchStatus {
   readonly machine: string;
   readonly stage: string;
   readonly packages: number;
   readonly security?: number;
   readonly restartDue?: boolean;
-  /** A restart is due that no run does: the machine is skipped, or must not be restarted. */
+  /** True if a restart is due that no run will perform, because the machine is skipped or must not be restarted. */
   readonly restartLeft?: boolean;
   readonly version?: string;
   readonly startedAtMs?: number;
-  /** Of a certificate: when the one that clients get expires, for each name. */
+  /** For a certificate, this holds the expiry time that clients see under each name. */
   readonly expires?: readonly { readonly name: string; readonly atMs: number }[];
 }
 
-/** The same with what is remembered of earlier runs. */
+/** A machine's patch status combined with the results of earlier runs. */
 export interface MachineMetrics extends Partial<MachinePatchStatus> {
   readonly machine: string;
   readonly stage: string;
@@ -52,7 +54,7 @@ export interface RunMetrics {
   readonly tookMs: number;
   readonly result: RunResult;
   readonly pausedAtMs?: number;
-  /** Memory of moved guests, each move counted. */
+  /** The total memory of migrated guests. A guest that moved twice counts twice. */
   readonly movedBytes: number;
   readonly guestsInterrupted: number;
   readonly loans: readonly { readonly kind: TemporaryChange['kind']; readonly takenAtMs: number }[];
@@ -70,13 +72,13 @@ export interface NodeMetrics {
   readonly answers?: boolean;
   readonly rebootDue?: Readonly<Record<RebootReason, boolean>>;
   readonly rebootDueSinceMs?: number;
-  /** A reboot is due that no run does. */
+  /** True if a reboot is due that no run will perform. */
   readonly rebootLeft?: boolean;
   readonly packages?: number;
   readonly security?: number;
   readonly securitySinceMs?: number;
   readonly held?: boolean;
   readonly patchedAtMs?: number;
-  /** The longest time from the publication of a security fix until it was in use, for the last ones installed. */
+  /** For the most recently installed security fixes, the longest time between their publication and their taking effect. */
   readonly exposureMs?: number;
 }

@@ -1,6 +1,6 @@
 import { maxReasonLength, toSingleLine } from './text/untrusted-text.ts';
 
-/** A value, or the reason why it is unknown. Unknown is never "no" and never "fine". */
+/** Holds either a value or the reason why it could not be read. An unknown value must never be treated as "no" or as "healthy". */
 export type QueryResult<T> = { readonly known: true; readonly value: T } | { readonly known: false; readonly why: string };
 
 export function knownValue<T>(value: T): QueryResult<T> {
@@ -13,21 +13,21 @@ export function unknownValue(why: string): { readonly known: false; readonly why
 
 type Values<R> = { readonly [K in keyof R]: R[K] extends QueryResult<infer V> ? V : never };
 
-/** All values, or the reason of the first unknown one. */
-export function combineQueryResults<R extends Readonly<Record<string, QueryResult<unknown>>>>(readings: R): QueryResult<Values<R>> {
+/** Returns all values, or the first unknown result if there is one. */
+export function combineQueryResults<R extends Readonly<Record<string, QueryResult<unknown>>>>(results: R): QueryResult<Values<R>> {
   const values: Record<string, unknown> = {};
-  for (const [name, reading] of Object.entries(readings)) {
-    if (!reading.known) return reading;
-    values[name] = reading.value;
+  for (const [name, result] of Object.entries(results)) {
+    if (!result.known) return result;
+    values[name] = result.value;
   }
   return knownValue(values as Values<R>);
 }
 
-/** Only for display, and for decisions in which `instead` is the safe choice. */
-export function valueOrDefault<T, U>(reading: QueryResult<T>, instead: U): T | U {
-  return reading.known ? reading.value : instead;
+/** Use this only for display, or for decisions in which the fallback is the safe choice. */
+export function valueOrDefault<T, U>(result: QueryResult<T>, fallback: U): T | U {
+  return result.known ? result.value : fallback;
 }
 
-export function mapQueryResult<T, U>(reading: QueryResult<T>, change: (value: T) => U): QueryResult<U> {
-  return reading.known ? knownValue(change(reading.value)) : reading;
+export function mapQueryResult<T, U>(result: QueryResult<T>, transform: (value: T) => U): QueryResult<U> {
+  return result.known ? knownValue(transform(result.value)) : result;
 }

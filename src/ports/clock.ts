@@ -1,14 +1,16 @@
-/** Nothing else in the code may read a clock or set a timer; `test/tidy.test.ts` checks it. */
+/**
+ * All code reads the time and sets timers through this interface, so that the simulator can replace it. `test/tidy.test.ts` enforces that.
+ */
 export interface Clock {
-  /** Milliseconds since the epoch. May jump, so it is no measure of durations. */
+  /** Returns the milliseconds since the epoch. The value may jump, so it must not be used to measure durations. */
   now(): number;
-  /** Milliseconds since some fixed moment of this process; never jumps. */
+  /** Returns monotonic milliseconds since an arbitrary point in this process. */
   elapsed(): number;
   /** Resolves after `ms`, or as soon as `signal` is aborted. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
-/** @returns whether the work has ended within the time; otherwise it goes on */
+/** Returns true if the work finishes in time. The work is not cancelled if it takes longer. */
 export async function finishesWithinTimeout(clock: Clock, ms: number, work: Promise<unknown>): Promise<boolean> {
   const over = new AbortController();
   const done = work.then(() => over.abort());

@@ -1,4 +1,4 @@
-/** HTTP requests. Addresses, headers and bodies may hold secrets, so errors contain nothing of them but scheme, host and port. */
+/** The interface for HTTP requests. URLs, headers and bodies may contain secrets, so errors include only the scheme, host and port. */
 
 export interface HttpRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
@@ -6,39 +6,44 @@ export interface HttpRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   readonly deadlineMs: number;
-  /** A dry run refuses `changes`. */
+  /** A dry run refuses requests whose effect is `changes`. */
   readonly effect: 'reads' | 'changes';
   /** PEM certificates to trust instead of the system's CAs: another CA, or the server's own certificate. */
   readonly trusts?: string;
-  /** Trust only the certificate that a person has accepted for this address with `proxroll trust`. */
+  /** If true, only the certificate that was accepted for this address with `proxroll trust` is trusted. */
   readonly accepted?: true;
-  /** In characters, if the answer may be longer than `longestBody`. */
+  /** Overrides `maxResponseBodyLength` for a response that is expected to be larger. */
   readonly maxBodyLength?: number;
-  /** Accept any certificate: only for asking whether something answers, without secrets in the request. */
+  /** If true, any certificate is accepted. Use it only for reachability checks whose request contains no secrets. */
   readonly anyCertificate?: true;
 }
 
 export interface HttpResponse {
   readonly status: number;
-  /** Names in lower case. */
+  /** The header names are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   readonly body: string;
 }
 
-/** Characters that are read of an answer: an endless one must not fill the memory. */
+/** Only this many characters of a response are read, so that an endless response cannot exhaust the memory. */
 export const maxResponseBodyLength = 64 * 1024;
 
 export interface Http {
   /**
-   * Any status is an answer, not an error. A redirect is not followed: what is meant for one host must not go to another.
-   * @throws HttpRequestError when there is no answer
+   * Resolves for any HTTP status. Redirects are not followed, so that credentials never reach another host.
+   *
+   * @throws HttpRequestError if there is no response.
    */
   send(request: HttpRequest): Promise<HttpResponse>;
 }
 
 /**
- * `unreachable`: no connection, nothing was sent. `certificate`: the server cannot be trusted, nothing was sent. `no-answer`: the deadline passed or
- * the connection broke; the request may have been heard. `dry-run`: a changing request under `--dry-run`; nothing was sent.
+ * Explains why a request got no response.
+ *
+ * - `unreachable`: no connection could be made, so nothing was sent.
+ * - `certificate`: the server is not trusted, so nothing was sent.
+ * - `no-answer`: the request timed out or the connection broke, so the server may have received it.
+ * - `dry-run`: the request would change something and was not sent.
  */
 export type HttpErrorKind = 'unreachable' | 'certificate' | 'no-answer' | 'dry-run';
 
@@ -54,13 +59,13 @@ export class HttpRequestError extends Error {
   }
 }
 
-/** Scheme, host and port of an address, which are no secrets. */
+/** Returns the scheme, host and port of a URL, which are safe to log. */
 export function getUrlOrigin(url: string): string {
   try {
     const { protocol, host } = new URL(url);
     return `${protocol}//${host}`;
   } catch {
-    // The text itself may be a secret that was put in the wrong place.
+    // The invalid text is not shown, because it may be a secret that was pasted into the wrong setting.
     return 'an invalid address';
   }
 }

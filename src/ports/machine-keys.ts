@@ -1,4 +1,4 @@
-/** The keys between proxroll and machines outside the cluster. */
+/** Manages the SSH keys and TLS certificates that proxroll uses to trust machines outside the cluster. */
 
 export interface SshHostKey {
   readonly type: string;
@@ -7,13 +7,25 @@ export interface SshHostKey {
 }
 
 export interface MachineKeys {
-  /** proxroll's own key, made on first use. @returns its line for `authorized_keys`, and the file that has it */
+  /**
+   * Creates proxroll's SSH key on first use.
+   *
+   * @returns The line for `authorized_keys` and the path of the file that contains it.
+   */
   ensureClientKey(): Promise<{ readonly line: string; readonly file: string }>;
-  /** The host keys that a machine shows now, the best first, and the fingerprints of the accepted ones. @throws Error if it shows none */
+  /**
+   * Returns the host keys that the machine presents, best first, and the fingerprints of the keys that are already trusted.
+   *
+   * @throws Error if the machine presents no key.
+   */
   scanHostKeys(address: string): Promise<{ readonly shown: readonly SshHostKey[]; readonly trusted: readonly string[] }>;
-  /** Accepts this key and no other for the machine. */
+  /** Trusts this key for the machine and replaces any keys trusted before. */
   trust(address: string, key: SshHostKey): Promise<void>;
-  /** The same for the certificate of a web server, by its fingerprint. @throws Error if it shows none */
+  /**
+   * Returns the fingerprint of the certificate that a web server presents, and that of the trusted one.
+   *
+   * @throws Error if the server presents no certificate.
+   */
   scanCertificate(origin: string): Promise<{ readonly shown: string; readonly trusted?: string }>;
   trustCertificate(origin: string, fingerprint: string): Promise<void>;
 }

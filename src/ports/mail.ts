@@ -1,4 +1,4 @@
-/** Mail, through an SMTP server or the sendmail of the node. */
+/** The interface for sending mail through an SMTP server or the node's sendmail. */
 import type { SmtpServer } from '../model/notifications/receiver.ts';
 
 export interface MailMessage {
@@ -14,21 +14,29 @@ export interface MailMessage {
 export type MailTransport = { readonly kind: 'sendmail' } | ({ readonly kind: 'smtp' } & SmtpServer);
 
 export interface Mailer {
-  /** Resolves when the letter was accepted; it may not be delivered yet. @throws MailError */
-  send(letter: MailMessage, way: MailTransport, deadlineMs: number): Promise<void>;
-  /** Only logs in. @throws MailError */
-  probe(way: MailTransport, deadlineMs: number): Promise<void>;
+  /**
+   * Resolves when the mail has been accepted, which may be before it is delivered.
+   *
+   * @throws MailError
+   */
+  send(letter: MailMessage, method: MailTransport, deadlineMs: number): Promise<void>;
+  /**
+   * Tests the connection and the login without sending anything.
+   *
+   * @throws MailError
+   */
+  probe(method: MailTransport, deadlineMs: number): Promise<void>;
 }
 
 /**
- * `unreachable`, `no-answer`, `later`: worth another try. `certificate`, `login`, `refused`: the same would be refused again. `certificate`: also if
- * the server does not offer the TLS that was asked for.
+ * `unreachable`, `no-answer` and `later` are worth retrying, while the others would fail again. `certificate` also covers a server that
+ * does not offer the required TLS.
  */
 export type MailErrorKind = 'unreachable' | 'no-answer' | 'later' | 'certificate' | 'login' | 'refused';
 
 export class MailError extends Error {
   override readonly name = 'MailFailure';
-  /** @param detail may contain secrets that the server repeats */
+  /** The detail may contain secrets that the server echoed, so it must be redacted before it is shown. */
   constructor(
     readonly kind: MailErrorKind,
     detail: string,

@@ -1,11 +1,23 @@
-/** Whether servers on the network answer. */
+/** The interface for checking that servers on the network respond. */
 
 export interface NetworkProbe {
-  /** Connects and disconnects. @throws NetworkProbeError */
+  /**
+   * Opens a TCP connection and closes it again.
+   *
+   * @throws NetworkProbeError
+   */
   connect(server: ServerAddress, deadlineMs: number): Promise<void>;
-  /** Asks a DNS server. An error code is an answer, too. @throws NetworkProbeError */
+  /**
+   * Queries a DNS server. A response with an error code resolves normally.
+   *
+   * @throws NetworkProbeError
+   */
   lookUp(question: DnsQuestion, deadlineMs: number): Promise<DnsAnswer>;
-  /** The certificates in PEM that the server shows for this name, trusted or not; its own first. @throws NetworkProbeError */
+  /**
+   * Returns the PEM certificate chain that the server presents for this name, leaf first, without verifying it.
+   *
+   * @throws NetworkProbeError
+   */
   fetchCertificateChain(name: string, server: ServerAddress, deadlineMs: number): Promise<string>;
 }
 
@@ -22,7 +34,7 @@ export interface DnsQuestion {
 }
 
 export interface DnsAnswer {
-  /** `NOERROR`, `NXDOMAIN`, `SERVFAIL`, … */
+  /** The DNS response code, such as `NOERROR`, `NXDOMAIN` or `SERVFAIL`. */
   readonly code: string;
   readonly records: number;
 }

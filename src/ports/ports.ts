@@ -1,4 +1,4 @@
-/** The world outside the code: real in `connect.ts`, simulated in tests and the demo. */
+/** Ports are the interfaces to the outside world. `connect.ts` provides the real ones, and tests and the demo use simulated ones. */
 import type { Clock } from './clock.ts';
 import type { Http } from './http.ts';
 import type { NetworkProbe } from './net.ts';
@@ -14,7 +14,7 @@ export interface Ports {
   readonly store: StateStore;
 }
 
-/** For names of runs and the like. */
+/** The source of randomness for run ids and similar names. */
 export interface RandomSource {
   hex(bytes: number): string;
 }

@@ -1,19 +1,23 @@
-/** Places for work that may only be done a few times at once. */
+/** A semaphore, and shell wrappers that use it to limit how many expensive commands run at once. */
 import type { ShellCommand, Host, Shell } from './shell.ts';
 
 export interface Semaphore {
-  /** Resolves when there is a place, in the order of the calls. @returns what frees it; safe to call twice */
+  /**
+   * Resolves when a slot is free, in the order of the calls.
+   *
+   * @returns The function that releases the slot. Calling it twice is harmless.
+   */
   acquire(): Promise<() => void>;
 }
 
 export function createSemaphore(size: number): Semaphore {
   let free = size;
   const waiting: (() => void)[] = [];
-  const giver = (): (() => void) => {
-    let given = false;
+  const createRelease = (): (() => void) => {
+    let isReleased = false;
     return () => {
-      if (given) return;
-      given = true;
+      if (isReleased) return;
+      isReleased = true;
       const next = waiting.shift();
       if (next === undefined) free += 1;
       else next();
@@ -23,47 +27,50 @@ export function createSemaphore(size: number): Semaphore {
     async acquire() {
       if (free > 0) free -= 1;
       else await new Promise<void>((resolve) => waiting.push(resolve));
-      return giver();
+      return createRelease();
     },
   };
 }
 
 /**
- * Tools of Proxmox VE load all of its API: 137 MB of memory and a second of a core (measured), on a node that has guests beside it. The deadline of a
- * command counts from the moment it has its place.
- * @param placesFor where the call has to take a place, if anywhere
+ * Limits concurrent commands, because each Proxmox VE tool loads the whole API, which was measured at 137 MB and one CPU second. A
+ * command's timeout starts only once it has a slot.
+ *
+ * @param getSemaphore - Returns the semaphore for a call, or `undefined` if the call is not limited.
  */
-function withConcurrencyLimit(inner: Shell, placesFor: (host: Host, commands: readonly ShellCommand[]) => Semaphore | undefined): Shell {
-  const inPlace = async <T>(places: Semaphore, act: () => Promise<T>): Promise<T> => {
-    const leave = await places.acquire();
+function withConcurrencyLimit(inner: Shell, getSemaphore: (host: Host, commands: readonly ShellCommand[]) => Semaphore | undefined): Shell {
+  const runWithSlot = async <T>(semaphore: Semaphore, run: () => Promise<T>): Promise<T> => {
+    const release = await semaphore.acquire();
     try {
-      return await act();
+      return await run();
     } finally {
-      leave();
+      release();
     }
   };
-  const called = <T>(places: Semaphore | undefined, act: () => Promise<T>): Promise<T> =>
-    places === undefined ? act() : inPlace(places, act);
+  const runLimited = <T>(semaphore: Semaphore | undefined, run: () => Promise<T>): Promise<T> =>
+    semaphore === undefined ? run() : runWithSlot(semaphore, run);
   return {
-    run: (host, command) => called(placesFor(host, [command]), () => inner.run(host, command)),
-    runAll: (host, commands) => called(placesFor(host, commands), () => inner.runAll(host, commands)),
+    run: (host, command) => runLimited(getSemaphore(host, [command]), () => inner.run(host, command)),
+    runAll: (host, commands) => runLimited(getSemaphore(host, commands), () => inner.runAll(host, commands)),
     disconnect: (host) => inner.disconnect(host),
   };
 }
 
-/** At most two `pvesh` at once, which all run on the own node. */
+/** Allows at most two concurrent `pvesh` commands, all of which run on the local node. */
 export function limitConcurrentPvesh(inner: Shell): Shell {
-  const places = createSemaphore(2);
-  return withConcurrencyLimit(inner, ({ own }, commands) => (own && commands.some(({ argv }) => argv[0] === 'pvesh') ? places : undefined));
+  const semaphore = createSemaphore(2);
+  return withConcurrencyLimit(inner, ({ own }, commands) =>
+    own && commands.some(({ argv }) => argv[0] === 'pvesh') ? semaphore : undefined,
+  );
 }
 
-/** At most four `pct exec` or `qm guest exec` at once on each node. */
+/** Allows at most four concurrent `pct exec` or `qm guest exec` commands per node. */
 export function limitConcurrentGuestCommands(inner: Shell): Shell {
-  const places = new Map<string, Semaphore>();
+  const semaphore = new Map<string, Semaphore>();
   return withConcurrencyLimit(inner, ({ through }) => {
     if (through === undefined) return undefined;
-    const found = places.get(through.node.name) ?? createSemaphore(4);
-    places.set(through.node.name, found);
+    const found = semaphore.get(through.node.name) ?? createSemaphore(4);
+    semaphore.set(through.node.name, found);
     return found;
   });
 }

@@ -1,21 +1,21 @@
-/** Commands on hosts. They are lists of words: no caller ever builds a shell string. */
+/** The interface for running commands on hosts. Commands are argument arrays, so no caller ever builds a shell string. */
 import { maxReasonLength } from '../model/text/untrusted-text.ts';
 import type { SshTarget } from '../model/guests/guest.ts';
 import { redactLikelySecrets } from '../model/text/redact.ts';
 
 export interface Host {
-  /** Its host key is known under this name, too. */
+  /** The name is also the alias under which the host's SSH key is looked up. */
   readonly name: string;
-  /** For ssh; the name if missing. */
+  /** The SSH address, which defaults to the name. */
   readonly address?: string;
-  /** The node that runs proxroll: no ssh there. */
+  /** True for the node that runs proxroll, where commands run without SSH. */
   readonly own: boolean;
-  /** For a guest: through its present node. */
+  /** A guest is reached through the node on which it currently runs. */
   readonly through?: GuestAccess;
   readonly ssh?: SshTarget;
 }
 
-/** `lxc`: the container's own tools. `qemu`: the agent inside the VM. */
+/** Commands enter a container with `pct exec` and a VM through its QEMU guest agent. */
 export interface GuestAccess {
   readonly node: Host;
   readonly kind: 'lxc' | 'qemu';
@@ -26,35 +26,36 @@ export type Argv = readonly [program: string, ...rest: string[]];
 
 export interface ShellCommand {
   readonly argv: Argv;
-  /** Never logged. */
+  /** The input is never logged, so it may contain secrets. */
   readonly stdin?: string;
   readonly deadlineMs: number;
-  /** What it may print on stdout and on stderr, if more than usual; longer output is a failure. */
+  /** Overrides the default limit on stdout and stderr. The command fails if it prints more. */
   readonly maxOutputBytes?: number;
-  /** A dry run refuses `changes`. */
+  /** A dry run refuses commands whose effect is `changes`. */
   readonly effect: 'reads' | 'changes';
 }
 
 export interface CommandResult {
-  /** 127 if there is no such command, as in a shell. */
+  /** As in a shell, the exit code is 127 if the command does not exist. */
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
   readonly tookMs: number;
-  /** Only in a batch: why this command gave no answer, although others did. */
+  /** In a batch, this says why the command produced no result although others did. */
   readonly failure?: string;
 }
 
 export interface Shell {
   /**
-   * Runs one command as root (directly, or through sudo for another ssh user), with `LC_ALL=C` and `TERM=dumb`. Any exit code is an answer, not an
-   * error.
-   * @throws ShellError when there is no answer
+   * Runs one command as root (through sudo for other SSH users) with `LC_ALL=C` and `TERM=dumb`. It resolves for any exit code.
+   *
+   * @throws ShellError if the command produces no result.
    */
   run(host: Host, command: ShellCommand): Promise<CommandResult>;
   /**
-   * Runs several commands that only read, one after the other in one round trip. A command that fails or is missing does not stop the ones after it.
-   * @throws ShellError when none of them has an answer
+   * Runs several read-only commands in sequence, in one round trip. A failed or missing command does not stop the following ones.
+   *
+   * @throws ShellError if none of the commands produces a result.
    */
   runAll(host: Host, commands: readonly ShellCommand[]): Promise<readonly CommandResult[]>;
   /** Closes the connection to a host that is about to go down. */
@@ -62,12 +63,16 @@ export interface Shell {
 }
 
 /**
- * `unreachable`: no connection, nothing was run. `host-key`, `login`: refused, nothing was run. `no-answer`: the deadline passed or the connection
- * broke; the command may have run, and may still be running. `dry-run`: a changing command under `--dry-run`; nothing was run.
+ * Explains why a command produced no result.
+ *
+ * - `unreachable`: no connection could be made, so nothing ran.
+ * - `host-key`, `login`: the connection was refused, so nothing ran.
+ * - `no-answer`: the command timed out or the connection broke, so it may have run and may still be running.
+ * - `dry-run`: the command would change something and was not run.
  */
 export type ShellErrorKind = 'unreachable' | 'host-key' | 'login' | 'no-answer' | 'dry-run';
 
-/** One command that has ended. Input and output are left out: either may hold secrets. */
+/** The log record of a finished command. It omits input and output, because both may contain secrets. */
 export interface CommandLogEntry {
   readonly host: string;
   readonly argv: Argv;
@@ -77,15 +82,18 @@ export interface CommandLogEntry {
     | { readonly kind: 'failed'; readonly why: ShellErrorKind | 'bug' };
 }
 
-/** A command for messages, without scripts of several lines. */
+/** Formats a command for messages. Multi-line script arguments are replaced by an ellipsis. */
 export function formatCommandLine(argv: Argv): string {
   return argv.map((word) => (word.includes('\n') ? '…' : word)).join(' ');
 }
 
-/** A reason may quote all that a machine printed. Some text beyond the limit is needed to recognise a secret at its end. */
+/**
+ * The detail may be a machine's entire output. Redaction looks beyond the final length, so that it recognises a secret that crosses the
+ * cut.
+ */
 function redactAndTruncate(detail: string): string {
-  const told = redactLikelySecrets(detail.slice(0, 4 * maxReasonLength));
-  return told.length <= maxReasonLength ? told : `${told.slice(0, maxReasonLength - 1)}…`;
+  const redacted = redactLikelySecrets(detail.slice(0, 4 * maxReasonLength));
+  return redacted.length <= maxReasonLength ? redacted : `${redacted.slice(0, maxReasonLength - 1)}…`;
 }
 
 export class ShellError extends Error {
@@ -98,13 +106,13 @@ export class ShellError extends Error {
     detail: string,
     options?: { readonly cause?: unknown },
   ) {
-    const told = redactAndTruncate(detail);
-    super(`${host}: ${formatCommandLine(argv)}: ${told}`, options);
-    this.detail = told;
+    const redacted = redactAndTruncate(detail);
+    super(`${host}: ${formatCommandLine(argv)}: ${redacted}`, options);
+    this.detail = redacted;
   }
 }
 
-/** For `--dry-run`: refuses commands that change something. */
+/** Wraps a shell for `--dry-run`, so that commands which change something are refused. */
 export function createDryRunShell(inner: Shell): Shell {
   return {
     run(host, command) {

@@ -1,22 +1,35 @@
-/** The state folder (`/var/lib/proxroll`). Paths are relative to it, with `/` between names. */
+/** Gives access to the state directory, `/var/lib/proxroll`. All paths are relative to it and use `/` as the separator. */
 export interface StateStore {
-  /** Creates the file and its folders if missing. When it resolves, the bytes are on the disk (fsync of file and folder). @throws DiskFullError */
+  /**
+   * Appends text and creates the file and its directories if needed. It resolves only after the file and its directory are synced to disk.
+   *
+   * @throws DiskFullError
+   */
   append(path: string, text: string): Promise<void>;
-  /** Nothing if there is no such file. @throws FileTooLargeError */
+  /**
+   * Returns `undefined` if the file does not exist.
+   *
+   * @throws FileTooLargeError
+   */
   read(path: string): Promise<string | undefined>;
-  /** So many bytes from its beginning or before its end; a character at the cut may be broken. */
+  /** Reads the given number of bytes from the start or end of a file. A multi-byte character at the cut may be garbled. */
   readPart(path: string, part: 'beginning' | 'end', bytes: number): Promise<string | undefined>;
   /**
-   * Replaces the file at once: a reader sees the old text or the new. Durable when it resolves.
-   * @param passing not durable, which costs the disk less: for what matters only now
+   * Replaces a file atomically, so readers see either the old or the new content. It resolves after the data is synced to disk.
+   *
+   * @param passing - Skips the sync, for short-lived data that need not survive a crash.
    * @throws DiskFullError
    */
   write(path: string, text: string, passing?: 'passing'): Promise<void>;
-  /** Names in a folder, sorted; empty if there is no such folder. */
+  /** Returns the sorted names in a directory, or an empty list if it does not exist. */
   list(path: string): Promise<readonly string[]>;
   /** Removes a file or a folder with its content, if it exists. */
   remove(path: string): Promise<void>;
-  /** Takes a lock on this machine, until it is released or this process ends, however it ends. @returns `busy` if another process has it */
+  /**
+   * Takes a lock on this machine that lasts until it is released or this process ends, even by a crash.
+   *
+   * @returns `busy` if another process holds the lock.
+   */
   lock(name: string): Promise<StoreLock | 'busy'>;
 }
 
@@ -24,12 +37,12 @@ export interface StoreLock {
   release(): Promise<void>;
 }
 
-/** The disk is full: nothing was written. */
+/** The disk is full, and nothing was written. */
 export class DiskFullError extends Error {
   override readonly name = 'StoreFull';
 }
 
-/** It has a `code` and a `path`, so whatever reports errors of the operating system reports it too. */
+/** This error has a `code` and a `path` like Node's file system errors, so it is reported the same way. */
 export class FileTooLargeError extends Error {
   override readonly name = 'FileTooLargeError';
   readonly code = 'EFBIG';
@@ -41,7 +54,11 @@ export class FileTooLargeError extends Error {
   }
 }
 
-/** For what is only kept for readers: a full disk is reported by the journal, and ends nothing here. @returns whether there was room */
+/**
+ * Ignores a full disk when writing a file that is only informational. The next journal write reports the problem.
+ *
+ * @returns False if the disk was full.
+ */
 export async function ignoreDiskFull(written: Promise<void>): Promise<boolean> {
   try {
     await written;

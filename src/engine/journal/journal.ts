@@ -1,6 +1,7 @@
 /**
- * The journal of a run: one JSON object a line, each with the hash of the line before it. A line is on the disk before the effect it announces
- * begins. A last line that was torn by a power cut is dropped; any other damage refuses the journal.
+ * The journal of a run has one JSON object per line, and each line contains the hash of the previous one. A line is on disk before the
+ * change that it announces begins. An incomplete last line, as left by a power cut, is dropped; any other damage makes the journal
+ * unusable.
  */
 import { createHash } from 'node:crypto';
 import type { JournalEntry, RunEvent } from '../../model/run/event.ts';
@@ -8,7 +9,7 @@ import type { Clock } from '../../ports/clock.ts';
 import { FileTooLargeError, DiskFullError, type StateStore } from '../../ports/store.ts';
 import { createJournalReducer, applyJournalEntry, type RunState } from './run-state.ts';
 
-/** Raised when an entry means something else than before. A journal of another version is refused. */
+/** Increase this when the meaning of an entry changes. A journal with a different version is refused. */
 const journalVersion = 1;
 
 type Listener = (entry: JournalEntry, state: RunState) => void;
@@ -23,14 +24,18 @@ export class Journal {
   private constructor(
     private readonly store: StateStore,
     private readonly clock: Clock,
-    read: ParsedJournal,
+    parsed: ParsedJournal,
   ) {
-    this.#state = read.state;
-    this.#seq = read.entries.length;
-    this.#hash = read.lastHash;
+    this.#state = parsed.state;
+    this.#seq = parsed.entries.length;
+    this.#hash = parsed.lastHash;
   }
 
-  /** @param began its first event; durable when this resolves @throws DiskFullAtStartError */
+  /**
+   * Creates the journal of a new run, and resolves once its first event is on disk.
+   *
+   * @throws DiskFullAtStartError
+   */
   static async begin(store: StateStore, clock: Clock, began: RunEvent & { type: 'run.began' }): Promise<Journal> {
     const { line } = serializeEntry({ v: journalVersion, seq: 0, at: clock.now(), event: began }, '');
     try {
@@ -42,31 +47,36 @@ export class Journal {
     return new Journal(store, clock, parseJournal(began.run, line));
   }
 
-  /** Opens the journal of a run that is resumed. @throws JournalDamagedError */
+  /**
+   * Opens the journal of a run that is being resumed.
+   *
+   * @throws JournalDamagedError
+   */
   static async open(store: StateStore, clock: Clock, run: string): Promise<Journal> {
     const text = await readJournalText(store, run);
     if (text === undefined) throw new JournalDamagedError(run, 'it is missing');
-    const read = parseJournal(run, text);
-    // A torn last line must go before anything is appended behind it.
-    if (read.tornBytes > 0) await store.write(getJournalPath(run), text.slice(0, text.length - read.tornBytes));
-    return new Journal(store, clock, read);
+    const parsed = parseJournal(run, text);
+    // An incomplete last line must be removed before anything is appended.
+    if (parsed.tornBytes > 0) await store.write(getJournalPath(run), text.slice(0, text.length - parsed.tornBytes));
+    return new Journal(store, clock, parsed);
   }
 
   get state(): RunState {
     return this.#state;
   }
 
-  /** Called for every entry after it is durable; must not throw. */
+  /** Registers a listener that is called for each entry once it is on disk. The listener must not throw. */
   listen(listener: Listener): void {
     this.#listeners.push(listener);
   }
 
   /**
-   * Appends one event, after those recorded before it. Durable when this resolves.
-   * @throws DiskFullError when it is not durable; then what the event announces must not happen
+   * Appends an event, and resolves once it is on disk.
+   *
+   * @throws DiskFullError if it could not be written. The change that the event announces must not be made then.
    */
   record(event: RunEvent): Promise<void> {
-    // One after the other: every line carries the hash of the one before it, and several machines record at once.
+    // Writes are serialized, because several machines record at once and each line needs the hash of the previous one.
     const written = this.#last.then(() => this.#write(event));
     this.#last = written.catch(() => undefined);
     return written;
@@ -88,25 +98,25 @@ export interface ParsedJournal {
   readonly state: RunState;
   readonly entries: readonly JournalEntry[];
   readonly lastHash: string;
-  /** Characters of a last line that was never finished. */
+  /** The length of an incomplete last line, or 0 if there is none. */
   readonly tornBytes: number;
 }
 
 export function parseJournal(run: string, text: string): ParsedJournal {
   const end = text.lastIndexOf('\n') + 1;
-  const known = lastRead?.run === run && text.startsWith(lastRead.text) ? lastRead : undefined;
-  const entries: JournalEntry[] = [...(known?.entries ?? [])];
-  let state = known?.state;
-  const add = createJournalReducer(state);
-  let lastHash = known?.lastHash ?? '';
+  const cached = lastRead?.run === run && text.startsWith(lastRead.text) ? lastRead : undefined;
+  const entries: JournalEntry[] = [...(cached?.entries ?? [])];
+  let state = cached?.state;
+  const reduce = createJournalReducer(state);
+  let lastHash = cached?.lastHash ?? '';
   for (const line of text
-    .slice(known?.text.length ?? 0, end)
+    .slice(cached?.text.length ?? 0, end)
     .split('\n')
     .slice(0, -1)) {
     const index = entries.length;
     try {
       const entry = parseLine(index, line, lastHash);
-      state = add(entry);
+      state = reduce(entry);
       entries.push(entry);
     } catch (error) {
       const why = error instanceof DamagedLineError ? error.message : `contradicts the lines before it (${(error as Error).message})`;
@@ -119,23 +129,23 @@ export function parseJournal(run: string, text: string): ParsedJournal {
   return { state, entries, lastHash, tornBytes: text.length - end };
 }
 
-/** The whole lines read last. A process reads the same journal several times, and it only grows. */
+/** The last parse result is cached, because a process reads the same journal repeatedly and a journal only grows. */
 let lastRead: (Omit<ParsedJournal, 'tornBytes'> & { readonly run: string; readonly text: string }) | undefined;
 
-/** The journal cannot be trusted, so nothing is done by it. */
+/** The journal cannot be trusted, so no action may be based on it. */
 export class JournalDamagedError extends Error {
   override readonly name = 'JournalDamaged';
   constructor(
     readonly run: string,
     readonly detail: string,
-    /** The state before the damage: good enough to look at the nodes it names, not to act on. */
+    /** The run's state up to the damaged line. It may be displayed, but must not be acted on. */
     readonly before?: RunState | undefined,
   ) {
     super(`the journal of run ${run} cannot be used: ${detail}`);
   }
 }
 
-/** The disk is full, and no run has started: there is nothing to resume. */
+/** The disk filled up before the run started, so there is nothing to resume. */
 export class DiskFullAtStartError extends DiskFullError {}
 
 export function getJournalPath(run: string): string {
@@ -143,8 +153,9 @@ export function getJournalPath(run: string): string {
 }
 
 /**
- * @returns `undefined` if the run has no journal.
- * @throws JournalDamagedError if it is larger than any that a run writes.
+ * Returns `undefined` if the run has no journal.
+ *
+ * @throws JournalDamagedError if the file is larger than any run would write.
  */
 export async function readJournalText(store: StateStore, run: string): Promise<string | undefined> {
   try {
@@ -178,7 +189,7 @@ function serializeEntry({ v, seq, at, event }: JournalEntry, before: string): { 
   return { line: `${line}\n`, hash: hashLine(line) };
 }
 
-/** Half a SHA-256: enough to show a changed line, short enough to read. */
+/** Half of a SHA-256 hash is enough to detect a changed line, and keeps the journal readable. */
 function hashLine(line: string): string {
   return createHash('sha256').update(line).digest('hex').slice(0, 32);
 }

@@ -1,4 +1,4 @@
-/** The state of a run: all that its journal says, added up. Nothing else is known about a run. */
+/** The state of a run is computed by replaying its journal, which is the only source of truth about the run. */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { ProgressByStep } from '../../model/run/progress.ts';
 import {
@@ -18,47 +18,47 @@ import type { Plan } from '../../model/plan/plan.ts';
 import type { TimeInterval } from '../../model/time/active-duration.ts';
 import type { Step, StepId } from '../../model/plan/step.ts';
 
-/** `node` and `bootId` are those of the last resume. */
+/** `node` and `bootId` belong to the process that last started or resumed the run. */
 export interface RunState extends Omit<EventPayload<'run.began'>, 'findings'> {
   readonly beganAtMs: number;
   readonly lastAtMs: number;
   readonly phase: 'running' | 'paused' | 'finished' | 'abandoned';
-  /** The last pause, also after it is over. */
+  /** The most recent pause. It stays set after the run has resumed. */
   readonly paused?: RecordedPause;
-  /** The run has waited for a later maintenance window: packages may have changed since its plan. */
+  /** True if the run waited for a later maintenance window, so the available packages may have changed since it was planned. */
   readonly waitedForWindow?: true;
   readonly pauses: readonly TimeInterval[];
   readonly plan?: Plan;
   readonly waves: readonly PlannedWave[];
   readonly steps: ReadonlyMap<StepId, StepState>;
-  /** What failed steps of machines had remembered: undoing them needs it. */
+  /** The values that failed machine steps recorded at their start, which the undo steps need. */
   readonly failedWith: ReadonlyMap<StepId, StepMemo>;
-  /** Temporary changes still in place, oldest first. */
+  /** The temporary changes that are still in place, oldest first. */
   readonly loans: readonly TemporaryChange[];
-  /** When each of them was made, by `getTemporaryChangeId`. */
+  /** The time at which each temporary change was made, keyed by its id. */
   readonly loanedAtMs: Readonly<Record<string, number>>;
-  /** Those of guests that were undone, and when. */
+  /** The temporary changes to guests that have been reverted, and when. */
   readonly returned: readonly ReturnedGuest[];
   readonly guests: readonly GuestMove[];
   readonly nodesDone: readonly FinishedTurn[];
-  /** Of the look the plan was made on; before that, of the first look. */
+  /** The check results that the plan was based on, or the initial ones if there is no plan yet. */
   readonly findings: readonly Finding[];
   readonly warnings: readonly Warning[];
   readonly resumes: number;
   readonly resumedAtMs?: number;
-  /** Kernel errors a person has accepted by resuming, with `#` for numbers. */
+  /** The kernel errors that a user accepted by resuming, with numbers replaced by `#`. */
   readonly acceptedKernelErrors: readonly string[];
-  /** Stopped guests a person has accepted by resuming, by vmid. */
+  /** The VMIDs of the stopped guests that a user accepted by resuming. */
   readonly acceptedDown: readonly number[];
   readonly baselines: readonly EventPayload<'guests.probed'>[];
   readonly after?: FinalGuestState;
-  /** What the last health check found. */
+  /** The problems that the final health check found. */
   readonly unhealthy?: readonly HealthProblem[];
   /** Why the admission gate refused the plan, if that ended the run. */
   readonly refused?: string;
-  /** Of this moment, and not from the journal: only shown. */
+  /** The live progress of running steps. It does not come from the journal and is used only for display. */
   readonly doing?: ProgressByStep;
-  /** The same: somebody has asked to cancel it. */
+  /** This is set while a cancel request is pending. It does not come from the journal. */
   readonly cancelling?: { readonly by?: string } | undefined;
 }
 
@@ -90,16 +90,16 @@ export type StepState =
 
 interface StepStateBase {
   readonly step: Step;
-  /** When the step first began, if it was repeated or resumed since: `getTurnDurationMs` is not its whole time then. */
+  /** The time of the first start, if the step was repeated or resumed. `tookMs` then covers only the last attempt. */
   readonly firstAtMs?: number;
 }
 
 export interface GuestMove extends EventPayload<'guest.leaving'>, Pick<EventPayload<'guest.stays'>, 'begun' | 'down' | 'mayStop'> {
   readonly startedAtMs: number;
-  /** Counts what this run did to this guest, from 1; part of its unit's name. */
+  /** The number of this operation on the guest within the run, starting at 1. It is part of the systemd unit's name. */
   readonly attempt: number;
   readonly end: 'under-way' | 'arrived' | 'stayed';
-  /** Missing if the run was paused or interrupted meanwhile: the end was seen later than it happened. */
+  /** The duration is missing if the run was paused or interrupted during the move, because the real end time is then unknown. */
   readonly tookMs?: number;
   readonly endedAtMs?: number;
 }
@@ -108,20 +108,24 @@ export interface FinishedTurn extends EventPayload<'node.done'> {
   readonly atMs: number;
 }
 
-/** @returns nothing for a journal without a beginning @throws when the entries contradict each other */
+/**
+ * Computes a run's state from its entries, or returns `undefined` if there are none.
+ *
+ * @throws Error if the entries contradict each other.
+ */
 export function replayJournalEntries(entries: readonly JournalEntry[]): RunState | undefined {
-  const add = createJournalReducer();
+  const reduce = createJournalReducer();
   let state: RunState | undefined;
-  for (const entry of entries) state = add(entry);
+  for (const entry of entries) state = reduce(entry);
   return state;
 }
 
-/** One more entry; the state before it stays as it is. */
+/** Returns the state after one more entry, without modifying the previous state. */
 export function applyJournalEntry(state: RunState | undefined, entry: JournalEntry): RunState {
   return createJournalReducer(state)(entry);
 }
 
-/** Lists and maps that `reduceEvent` changes in place. */
+/** `reduceEvent` modifies these collections in place, for speed. */
 interface MutableCollections {
   readonly steps: Map<StepId, StepState>;
   readonly failedWith: Map<StepId, StepMemo>;
@@ -131,9 +135,12 @@ interface MutableCollections {
   readonly nodesDone: FinishedTurn[];
 }
 
-/** Adds many entries without copying all lists for each. A returned state is good until the next call. @param before stays as it is */
+/**
+ * Creates a function that applies entries one by one without copying every collection each time. A state that it returns is valid only
+ * until the next call. The `before` state is not modified.
+ */
 export function createJournalReducer(before?: RunState): (entry: JournalEntry) => RunState {
-  const growing: MutableCollections = {
+  const collections: MutableCollections = {
     steps: new Map(before?.steps),
     failedWith: new Map(before?.failedWith),
     loanedAtMs: { ...before?.loanedAtMs },
@@ -141,14 +148,14 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
     guests: [...(before?.guests ?? [])],
     nodesDone: [...(before?.nodesDone ?? [])],
   };
-  let state: (RunState & MutableCollections) | undefined = before && { ...before, ...growing };
+  let state: (RunState & MutableCollections) | undefined = before && { ...before, ...collections };
   return ({ event, at, seq }) => {
     if (event.type === 'run.began') {
       if (state !== undefined) throw new Error(`journal entry ${seq}: the run begins twice`);
       const { type, findings = [], ...began } = event;
       return (state = {
         ...began,
-        ...growing,
+        ...collections,
         findings,
         beganAtMs: at,
         lastAtMs: at,
@@ -168,7 +175,7 @@ export function createJournalReducer(before?: RunState): (entry: JournalEntry) =
   };
 }
 
-/** The only place that says what an event means. */
+/** This is the only place that defines how an event changes the state of a run. */
 function reduceEvent(
   state: RunState & MutableCollections,
   event: Exclude<RunEvent, { type: 'run.began' }>,
@@ -178,8 +185,8 @@ function reduceEvent(
   switch (event.type) {
     case 'run.resumed': {
       const { type, by, ...resumed } = event;
-      for (const [id, known] of steps) if (known.status === 'in-flight') steps.set(id, withFirstStartTime(known));
-      // Only a pause can be accepted by a person; an interrupted run resumes by itself.
+      for (const [id, stepState] of steps) if (stepState.status === 'in-flight') steps.set(id, withFirstStartTime(stepState));
+      // Resuming accepts a problem only after a pause, because an interrupted run resumes without any user decision.
       const accepted = state.phase === 'paused' ? paused : undefined;
       return {
         ...resumed,
@@ -197,8 +204,8 @@ function reduceEvent(
       const planned = wave.steps.map((step) => toWaitingStep(step, steps.get(step.id)));
       // The rest of a machine's turn is dropped when its changes are undone.
       const dropped = wave.wave.startsWith('undo:') ? removeUnfinishedSteps(steps, wave.wave.slice('undo:'.length)) : [];
-      for (const known of dropped) if (known.status === 'in-flight') failedWith.set(known.step.id, known.remembered);
-      for (const known of planned) steps.set(known.step.id, known);
+      for (const stepState of dropped) if (stepState.status === 'in-flight') failedWith.set(stepState.step.id, stepState.remembered);
+      for (const stepState of planned) steps.set(stepState.step.id, stepState);
       return { waves: [...state.waves.filter((other) => other.wave !== wave.wave), wave] };
     }
     case 'plan.made':
@@ -247,10 +254,10 @@ function reduceEvent(
       return {};
     }
     case 'warned': {
-      const { type, takesBack, ...said } = event;
+      const { type, takesBack, ...warning } = event;
       if (takesBack !== undefined)
         return { warnings: state.warnings.filter(({ subject, what }) => subject !== event.subject || what !== takesBack) };
-      return { warnings: [...state.warnings, { ...said, atMs: at, ...omitUndefined({ stays: getGuestStayReason(event) }) }] };
+      return { warnings: [...state.warnings, { ...warning, atMs: at, ...omitUndefined({ stays: getGuestStayReason(event) }) }] };
     }
     case 'run.paused': {
       const { type, ...reason } = event;
@@ -273,18 +280,18 @@ function reduceEvent(
   }
 }
 
-/** Removes the steps planned for a machine that are not done. @returns them */
+/** Removes a machine's unfinished steps and returns them. */
 function removeUnfinishedSteps(steps: Map<StepId, StepState>, machine: string): readonly StepState[] {
-  const due = [...steps.values()].filter(({ step, status }) => step.node === machine && status !== 'done');
-  for (const { step } of due) steps.delete(step.id);
-  return due;
+  const unfinished = [...steps.values()].filter(({ step, status }) => step.node === machine && status !== 'done');
+  for (const { step } of unfinished) steps.delete(step.id);
+  return unfinished;
 }
 
-/** @returns what a step has written down before it began, also if it has failed; nothing if it never began */
+/** Returns the values that a step recorded at its start, even if it later failed. Returns `undefined` if the step never started. */
 export function getStepMemo({ steps, failedWith }: Pick<RunState, 'steps' | 'failedWith'>, id: StepId): StepMemo | undefined {
-  const known = steps.get(id);
-  if (known === undefined) return failedWith.get(id);
-  return known.status === 'waiting' ? undefined : known.remembered;
+  const stepState = steps.get(id);
+  if (stepState === undefined) return failedWith.get(id);
+  return stepState.status === 'waiting' ? undefined : stepState.remembered;
 }
 
 function closeOpenPauses({ pauses }: RunState, at: number): RunState['pauses'] {
@@ -295,15 +302,21 @@ function toWaitingStep(step: Step, old: StepState | undefined): StepState {
   return { ...(old === undefined ? {} : toStepStateBase(withFirstStartTime(old))), status: 'waiting', step };
 }
 
-function withFirstStartTime<S extends StepState>(known: S): S {
-  return known.status === 'waiting' || known.firstAtMs !== undefined ? known : { ...known, firstAtMs: known.startedAtMs };
+function withFirstStartTime<S extends StepState>(stepState: S): S {
+  return stepState.status === 'waiting' || stepState.firstAtMs !== undefined
+    ? stepState
+    : { ...stepState, firstAtMs: stepState.startedAtMs };
 }
 
 function toStepStateBase({ step, firstAtMs }: StepState): StepStateBase {
   return { step, ...omitUndefined({ firstAtMs }) };
 }
 
-/** @param tookMs as it was measured; by the journal unless given */
+/**
+ * Marks the guest's running moves as ended.
+ *
+ * @param tookMs - The measured duration. It defaults to the time between the journal entries.
+ */
 function endGuestMoves(
   vmid: number,
   { guests, resumedAtMs = 0 }: RunState & MutableCollections,
@@ -311,18 +324,18 @@ function endGuestMoves(
   end: Partial<GuestMove>,
   tookMs?: number,
 ) {
-  let place = findPreviousMoveIndex(guests.length, vmid, guests);
-  for (let trip = guests[place]; trip?.end === 'under-way'; trip = guests[place]) {
-    const watched = resumedAtMs <= trip.startedAtMs ? { tookMs: tookMs ?? at - trip.startedAtMs } : {};
-    guests[place] = { ...trip, ...end, endedAtMs: at, ...watched };
-    place = findPreviousMoveIndex(place, vmid, guests);
+  let index = findPreviousMoveIndex(guests.length, vmid, guests);
+  for (let move = guests[index]; move?.end === 'under-way'; move = guests[index]) {
+    const measured = resumedAtMs <= move.startedAtMs ? { tookMs: tookMs ?? at - move.startedAtMs } : {};
+    guests[index] = { ...move, ...end, endedAtMs: at, ...measured };
+    index = findPreviousMoveIndex(index, vmid, guests);
   }
 }
 
 function findPreviousMoveIndex(end: number, vmid: number, guests: RunState['guests']): number {
-  let place = end - 1;
-  while (place >= 0 && guests[place]?.vmid !== vmid) place--;
-  return place;
+  let index = end - 1;
+  while (index >= 0 && guests[index]?.vmid !== vmid) index--;
+  return index;
 }
 
 function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
@@ -331,11 +344,11 @@ function getPlannedStep(steps: RunState['steps'], id: StepId): StepState {
   return step;
 }
 
-function withoutChange(loans: readonly TemporaryChange[], loan: TemporaryChange): readonly TemporaryChange[] {
-  return loans.filter((other) => getTemporaryChangeId(other) !== getTemporaryChangeId(loan));
+function withoutChange(changes: readonly TemporaryChange[], change: TemporaryChange): readonly TemporaryChange[] {
+  return changes.filter((other) => getTemporaryChangeId(other) !== getTemporaryChangeId(change));
 }
 
-/** After waiting for the next window, a run without an approved plan takes the packages of that day. */
+/** A run that waited for the next maintenance window installs that day's packages, unless its plan was approved. */
 export function shouldReplanWithNewPackages({ paused, approved }: Pick<RunState, 'paused' | 'approved'>): boolean {
   return paused?.code === 'window.closed' && approved === undefined;
 }
@@ -348,7 +361,7 @@ export function listActiveGuestMoves({ guests }: Pick<RunState, 'guests'>): read
   return guests.filter(({ end }) => end === 'under-way');
 }
 
-/** Of one guest, the newest last. */
+/** Returns the moves of one guest, oldest first. */
 export function listMovesOfGuest({ guests }: Pick<RunState, 'guests'>, vmid: number): readonly GuestMove[] {
-  return guests.filter((trip) => trip.vmid === vmid);
+  return guests.filter((move) => move.vmid === vmid);
 }

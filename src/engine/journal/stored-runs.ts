@@ -1,4 +1,6 @@
-/** The runs on disk: `runs/<run>/{snapshot.json,plan.json,journal.jsonl}` below the state folder, and which of them is unfinished. */
+/**
+ * Lists, reads and prunes the runs in the state directory. Each has a `journal.jsonl`, `plan.json` and `snapshot.json` in `runs/<run>/`.
+ */
 import { compareNames } from '../../model/text/compare-names.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { Clock } from '../../ports/clock.ts';
@@ -9,7 +11,7 @@ import { readStepProgress } from './progress.ts';
 import { JournalDamagedError, getJournalPath, parseJournal, readJournalText } from './journal.ts';
 import { isRunOver, type RunState } from './run-state.ts';
 
-/** A name that sorts by time and is valid in unit names and paths: `20261122-0400-3fa9` (UTC). */
+/** Generates an id such as `20261122-0400-3fa9` (in UTC), which sorts by time and is valid in unit names and paths. */
 export function generateRunId(clock: Clock, random: RandomSource, isUsed: (run: string) => boolean): string {
   const iso = new Date(clock.now()).toISOString();
   const minute = `${iso.slice(0, 10).replaceAll('-', '')}-${iso.slice(11, 16).replace(':', '')}`;
@@ -19,10 +21,14 @@ export function generateRunId(clock: Clock, random: RandomSource, isUsed: (run: 
   }
 }
 
-/** Exists while a run is to continue by itself: `proxroll-resume.service` looks for it after a boot. */
+/** This file exists while a run should continue automatically. `proxroll-resume.service` checks for it after a boot. */
 const markerPath = 'unfinished';
 
-/** @returns the newest run that is neither finished nor abandoned; there should be one at most @throws JournalDamagedError */
+/**
+ * Returns the newest run that is neither finished nor abandoned. There should be at most one.
+ *
+ * @throws JournalDamagedError
+ */
 export async function findUnfinishedRun(store: StateStore): Promise<RunState | undefined> {
   for (const run of (await listRuns(store)).slice(-recentRunCount).reverse()) {
     if (await endsWithFinalEvent(store, run)) continue;
@@ -32,19 +38,19 @@ export async function findUnfinishedRun(store: StateStore): Promise<RunState | u
   return undefined;
 }
 
-/** Runs whose journals are read for their order and their end. */
+/** Only this many of the newest runs are checked for their exact order and for being unfinished. */
 export const recentRunCount = 20;
 
 /**
- * @returns run ids, oldest first. Names tell the minute only, so the recent ones are put in the order of their beginnings. A run whose journal has no
- * whole line never began, and is left out.
+ * Returns the run ids, oldest first. An id is precise only to the minute, so recent runs are ordered by the start time in their journal. A
+ * run whose journal has no complete line never started and is omitted.
  */
 export async function listRuns(store: StateStore): Promise<readonly string[]> {
   const names = (await store.list('runs')).filter((name) => /^\d{8}-\d{4}-[0-9a-f]+$/.test(name));
   const begun: { readonly run: string; readonly atMs: number }[] = [];
   for (const run of names.slice(-recentRunCount)) {
     const text = await store.readPart(getJournalPath(run), 'beginning', partialReadBytes);
-    // The findings of a large cluster may make the first line longer than that.
+    // On a large cluster, the findings can make the first line longer than the part that was read.
     if (text !== undefined && (text.includes('\n') || text.length >= partialReadBytes / 4))
       begun.push({ run, atMs: parseStartTimeMs(text) });
   }
@@ -52,16 +58,16 @@ export async function listRuns(store: StateStore): Promise<readonly string[]> {
   return [...names.slice(0, -recentRunCount), ...begun.map(({ run }) => run)];
 }
 
-/** When the first line was written; a damaged one counts as the newest, so that it is not overlooked. */
+/** Returns the time of the first journal line. A damaged journal counts as the newest, so that it is not overlooked. */
 function parseStartTimeMs(text: string): number {
   const [, at] = /^\{"v":\d+,"seq":0,"at":(\d+(?:\.\d+)?),/.exec(text) ?? [];
   return at === undefined ? Number.POSITIVE_INFINITY : Number(at);
 }
 
-/** A whole journal may have tens of megabytes; its first or last line is often enough. */
+/** A journal can be tens of megabytes, so only this much is read when its first or last line is enough. */
 const partialReadBytes = 256 * 1024;
 
-/** @returns false also if the last line does not tell: then the whole journal does */
+/** Returns false if the last line is inconclusive, in which case the caller has to read the whole journal. */
 async function endsWithFinalEvent(store: StateStore, run: string): Promise<boolean> {
   const text = (await store.readPart(getJournalPath(run), 'end', partialReadBytes)) ?? '';
   const last = text.slice(text.lastIndexOf('\n', text.length - 2) + 1);
@@ -76,7 +82,7 @@ async function endsWithFinalEvent(store: StateStore, run: string): Promise<boole
 
 export type StoredRunResult =
   | { readonly run: string; readonly readable: true; readonly state: RunState }
-  /** `before`: the state before the damage. */
+  /** `before` is the run's state up to the damaged line. */
   | { readonly run: string; readonly readable: false; readonly why: string; readonly before?: RunState };
 
 export async function readRun(store: StateStore, run: string): Promise<StoredRunResult> {
@@ -84,42 +90,42 @@ export async function readRun(store: StateStore, run: string): Promise<StoredRun
     const text = await readJournalText(store, run);
     if (text === undefined) return { run, readable: false, why: 'it has no journal' };
     const { state } = parseJournal(run, text);
-    const works = state.phase === 'running' && [...state.steps.values()].some(({ status }) => status === 'in-flight');
-    const now = {
-      doing: works ? await readStepProgress(store, run) : undefined,
+    const hasRunningStep = state.phase === 'running' && [...state.steps.values()].some(({ status }) => status === 'in-flight');
+    const liveState = {
+      doing: hasRunningStep ? await readStepProgress(store, run) : undefined,
       cancelling: isRunOver(state) ? undefined : await readCancelRequest(store),
     };
-    return { run, readable: true, state: { ...state, ...omitUndefined(now) } };
+    return { run, readable: true, state: { ...state, ...omitUndefined(liveState) } };
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
     return { run, readable: false, why: error.detail, ...omitUndefined({ before: error.before }) };
   }
 }
 
-/** The newest run and those that need action, oldest first: unfinished, or recent and damaged. Of all others only the last line is read. */
+/** Returns the newest run, all unfinished runs and recent damaged runs, oldest first. For all other runs only the last line is read. */
 export async function readLatestAndUnfinishedRuns(store: StateStore): Promise<readonly StoredRunResult[]> {
   const runs = await listRuns(store);
-  const standing: StoredRunResult[] = [];
+  const relevant: StoredRunResult[] = [];
   for (const [index, run] of runs.entries()) {
     const isNewest = index === runs.length - 1;
     if (!isNewest && (await endsWithFinalEvent(store, run))) continue;
-    const read = await readRun(store, run);
-    if (isNewest || (read.readable ? !isRunOver(read.state) : index >= runs.length - recentRunCount)) standing.push(read);
+    const stored = await readRun(store, run);
+    if (isNewest || (stored.readable ? !isRunOver(stored.state) : index >= runs.length - recentRunCount)) relevant.push(stored);
   }
-  return standing;
+  return relevant;
 }
 
-/** So many earlier runs tell what is usual. */
+/** Typical durations are derived from this many earlier runs. */
 const earlierRunCount = 10;
 
-/** @returns the newest runs that began before this one, oldest first; damaged ones are left out */
+/** Returns the runs that immediately preceded the given one, oldest first. Damaged runs are omitted. */
 export async function readEarlierRuns(store: StateStore, run: string): Promise<readonly RunState[]> {
   const runs = await listRuns(store);
-  const place = runs.includes(run) ? runs.indexOf(run) : runs.length;
+  const index = runs.includes(run) ? runs.indexOf(run) : runs.length;
   const states: RunState[] = [];
-  for (const name of runs.slice(Math.max(0, place - earlierRunCount), place)) {
-    const read = await readRun(store, name);
-    if (read.readable) states.push(read.state);
+  for (const name of runs.slice(Math.max(0, index - earlierRunCount), index)) {
+    const stored = await readRun(store, name);
+    if (stored.readable) states.push(stored.state);
   }
   return states;
 }
@@ -133,9 +139,10 @@ export async function removeResumeMarker(store: StateStore): Promise<void> {
 }
 
 /**
- * Removes the marker of a run that is over or paused, if its process ended just before it could do so. Otherwise the boot unit would take it for a
- * request to start a new run, or to resume one that waits for a person.
- * @returns that run
+ * Removes the marker of a finished or paused run whose process ended before it could do so. Otherwise the boot unit would start a new run,
+ * or resume one that is waiting for an operator.
+ *
+ * @returns The run whose marker was removed.
  */
 export async function removeStaleResumeMarker(store: StateStore): Promise<RunState | undefined> {
   const run = (await store.read(markerPath))?.trim();
@@ -146,7 +153,10 @@ export async function removeStaleResumeMarker(store: StateStore): Promise<RunSta
   return found.state;
 }
 
-/** Removes old runs that are over; unfinished and damaged ones and the newest always stay. @param limits how many runs to keep, and since when */
+/**
+ * Deletes finished runs that exceed the number to keep or started before `beforeMs`. The newest run and all unfinished or damaged runs are
+ * always kept.
+ */
 export async function deleteOldRuns(
   store: StateStore,
   { keep, beforeMs }: { readonly keep: number; readonly beforeMs: number },
@@ -154,14 +164,18 @@ export async function deleteOldRuns(
   const runs = await listRuns(store);
   const tooMany = Math.max(0, runs.length - keep);
   for (const [index, run] of runs.slice(0, -1).entries()) {
-    const read = await readRun(store, run);
-    if (!read.readable) continue;
-    if (index >= tooMany && read.state.beganAtMs >= beforeMs) return;
-    if (isRunOver(read.state)) await store.remove(`runs/${run}`);
+    const stored = await readRun(store, run);
+    if (!stored.readable) continue;
+    if (index >= tooMany && stored.state.beganAtMs >= beforeMs) return;
+    if (isRunOver(stored.state)) await store.remove(`runs/${run}`);
   }
 }
 
-/** Writes a document for readers beside the journal of the run. Durable when this resolves. @returns whether there was room for it */
+/**
+ * Writes an informational file into the run's directory.
+ *
+ * @returns False if the disk was full.
+ */
 export async function saveRunFile(
   store: StateStore,
   run: string,
@@ -173,14 +187,16 @@ export async function saveRunFile(
   );
 }
 
-/** Finds a run by its id, the beginning or the end of it, or `latest`. */
-
 export type RunIdMatch =
   | { readonly kind: 'one'; readonly run: string }
   | { readonly kind: 'several'; readonly runs: readonly string[] }
   | { readonly kind: 'none' };
 
-/** @param runs all ids, oldest first */
+/**
+ * Finds a run by its id, by a prefix or suffix of its id, or by the word `latest`.
+ *
+ * @param runs - All run ids, oldest first.
+ */
 export function matchRunId(runs: readonly string[], name: string): RunIdMatch {
   const text = name.trim().toLowerCase();
   if (text === '') return { kind: 'none' };

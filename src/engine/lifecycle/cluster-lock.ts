@@ -1,6 +1,6 @@
 /**
- * One run per cluster: a lock folder on pmxcfs. Its owner is a node, not a process, so the state folder's own lock is taken first. It expires 120 s
- * after its last refresh; then another node may take it.
+ * Ensures that only one run is active per cluster, using a lock directory on pmxcfs. That lock belongs to a node and not to a process, so
+ * the local state directory is locked first. It expires 120 s after its last refresh, and another node may then take it.
  */
 import type { HostShell } from '../../clients/core/command.ts';
 import {
@@ -21,9 +21,13 @@ import type { Runtime } from '../runtime.ts';
 import { retryTransientErrors, type RetryOptions } from '../steps/waiting.ts';
 
 export interface ClusterLock {
-  /** @returns the new holder, if the lock is not ours any more @throws if that is unknown, as without quorum */
+  /**
+   * Refreshes the lock. It throws if the owner cannot be determined, for example without quorum.
+   *
+   * @returns The new holder if this run has lost the lock.
+   */
   refresh(): Promise<string | undefined>;
-  /** Releases it, if it is still ours. Without quorum that fails, and the lock expires by itself. */
+  /** Releases the lock if this run still holds it. Without quorum that fails, and the lock expires by itself. */
   release(): Promise<void>;
 }
 
@@ -32,30 +36,36 @@ export type LockAttemptResult = { readonly kind: 'taken'; readonly lock: Cluster
 const refreshIntervalMs = 30_000;
 const pollMs = 2000;
 const holderNameTimeoutMs = 10_000;
-/** pmxcfs removes an expired lock with a message that comes after its answer. */
+/** pmxcfs removes an expired lock shortly after it has replied to the request. */
 const expiryDelayMs = 1000;
 
 /**
- * @returns the lock, or its holder. A folder made by this very node is taken over: the process that made it is gone, because we hold the state
- * folder's lock. A holder that was silent for 120 s loses it here.
- * @throws PauseError when the cluster file system could not be written to for `patienceMs`, as without quorum
+ * Takes the cluster lock, or reports who holds it. A lock that this node left behind is taken over: its process must be gone, because this
+ * one holds the state directory's lock. A lock that has not been refreshed for 120 s is expired and taken.
+ *
+ * @throws PauseError if the cluster file system stays read-only until the timeout, for example without quorum.
  */
 export async function acquireClusterLock(
-  site: Runtime,
-  snapshot: ClusterState,
+  runtime: Runtime,
+  cluster: ClusterState,
   run: string,
-  wait: Pick<RetryOptions, 'timeoutMs' | 'stop' | 'next' | 'onLongWait'>,
+  retry: Pick<RetryOptions, 'timeoutMs' | 'stop' | 'next' | 'onLongWait'>,
 ): Promise<LockAttemptResult> {
-  const { shell, clock } = site.ports;
-  const own: HostShell = { shell, host: { name: snapshot.ownNode, own: true } };
+  const { shell, clock } = runtime.ports;
+  const localShell: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
   const what = 'the cluster cannot be locked for this run';
   return retryTransientErrors(
-    { ...wait, clock, what, diagnose: async () => describeMissingQuorum(await runQuery(own, quorumQuery)) },
+    { ...retry, clock, what, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
     async () => {
-      const holder = await tryAcquire(own, clock);
+      const holder = await tryAcquire(localShell, clock);
       if (holder !== undefined) return { kind: 'busy', holder };
-      await writeLockHolder(own, { node: snapshot.ownNode, run, bootId: getNodeBootId(snapshot, snapshot.ownNode), sinceMs: clock.now() });
-      return { kind: 'taken', lock: createLockHandle(own, run) };
+      await writeLockHolder(localShell, {
+        node: cluster.ownNode,
+        run,
+        bootId: getNodeBootId(cluster, cluster.ownNode),
+        sinceMs: clock.now(),
+      });
+      return { kind: 'taken', lock: createLockHandle(localShell, run) };
     },
   );
 }
@@ -69,55 +79,58 @@ function describeMissingQuorum({ quorate, totalVotes, expectedVotes, threshold, 
   return `no quorum: ${totalVotes} of ${expectedVotes} votes are present, ${needed}`;
 }
 
-/** Refreshes until `over`, or until the lock is lost. A refresh may fail: while we have no quorum, nobody here can take the lock either. */
+/**
+ * Refreshes the lock until `done` is aborted or the lock is lost. A failed refresh is tolerated, because without quorum no node in this
+ * partition can take the lock either.
+ */
 export async function keepClusterLockAlive(
   lock: ClusterLock,
   clock: Clock,
-  over: AbortSignal,
-  lost: (holder: string) => void,
+  done: AbortSignal,
+  onLost: (holder: string) => void,
 ): Promise<void> {
-  while (!over.aborted) {
-    await clock.sleep(refreshIntervalMs, over);
-    if (over.aborted) return;
+  while (!done.aborted) {
+    await clock.sleep(refreshIntervalMs, done);
+    if (done.aborted) return;
     try {
       const holder = await lock.refresh();
-      if (holder !== undefined) return lost(holder);
+      if (holder !== undefined) return onLost(holder);
     } catch (error) {
       if (!isTransientError(error)) throw error;
     }
   }
 }
 
-async function tryAcquire(own: HostShell, clock: Clock): Promise<string | undefined> {
-  if ((await takeFolder(own)) === 'taken') return undefined;
-  const holder = await waitForHolderName(own, clock);
-  // A process of ours may have left it before a reboot or crash, perhaps before it wrote its name. pmxcfs accepts a refresh only from the node that
-  // made the folder, so this cannot steal another node's lock; without quorum it fails, and is tried again.
-  if (holder === 'free' ? await tryRefresh(own) : holder.node === own.host.name) {
-    await refreshClusterLock(own);
-    // A refresh succeeds also if the folder was removed meanwhile; then this makes it anew, if no other node has.
-    await takeFolder(own);
+async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string | undefined> {
+  if ((await takeFolder(localShell)) === 'taken') return undefined;
+  const holder = await waitForHolderName(localShell, clock);
+  // An earlier process on this node may have left the lock behind, possibly before writing its name. This cannot steal another node's lock,
+  // because pmxcfs accepts a refresh only from the node that created the directory. Without quorum it fails and is retried.
+  if (holder === 'free' ? await tryRefresh(localShell) : holder.node === localShell.host.name) {
+    await refreshClusterLock(localShell);
+    // A refresh also succeeds if the directory has just been removed. This recreates it unless another node was faster.
+    await takeFolder(localShell);
     return undefined;
   }
-  await expireStaleClusterLock(own);
+  await expireStaleClusterLock(localShell);
   await clock.sleep(expiryDelayMs);
-  if ((await takeFolder(own)) === 'taken') return undefined;
+  if ((await takeFolder(localShell)) === 'taken') return undefined;
   return holder === 'free' ? 'another node, which has not written its name yet' : formatLockHolder(holder);
 }
 
-/** A holder writes its name a moment after it has made the folder. */
-async function waitForHolderName(own: HostShell, clock: Clock): Promise<LockHolder | 'free'> {
+/** A holder writes its name shortly after it creates the lock directory. */
+async function waitForHolderName(localShell: HostShell, clock: Clock): Promise<LockHolder | 'free'> {
   const until = clock.elapsed() + holderNameTimeoutMs;
   for (;;) {
-    const holder = await runQuery(own, lockHolderQuery);
+    const holder = await runQuery(localShell, lockHolderQuery);
     if (holder !== 'free' || clock.elapsed() >= until) return holder;
     await clock.sleep(pollMs);
   }
 }
 
-async function tryRefresh(own: HostShell): Promise<boolean> {
+async function tryRefresh(localShell: HostShell): Promise<boolean> {
   try {
-    await refreshClusterLock(own);
+    await refreshClusterLock(localShell);
     return true;
   } catch (error) {
     if (!isTransientError(error)) throw error;
@@ -125,23 +138,23 @@ async function tryRefresh(own: HostShell): Promise<boolean> {
   }
 }
 
-function createLockHandle(own: HostShell, run: string): ClusterLock {
+function createLockHandle(localShell: HostShell, run: string): ClusterLock {
   const otherHolder = async () => {
-    const holder = await runQuery(own, lockHolderQuery);
+    const holder = await runQuery(localShell, lockHolderQuery);
     if (holder === 'free') return 'no other run, although this one has lost it';
-    return holder.run === run && holder.node === own.host.name ? undefined : formatLockHolder(holder);
+    return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
   };
   return {
     refresh: async () => {
-      await refreshClusterLock(own);
-      await takeFolder(own);
+      await refreshClusterLock(localShell);
+      await takeFolder(localShell);
       return otherHolder();
     },
     release: async () => {
       try {
         if ((await otherHolder()) !== undefined) return;
-        await removeLockHolder(own);
-        await removeClusterLock(own);
+        await removeLockHolder(localShell);
+        await removeClusterLock(localShell);
       } catch (error) {
         if (!isTransientError(error)) throw error;
       }

@@ -1,4 +1,7 @@
-/** What a person asks of a running run. It is a file, so that it survives the death of the process; the run reads it before each step. */
+/**
+ * A control request asks a running run to pause or stop. It is stored in a file so that it survives a crash, and the run reads it before
+ * each step.
+ */
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -8,58 +11,71 @@ import type { StateStore } from '../../ports/store.ts';
 const controlRequests = ['pause', 'pause-between', 'stop', 'cancel'] as const;
 
 /**
- * `pause`: after the current step. `pause-between`: once the turn of the present machines is over. `stop`: at the next safe point, undo the
- * temporary changes and end. `cancel`: the same at once, for a run that does not go on.
+ * The requests that a user can send to a run.
+ *
+ * - `pause`: pause after the current step.
+ * - `pause-between`: pause once the current machines have finished their turns.
+ * - `stop`: at the next safe point, revert the temporary changes and end the run.
+ * - `cancel`: revert and end immediately, for a run that is not being executed.
  */
 export type ControlRequest = (typeof controlRequests)[number];
 
 const path = 'control';
 const maxNameLength = 100;
 
-/** @param by who wishes it, if known @returns false for a run that is being cancelled: it does not pause any more */
-export async function sendControlRequest(store: StateStore, wish: ControlRequest, by?: string): Promise<boolean> {
-  const before = await readControlRequest(store);
-  if (endsRun(before) && !endsRun(wish)) return false;
-  if (before !== 'cancel') await store.write(path, `${wish}\n${by === undefined ? '' : `${by}\n`}`);
+/**
+ * Stores a request for the run.
+ *
+ * @param by - The requesting user, if known.
+ * @returns False if a pause was requested for a run that is already being cancelled.
+ */
+export async function sendControlRequest(store: StateStore, request: ControlRequest, by?: string): Promise<boolean> {
+  const pending = await readControlRequest(store);
+  if (endsRun(pending) && !endsRun(request)) return false;
+  if (pending !== 'cancel') await store.write(path, `${request}\n${by === undefined ? '' : `${by}\n`}`);
   return true;
 }
 
-function endsRun(wish: ControlRequest | 'nothing'): boolean {
-  return wish === 'stop' || wish === 'cancel';
+function endsRun(request: ControlRequest | 'nothing'): boolean {
+  return request === 'stop' || request === 'cancel';
 }
 
-/** Nothing unless somebody has asked to cancel the run. */
+/** Returns `undefined` unless a user has asked to cancel the run. */
 export async function readCancelRequest(store: StateStore): Promise<{ readonly by?: string } | undefined> {
-  const { wish, ...who } = (await readPendingPauseOrCancel(store)) ?? {};
-  return wish === 'cancel' ? who : undefined;
+  const { wish, ...requester } = (await readPendingPauseOrCancel(store)) ?? {};
+  return wish === 'cancel' ? requester : undefined;
 }
 
-/** A file with any other text counts as the more careful `pause`. */
+/** Unrecognised file content counts as `pause`, which is the safest interpretation. */
 export async function readControlRequest(store: StateStore): Promise<ControlRequest | 'nothing'> {
   const text = await store.read(path);
   if (text === undefined) return 'nothing';
-  return controlRequests.find((wish) => wish === text.split('\n')[0]?.trim()) ?? 'pause';
+  return controlRequests.find((request) => request === text.split('\n')[0]?.trim()) ?? 'pause';
 }
 
 export async function readControlRequester(store: StateStore): Promise<string | undefined> {
   return parseUserName((await store.read(path))?.split('\n')[1]);
 }
 
-/** Nothing unless somebody has asked the run to pause or to end. */
+/** Returns `undefined` unless a user has asked the run to pause or end. */
 export async function readPendingPauseOrCancel(
   store: StateStore,
 ): Promise<{ readonly wish: 'pause' | 'cancel'; readonly by?: string } | undefined> {
-  const wish = await readControlRequest(store);
-  return wish === 'nothing'
+  const request = await readControlRequest(store);
+  return request === 'nothing'
     ? undefined
-    : { wish: endsRun(wish) ? 'cancel' : 'pause', ...omitUndefined({ by: await readControlRequester(store) }) };
+    : { wish: endsRun(request) ? 'cancel' : 'pause', ...omitUndefined({ by: await readControlRequester(store) }) };
 }
 
 export async function clearControlRequest(store: StateStore): Promise<void> {
   await store.remove(path);
 }
 
-/** Before the turn of a machine begins. @throws PauseError when a person asked for one between two machines */
+/**
+ * Is called before a machine's turn starts.
+ *
+ * @throws PauseError if a user asked for a pause between two machines.
+ */
 export async function pauseBetweenTurnsIfRequested(
   next: string,
   { readControlRequest: read }: { readonly readControlRequest: () => Promise<ControlRequest | 'nothing'> },
@@ -69,13 +85,13 @@ export async function pauseBetweenTurnsIfRequested(
 
 const callerPath = 'asked-by';
 
-/** Left by a command for the service that it starts. */
+/** Stores who ran the command, so that the service which the command starts can record the user. */
 export async function saveRequestingUser(store: StateStore, by: string | undefined): Promise<void> {
   if (by === undefined) await store.remove(callerPath);
   else await store.write(callerPath, `${by}\n`);
 }
 
-/** It is gone afterwards: the next start of the service may be somebody else's. */
+/** The name is deleted once it is read, because someone else may start the service next time. */
 export async function consumeRequestingUser(store: StateStore): Promise<string | undefined> {
   const by = parseUserName(await store.read(callerPath));
   await store.remove(callerPath);
@@ -87,7 +103,7 @@ function parseUserName(line: string | undefined): string | undefined {
   return name === '' ? undefined : name;
 }
 
-/** This process was stopped while a step was in flight. What the step started goes on; a later process follows it. */
+/** The process was stopped during a step. Whatever the step started keeps running, and a later process picks it up. */
 export class ProcessStoppedError extends Error {
   override readonly name = 'StopAsked';
   constructor(readonly step: Step) {
@@ -95,12 +111,16 @@ export class ProcessStoppedError extends Error {
   }
 }
 
-/** A person asked the run to stop: the catcher undoes its temporary changes. */
+/** A user asked to cancel the run. The code that catches this error reverts the temporary changes. */
 export class CancelRequestedError extends Error {
   override readonly name = 'StopWished';
 }
 
-/** A person asked the run to pause. @param seen where it is */
+/**
+ * Creates the pause that a user requested.
+ *
+ * @param seen - Describes how far the run has got.
+ */
 export function createRequestedPause(seen: string): PauseError {
   return new PauseError('asked', { what: 'the run was asked to pause', seen, next: 'continue with: proxroll resume' });
 }

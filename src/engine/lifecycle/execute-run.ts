@@ -1,4 +1,4 @@
-/** A run that holds its locks, from where it is to its end or its next pause. */
+/** Executes a run that holds its locks, from its current position until it ends or pauses. */
 import { setMaxListeners } from 'node:events';
 import { runQueries } from '../../clients/core/query.ts';
 import { isShuttingDownQuery, unitStateQuery } from '../../clients/linux/systemd.ts';
@@ -24,88 +24,92 @@ import { removeResumeMarker } from '../journal/stored-runs.ts';
 import type { Runtime } from '../runtime.ts';
 import type { RunState } from '../journal/run-state.ts';
 
-/** How a run ended for the process that carried it out. */
+/** Describes how a run ended from the point of view of the process that executed it. */
 export type RunOutcome =
   | { readonly kind: 'finished' | 'paused'; readonly state: RunState }
-  /** The own node shuts down for its reboot; the next process continues the run. */
+  /** The local node is shutting down for its reboot. The next process continues the run. */
   | { readonly kind: 'leaving'; readonly state: RunState }
-  /** A person asked the run to stop: its temporary changes are undone as far as possible, and it is over. */
+  /** The run was cancelled, and its temporary changes were reverted as far as possible. */
   | { readonly kind: 'abandoned'; readonly state: RunState }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
   | { readonly kind: 'busy'; readonly holder: string }
   /** The timer started nothing, because the cluster is on hold. */
   | { readonly kind: 'held'; readonly hold: ClusterHold }
-  /** The timer left this paused run alone. */
+  /** The timer did not resume this paused run, because it needs an operator's decision. */
   | { readonly kind: 'needs-operator'; readonly state: RunState }
-  /** The timer waited for a blocker to pass, and somebody ended the wait. */
+  /** The timer was waiting for a blocker to clear, and the wait was cancelled. */
   | { readonly kind: 'wait-cancelled' };
 
 export interface RunOptions {
-  /** The nodes a person asked for; empty means all. Ignored when a run is resumed. */
+  /** The nodes selected with `--node`; an empty list means all. It is ignored when a run is resumed. */
   readonly only: readonly string[];
-  /** Who is asking. The admission gate decides what that allows. */
+  /** Whether the timer or an operator starts the run. The admission gate decides what each may do. */
   readonly trigger: RunTrigger;
-  /** Who starts or resumes it, if known. */
+  /** The user who starts or resumes the run, if known. */
   readonly by?: string;
   readonly stop: AbortSignal;
   readonly onEvent: RunEventListener;
-  /** Called when a start begins to wait before a run exists, and when its reasons change. */
+  /** Is called when a start begins to wait for blockers to clear, and again whenever the blockers change. */
   readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
-  /** Called with the findings of the first look, before a run exists, and with those that refuse its plan. */
-  readonly onFindings: (findings: readonly Finding[], snapshot: ClusterState) => void;
-  /** Called with every look at the whole site during the run. */
-  readonly onClusterState?: (snapshot: ClusterState) => void;
+  /** Is called with the results of the initial checks, and again with any findings that later refuse the plan. */
+  readonly onFindings: (findings: readonly Finding[], cluster: ClusterState) => void;
+  /** Is called each time the run reads the cluster state. */
+  readonly onClusterState?: (cluster: ClusterState) => void;
 }
 
-/** @throws DiskFullError, or a bug; the journal is right then too */
+/**
+ * Executes the run and journals how it ended.
+ *
+ * @throws DiskFullError, or any error caused by a bug. The journal is still consistent then.
+ */
 export async function executeRun(
-  site: Runtime,
+  runtime: Runtime,
   options: RunOptions,
   journal: Journal,
-  first: ClusterState,
+  initialState: ClusterState,
   lock: ClusterLock,
   from: 'beginning' | 'pause' | 'middle' | 'cancelled',
 ): Promise<RunOutcome> {
-  const over = new AbortController();
+  const done = new AbortController();
   const stop = new AbortController();
-  // One listener for each machine that is waited for.
+  // Each machine that is being waited for adds a listener, so the default limit is too low.
   setMaxListeners(0, stop.signal);
-  const stopAsked = () => stop.abort();
-  if (options.stop.aborted) stopAsked();
-  options.stop.addEventListener('abort', stopAsked);
-  let lostTo: string | undefined;
-  options.onClusterState?.(first);
-  const lookAgain = async (): Promise<ClusterState> => {
-    const seen = await site.stages.nodes.discover(site, context.getClusterState());
-    options.onClusterState?.(seen);
-    return seen;
+  const onStop = () => stop.abort();
+  if (options.stop.aborted) onStop();
+  options.stop.addEventListener('abort', onStop);
+  let newLockHolder: string | undefined;
+  options.onClusterState?.(initialState);
+  const discover = async (): Promise<ClusterState> => {
+    const cluster = await runtime.stages.nodes.discover(runtime, context.getClusterState());
+    options.onClusterState?.(cluster);
+    return cluster;
   };
-  const context = createRunContext(site, journal, new HostRegistry(first.ownNode), stop.signal, first, lookAgain);
-  const kept = keepClusterLockAlive(lock, site.ports.clock, over.signal, (holder) => {
-    lostTo = holder;
+  const context = createRunContext(runtime, journal, new HostRegistry(initialState.ownNode), stop.signal, initialState, discover);
+  const keepAlive = keepClusterLockAlive(lock, runtime.ports.clock, done.signal, (holder) => {
+    newLockHolder = holder;
     stop.abort();
   });
   try {
     if (from === 'cancelled') throw new CancelRequestedError('asked to cancel it');
-    await runAllStages(context, from === 'pause', (seen) => planAndAdmitRun(seen, context, options.trigger));
+    await runAllStages(context, from === 'pause', (cluster) => planAndAdmitRun(cluster, context, options.trigger));
     await journal.record({ type: 'run.finished', ...(await buildRunFinishedEvent(context)) });
-    await removeResumeMarker(site.ports.store);
+    await removeResumeMarker(runtime.ports.store);
     return { kind: 'finished', state: journal.state };
   } catch (error) {
     if (error instanceof AdmissionRefusedError) return await closeRefusedRun(error, context, options);
     return await handleInterruption(
-      lostTo !== undefined && error instanceof ProcessStoppedError ? createLockLostPause(lostTo) : error,
+      newLockHolder !== undefined && error instanceof ProcessStoppedError ? createLockLostPause(newLockHolder) : error,
       context,
       journal,
     );
   } finally {
-    options.stop.removeEventListener('abort', stopAsked);
-    over.abort();
-    await kept;
+    options.stop.removeEventListener('abort', onStop);
+    done.abort();
+    await keepAlive;
   }
 }
 
-/** A paused run would keep the timer from starting next week, and there is nothing to resume. */
+/** A refused run is closed instead of paused, because it has nothing to resume and a paused run would block the next timer run. */
 async function closeRefusedRun({ verdict }: AdmissionRefusedError, context: RunContext, options: RunOptions): Promise<RunOutcome> {
   const blockers = verdict.kind === 'held' ? [] : verdict.findings.filter(isBlockingFinding);
   if (blockers.length > 0) options.onFindings(blockers, context.getClusterState());
@@ -122,7 +126,7 @@ function createLockLostPause(holder: string): PauseError {
   });
 }
 
-/** Journals why the run stopped, and undoes what can be undone during a pause. */
+/** Journals why the run stopped, and reverts the changes that should not last through a pause. */
 async function handleInterruption(error: unknown, context: RunContext, journal: Journal): Promise<RunOutcome> {
   const inFlight = [...context.state().steps.values()].find((step) => step.status === 'in-flight');
   if (error instanceof ProcessStoppedError && (await isOwnNodeRebooting(error.step, context)))
@@ -147,31 +151,36 @@ async function handleInterruption(error: unknown, context: RunContext, journal: 
   return { kind: 'paused', state: journal.state };
 }
 
-/** The wish and the marker stay until all is undone, so that any later process goes on with it, also after a reboot. */
+/**
+ * The cancel request and the resume marker stay until everything is reverted, so that a later process can finish the job, even after a
+ * reboot.
+ */
 async function finishCancellation(context: RunContext, refusal?: string): Promise<RunOutcome> {
   try {
     await revertAndAbandonRun(context, refusal);
     return { kind: 'abandoned', state: context.state() };
   } catch (error) {
     if (!(error instanceof ProcessStoppedError)) throw error;
-    const seen = `still in place: ${context.state().loans.map(formatUnrevertedChange).join('; ')}`;
+    const cluster = `still in place: ${context.state().loans.map(formatUnrevertedChange).join('; ')}`;
     await context.record({
       type: 'run.paused',
       code: 'asked',
       what: 'cancelling the run was stopped',
-      seen,
+      seen: cluster,
       next: 'proxroll cancel goes on',
     });
     return { kind: 'paused', state: context.state() };
   }
 }
 
-/** Whether the own node is shutting down for its reboot, or may be: only then another process continues the run by itself. */
+/**
+ * Returns true if the local node is or may be shutting down for its reboot. Only then will another process continue the run automatically.
+ */
 async function isOwnNodeRebooting({ id, kind, node }: Step, context: RunContext): Promise<boolean> {
   const { run, steps, bootId } = context.state();
   const step = steps.get(id);
   if (kind !== 'reboot' || node !== context.hosts.own || step?.status !== 'in-flight') return false;
-  // Another boot id: the reboot is over, and it started this process.
+  // A different boot id means that the reboot is over and this process was started after it.
   if (step.remembered['bootId'] !== bootId) return false;
   try {
     const { stopping, ordered } = await runQueries(getLocalShell(context), {

@@ -1,4 +1,4 @@
-/** A start that has not led to a run, because it waits or was refused. It has no journal, so `status` reads it from this file. */
+/** Records a start that is still waiting or was refused. Such a start has no journal, so `status` reads it from this file. */
 import { z } from 'zod';
 import type { RunTrigger } from '../../gates/admission.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
@@ -10,7 +10,7 @@ const lastStartSchema = z.object({
   state: z.enum(['waiting', 'refused']),
   trigger: z.enum(['timer', 'operator']),
   atMs: z.number(),
-  /** Only those that block. */
+  /** Only blocking findings are stored. */
   findings: z.array(
     z.object({
       check: z.string(),
@@ -25,7 +25,7 @@ const lastStartSchema = z.object({
 
 export type LastStartAttempt = Readonly<z.infer<typeof lastStartSchema>>;
 
-/** A full disk is ignored: the reason is in the log and in the notification too. */
+/** A full disk is ignored, because the reason is also in the log and the notification. */
 export async function saveLastStartAttempt(
   store: StateStore,
   state: LastStartAttempt['state'],
@@ -38,7 +38,7 @@ export async function saveLastStartAttempt(
   );
 }
 
-/** @returns `undefined` also if the file is damaged. No decision depends on it. */
+/** Returns `undefined` if the file is missing or damaged, which is safe because no decision depends on it. */
 export async function readLastStartAttempt(store: StateStore): Promise<LastStartAttempt | undefined> {
   const text = await store.read(path);
   if (text === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Undoing temporary changes when a run pauses or ends early. */
+/** Reverts temporary changes when a run pauses or ends early. */
 import { runQuery } from '../../clients/core/query.ts';
 import { resetFailedUnit, proxrollUnitsQuery, stopUnit, unitStateQuery } from '../../clients/linux/systemd.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -13,9 +13,10 @@ import { toMachineFailure } from '../steps/failures.ts';
 import { removeResumeMarker } from '../journal/stored-runs.ts';
 
 /**
- * Undoes what can be undone and ends the run, `by` whom if known; its last entry names what is still in place.
- * @param refused why the admission gate refused the run, if nobody cancelled it
- * @throws ProcessStoppedError when this process is stopped meanwhile: the next one goes on
+ * Reverts as much as possible and ends the run. The last journal entry lists the changes that are still in place.
+ *
+ * @param refused - The reason why the admission gate refused the run, if it was not cancelled by a user.
+ * @throws ProcessStoppedError if this process is stopped first. The next process then finishes the job.
  */
 export async function revertAndAbandonRun(context: RunContext, refused?: string): Promise<void> {
   const { store } = context.runtime.ports;
@@ -32,16 +33,16 @@ export async function revertAndAbandonRun(context: RunContext, refused?: string)
   await removeResumeMarker(store);
 }
 
-/** Ended transient units of this run would be in the way of the next one; those still at work are left to finish. */
+/** Finished transient units would get in the way of the next run. Units that are still running are left alone. */
 async function removeFinishedUnits(context: RunContext): Promise<void> {
   const { run } = context.state();
   for (const node of context.getClusterState().nodes.filter((candidate) => candidate.host.answered)) {
     try {
-      const on = getHostShell(context, node.name);
-      for (const unit of (await runQuery(on, proxrollUnitsQuery)).filter((name) => name.includes(run))) {
-        const { kind } = await runQuery(on, unitStateQuery(unit));
-        if (kind === 'succeeded') await stopUnit(on, unit);
-        if (kind === 'failed') await resetFailedUnit(on, unit);
+      const shell = getHostShell(context, node.name);
+      for (const unit of (await runQuery(shell, proxrollUnitsQuery)).filter((name) => name.includes(run))) {
+        const { kind } = await runQuery(shell, unitStateQuery(unit));
+        if (kind === 'succeeded') await stopUnit(shell, unit);
+        if (kind === 'failed') await resetFailedUnit(shell, unit);
       }
     } catch (error) {
       if (!isTransientError(error)) throw error;
@@ -55,16 +56,20 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
   }
 }
 
-/** Only these: more guests of their nodes may be away. */
-export async function revertTemporaryChanges(loans: readonly TemporaryChange[], context: RunContext): Promise<void> {
-  const vmids = loans.flatMap((loan) => ('vmid' in loan ? [loan.vmid] : []));
-  const steps = context.runtime.stages.nodes.planRevertSteps(loans).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
+/** Reverts only the given changes. Other guests of the same nodes stay where they are. */
+export async function revertTemporaryChanges(changes: readonly TemporaryChange[], context: RunContext): Promise<void> {
+  const vmids = changes.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
+  const steps = context.runtime.stages.nodes.planRevertSteps(changes).map((step) => (step.kind === 'return' ? { ...step, vmids } : step));
   await executeRevertSteps(steps, context);
 }
 
-/** A step that fails is a warning, and its temporary changes stay in the journal. @param goesOn a later process does the rest @throws ProcessStoppedError then */
-export async function executeRevertSteps(steps: readonly Step[], outer: RunContext, goesOn = false): Promise<void> {
-  // A request to pause or stop is no reason to stop undoing.
+/**
+ * Executes revert steps. A step that fails only causes a warning, and its temporary changes stay in the journal.
+ *
+ * @param isResumable - If true, a `ProcessStoppedError` is rethrown so that a later process reverts the rest.
+ */
+export async function executeRevertSteps(steps: readonly Step[], outer: RunContext, isResumable = false): Promise<void> {
+  // Requests to pause or stop are ignored while changes are being reverted.
   const context: RunContext = { ...outer, readControlRequest: () => Promise.resolve('nothing') };
   if (steps.length === 0) return;
   await context.record({ type: 'steps.planned', wave: 'put-back', steps });
@@ -72,16 +77,19 @@ export async function executeRevertSteps(steps: readonly Step[], outer: RunConte
     try {
       await executeStep(step, context);
     } catch (error) {
-      if (goesOn && error instanceof ProcessStoppedError) throw error;
+      if (isResumable && error instanceof ProcessStoppedError) throw error;
       const pause =
         error instanceof PauseError || error instanceof ProcessStoppedError ? error : toMachineFailure(step.node, error, context);
-      const still = context.state().loans.filter((loan) => ('node' in loan ? loan.node : loan.home) === step.node);
+      const remaining = context.state().loans.filter((change) => ('node' in change ? change.node : change.home) === step.node);
       const why = pause instanceof PauseError ? `${pause.reason.what} (${pause.reason.seen})` : 'somebody asked to stop';
       await context.record({
         type: 'warned',
         subject: step.node,
         what: `${step.id} did not succeed: ${why}`,
-        next: still.length === 0 ? 'its temporary changes are undone' : `still in place: ${still.map(formatUnrevertedChange).join('; ')}`,
+        next:
+          remaining.length === 0
+            ? 'its temporary changes are undone'
+            : `still in place: ${remaining.map(formatUnrevertedChange).join('; ')}`,
       });
     }
   }

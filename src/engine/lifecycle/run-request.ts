@@ -1,10 +1,10 @@
 /**
- * What a person asked for on the command line, as an environment file for the service: systemd gives it to `proxroll run --service` as arguments. It
- * stays while the run is unfinished, so that the run continues with the same options after a reboot of the own node.
+ * Passes the command-line options of `proxroll run` to the service through a systemd environment file. The file stays while the run is
+ * unfinished, so the run keeps its options after the local node reboots.
  */
 import type { StateStore } from '../../ports/store.ts';
 
-/** Below the state folder; `EnvironmentFile=` in `proxroll.service` names it. */
+/** `EnvironmentFile=` in `proxroll.service` refers to this file in the state directory. */
 const path = 'request.env';
 
 export interface RunRequest {
@@ -17,7 +17,7 @@ export interface RunRequest {
   readonly stages?: readonly string[];
 }
 
-/** As a person would type it behind `proxroll run`, and all but the digest behind `proxroll plan`. */
+/** Returns the arguments for `proxroll run`. All of them except `--plan` are also valid for `proxroll plan`. */
 export function toRunArguments({ nodes, plan, configFile, debug, rebootOnly, renew, stages = [] }: RunRequest): readonly string[] {
   return [
     ...(configFile === undefined ? [] : ['-c', configFile]),
@@ -30,19 +30,23 @@ export function toRunArguments({ nodes, plan, configFile, debug, rebootOnly, ren
   ];
 }
 
-/** Durable when it resolves. @throws TypeError for a word that is not plain (`isSafeSystemdArgument`) */
+/**
+ * Writes the environment file, and resolves once it is on disk.
+ *
+ * @throws TypeError if an argument contains characters that systemd would interpret.
+ */
 export async function saveRunRequest(store: StateStore, request: RunRequest): Promise<void> {
-  const words = toRunArguments(request);
-  const odd = words.find((word) => !isSafeSystemdArgument(word));
-  if (odd !== undefined) throw new TypeError(`not a plain word: ${odd}`);
-  await store.write(path, `PROXROLL_ARGS=${words.join(' ')}\n`);
+  const args = toRunArguments(request);
+  const unsafe = args.find((argument) => !isSafeSystemdArgument(argument));
+  if (unsafe !== undefined) throw new TypeError(`not a plain word: ${unsafe}`);
+  await store.write(path, `PROXROLL_ARGS=${args.join(' ')}\n`);
 }
 
 export async function deleteRunRequest(store: StateStore): Promise<void> {
   await store.remove(path);
 }
 
-/** Whether systemd passes the word on unchanged, without splitting or expanding it. */
-export function isSafeSystemdArgument(word: string): boolean {
-  return /^[A-Za-z0-9/_.,@+-]+$/.test(word);
+/** Returns true if systemd passes the argument on unchanged, without splitting or expanding it. */
+export function isSafeSystemdArgument(argument: string): boolean {
+  return /^[A-Za-z0-9/_.,@+-]+$/.test(argument);
 }

@@ -1,4 +1,4 @@
-/** All stages of a run in their order: the plan, the nodes, then the machines of each later stage. */
+/** Runs the stages in order: first planning, then the nodes, then the machines of each later stage. */
 import type { EventPayload } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
@@ -23,18 +23,22 @@ import type { Runtime, MachineStage } from '../runtime.ts';
 import { shouldReplanWithNewPackages, type FinishedTurn } from '../journal/run-state.ts';
 
 /**
- * What the journal calls done is not done again.
+ * Runs every stage, skipping the steps that the journal already records as done.
  *
- * @param planRun makes and journals the plan of a run that has none yet, and throws if that plan may not be executed.
- * @throws PauseError, ProcessStoppedError, CancelRequestedError
+ * @param planRun - Makes and journals the plan if the run has none yet, and throws if that plan is not admitted.
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the run must stop.
  */
-export async function runAllStages(context: RunContext, wasPaused: boolean, planRun: (seen: ClusterState) => Promise<void>): Promise<void> {
+export async function runAllStages(
+  context: RunContext,
+  wasPaused: boolean,
+  planRun: (cluster: ClusterState) => Promise<void>,
+): Promise<void> {
   const { nodes, later } = context.runtime.stages;
   const isPlanned = context.state().plan !== undefined;
-  const isLater = isPlanned && wasPaused && shouldReplanWithNewPackages(context.state());
+  const needsFreshLists = isPlanned && wasPaused && shouldReplanWithNewPackages(context.state());
   const [ready, refreshed] = await Promise.allSettled([
     nodes.prepare(context, wasPaused),
-    isPlanned && !isLater ? Promise.resolve() : refreshMachines(context.getClusterState(), context, isLater),
+    isPlanned && !needsFreshLists ? Promise.resolve() : refreshMachines(context.getClusterState(), context, needsFreshLists),
   ]);
   if (ready.status === 'rejected') throw ready.reason;
   if (refreshed.status === 'rejected') throw refreshed.reason;
@@ -42,63 +46,67 @@ export async function runAllStages(context: RunContext, wasPaused: boolean, plan
   for (const stage of later) await runMachineTurns(stage, context, 'before-nodes');
   await nodes.execute(context, wasPaused);
   for (const stage of later) await runMachineTurns(stage, context, 'after-nodes');
-  // A machine that was silent or did not start at the end of its turn may do better now.
+  // Reverting is tried once more, because a machine that was unreachable or did not start at the end of its turn may have recovered.
   await revertTemporaryChanges(
     context
       .state()
-      .loans.filter((loan) => isChangeForNonNodeMachine(loan) || isStoppedForOwnTurn(loan, context) || mayHaveStoppedSince(loan, context)),
+      .loans.filter(
+        (change) => isChangeForNonNodeMachine(change) || isStoppedForOwnTurn(change, context) || mayHaveStoppedSince(change, context),
+      ),
     context,
   );
 }
 
-/** Whether the stopped guest is a machine of a later stage, stopped by its own turn. */
-function isStoppedForOwnTurn(loan: TemporaryChange, context: RunContext): boolean {
-  return loan.kind === 'guest-stopped' && context.state().plan?.machines?.some(({ node }) => node === loan.title) === true;
+/** Returns true if the guest is itself being patched by a later stage and was stopped for its own turn. */
+function isStoppedForOwnTurn(change: TemporaryChange, context: RunContext): boolean {
+  return change.kind === 'guest-stopped' && context.state().plan?.machines?.some(({ node }) => node === change.title) === true;
 }
 
-/** The guest was asked to shut down and still ran at the last look, and later stages have taken time since. */
-function mayHaveStoppedSince(loan: TemporaryChange, context: RunContext): boolean {
-  if (!('askedAtMs' in loan)) return false;
+/** Returns true if the guest was still running after its shutdown request, but later stages have given it more time since. */
+function mayHaveStoppedSince(change: TemporaryChange, context: RunContext): boolean {
+  if (!('askedAtMs' in change)) return false;
   const { loanedAtMs, nodesDone } = context.state();
-  return nodesDone.some(({ stage, atMs }) => stage !== undefined && atMs > (loanedAtMs[getTemporaryChangeId(loan)] ?? 0));
+  return nodesDone.some(({ stage, atMs }) => stage !== undefined && atMs > (loanedAtMs[getTemporaryChangeId(change)] ?? 0));
 }
 
-async function refreshMachines(seen: ClusterState, context: RunContext, anew: boolean): Promise<void> {
-  const { runtime: site } = context;
+async function refreshMachines(cluster: ClusterState, context: RunContext, forceRefresh: boolean): Promise<void> {
+  const { runtime } = context;
   const { only, approved, waves } = context.state();
-  // An approved plan was made from fresh lists; newer ones would only change the plan.
+  // An approved plan was made from fresh package lists, and refreshing them again could only invalidate it.
   if (only.length > 0 || approved !== undefined) return;
-  const planned = anew ? undefined : waves.find(({ wave }) => wave === 'refresh-machines')?.steps.filter(isMachineStep);
+  const planned = forceRefresh ? undefined : waves.find(({ wave }) => wave === 'refresh-machines')?.steps.filter(isMachineStep);
   const steps =
     planned ??
-    (await queryLaterStages(site, async (stage) => (await stage.refresh?.(site, seen, context.stop)) ?? []))
+    (await queryLaterStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, context.stop)) ?? []))
       .flatMap(dropIfSkipped)
       .map(({ step }) => step);
-  const open = steps.filter(({ node }) => !isMachineTurnOver(node, context));
-  if (open.length === 0) return;
-  if (planned === undefined) await context.record({ type: 'steps.planned', wave: 'refresh-machines', steps: open });
-  const results = await Promise.allSettled(open.map((step) => executeMachineStep(step, context)));
+  const pendingSteps = steps.filter(({ node }) => !isMachineTurnOver(node, context));
+  if (pendingSteps.length === 0) return;
+  if (planned === undefined) await context.record({ type: 'steps.planned', wave: 'refresh-machines', steps: pendingSteps });
+  const results = await Promise.allSettled(pendingSteps.map((step) => executeMachineStep(step, context)));
   const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
 }
 
 /**
- * What a run would do now on every machine.
- * @param only the nodes a person asked for; later stages are left out then
- * @param over machines whose turn is over
+ * Plans a run over all stages from the current state.
+ *
+ * @param only - The nodes selected with `--node`. If any are selected, later stages are skipped.
+ * @param over - The machines whose turn is already over.
  */
 export async function buildFullPlan(
-  site: Runtime,
-  seen: ClusterState,
+  runtime: Runtime,
+  cluster: ClusterState,
   only: readonly string[],
   over: ReadonlySet<string> = new Set(),
 ): Promise<Plan> {
-  const plan = site.stages.nodes.plan(seen, site.config, only);
+  const plan = runtime.stages.nodes.plan(cluster, runtime.config, only);
   // A run that only reboots installs nothing on other machines.
-  const planned = only.length > 0 || site.config.upgrade === 'none' ? [] : await queryLaterStages(site, (stage) => stage.plan(site, seen));
-  const others = planned.map((one) => ('subject' in one ? { machines: [], left: [one] } : one));
+  const planned =
+    only.length > 0 || runtime.config.upgrade === 'none' ? [] : await queryLaterStages(runtime, (stage) => stage.plan(runtime, cluster));
+  const others = planned.map((result) => ('subject' in result ? { machines: [], left: [result] } : result));
   const machines = others.flatMap((other) => other.machines).filter(({ node }) => !over.has(node));
-  const empty = only.length > 0 || site.onlyStages === undefined ? [] : listEmptyStages(site, seen);
+  const empty = only.length > 0 || runtime.onlyStages === undefined ? [] : listEmptyStages(runtime, cluster);
   return {
     ...plan,
     ...(machines.length === 0 ? {} : { machines: scheduleGuestsAroundNodes(machines, plan) }),
@@ -109,34 +117,34 @@ export async function buildFullPlan(
   };
 }
 
-/** A person who asks for a stage by name learns that the configuration has no machines for it. */
-function listEmptyStages({ stages, config }: Runtime, seen: ClusterState): readonly SkippedMachine[] {
+/** If a user selects a stage that has no machines configured, the plan says so. */
+function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): readonly SkippedMachine[] {
   return stages.later
-    .filter((stage) => stage.listConfiguredMachines?.(config, seen)?.length === 0)
+    .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
     .map(({ name, configHintCommand: linesFrom = 'man proxroll-config' }) => {
       return { subject: name, why: `none are in the configuration; the lines for it: ${linesFrom}`, lift: linesFrom };
     });
 }
 
-export async function readMachinePatchStatuses(site: Runtime, seen: ClusterState): Promise<readonly MachinePatchStatus[]> {
-  return (await queryLaterStages(site, async (stage) => (await stage.readPatchStatus?.(site, seen)) ?? [])).flatMap(dropIfSkipped);
+export async function readMachinePatchStatuses(runtime: Runtime, cluster: ClusterState): Promise<readonly MachinePatchStatus[]> {
+  return (await queryLaterStages(runtime, async (stage) => (await stage.readPatchStatus?.(runtime, cluster)) ?? [])).flatMap(dropIfSkipped);
 }
 
-/** Asks all later stages at once; a stage that fails is left out with the reason. */
+/** Queries all later stages concurrently. A stage that fails is returned as skipped, with the reason. */
 export function queryLaterStages<T extends object>(
-  site: Runtime,
-  ask: (stage: MachineStage) => Promise<T>,
+  runtime: Runtime,
+  query: (stage: MachineStage) => Promise<T>,
 ): Promise<readonly (T | SkippedMachine)[]> {
   return Promise.all(
-    site.stages.later.map(async (stage) => {
-      const answer = await catchAsSkipReason(stage.name, site, () => ask(stage));
-      return 'why' in answer ? { subject: stage.name, ...answer } : answer;
+    runtime.stages.later.map(async (stage) => {
+      const result = await catchAsSkipReason(stage.name, runtime, () => query(stage));
+      return 'why' in result ? { subject: stage.name, ...result } : result;
     }),
   );
 }
 
-export function dropIfSkipped<T>(answer: readonly T[] | SkippedMachine): readonly T[] {
-  return 'subject' in answer ? [] : answer;
+export function dropIfSkipped<T>(result: readonly T[] | SkippedMachine): readonly T[] {
+  return 'subject' in result ? [] : result;
 }
 
 function wasWorkedOn({ packages, rebooted, stage, failed }: FinishedTurn): boolean {

@@ -1,4 +1,4 @@
-/** One run from its beginning, or from where it is: whether it may start, under which locks, and what the journal says first. */
+/** Starts or resumes a run: it consults the admission gate, takes the locks and writes the first journal entry. */
 import { isDeepStrictEqual } from 'node:util';
 import { lockHolderQuery } from '../../clients/proxmox/cluster/cluster-lock.ts';
 import { tryQuery } from '../../clients/core/query.ts';
@@ -32,41 +32,43 @@ import { findStepHandler, minutesToMs } from '../steps/step-limits.ts';
 import { retryTransientErrors } from '../steps/waiting.ts';
 
 /**
- * Starts a run, or resumes the unfinished one.
- * @returns how it ended; after `paused` the journal says at which step and why
- * @throws JournalDamagedError, DiskFullError, or a bug; the journal is right then too
+ * Starts a new run, or resumes the unfinished one if there is one.
+ *
+ * @throws JournalDamagedError, DiskFullError, or any error caused by a bug. The journal is still consistent then.
  */
-export async function startOrResumeRun(given: Runtime, options: RunOptions): Promise<RunOutcome> {
-  const { ports } = given;
-  const site: Runtime = { ...given, ports: { ...ports, shell: abortQueriesAfterStop(ports.shell, options.stop, ports.clock) } };
-  const local = await site.ports.store.lock('run');
-  if (local === 'busy') return { kind: 'busy', holder: 'another proxroll on this node' };
+export async function startOrResumeRun(baseRuntime: Runtime, options: RunOptions): Promise<RunOutcome> {
+  const { ports } = baseRuntime;
+  const runtime: Runtime = { ...baseRuntime, ports: { ...ports, shell: abortQueriesAfterStop(ports.shell, options.stop, ports.clock) } };
+  const localLock = await runtime.ports.store.lock('run');
+  if (localLock === 'busy') return { kind: 'busy', holder: 'another proxroll on this node' };
   try {
     const startedAtMs = ports.clock.now();
-    const outcome = await startOrResumeLocked(site, options);
+    const outcome = await startOrResumeLocked(runtime, options);
     if (outcome.kind === 'blocked' || outcome.kind === 'busy') {
       const findings = outcome.kind === 'blocked' ? outcome.findings : [createBusyFinding(outcome.holder)];
       await saveLastStartAttempt(ports.store, 'refused', options.trigger, startedAtMs, findings);
     }
     return outcome;
   } finally {
-    await local.release();
+    await localLock.release();
   }
 }
 
-async function startOrResumeLocked(site: Runtime, options: RunOptions): Promise<RunOutcome> {
-  const { store } = site.ports;
+async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
+  const { store } = runtime.ports;
   const { trigger } = options;
-  const hold = await readClusterHoldIfTimer(trigger, site);
+  const hold = await readClusterHoldIfTimer(trigger, runtime);
   const unfinished = await findUnfinishedRun(store);
   const run = unfinished === undefined ? undefined : { ...unfinished, cancelling: await readCancelRequest(store) };
-  const verdict = admitRun({ trigger, config: site.config, hold, run });
+  const verdict = admitRun({ trigger, config: runtime.config, hold, run });
   if (verdict.kind === 'held') return verdict;
   if (verdict.kind === 'needs-operator' && unfinished !== undefined) return { kind: 'needs-operator', state: unfinished };
-  if (unfinished !== undefined && (await isCancelled(store, unfinished))) return resumeRun(site, options, unfinished, true);
+  if (unfinished !== undefined && (await isCancelled(store, unfinished))) return resumeRun(runtime, options, unfinished, true);
   const ended = await removeStaleResumeMarker(store);
   if (ended !== undefined) return { kind: ended.phase === 'paused' ? 'paused' : 'finished', state: ended };
-  return unfinished === undefined ? beginRun(site, options) : resumeRun(withOriginalOptions(site, unfinished), options, unfinished, false);
+  return unfinished === undefined
+    ? beginRun(runtime, options)
+    : resumeRun(withOriginalOptions(runtime, unfinished), options, unfinished, false);
 }
 
 function createBusyFinding(holder: string): Finding {
@@ -74,48 +76,51 @@ function createBusyFinding(holder: string): Finding {
   return { check: 'lock', severity: 'blocker', subject: 'cluster', what: `${holder} holds the cluster`, seen: '', next };
 }
 
-/** After `stop` an interrupted run ends its step first. */
+/** An interrupted run with a `stop` request is not cancelled yet, because it has to finish its current step first. */
 async function isCancelled(store: StateStore, { phase }: RunState): Promise<boolean> {
-  const wish = await readControlRequest(store);
-  return wish === 'cancel' || (wish === 'stop' && phase === 'paused');
+  const request = await readControlRequest(store);
+  return request === 'cancel' || (request === 'stop' && phase === 'paused');
 }
 
-/** What a person asked for at the beginning holds for the whole run, whatever this process was started with. */
-function withOriginalOptions(site: Runtime, { rebootOnly: reboots, stages }: RunState): Runtime {
-  const rounds = reboots === 'all' ? withRebootOnly(site) : site;
-  return stages === undefined || site.onlyStages !== undefined ? rounds : restrictToStages(rounds, stages);
+/** The options with which the run was started apply to the whole run, whatever options this process was given. */
+function withOriginalOptions(runtime: Runtime, { rebootOnly: reboots, stages }: RunState): Runtime {
+  const adjusted = reboots === 'all' ? withRebootOnly(runtime) : runtime;
+  return stages === undefined || runtime.onlyStages !== undefined ? adjusted : restrictToStages(adjusted, stages);
 }
 
-async function beginRun(site: Runtime, options: RunOptions): Promise<RunOutcome> {
-  const { store, clock, shell } = site.ports;
-  const decision = await waitForAdmission(site, options);
+async function beginRun(runtime: Runtime, options: RunOptions): Promise<RunOutcome> {
+  const { store, clock, shell } = runtime.ports;
+  const decision = await waitForAdmission(runtime, options);
   if (decision.kind === 'held' || decision.kind === 'wait-cancelled') return decision;
-  const { run, snapshot: first, findings } = decision;
+  const { run, snapshot: initialState, findings } = decision;
   if (decision.kind === 'blocked') {
-    // Another node may have started a run meanwhile: then its work causes these findings, and it is the one to name.
-    const wasFree = first.lock.known && first.lock.value === 'free';
-    const rival = await tryQuery({ shell, host: { name: first.ownNode, own: true } }, lockHolderQuery);
-    if (wasFree && rival.known && rival.value !== 'free') return { kind: 'busy', holder: formatLockHolder(rival.value) };
+    // If another node has just started a run, its work is what causes these findings, so that run is reported instead.
+    const wasFree = initialState.lock.known && initialState.lock.value === 'free';
+    const currentHolder = await tryQuery({ shell, host: { name: initialState.ownNode, own: true } }, lockHolderQuery);
+    if (wasFree && currentHolder.known && currentHolder.value !== 'free')
+      return { kind: 'busy', holder: formatLockHolder(currentHolder.value) };
   }
-  options.onFindings(findings, first);
+  options.onFindings(findings, initialState);
   if (decision.kind === 'blocked') return { kind: 'blocked', findings };
-  const taken = await acquireLockForNewRun(site, options.stop, first, run);
-  if (taken.kind === 'blocked') options.onFindings(taken.findings, first);
-  if (taken.kind !== 'taken') return taken;
-  return runThenReleaseLock(taken.lock, async () => {
+  const lockResult = await acquireLockForNewRun(runtime, options.stop, initialState, run);
+  if (lockResult.kind === 'blocked') options.onFindings(lockResult.findings, initialState);
+  if (lockResult.kind !== 'taken') return lockResult;
+  return runThenReleaseLock(lockResult.lock, async () => {
     const began = {
       type: 'run.began' as const,
       run,
-      node: first.ownNode,
-      bootId: getNodeBootId(first, first.ownNode),
-      version: site.version,
-      cluster: first.membership.kind === 'cluster' ? first.membership.name : first.ownNode,
+      node: initialState.ownNode,
+      bootId: getNodeBootId(initialState, initialState.ownNode),
+      version: runtime.version,
+      cluster: initialState.membership.kind === 'cluster' ? initialState.membership.name : initialState.ownNode,
       only: options.only,
-      ...omitUndefined({ stages: site.onlyStages, approved: decision.approved, by: options.by }),
+      ...omitUndefined({ stages: runtime.onlyStages, approved: decision.approved, by: options.by }),
       ...(options.trigger.kind === 'timer' ? { trigger: 'timer' as const } : {}),
-      ...(site.config.upgrade === 'none' ? { rebootOnly: site.config.reboot === 'always' ? ('all' as const) : ('due' as const) } : {}),
+      ...(runtime.config.upgrade === 'none'
+        ? { rebootOnly: runtime.config.reboot === 'always' ? ('all' as const) : ('due' as const) }
+        : {}),
       findings,
-      settings: listChangedSettings(site.config),
+      settings: listChangedSettings(runtime.config),
     };
     const journal = await Journal.begin(store, clock, began);
     journal.listen(options.onEvent);
@@ -123,23 +128,26 @@ async function beginRun(site: Runtime, options: RunOptions): Promise<RunOutcome>
     await clearControlRequest(store);
     await writeResumeMarker(store, run);
     await clearLastStartAttempt(store);
-    await deleteOldRuns(store, { keep: site.config.keep_runs, beforeMs: clock.now() - site.config.keep_days * 86_400_000 });
-    return executeRun(site, options, journal, first, taken.lock, 'beginning');
+    await deleteOldRuns(store, { keep: runtime.config.keep_runs, beforeMs: clock.now() - runtime.config.keep_days * 86_400_000 });
+    return executeRun(runtime, options, journal, initialState, lockResult.lock, 'beginning');
   });
 }
 
-/** The journal is opened before the cluster is locked, so that it can tell of the waiting; the lock on the state folder protects it. */
-async function resumeRun(site: Runtime, options: RunOptions, unfinished: RunState, toCancel: boolean): Promise<RunOutcome> {
-  const { store, clock } = site.ports;
+/**
+ * The journal is opened before the cluster is locked, so that the wait for the lock can be recorded. The state directory's lock protects
+ * it.
+ */
+async function resumeRun(runtime: Runtime, options: RunOptions, unfinished: RunState, toCancel: boolean): Promise<RunOutcome> {
+  const { store, clock } = runtime.ports;
   const journal = await Journal.open(store, clock, unfinished.run);
-  if (!toCancel) assertKnownSteps(journal, site.stages);
+  if (!toCancel) assertKnownSteps(journal, runtime.stages);
   journal.listen(options.onEvent);
-  await deleteUsedApproval(site, unfinished, options.trigger);
-  // A person who resumes a paused run takes back `pause`. An interrupted run has not read yet what it was asked for.
+  await deleteUsedApproval(runtime, unfinished, options.trigger);
+  // Resuming a paused run clears the pause request. An interrupted run keeps its request, because it has not acted on it yet.
   if (unfinished.phase === 'paused' && !toCancel) await clearControlRequest(store);
   let ready: { readonly first: ClusterState; readonly taken: LockAttemptResult };
   try {
-    ready = await waitForClusterAndLock(site, options.stop, journal, toCancel ? 'proxroll cancel' : 'proxroll resume');
+    ready = await waitForClusterAndLock(runtime, options.stop, journal, toCancel ? 'proxroll cancel' : 'proxroll resume');
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     await journal.record({ type: 'run.paused', code: error.code, ...error.reason });
@@ -152,34 +160,39 @@ async function resumeRun(site: Runtime, options: RunOptions, unfinished: RunStat
   return runThenReleaseLock(taken.lock, async () => {
     await writeResumeMarker(store, unfinished.run);
     await clearLastStartAttempt(store);
-    if (toCancel) return executeRun(site, options, journal, first, taken.lock, 'cancelled');
-    const settings = listChangedSettings(site.config);
+    if (toCancel) return executeRun(runtime, options, journal, first, taken.lock, 'cancelled');
+    const settings = listChangedSettings(runtime.config);
     await journal.record({
       type: 'run.resumed',
       node: first.ownNode,
       bootId: getNodeBootId(first, first.ownNode),
-      version: site.version,
+      version: runtime.version,
       ...(isDeepStrictEqual(settings, unfinished.settings) ? {} : { settings }),
       ...(unfinished.phase === 'paused' ? omitUndefined({ by: options.by }) : {}),
     });
-    return executeRun(site, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');
+    return executeRun(runtime, options, journal, first, taken.lock, isFreshFromPause(unfinished) ? 'pause' : 'middle');
   });
 }
 
 const preparationSteps = new Set(['refresh', 'fetch', 'balancer-off']);
 
-/** Also if a process was killed when it had done nothing but preparations since the pause: the next one plans anew. */
+/**
+ * Returns true if the run is paused, or has done only preparation steps since its last pause. In both cases the next process plans again.
+ */
 function isFreshFromPause({ phase, pauses, steps }: RunState): boolean {
   if (phase === 'paused') return true;
   const resumedAtMs = pauses.at(-1)?.endedAtMs;
   if (resumedAtMs === undefined) return false;
-  const lastAtMs = (known: StepState) => (known.status === 'done' ? known.endedAtMs : known.status === 'in-flight' ? known.startedAtMs : 0);
-  return ![...steps.values()].some((known) => !preparationSteps.has(getShortStepKind(known.step.kind)) && lastAtMs(known) >= resumedAtMs);
+  const lastAtMs = (stepState: StepState) =>
+    stepState.status === 'done' ? stepState.endedAtMs : stepState.status === 'in-flight' ? stepState.startedAtMs : 0;
+  return ![...steps.values()].some(
+    (stepState) => !preparationSteps.has(getShortStepKind(stepState.step.kind)) && lastAtMs(stepState) >= resumedAtMs,
+  );
 }
 
 /**
- * Releases the lock, except before the reboot of the own node: no other run may start until it is back. Nor after an error: what was ordered last may
- * still happen, such as a reboot whose answer was lost. Then the lock expires by itself.
+ * The lock is kept during the local node's reboot, so that no other run starts before it is back. It is also left to expire after an error,
+ * because the last command, such as a reboot whose reply was lost, may still take effect.
  */
 async function runThenReleaseLock(lock: ClusterLock, work: () => Promise<RunOutcome>): Promise<RunOutcome> {
   const outcome = await work();
@@ -187,53 +200,62 @@ async function runThenReleaseLock(lock: ClusterLock, work: () => Promise<RunOutc
   return outcome;
 }
 
-/** A later release may have planned steps that this one does not know. @throws JournalDamagedError */
+/**
+ * Refuses a journal in which a newer release has planned steps that this release does not know.
+ *
+ * @throws JournalDamagedError
+ */
 function assertKnownSteps({ state }: Journal, stages: Stages): void {
-  const strange = [...state.steps.values()].find(({ step }) => findStepHandler(step, stages) === undefined);
-  if (strange === undefined) return;
+  const unknownStep = [...state.steps.values()].find(({ step }) => findStepHandler(step, stages) === undefined);
+  if (unknownStep === undefined) return;
   throw new JournalDamagedError(
     state.run,
-    `it plans ${strange.step.id}, and this proxroll knows no step ${strange.step.kind}; resume it with release ${state.version}, or cancel it there`,
+    `it plans ${unknownStep.step.id}, and this proxroll knows no step ${unknownStep.step.kind}; resume it with release ${state.version}, or cancel it there`,
     state,
   );
 }
 
-/** For a new run, after a look that found quorum. @returns the lock, or why nothing is started */
+/** Takes the cluster lock for a new run. If that fails, it returns the reason as a blocking finding. */
 async function acquireLockForNewRun(
-  site: Runtime,
+  runtime: Runtime,
   stop: AbortSignal,
-  first: ClusterState,
+  initialState: ClusterState,
   run: string,
 ): Promise<LockAttemptResult | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }> {
   try {
     const next = 'pvecm status; when the cluster has quorum, start again';
-    return await acquireClusterLock(site, first, run, { timeoutMs: 60_000, stop, next, onLongWait: () => Promise.resolve() });
+    return await acquireClusterLock(runtime, initialState, run, { timeoutMs: 60_000, stop, next, onLongWait: () => Promise.resolve() });
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
     return { kind: 'blocked', findings: [{ check: 'quorum', severity: 'blocker', subject: 'cluster', ...error.reason }] };
   }
 }
 
-/** For a run that is resumed: waits as long as a node may take to come back, and says so in the journal. @throws PauseError after that time */
+/**
+ * Waits for the cluster and its lock before a run resumes, for as long as a node may take to reboot and rejoin.
+ *
+ * @throws PauseError if they are still unavailable after that time.
+ */
 async function waitForClusterAndLock(
-  site: Runtime,
+  runtime: Runtime,
   stop: AbortSignal,
   journal: Journal,
-  again: 'proxroll resume' | 'proxroll cancel',
+  retryCommand: 'proxroll resume' | 'proxroll cancel',
 ): Promise<{ readonly first: ClusterState; readonly taken: LockAttemptResult }> {
-  const { deadlines } = site.config;
+  const { deadlines } = runtime.config;
   const { node, run } = journal.state;
   const wait = {
-    clock: site.ports.clock,
+    clock: runtime.ports.clock,
     timeoutMs: minutesToMs(deadlines.reboot + deadlines.rejoin),
     stop,
     onLongWait: ({ what, seen, next }: PauseReason) =>
       journal.record({ type: 'warned', subject: node, what: `the run waits: ${what} (${seen})`, next }),
   };
   const what = `${node} cannot read the state of the cluster`;
-  const first = await retryTransientErrors({ ...wait, what, next: `on ${node}: systemctl status pve-cluster; then: ${again}` }, () =>
-    site.stages.nodes.discover(site),
+  const initialState = await retryTransientErrors(
+    { ...wait, what, next: `on ${node}: systemctl status pve-cluster; then: ${retryCommand}` },
+    () => runtime.stages.nodes.discover(runtime),
   );
-  const next = `pvecm status; bring the missing nodes back, then: ${again}`;
-  return { first, taken: await acquireClusterLock(site, first, run, { ...wait, next }) };
+  const next = `pvecm status; bring the missing nodes back, then: ${retryCommand}`;
+  return { first: initialState, taken: await acquireClusterLock(runtime, initialState, run, { ...wait, next }) };
 }

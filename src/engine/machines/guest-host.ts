@@ -5,7 +5,7 @@ import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { Host } from '../../ports/shell.ts';
 
-/** How to run programs inside a guest: through its node, unless the configuration names another way. */
+/** Returns the host for running commands inside a guest. It is reached through its node unless the configuration specifies SSH. */
 export function getGuestHost(
   guest: GuestFacts,
   { nodes, ownNode }: Pick<ClusterState, 'nodes' | 'ownNode'>,

@@ -10,13 +10,13 @@ import type { MachineStage } from '../runtime.ts';
  *
  * @returns whether the machine answered that no restart is due.
  */
-export async function planRestartAfterUpgrade(track: MachinePlan, stage: MachineStage, context: RunContext): Promise<boolean> {
-  const { node, lateRestart } = track;
+export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: MachineStage, context: RunContext): Promise<boolean> {
+  const { node, lateRestart } = machinePlan;
   const state = context.state();
   const { rest } = getMachineTurnSteps(node, state);
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
   if (lateRestart === undefined || isTurnReplanned(node, state) || hasRestBegun) return false;
-  const reasons = await readReasons(track, stage, context);
+  const reasons = await readReasons(machinePlan, stage, context);
   // The verification deals with a machine that does not answer, and it is asked again afterwards.
   if ('why' in reasons) return false;
   if (reasons.length === 0) return true;
@@ -25,8 +25,12 @@ export async function planRestartAfterUpgrade(track: MachinePlan, stage: Machine
 }
 
 /** Returns what remains to be done on a machine that its turn has not restarted. */
-export async function listPendingRestartNotes(track: MachinePlan, stage: MachineStage, context: RunContext): Promise<readonly string[]> {
-  const reasons = await readReasons(track, stage, context);
+export async function listPendingRestartNotes(
+  machinePlan: MachinePlan,
+  stage: MachineStage,
+  context: RunContext,
+): Promise<readonly string[]> {
+  const reasons = await readReasons(machinePlan, stage, context);
   if ('why' in reasons) return [`whether it needs a restart is unknown: ${reasons.why}; next: proxroll plan`];
   return reasons.length === 0 ? [] : [`a restart is due (${reasons.join('; ')}); next: restart it`];
 }

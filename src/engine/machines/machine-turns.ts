@@ -1,4 +1,4 @@
-/** The machines of a later stage, several at once. If one fails, the run goes on without it. */
+/** Runs the turns of a stage's machines, several at a time. If a machine fails, the run continues without it. */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { getShortStepKind, isMachineStep, getStepStageName, type MachineStep } from '../../model/plan/step.ts';
 import { createSemaphore, type Semaphore } from '../../ports/semaphore.ts';
@@ -18,105 +18,119 @@ import type { PlannedWave } from '../journal/run-state.ts';
 /** Guests that restart with their node begin their turn before the nodes; see `before-nodes.ts`. */
 type StagePhase = 'before-nodes' | 'after-nodes';
 
-/** @throws PauseError if it concerns the whole run, ProcessStoppedError, CancelRequestedError; no turn is under way then */
-export async function runMachineTurns(stage: MachineStage, context: RunContext, when: StagePhase): Promise<void> {
+/**
+ * Runs the turns of all machines in one stage and phase.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop. All running turns have ended by then.
+ */
+export async function runMachineTurns(stage: MachineStage, context: RunContext, phase: StagePhase): Promise<void> {
   const { plan, waves } = context.state();
   // A resumed run may be in the middle of a node's turn, with its guests stopped or moving.
-  if (when === 'before-nodes' && waves.some(({ wave }) => wave.startsWith('before:'))) return;
-  const ofStage = (plan?.machines ?? []).filter((track) => track.stage === stage.name);
-  const tracks = when === 'before-nodes' ? selectGuestsPatchedBeforeNodes(ofStage) : ofStage;
+  if (phase === 'before-nodes' && waves.some(({ wave }) => wave.startsWith('before:'))) return;
+  const stagePlans = (plan?.machines ?? []).filter((machinePlan) => machinePlan.stage === stage.name);
+  const machinePlans = phase === 'before-nodes' ? selectGuestsPatchedBeforeNodes(stagePlans) : stagePlans;
   const restarts = createSemaphore(1);
-  const most = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
-  const underWay = new Map<MachinePlan, Promise<void>>();
-  const troubles: unknown[] = [];
-  const begin = (track: MachinePlan) => {
-    const over = runTurn(track, stage, getTurnKind(track, tracks, when, context), restarts, context)
-      .catch((error: unknown) => void troubles.push(error))
-      .finally(() => underWay.delete(track));
-    underWay.set(track, over);
+  const max = stage.getMaxConcurrency?.(context.runtime.config) ?? 4;
+  const running = new Map<MachinePlan, Promise<void>>();
+  const errors: unknown[] = [];
+  const begin = (machinePlan: MachinePlan) => {
+    const over = runTurn(machinePlan, stage, getTurnKind(machinePlan, machinePlans, phase, context), restarts, context)
+      .catch((error: unknown) => void errors.push(error))
+      .finally(() => running.delete(machinePlan));
+    running.set(machinePlan, over);
   };
   for (;;) {
-    const found = troubles.length > 0 ? undefined : pickNextMachine(tracks, when, [...underWay.keys()], most, context);
-    const next = found !== undefined && (await mayBegin(found, underWay.size > 0, context)) ? found : undefined;
-    const against = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
-    if (next !== undefined && against !== undefined) await skipMachine(next, against, context);
+    const found = errors.length > 0 ? undefined : pickNextMachine(machinePlans, phase, [...running.keys()], max, context);
+    const next = found !== undefined && (await mayBegin(found, running.size > 0, context)) ? found : undefined;
+    const skipReason = next === undefined || hasTurnBegun(next.node, context) ? undefined : await findSkipReason(next, stage, context);
+    if (next !== undefined && skipReason !== undefined) await skipMachine(next, skipReason, context);
     else if (next !== undefined) begin(next);
-    else if (underWay.size > 0) await Promise.race(underWay.values());
+    else if (running.size > 0) await Promise.race(running.values());
     else break;
   }
-  if (troubles.length > 0) throw troubles[0];
-  const why = `too many have failed: ${listFailedMachines(tracks, context).join(', ')}; next: fix them, then: proxroll run`;
-  if (when === 'after-nodes')
-    for (const track of tracks) if (!isMachineTurnOver(track.node, context)) await skipMachine(track, why, context);
+  if (errors.length > 0) throw errors[0];
+  const why = `too many have failed: ${listFailedMachines(machinePlans, context).join(', ')}; next: fix them, then: proxroll run`;
+  if (phase === 'after-nodes')
+    for (const machinePlan of machinePlans) if (!isMachineTurnOver(machinePlan.node, context)) await skipMachine(machinePlan, why, context);
 }
 
-/** @throws PauseError when a person asked for one between two machines, and no turn is under way */
-async function mayBegin({ node }: MachinePlan, othersAreUnderWay: boolean, context: RunContext): Promise<boolean> {
+/**
+ * Returns false if no new turn may start because a pause was requested.
+ *
+ * @throws PauseError once no other turn is running either.
+ */
+async function mayBegin({ node }: MachinePlan, areOthersRunning: boolean, context: RunContext): Promise<boolean> {
   if (hasTurnBegun(node, context)) return true;
-  if (!othersAreUnderWay) await pauseBetweenTurnsIfRequested(node, context);
+  if (!areOthersRunning) await pauseBetweenTurnsIfRequested(node, context);
   return (await context.readControlRequest()) !== 'pause-between';
 }
 
-async function findSkipReason(track: MachinePlan, stage: MachineStage, context: RunContext): Promise<string | undefined> {
-  const against = await catchAsSkipReason(track.node, context.runtime, () => stage.findSkipReason?.(track, context));
-  return typeof against === 'object' ? `${against.why}; next: ${against.lift}` : against;
+async function findSkipReason(machinePlan: MachinePlan, stage: MachineStage, context: RunContext): Promise<string | undefined> {
+  const skipReason = await catchAsSkipReason(machinePlan.node, context.runtime, () => stage.findSkipReason?.(machinePlan, context));
+  return typeof skipReason === 'object' ? `${skipReason.why}; next: ${skipReason.lift}` : skipReason;
 }
 
 function pickNextMachine(
-  tracks: readonly MachinePlan[],
-  when: StagePhase,
-  underWay: readonly MachinePlan[],
-  most: number,
+  machinePlans: readonly MachinePlan[],
+  phase: StagePhase,
+  running: readonly MachinePlan[],
+  max: number,
   context: RunContext,
 ): MachinePlan | undefined {
-  const over = new Set(tracks.filter((track) => isDoneInPhase(track, when, context)));
-  const places = getAllowedConcurrency({ over: over.size, failed: listFailedMachines(tracks, context).length }, most);
-  const waiting = tracks.filter((track) => !over.has(track) && !underWay.includes(track));
-  const kindOf = (track: MachinePlan) => getTurnKind(track, tracks, when, context);
+  const over = new Set(machinePlans.filter((machinePlan) => isDoneInPhase(machinePlan, phase, context)));
+  const concurrency = getAllowedConcurrency({ over: over.size, failed: listFailedMachines(machinePlans, context).length }, max);
+  const waiting = machinePlans.filter((machinePlan) => !over.has(machinePlan) && !running.includes(machinePlan));
+  const getKind = (machinePlan: MachinePlan) => getTurnKind(machinePlan, machinePlans, phase, context);
   // A machine that may have been changed comes first, and gets the rest of its turn however many others have failed.
   const begun = waiting.find(({ node }) => hasTurnBegun(node, context));
-  const next = begun ?? waiting.find((track) => kindOf(track) !== 'postponed');
-  if (next === undefined || underWay.length >= (begun === undefined ? places : Math.max(1, places))) return undefined;
-  if (underWay.length === 0) return next;
+  const next = begun ?? waiting.find((machinePlan) => getKind(machinePlan) !== 'postponed');
+  if (next === undefined || running.length >= (begun === undefined ? concurrency : Math.max(1, concurrency))) return undefined;
+  if (running.length === 0) return next;
   // Guests that got their update before the nodes are verified before another one gets it.
-  if (when === 'after-nodes' && begun === undefined && underWay.some(({ beforeNodes }) => beforeNodes === true)) return undefined;
-  const needsToBeAlone = (track: MachinePlan) => track.alone === true || (when === 'before-nodes' && kindOf(track) === 'whole');
-  return [next, ...underWay].some(needsToBeAlone) || underWay.some(({ wave }) => wave !== next.wave) ? undefined : next;
+  if (phase === 'after-nodes' && begun === undefined && running.some(({ beforeNodes }) => beforeNodes === true)) return undefined;
+  const needsToBeAlone = (machinePlan: MachinePlan) =>
+    machinePlan.alone === true || (phase === 'before-nodes' && getKind(machinePlan) === 'whole');
+  return [next, ...running].some(needsToBeAlone) || running.some(({ wave }) => wave !== next.wave) ? undefined : next;
 }
 
 /** Returns how much of its turn a machine has in this phase. Once the turn has begun, the journal decides. */
-function getTurnKind(track: MachinePlan, tracks: readonly MachinePlan[], when: StagePhase, context: RunContext): EarlyTurnKind {
-  if (when === 'after-nodes') return 'whole';
+function getTurnKind(
+  machinePlan: MachinePlan,
+  machinePlans: readonly MachinePlan[],
+  phase: StagePhase,
+  context: RunContext,
+): EarlyTurnKind {
+  if (phase === 'after-nodes') return 'whole';
   const state = context.state();
-  if (hasTurnBegun(track.node, context)) return isSplitTurn(track.node, state) ? 'split' : 'whole';
+  if (hasTurnBegun(machinePlan.node, context)) return isSplitTurn(machinePlan.node, state) ? 'split' : 'whole';
   const verified = new Set(state.nodesDone.flatMap(({ node, rebooted }) => (rebooted ? [node] : [])));
-  const broken = new Set(listFailedMachines(tracks, context));
-  return chooseEarlyTurn(track, tracks, {
-    verified: tracks.filter(({ node }) => verified.has(node)),
-    failed: tracks.filter(({ node }) => broken.has(node)),
+  const broken = new Set(listFailedMachines(machinePlans, context));
+  return chooseEarlyTurn(machinePlan, machinePlans, {
+    verified: machinePlans.filter(({ node }) => verified.has(node)),
+    failed: machinePlans.filter(({ node }) => broken.has(node)),
   });
 }
 
 /**
- * How many machines may have their turn at once: first one, then two, then four, up to `most`. Each failed machine takes a place for good, so what
- * fails everywhere fails on two machines and not on forty, while a single broken one stops no other.
+ * Returns how many machines may be patched at once: first one, then two, then four, up to `max`. Each failure permanently lowers the
+ * number. An update that breaks everywhere therefore hits only two machines, while a single broken machine stops no others.
  */
-export function getAllowedConcurrency({ over, failed }: { readonly over: number; readonly failed: number }, most: number): number {
+export function getAllowedConcurrency({ over, failed }: { readonly over: number; readonly failed: number }, max: number): number {
   if (failed >= (over < 3 ? 2 : 4)) return 0;
-  const grown = 2 ** Math.floor(Math.log2(over + 1));
-  return Math.max(1, Math.min(grown, most) - failed);
+  const rampedUp = 2 ** Math.floor(Math.log2(over + 1));
+  return Math.max(1, Math.min(rampedUp, max) - failed);
 }
 
-function isDoneInPhase({ node }: MachinePlan, when: StagePhase, context: RunContext): boolean {
+function isDoneInPhase({ node }: MachinePlan, phase: StagePhase, context: RunContext): boolean {
   if (isMachineTurnOver(node, context)) return true;
   const state = context.state();
-  if (when === 'after-nodes' || !isSplitTurn(node, state)) return false;
+  if (phase === 'after-nodes' || !isSplitTurn(node, state)) return false;
   return getMachineTurnSteps(node, state).upgrade.every(({ id }) => state.steps.get(id)?.status === 'done');
 }
 
-/** Machines that were left out before their turn do not count. */
-function listFailedMachines(tracks: readonly MachinePlan[], context: RunContext): readonly string[] {
-  const names = new Set(tracks.map(({ node }) => node).filter((name) => hasTurnBegun(name, context)));
+/** Machines that were skipped before their turn do not count as failed. */
+function listFailedMachines(machinePlans: readonly MachinePlan[], context: RunContext): readonly string[] {
+  const names = new Set(machinePlans.map(({ node }) => node).filter((name) => hasTurnBegun(name, context)));
   return context.state().nodesDone.flatMap(({ node, failed: isFailed }) => (isFailed === true && names.has(node) ? [node] : []));
 }
 
@@ -130,29 +144,29 @@ function hasTurnBegun(machine: string, context: RunContext): boolean {
 }
 
 async function runTurn(
-  track: MachinePlan,
+  machinePlan: MachinePlan,
   stage: MachineStage,
   kind: EarlyTurnKind,
   restarts: Semaphore,
   context: RunContext,
 ): Promise<void> {
-  const { node, set } = track;
+  const { node, set } = machinePlan;
   if (hasUndoStarted(node, context)) return executeUndoSteps(node, context);
   if (!hasTurnBegun(node, context)) {
-    const steps = kind === 'split' ? insertPrecheckStep(track) : track.steps;
-    // 19 of 20 turns take no more than twice the usual time.
+    const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
+    // About 95 % of turns take no more than twice their usual time.
     const ms = steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
     assertEnoughTimeForTurn(node, [{ what: 'by what its steps usually take', ms }], context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
   await runSteps(getMachineTurnSteps(node, context.state()).upgrade, restarts, context);
   if (isMachineTurnOver(node, context) || (kind === 'split' && isSplitTurn(node, context.state()))) return;
-  const needsNoRestart = await planRestartAfterUpgrade(track, stage, context);
+  const needsNoRestart = await planRestartAfterUpgrade(machinePlan, stage, context);
   const { rest } = getMachineTurnSteps(node, context.state());
   await runSteps(rest, restarts, context);
   if (isMachineTurnOver(node, context)) return;
   const rebooted = rest.some(isRestart);
-  const left = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(track, stage, context);
+  const left = rebooted || needsNoRestart ? [] : await listPendingRestartNotes(machinePlan, stage, context);
   await context.record({ type: 'node.done', node, stage: stage.name, packages: set?.changes.length ?? 0, rebooted, left });
 }
 
@@ -161,7 +175,7 @@ async function runSteps(steps: readonly MachineStep[], restarts: Semaphore, cont
   let release: (() => void) | undefined;
   try {
     for (const step of steps) {
-      // One restart at a time, up to the check after it: of two machines with the same service, one is up.
+      // Only one machine restarts at a time, including its verification, so that one of two redundant servers is always up.
       if (isRestart(step)) release = await restarts.acquire();
       await executeMachineStep(step, context);
       if (isMachineTurnOver(step.node, context)) return;
@@ -175,7 +189,11 @@ function isRestart({ kind }: MachineStep): boolean {
   return getShortStepKind(kind) === 'restart';
 }
 
-/** After any error the run goes on without the machine. @throws PauseError if it concerns the whole run, ProcessStoppedError, CancelRequestedError */
+/**
+ * Executes a step. If it fails, the machine's turn ends and the run continues without it.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
+ */
 export async function executeMachineStep(step: MachineStep, context: RunContext): Promise<void> {
   try {
     await executeStep(step, context);
@@ -184,59 +202,63 @@ export async function executeMachineStep(step: MachineStep, context: RunContext)
   }
 }
 
-/** Whether its turn in this run is over, or it was left out. */
+/** A skipped machine also counts as finished. */
 export function isMachineTurnOver(machine: string, context: RunContext): boolean {
   return context.state().nodesDone.some(({ node }) => node === machine);
 }
 
-/** What happens to a machine whose turn failed: its stage undoes the changes or leaves them, and the run goes on without it. */
+/** Ends a failed turn. The machine's stage decides whether its changes are undone, and the run continues without it. */
 export async function handleMachineFailure(step: MachineStep, { code, reason }: PauseError, context: RunContext): Promise<void> {
-  // There is nothing to resume: this run goes on, and the next one tries the machine again.
+  // There is nothing to resume, because this run continues and the next run tries the machine again.
   const failure = { code, reason: { ...reason, next: reason.next.replace('proxroll resume', 'proxroll run') } };
   const undo = await catchAsSkipReason<UndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );
   if (undo === undefined || 'why' in undo) {
-    const but = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
-    return endFailedTurn(step, [formatCauseAndAdvice(failure.reason), ...but, ...(await listFailureNotes(step, context))], context);
+    const undoFailure = undo === undefined ? [] : [`its changes could not be undone: ${undo.why}`];
+    return endFailedTurn(step, [formatCauseAndAdvice(failure.reason), ...undoFailure, ...(await listFailureNotes(step, context))], context);
   }
   const { steps, undone } = undo;
   await context.record({ type: 'steps.planned', wave: `undo:${step.node}`, steps, failed: { why: formatCause(reason), undone } });
   await executeUndoSteps(step.node, context);
 }
 
-/** Whether the changes to the machine are being undone, or were when the run was interrupted. */
+/** Returns true if undo steps were planned for the machine, possibly by an earlier process that was interrupted. */
 export function hasUndoStarted(machine: string, context: RunContext): boolean {
   return findUndoWave(machine, context) !== undefined;
 }
 
-/** @throws PauseError if it concerns the whole run, ProcessStoppedError, CancelRequestedError */
+/**
+ * Executes the machine's planned undo steps and ends its turn.
+ *
+ * @throws PauseError, ProcessStoppedError or CancelRequestedError if the whole run must stop.
+ */
 export async function executeUndoSteps(machine: string, context: RunContext): Promise<void> {
-  const { steps = [], failed: told } = findUndoWave(machine, context) ?? {};
+  const { steps = [], failed: notes } = findUndoWave(machine, context) ?? {};
   for (const step of steps.filter(isMachineStep)) {
     try {
       await executeStep(step, context);
     } catch (error) {
-      const but = `its changes could not be undone: ${formatCauseAndAdvice(toMachineFailure(machine, error, context).reason)}`;
-      return endFailedTurn(step, [told?.why ?? '', but, ...(await listFailureNotes(step, context))], context);
+      const undoFailure = `its changes could not be undone: ${formatCauseAndAdvice(toMachineFailure(machine, error, context).reason)}`;
+      return endFailedTurn(step, [notes?.why ?? '', undoFailure, ...(await listFailureNotes(step, context))], context);
     }
   }
   const [last] = steps.filter(isMachineStep);
-  if (last !== undefined) await endFailedTurn(last, [told?.why ?? '', told?.undone ?? ''], context);
+  if (last !== undefined) await endFailedTurn(last, [notes?.why ?? '', notes?.undone ?? ''], context);
 }
 
 function findUndoWave(machine: string, context: RunContext): PlannedWave | undefined {
   return context.state().waves.find(({ wave }) => wave === `undo:${machine}`);
 }
 
-/** Undoes the temporary changes made for the machine, and ends its turn. */
-async function endFailedTurn(step: MachineStep, told: readonly string[], context: RunContext): Promise<void> {
+/** Reverts the temporary changes that were made for the machine, and records its turn as failed. */
+async function endFailedTurn(step: MachineStep, notes: readonly string[], context: RunContext): Promise<void> {
   const { node } = step;
-  const loans = context
+  const changes = context
     .state()
-    .loans.filter((loan) => ['title' in loan ? loan.title : loan.node, 'sake' in loan ? loan.sake : undefined].includes(node));
-  await revertTemporaryChanges(loans, context);
-  const left = told.filter((text) => text !== '');
+    .loans.filter((change) => ['title' in change ? change.title : change.node, 'sake' in change ? change.sake : undefined].includes(node));
+  await revertTemporaryChanges(changes, context);
+  const left = notes.filter((text) => text !== '');
   await context.record({ type: 'node.done', node, stage: getStepStageName(step), packages: 0, rebooted: false, failed: true, left });
 }
 
@@ -249,8 +271,8 @@ function formatCauseAndAdvice(reason: PauseReason): string {
 }
 
 async function listFailureNotes(step: MachineStep, context: RunContext): Promise<readonly string[]> {
-  const told = await catchAsSkipReason(step.node, context.runtime, () => findStage(step, context)?.afterFailure?.(step, context) ?? []);
-  return 'why' in told ? [told.why] : told;
+  const notes = await catchAsSkipReason(step.node, context.runtime, () => findStage(step, context)?.afterFailure?.(step, context) ?? []);
+  return 'why' in notes ? [notes.why] : notes;
 }
 
 function findStage(step: MachineStep, context: RunContext): MachineStage | undefined {

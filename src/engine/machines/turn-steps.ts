@@ -1,4 +1,4 @@
-/** The steps of a machine's turn as the journal has them, which may differ from the plan. Pure. */
+/** Reads the steps of a machine's turn from the journal, where they may differ from the plan. */
 import type { MachinePlan } from '../../model/plan/plan.ts';
 import { isMachineStep, getShortStepKind, type MachineStep } from '../../model/plan/step.ts';
 import type { RunState } from '../journal/run-state.ts';

@@ -1,10 +1,10 @@
-/** For which start of the timer the plan was told ahead: once for each date, also if the machine restarts meanwhile. */
+/** Remembers for which timer start the plan was announced in advance, so that it is announced only once, even across a reboot. */
 import type { StateStore } from '../../ports/store.ts';
 
 const path = 'told-ahead';
 const hourMs = 3_600_000;
 
-/** Plans are told so long before the timer starts their run. */
+/** The plan is announced this long before the timer starts the run. */
 export const advanceNoticeMs = 24 * hourMs;
 
 export async function markAdvanceNoticeSent(store: StateStore, startsMs: number): Promise<void> {
@@ -16,7 +16,10 @@ export async function wasAdvanceNoticeSent(store: StateStore, startsMs: number):
   return text !== undefined && isSameScheduledStart(Number(text), startsMs);
 }
 
-/** A timer with `RandomizedDelaySec` has another time after each boot, perhaps behind midnight; one that starts every hour has one date a day. */
-export function isSameScheduledStart(oneMs: number, otherMs: number): boolean {
-  return Math.abs(oneMs - otherMs) < 12 * hourMs || new Date(oneMs).toDateString() === new Date(otherMs).toDateString();
+/**
+ * Start times are compared loosely. With `RandomizedDelaySec` the time changes after each boot and may cross midnight, and an hourly timer
+ * should be announced only once a day.
+ */
+export function isSameScheduledStart(firstMs: number, secondMs: number): boolean {
+  return Math.abs(firstMs - secondMs) < 12 * hourMs || new Date(firstMs).toDateString() === new Date(secondMs).toDateString();
 }

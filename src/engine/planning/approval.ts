@@ -1,4 +1,4 @@
-/** The plan that a person has approved for the timer; below the state folder. */
+/** Stores which plan an administrator has approved for the timer. */
 import { z } from 'zod';
 import type { StoredApproval } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -16,7 +16,7 @@ export async function saveApproval(store: StateStore, approval: PlanApproval): P
   await store.write(path, `${JSON.stringify(approval)}\n`);
 }
 
-/** @returns nothing too for a file that somebody has written by hand and that says no plan */
+/** Returns `undefined` if there is no approval or its file is invalid. */
 async function readApprovalFile(store: StateStore): Promise<PlanApproval | undefined> {
   const text = await store.read(path);
   if (text === undefined) return undefined;
@@ -36,7 +36,7 @@ export async function readApproval(store: StateStore): Promise<PlanApproval | un
   return plan === undefined ? approval : { ...approval, digest: computePlanDigest(plan) };
 }
 
-/** The approval together with the plan that it names, for the admission gate. */
+/** Returns the approval together with its plan, as the admission gate needs it. */
 export async function readApprovedPlan(store: StateStore): Promise<StoredApproval | undefined> {
   const approval = await readApprovalFile(store);
   return approval === undefined
@@ -44,7 +44,7 @@ export async function readApprovedPlan(store: StateStore): Promise<StoredApprova
     : { digest: approval.digest, ...omitUndefined({ plan: await findPlanByDigest(store, approval.digest) }) };
 }
 
-/** @param usedAtMs when a run used the approval; a later one is for another run */
+/** Deletes the approval unless it was given later than `usedAtMs`, in which case it is meant for the next run. */
 export async function deleteApproval(store: StateStore, usedAtMs = Number.POSITIVE_INFINITY): Promise<void> {
   const { atMs = 0 } = (await readApprovalFile(store)) ?? {};
   if (atMs <= usedAtMs) await store.remove(path);

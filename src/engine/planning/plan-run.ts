@@ -1,4 +1,4 @@
-/** Makes the plan that a run will execute, and journals it only if the admission gate admits it. The cluster lock is held. */
+/** Makes the plan that a run will execute, and journals it only if the admission gate admits it. The caller holds the cluster lock. */
 import assert from 'node:assert/strict';
 import { admitRun, getOriginalTrigger, requiresApproval, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -24,17 +24,20 @@ export class AdmissionRefusedError extends Error {
 }
 
 /**
- * @param trigger who started this process, which need not be who began the run.
- * @throws AdmissionRefusedError, or PauseError if an operator asked for another plan.
+ * Plans the run and journals the plan.
+ *
+ * @param trigger - Who started this process, which may differ from who started the run.
+ * @throws AdmissionRefusedError if the gate refuses the plan.
+ * @throws PauseError if the operator asked for a different plan.
  */
-export async function planAndAdmitRun(seen: ClusterState, context: RunContext, trigger: RunTrigger): Promise<void> {
-  const { runtime: site } = context;
-  const { config, ports } = site;
+export async function planAndAdmitRun(cluster: ClusterState, context: RunContext, trigger: RunTrigger): Promise<void> {
+  const { runtime } = context;
+  const { config, ports } = runtime;
   const state = context.state();
   const { run, only } = state;
-  const plan = await buildFullPlan(site, seen, only, new Set(state.nodesDone.map(({ node }) => node)));
-  const findings = site.stages.nodes.check(seen, config, { run, only, refreshed: true });
-  const [hold, approval] = [await readClusterHoldIfTimer(trigger, site), await readApprovedPlan(ports.store)];
+  const plan = await buildFullPlan(runtime, cluster, only, new Set(state.nodesDone.map(({ node }) => node)));
+  const findings = runtime.stages.nodes.check(cluster, config, { run, only, refreshed: true });
+  const [hold, approval] = [await readClusterHoldIfTimer(trigger, runtime), await readApprovedPlan(ports.store)];
   const requestedPlan = state.approved === undefined ? undefined : await findPlanByDigest(ports.store, state.approved);
   const verdict = admitRun({ trigger, config, hold, run: state, findings, plan, approval, requestedPlan });
   if (verdict.kind !== 'admit') {
@@ -43,16 +46,16 @@ export async function planAndAdmitRun(seen: ClusterState, context: RunContext, t
     assert(verdict.kind === 'blocked' || verdict.kind === 'held', `the admission gate answered ${verdict.kind} to a complete request`);
     throw new AdmissionRefusedError(verdict);
   }
-  await saveRunFile(ports.store, run, 'snapshot.json', seen);
+  await saveRunFile(ports.store, run, 'snapshot.json', cluster);
   await saveRunFile(ports.store, run, 'plan.json', plan);
   await context.record({ type: 'plan.made', plan, findings });
-  if (usesApproval(site, state, trigger)) await deleteApproval(ports.store);
+  if (usesApproval(runtime, state, trigger)) await deleteApproval(ports.store);
 }
 
 /** An approval counts for one run. A process that was killed right after it journaled the plan has not removed it yet. */
-export async function deleteUsedApproval(site: Runtime, state: RunState, trigger: RunTrigger): Promise<void> {
-  if (state.plan !== undefined && usesApproval(site, state, trigger))
-    await deleteApproval(site.ports.store, Math.max(state.beganAtMs, state.plan.takenAtMs));
+export async function deleteUsedApproval(runtime: Runtime, state: RunState, trigger: RunTrigger): Promise<void> {
+  if (state.plan !== undefined && usesApproval(runtime, state, trigger))
+    await deleteApproval(runtime.ports.store, Math.max(state.beganAtMs, state.plan.takenAtMs));
 }
 
 function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger): boolean {
@@ -60,16 +63,16 @@ function usesApproval({ config }: Runtime, state: RunState, trigger: RunTrigger)
 }
 
 async function createPlanChangedPause(requested: string, plan: Plan, context: RunContext): Promise<PauseError> {
-  const { runtime: site } = context;
+  const { runtime } = context;
   const { only, rebootOnly } = context.state();
-  const asked = {
+  const request = {
     nodes: only,
-    ...omitUndefined({ stages: site.onlyStages, renew: site.renew }),
+    ...omitUndefined({ stages: runtime.onlyStages, renew: runtime.renew }),
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
   return new PauseError('plan.moved', {
     what: `the cluster is not as it was when plan ${requested} was approved`,
-    seen: await describeChangesSinceApproval(site.ports.store, requested, plan),
-    next: `proxroll cancel; look at what would be done now: ${formatProxrollCommand('plan', asked)}; then: ${formatProxrollCommand('run', { ...asked, plan: computePlanDigest(plan) })}`,
+    seen: await describeChangesSinceApproval(runtime.ports.store, requested, plan),
+    next: `proxroll cancel; look at what would be done now: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
   });
 }

@@ -1,4 +1,4 @@
-/** Fresh package lists before a person decides on a plan. This changes nothing that runs, so it needs neither a run nor its locks. */
+/** Refreshes package lists before a plan is shown. This changes no running software, so it needs neither a run nor its locks. */
 import { classifyAptFailure } from '../../clients/apt/apt-get.ts';
 import { mutatingCommand, commandTimeoutsMs } from '../../clients/core/command.ts';
 import { findFailureCause } from '../../clients/core/failure-cause.ts';
@@ -10,37 +10,39 @@ import { dropIfSkipped, queryLaterStages } from '../lifecycle/run-stages.ts';
 import type { Runtime, PackageListRefresh } from '../runtime.ts';
 
 /**
- * Refreshes all machines at once.
- * @param only the nodes a person asked for; later stages are left out then
- * @returns a finding for each machine whose lists could not be refreshed
+ * Refreshes all machines concurrently.
+ *
+ * @param only - The nodes selected with `--node`. If any are selected, later stages are skipped.
+ * @returns A finding for each machine whose lists could not be refreshed.
  */
 export async function refreshPackageLists(
-  site: Runtime,
-  seen: ClusterState,
+  runtime: Runtime,
+  cluster: ClusterState,
   only: readonly string[],
   onBegin: (machines: number) => void,
 ): Promise<readonly Finding[]> {
   const noWaiting = AbortSignal.abort();
-  const others = only.length > 0 ? [] : await queryLaterStages(site, async (stage) => (await stage.refresh?.(site, seen, noWaiting)) ?? []);
-  const nodes = site.stages.nodes.listRefreshes(seen, site.config, only);
+  const others =
+    only.length > 0 ? [] : await queryLaterStages(runtime, async (stage) => (await stage.refresh?.(runtime, cluster, noWaiting)) ?? []);
+  const nodes = runtime.stages.nodes.listRefreshes(cluster, runtime.config, only);
   const machines = others.flatMap(dropIfSkipped);
   if (nodes.length + machines.length > 0) onBegin(nodes.length + machines.length);
-  // A run would pause at a node whose lists stay old, and leave out any other machine.
+  // A failed refresh is a blocker on a node, where it would pause the run, but only a warning on other machines, which would be skipped.
   const refreshing = [
-    ...nodes.map((one) => refreshOneMachine(one, 'blocker', site)),
-    ...machines.map((one) => refreshOneMachine(one, 'warning', site)),
+    ...nodes.map((target) => refreshOneMachine(target, 'blocker', runtime)),
+    ...machines.map((target) => refreshOneMachine(target, 'warning', runtime)),
   ];
   return (await Promise.all(refreshing)).flat();
 }
 
-/** @param severity of a failure that does not pass by itself */
+/** `severity` applies to permanent failures. A transient failure is always just a warning. */
 async function refreshOneMachine(
   { on, refresh }: PackageListRefresh,
   severity: Finding['severity'],
   { ports }: Runtime,
 ): Promise<readonly Finding[]> {
-  const ended = await tryQuery({ shell: ports.shell, host: on }, refreshQuery(refresh));
-  const failure = ended.known ? ended.value : { seen: ended.why, passes: true };
+  const result = await tryQuery({ shell: ports.shell, host: on }, refreshQuery(refresh));
+  const failure = result.known ? result.value : { seen: result.why, passes: true };
   if (failure === undefined) return [];
   return [
     {

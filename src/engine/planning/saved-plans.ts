@@ -1,4 +1,6 @@
-/** Plans that were shown to a person, by their digest, below `plans` in the state folder: an approved plan is compared with the one of its run. */
+/**
+ * Saves every plan that was shown to a user in the `plans` directory, so that an approved plan can later be compared with the current one.
+ */
 import type { Finding } from '../../model/run/finding.ts';
 import { describePlanDifferences, computePlanDigest } from '../../model/plan/plan-facts.ts';
 import type { Plan } from '../../model/plan/plan.ts';
@@ -10,23 +12,26 @@ const maxSavedPlans = 50;
 const getPlanPath = (name: string) => `plans/${name}`;
 
 /**
- * Durable when it resolves.
- * @param findings what was found with it, if it is a plan of everything and not only of some machines
- * @returns the digest of the plan
+ * Saves a plan and deletes the oldest ones beyond the limit.
+ *
+ * @param findings - The check results. Pass them only if the plan covers all machines.
+ * @returns The digest of the plan.
  */
 export async function savePlanByDigest(store: StateStore, plan: Plan, findings?: readonly Finding[]): Promise<string> {
   const digest = computePlanDigest(plan);
   const names = await store.list('plans');
-  // The time comes first, so that the oldest are first in the list.
+  // The name starts with the time, so that a directory listing has the oldest plans first.
   const name = `${String(plan.takenAtMs).padStart(14, '0')}-${digest}.json`;
-  const same = names.filter((other) => other.endsWith(`-${digest}.json`));
+  const duplicates = names.filter((other) => other.endsWith(`-${digest}.json`));
   await store.write(getPlanPath(name), `${JSON.stringify({ ...plan, findings })}\n`);
-  const old = names.filter((other) => !same.includes(other)).slice(0, Math.max(0, names.length - same.length + 1 - maxSavedPlans));
-  for (const other of [...same, ...old]) if (other !== name) await store.remove(getPlanPath(other));
+  const expired = names
+    .filter((other) => !duplicates.includes(other))
+    .slice(0, Math.max(0, names.length - duplicates.length + 1 - maxSavedPlans));
+  for (const other of [...duplicates, ...expired]) if (other !== name) await store.remove(getPlanPath(other));
   return digest;
 }
 
-/** @returns the plan with this digest, if it was shown on this node and is still kept */
+/** Returns the plan with this digest if it was shown on this node and has not been deleted since. */
 export async function findPlanByDigest(store: StateStore, digest: string): Promise<Plan | undefined> {
   const newestFirst = [...(await store.list('plans'))].reverse();
   const named = newestFirst.find((name) => name.endsWith(`-${digest}.json`));
@@ -40,12 +45,15 @@ export async function findPlanByDigest(store: StateStore, digest: string): Promi
 }
 
 export interface SavedPlan {
-  /** `takenAtMs` says when it was made. */
   readonly plan: Plan;
   readonly findings: readonly Finding[];
 }
 
-/** @param beforeMs made before that @returns the newest plan of everything, whoever asked for it */
+/**
+ * Returns the newest plan that covers all machines.
+ *
+ * @param beforeMs - Only plans made before this time are considered.
+ */
 export async function readNewestFullPlan(store: StateStore, beforeMs = Infinity): Promise<SavedPlan | undefined> {
   for (const name of [...(await store.list('plans'))].reverse()) {
     if (Number(name.split('-')[0]) >= beforeMs) continue;
@@ -65,11 +73,11 @@ async function readPlan(
   return findings === undefined ? { plan } : { plan, findings };
 }
 
-export function formatProxrollCommand(command: 'plan' | 'run', asked: RunRequest): string {
-  return ['proxroll', command, ...toRunArguments(asked)].join(' ');
+export function formatProxrollCommand(command: 'plan' | 'run', request: RunRequest): string {
+  return ['proxroll', command, ...toRunArguments(request)].join(' ');
 }
 
-/** @returns the differences in one line, or that the approved plan is not kept any more */
+/** Describes in one line how the plan differs from the approved one, or says that the approved plan is no longer saved. */
 export async function describeChangesSinceApproval(store: StateStore, approved: string, plan: Plan): Promise<string> {
   return describePlanDifferences(approved, await findPlanByDigest(store, approved), plan);
 }

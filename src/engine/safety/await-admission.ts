@@ -1,6 +1,6 @@
 /**
- * Gathers the facts for the admission gate before a new run exists, and waits for as long as the gate says so. A start that is refused here
- * leaves no run behind. Passing here allows no change yet: `plan-run.ts` asks the gate again under the cluster lock.
+ * Collects the facts for the admission gate before a new run exists, and waits for as long as the gate says so. A start that is refused
+ * here leaves no run behind. Passing here does not allow changes yet, because `plan-run.ts` asks the gate again under the cluster lock.
  */
 import { admitRun, requiresApproval, type AdmissionRequest, type RunTrigger, type AdmissionVerdict } from '../../gates/admission.ts';
 import type { Finding } from '../../model/run/finding.ts';
@@ -42,8 +42,8 @@ const pollMs = 10_000;
 /** Each check costs every node a second of a core, so a long wait checks less often. */
 const maxPollMs = 60_000;
 
-export async function waitForAdmission(site: Runtime, options: RunOptions): Promise<StartDecision> {
-  const { store, clock } = site.ports;
+export async function waitForAdmission(runtime: Runtime, options: RunOptions): Promise<StartDecision> {
+  const { store, clock } = runtime.ports;
   const { trigger } = options;
   const startedAtMs = clock.now();
   const startMs = clock.elapsed();
@@ -54,23 +54,23 @@ export async function waitForAdmission(site: Runtime, options: RunOptions): Prom
     const wait = {
       elapsedMs: nowMs - startMs,
       sinceTransientMs: nowMs - transientMs,
-      window: getConfiguredWindowStatus(site.config, clock.now()),
+      window: getConfiguredWindowStatus(runtime.config, clock.now()),
     };
-    return admitRun({ trigger, config: site.config, wait, ...facts });
+    return admitRun({ trigger, config: runtime.config, wait, ...facts });
   };
 
   // A request to pause or cancel that is left from an earlier run is not meant for this start.
   if (trigger.kind === 'timer') await clearControlRequest(store);
-  let seen = await observe(site, options);
+  let observation = await observe(runtime, options);
   for (;;) {
-    let verdict = decide({ findings: seen.findings });
-    if (verdict.kind === 'undecided' && requiresApproval(trigger, site.config)) {
-      seen = await observeWithPlan(site, options, seen);
-      verdict = decide({ findings: seen.findings, plan: seen.plan, approval: await readApprovedPlan(store) });
+    let verdict = decide({ findings: observation.findings });
+    if (verdict.kind === 'undecided' && requiresApproval(trigger, runtime.config)) {
+      observation = await observeWithPlan(runtime, options, observation);
+      verdict = decide({ findings: observation.findings, plan: observation.plan, approval: await readApprovedPlan(store) });
     }
     if (trigger.kind === 'timer' && (await isCancelled(store, options.stop))) return giveUp(store, { kind: 'wait-cancelled' });
-    if (verdict.kind === 'blocked') return { ...seen, kind: 'blocked', findings: verdict.findings };
-    if (verdict.kind !== 'wait') return { ...seen, kind: 'begin', approved: getRequestedDigest(trigger, seen.plan) };
+    if (verdict.kind === 'blocked') return { ...observation, kind: 'blocked', findings: verdict.findings };
+    if (verdict.kind !== 'wait') return { ...observation, kind: 'begin', approved: getRequestedDigest(trigger, observation.plan) };
 
     if (verdict.isTransient) transientMs = clock.elapsed();
     const reasons = verdict.findings.map(({ what }) => what).join('; ');
@@ -79,13 +79,13 @@ export async function waitForAdmission(site: Runtime, options: RunOptions): Prom
       await saveLastStartAttempt(store, 'waiting', trigger, startedAtMs, verdict.findings);
       options.onWait?.(verdict.findings, verdict.remainingMs);
     }
-    // A blocker that showed only with the plan makes the next attempt refresh all package lists again.
-    const intervalMs = seen.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
-    await sleepUnlessCancelled(site, Math.min(verdict.remainingMs, intervalMs), options.stop);
+    // If a blocker appeared only during planning, each retry refreshes all package lists, so it uses the longest interval.
+    const intervalMs = observation.plan === undefined ? getPollIntervalMs(clock.elapsed() - startMs, pollMs, maxPollMs) : maxPollMs;
+    await sleepUnlessCancelled(runtime, Math.min(verdict.remainingMs, intervalMs), options.stop);
     if (await isCancelled(store, options.stop)) return giveUp(store, { kind: 'wait-cancelled' });
-    const early = decide({ hold: await readClusterHoldIfTimer(trigger, site) });
+    const early = decide({ hold: await readClusterHoldIfTimer(trigger, runtime) });
     if (early.kind === 'held') return giveUp(store, early);
-    seen = await observeAgain(site, options, seen);
+    observation = await observeAgain(runtime, options, observation);
   }
 }
 
@@ -94,32 +94,32 @@ function getRequestedDigest(trigger: RunTrigger, plan: Plan | undefined): string
   return plan === undefined ? undefined : computePlanDigest(plan);
 }
 
-async function observe(site: Runtime, { only }: RunOptions): Promise<Observation> {
-  const { store, clock, random } = site.ports;
-  const snapshot = await site.stages.nodes.discover(site);
+async function observe(runtime: Runtime, { only }: RunOptions): Promise<Observation> {
+  const { store, clock, random } = runtime.ports;
+  const cluster = await runtime.stages.nodes.discover(runtime);
   const names = new Set(await store.list('runs'));
   const run = generateRunId(clock, random, (name) => names.has(name));
-  return { run, snapshot, findings: site.stages.nodes.check(snapshot, site.config, { run, only }) };
+  return { run, snapshot: cluster, findings: runtime.stages.nodes.check(cluster, runtime.config, { run, only }) };
 }
 
-/** A node that is busy with a backup may fail to answer once. The previous findings then stand, and they still block. */
-async function observeAgain(site: Runtime, options: RunOptions, previous: Observation): Promise<Observation> {
+/** A node that is busy with a backup may fail to respond once. The previous findings are then reused, and they still block. */
+async function observeAgain(runtime: Runtime, options: RunOptions, previous: Observation): Promise<Observation> {
   try {
-    return await observe(site, options);
+    return await observe(runtime, options);
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return previous;
   }
 }
 
-/** The plan is kept, so that an operator can approve it by the digest that a refusal names. */
-async function observeWithPlan(site: Runtime, { only }: RunOptions, { run, snapshot: stale }: Observation): Promise<Observation> {
-  const refreshFailures = await refreshPackageLists(site, stale, only, () => undefined);
-  const snapshot = await site.stages.nodes.discover(site);
-  const findings = [...site.stages.nodes.check(snapshot, site.config, { run, only, refreshed: true }), ...refreshFailures];
-  const plan = await buildFullPlan(site, snapshot, only);
-  await savePlanByDigest(site.ports.store, plan, only.length === 0 && site.onlyStages === undefined ? findings : undefined);
-  return { run, snapshot, findings, plan };
+/** The plan is saved so that an operator can approve it with the digest that the refusal mentions. */
+async function observeWithPlan(runtime: Runtime, { only }: RunOptions, { run, snapshot: stale }: Observation): Promise<Observation> {
+  const refreshFailures = await refreshPackageLists(runtime, stale, only, () => undefined);
+  const cluster = await runtime.stages.nodes.discover(runtime);
+  const findings = [...runtime.stages.nodes.check(cluster, runtime.config, { run, only, refreshed: true }), ...refreshFailures];
+  const plan = await buildFullPlan(runtime, cluster, only);
+  await savePlanByDigest(runtime.ports.store, plan, only.length === 0 && runtime.onlyStages === undefined ? findings : undefined);
+  return { run, snapshot: cluster, findings, plan };
 }
 
 async function sleepUnlessCancelled({ ports: { store, clock } }: Runtime, ms: number, stop: AbortSignal): Promise<void> {

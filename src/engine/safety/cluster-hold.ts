@@ -7,14 +7,14 @@ import { clusterHoldPath, findActiveHold, type ClusterHold } from '../../model/c
 import type { Clock } from '../../ports/clock.ts';
 import type { Runtime } from '../runtime.ts';
 
-/** A file that cannot be read holds as well. */
-export async function readClusterHold(own: HostShell, clock: Pick<Clock, 'now'>): Promise<ClusterHold | undefined> {
-  const files = await tryQuery(own, holdFilesQuery([clusterHoldPath]));
+/** An unreadable hold file counts as a hold, to be safe. */
+export async function readClusterHold(localShell: HostShell, clock: Pick<Clock, 'now'>): Promise<ClusterHold | undefined> {
+  const files = await tryQuery(localShell, holdFilesQuery([clusterHoldPath]));
   const hold = files.known ? findActiveHold(files.value, clock.now()) : { path: clusterHoldPath, text: `it cannot be read: ${files.why}` };
   return hold === 'none' ? undefined : { known: true, ...hold };
 }
 
-/** The hold concerns only the timer, so no other start pays for reading it. */
+/** The cluster hold affects only the timer, so other starts skip reading it. */
 export async function readClusterHoldIfTimer(trigger: RunTrigger, { ports: { shell, clock } }: Runtime): Promise<ClusterHold | undefined> {
   return trigger.kind === 'timer' ? readClusterHold({ shell, host: { name: 'this node', own: true } }, clock) : undefined;
 }

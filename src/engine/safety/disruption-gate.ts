@@ -1,4 +1,4 @@
-/** Asks the disruption gate before a step takes a machine down. The executor calls it, so no stage can leave it out. */
+/** Consults the disruption gate before a step takes a machine down. The executor does this itself, so that no stage can skip it. */
 import { assessDisruption, type Dependency } from '../../gates/disruption.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import type { StepMemo } from '../../model/run/event.ts';
@@ -24,7 +24,9 @@ export function isDisruptiveStep({ kind }: Pick<Step, 'kind'>): boolean {
 /**
  * Returns once nothing depends on the step's machine any more.
  *
- * @throws PauseError if something does and waiting does not help; ProcessStoppedError; StepNotStartedError if the facts cannot be read for now
+ * @throws PauseError if something depends on it and waiting does not help.
+ * @throws ProcessStoppedError if the process is stopped while it waits.
+ * @throws StepNotStartedError if the dependencies cannot be read right now.
  */
 export async function waitForDisruptionGate(
   step: Step,

@@ -1,4 +1,4 @@
-/** The last health check of everything that a run has touched. */
+/** Runs a final health check on everything that the run has touched. */
 import { listOutages } from '../../gates/recovery.ts';
 import type { FinalGuestState } from '../../model/guests/final-guest-state.ts';
 import type { GuestBaseline, HealthProblem } from '../../model/run/health.ts';
@@ -12,7 +12,7 @@ const maxAgeMs = 15_000;
 
 export interface FinalHealth {
   readonly after: FinalGuestState | undefined;
-  /** Everything that is down, unknown or does not answer. `after` and the temporary changes have the details. */
+  /** Everything that is down, unreachable or in an unknown state. `after` and the run's temporary changes have the details. */
   readonly unhealthy: readonly HealthProblem[];
 }
 
@@ -35,7 +35,10 @@ function listTargets(context: RunContext): readonly RecoveryTarget[] {
   const succeeded = new Set(nodesDone.flatMap(({ node, failed }) => (failed === true ? [] : [node])));
   const machines = (plan?.machines ?? [])
     .filter(({ node }) => succeeded.has(node))
-    .flatMap((track) => context.runtime.stages.later.find(({ name }) => name === track.stage)?.recoveryTarget?.(track, context) ?? []);
+    .flatMap(
+      (machinePlan) =>
+        context.runtime.stages.later.find(({ name }) => name === machinePlan.stage)?.recoveryTarget?.(machinePlan, context) ?? [],
+    );
   // The first baseline shows the guest before the run did anything to it.
   const first = new Map<number, GuestBaseline>();
   for (const guest of baselines.flatMap(({ guests }) => guests)) if (!first.has(guest.vmid)) first.set(guest.vmid, guest);

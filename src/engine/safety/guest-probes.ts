@@ -14,7 +14,7 @@ import { parseServiceCheck } from '../../model/network/service-check.ts';
 import { getHostShell, getLocalShell, type RunContext } from '../run-context.ts';
 import { UnreadableStateError } from '../steps/transient-errors.ts';
 
-/** Journals store this name. */
+/** This name is stored in journals, so it must not change. */
 const agentProbe = 'guest-agent';
 
 /** Lists the probes that can be tried on this guest. */
@@ -29,8 +29,9 @@ export interface GuestProbeResults {
 }
 
 /**
- * @param lastAddress is used if the guest does not report an address now
- * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError if its node cannot be asked
+ * Runs the given probes against a guest. It throws a transient error if the guest's node cannot be queried.
+ *
+ * @param lastAddress - Is used if the guest does not currently report an address.
  */
 export async function probeGuest(
   { vmid, kind, title }: NamedGuest,

@@ -1,4 +1,4 @@
-/** Records what answers in guests before a turn restarts them, and holds the run until it answers again. */
+/** Records which probes succeed in guests before a turn restarts them, and holds the run until they succeed again. */
 import { assessRecovery, type ProbeResult } from '../../gates/recovery.ts';
 import { formatShortList, formatDuration } from '../../model/text/format.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -29,10 +29,11 @@ const baselineTimeoutMs = 2 * 60_000;
 const warnAfterMs = 2 * 60_000;
 
 /**
- * A guest keeps its first baseline of a turn: after a pause it may have been restarted already.
+ * Probes the guests and journals the results. A guest keeps its first baseline of a turn, because it may already have restarted when the
+ * run resumes.
  *
- * @param turn the node or machine whose turn restarts the guests
- * @throws PauseError if a guest's node cannot be asked
+ * @param turn - The node or machine whose turn restarts the guests.
+ * @throws PauseError if a guest's node cannot be queried.
  */
 export async function recordGuestBaselines(turn: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
   const { config, ports } = context.runtime;
@@ -65,9 +66,10 @@ function getBaselines(turn: string, context: RunContext): readonly GuestBaseline
 }
 
 /**
- * Waits until the guests of this turn answer as they did before.
+ * Waits until the guests of this turn respond as they did before.
  *
- * @throws PauseError if they do not, or if the run is asked to pause; CancelRequestedError
+ * @throws PauseError if they do not, or if a user asks for a pause.
+ * @throws CancelRequestedError if a user cancels the run.
  */
 export async function waitForRecoveryGate(turn: string, context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
@@ -96,7 +98,7 @@ export async function waitForRecoveryGate(turn: string, context: RunContext): Pr
   });
 }
 
-/** Leaves out guests in which nothing answered before, and guests whose own turn has already reported a failure. */
+/** Omits guests in which no probe succeeded before, and guests whose own turn has already reported a failure. */
 export function toGuestRecoveryTargets(baselines: readonly GuestBaseline[], context: RunContext): readonly RecoveryTarget[] {
   const failed = new Set(context.state().nodesDone.flatMap((done) => (done.failed === true ? [done.node] : [])));
   return baselines
@@ -109,10 +111,10 @@ export function toGuestRecoveryTargets(baselines: readonly GuestBaseline[], cont
 }
 
 /**
- * Probes the targets until all have recovered, the time is up, or the process is stopped.
+ * Probes the targets until all have recovered, the timeout expires, or the process is stopped.
  *
- * @param onWait is called before each wait, and may end it by throwing
- * @returns the problems that remain
+ * @param onWait - Is called before each wait, and may end the waiting by throwing.
+ * @returns The problems that remain.
  */
 export async function waitForRecovery(
   targets: readonly RecoveryTarget[],

@@ -1,4 +1,4 @@
-/** Whether there is time to start one more machine: in the maintenance window, and before the run's own deadline. */
+/** Checks whether there is enough time for another machine's turn, within the maintenance window and the run's own time limit. */
 import type { Config } from '../../config/schema.ts';
 import { formatDuration } from '../../model/text/format.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -8,13 +8,17 @@ import type { RunContext } from '../run-context.ts';
 
 const nextWindowHint = 'it continues in the next window, by proxroll.timer or with: proxroll resume';
 
-/** One part of a turn, and the time that 19 of 20 take at most. */
+/** One part of a turn, with a duration that is not exceeded in 95 % of cases. */
 export interface TurnTimeEstimate {
   readonly what: string;
   readonly ms: number;
 }
 
-/** @throws PauseError `window.closed` or `run.deadline`, saying by how much it would be too late */
+/**
+ * Checks that the turn would end in time.
+ *
+ * @throws PauseError with the code `window.closed` or `run.deadline` if it would not.
+ */
 export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTimeEstimate[], context: RunContext): void {
   const { config, ports } = context.runtime;
   const nowMs = ports.clock.now();
@@ -34,7 +38,7 @@ export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTim
       seen: `${needed}, ${formatDuration(window.leftMinutes * 60_000)} are left, and it would end ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)} too late`,
       next: `make the window longer, or wait: ${nextWindowHint}`,
     });
-  // Without pauses: the next window may open in a week.
+  // Pauses do not count towards the time limit, because the next window may be a week away.
   const lateMs = getActiveDurationMs(state.beganAtMs, nowMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
   if (lateMs > 0)
     throw new PauseError('run.deadline', {
@@ -55,7 +59,7 @@ export function getConfiguredWindowStatus(config: Config, nowMs: number): Mainte
   return getWindowStatus(windows, nowMs, config.time_zone);
 }
 
-/** The first moment from now on at which a window is open; now if one is, or if there are none. */
+/** Returns the time at which the next window opens, or the current time if one is open or none is configured. */
 export function getNextWindowOpeningMs(config: Config, nowMs: number): number {
   const window = getConfiguredWindowStatus(config, nowMs);
   return window.kind === 'closed' ? Math.floor(nowMs / 60_000 + window.opensInMinutes) * 60_000 : nowMs;

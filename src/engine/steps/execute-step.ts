@@ -1,6 +1,6 @@
 /**
- * Carries out one step: journals that it starts, runs it, waits until its goal is reached, and journals that it is done. A step found in flight is
- * first asked whether it happened; it is run again only after a clear no.
+ * Executes one step: it journals the start, runs the handler, waits until the goal is reached, and journals the end. A step that an earlier
+ * process left in flight is probed first, and is run again only if it clearly did not take effect.
  */
 import type { StepMemo } from '../../model/run/event.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -27,31 +27,33 @@ import { getPollIntervalMs, sleepUntilCompletion } from './waiting.ts';
 interface StepExecution {
   readonly step: Step;
   readonly handler: StepHandler<Step>;
-  readonly about: StepTraits;
+  readonly traits: StepTraits;
   readonly limits: StepLimits;
   readonly context: RunContext;
 }
 
 /**
- * @param relyAgain called before a late or repeated attempt: makes sure that what the step relies on still holds
- * @throws PauseError, ProcessStoppedError, DiskFullError, or a bug; after each the journal tells how far the step got
+ * Executes a step unless the journal records it as done. After any error, the journal shows how far the step got.
+ *
+ * @param recheck - Is called before a delayed or repeated attempt, to verify that the step's preconditions still hold.
+ * @throws PauseError, ProcessStoppedError or DiskFullError.
  */
-export async function executeStep(step: Step, context: RunContext, relyAgain?: () => Promise<void>): Promise<void> {
-  const { handler, traits: about } = getStepHandler(step, context.runtime.stages);
-  const work: StepExecution = { step, handler, about, limits: getStepLimits(about, context.runtime.config), context };
+export async function executeStep(step: Step, context: RunContext, recheck?: () => Promise<void>): Promise<void> {
+  const { handler, traits } = getStepHandler(step, context.runtime.stages);
+  const execution: StepExecution = { step, handler, traits, limits: getStepLimits(traits, context.runtime.config), context };
   const state = context.state().steps.get(step.id);
   if (state?.status === 'done') return;
-  if (state?.status !== 'in-flight') await honorControlRequest(work);
+  if (state?.status !== 'in-flight') await honorControlRequest(execution);
   const { clock } = context.runtime.ports;
   const started = clock.elapsed();
-  let until = started + work.limits.deadlineMs;
-  // These waits have timeouts of their own.
+  let untilMs = started + execution.limits.deadlineMs;
+  // These waits have their own timeouts, so they do not count against the step's timeout.
   const outsideDeadline = async (wait?: () => Promise<void>) => {
     const beganMs = clock.elapsed();
     await wait?.();
-    until += clock.elapsed() - beganMs;
+    untilMs += clock.elapsed() - beganMs;
   };
-  const rely = () => outsideDeadline(relyAgain);
+  const recheckOutsideDeadline = () => outsideDeadline(recheck);
   const done = (how: 'ran' | 'found-done', { detail, kernel, managed }: Extract<StepProbeResult, { yes: true }>) =>
     context.record({
       type: 'step.done',
@@ -61,54 +63,54 @@ export async function executeStep(step: Step, context: RunContext, relyAgain?: (
       ...omitUndefined({ detail, kernel, managed }),
     });
 
-  let remembered: StepMemo;
+  let memo: StepMemo;
   if (state?.status === 'in-flight') {
-    remembered = state.remembered;
-    const found = await pollUntilAnswered(work, remembered, until);
-    if (found.yes) return done('found-done', found);
+    memo = state.remembered;
+    const result = await pollUntilAnswered(execution, memo, untilMs);
+    if (result.yes) return done('found-done', result);
   } else {
-    remembered = await readMemoWithRetries(work, () => until, rely);
-    await context.record({ type: 'step.started', step: step.id, why: step.why, remembered });
+    memo = await readMemoWithRetries(execution, () => untilMs, recheckOutsideDeadline);
+    await context.record({ type: 'step.started', step: step.id, why: step.why, remembered: memo });
   }
-  const { attempts } = work.limits;
+  const { attempts } = execution.limits;
   for (let [attempt, isFirst] = [1, true]; ; isFirst = false) {
     const beganMs = clock.elapsed();
-    const failure = await tryRun(work, remembered, async () => {
-      if (!isFirst) await rely();
-      if (isDisruptiveStep(step)) await outsideDeadline(() => waitForDisruptionGate(step, handler, remembered, context));
+    const failure = await tryRun(execution, memo, async () => {
+      if (!isFirst) await recheckOutsideDeadline();
+      if (isDisruptiveStep(step)) await outsideDeadline(() => waitForDisruptionGate(step, handler, memo, context));
     });
-    const found = await pollUntilSettled(work, remembered, until, failure?.message, beganMs);
-    if (found.yes) return done('ran', found);
+    const result = await pollUntilSettled(execution, memo, untilMs, failure?.message, beganMs);
+    if (result.yes) return done('ran', result);
     if (failure instanceof StepNotStartedError) {
-      await sleepOrTimeOut(work, until, found);
+      await sleepOrTimeOut(execution, untilMs, result);
       continue;
     }
     if (attempt === attempts)
       throw new PauseError(
-        handler.onTimeout(step, found.seen).code,
-        handler.onTimeout(step, `${found.seen} (${attempts === 1 ? 'one attempt' : `${attempts} attempts`})`, found.next).reason,
+        handler.onTimeout(step, result.seen).code,
+        handler.onTimeout(step, `${result.seen} (${attempts === 1 ? 'one attempt' : `${attempts} attempts`})`, result.next).reason,
       );
     attempt++;
-    await context.record({ type: 'step.retried', step: step.id, detail: found.seen });
-    await sleepOrTimeOut(work, until, found, 'afterMs' in found ? found.afterMs : undefined);
+    await context.record({ type: 'step.retried', step: step.id, detail: result.seen });
+    await sleepOrTimeOut(execution, untilMs, result, 'afterMs' in result ? result.afterMs : undefined);
   }
 }
 
-/** What a person asks of the run is done between two steps. @throws PauseError, CancelRequestedError */
-async function honorControlRequest({ step, about, context }: StepExecution): Promise<void> {
-  const wish = await context.readControlRequest();
-  if (wish === 'pause') throw createRequestedPause(`the next step is ${step.id}`);
-  if (wish === 'stop' && about.restoresNode !== true) throw new CancelRequestedError(`asked to stop before ${step.id}`);
+/**
+ * Requests to pause or cancel take effect between two steps.
+ *
+ * @throws PauseError or CancelRequestedError.
+ */
+async function honorControlRequest({ step, traits, context }: StepExecution): Promise<void> {
+  const request = await context.readControlRequest();
+  if (request === 'pause') throw createRequestedPause(`the next step is ${step.id}`);
+  if (request === 'stop' && traits.restoresNode !== true) throw new CancelRequestedError(`asked to stop before ${step.id}`);
 }
 
-async function tryRun(
-  { step, handler, context }: StepExecution,
-  remembered: StepMemo,
-  prepare: () => Promise<void>,
-): Promise<Error | undefined> {
+async function tryRun({ step, handler, context }: StepExecution, memo: StepMemo, prepare: () => Promise<void>): Promise<Error | undefined> {
   try {
     await prepare();
-    await handler.run(step, remembered, context);
+    await handler.run(step, memo, context);
     return undefined;
   } catch (error) {
     if (!isTransientError(error)) throw error;
@@ -116,82 +118,86 @@ async function tryRun(
   }
 }
 
-/** Asks until the step's goal is reached. A failed run may have succeeded behind a broken connection, so it is asked as well. */
+/** Probes until the step's goal is reached. It also probes after a failed attempt, which may have succeeded behind a broken connection. */
 async function pollUntilSettled(
-  work: StepExecution,
-  remembered: StepMemo,
-  until: number,
+  execution: StepExecution,
+  memo: StepMemo,
+  untilMs: number,
   failure: string | undefined,
   beganMs: number,
 ): Promise<StepProbeResult> {
-  const { handler, context, limits } = work;
+  const { handler, context, limits } = execution;
   const { clock } = context.runtime.ports;
-  let end = until;
-  let heardMs = clock.elapsed();
-  // A failed run may have failed for want of an answer.
-  let answeredMs = failure === undefined ? heardMs : beganMs;
-  let told: WarningEvent | undefined;
+  let end = untilMs;
+  let lastResponseMs = clock.elapsed();
+  // If the attempt failed, the host may have been unreachable since the attempt began.
+  let answeredMs = failure === undefined ? lastResponseMs : beganMs;
+  let warning: WarningEvent | undefined;
   for (;;) {
-    const found = await tryProbe(work, remembered);
+    const result = await tryProbe(execution, memo);
     let last: PendingStatus;
     let afterMs: number | undefined;
-    if (found.answered) {
-      const { answer } = found;
-      told = await withdrawWarning(told, reachableAgainMessage, context);
-      heardMs = answeredMs = clock.elapsed();
+    if (result.answered) {
+      const { answer } = result;
+      warning = await withdrawWarning(warning, reachableAgainMessage, context);
+      lastResponseMs = answeredMs = clock.elapsed();
       if (answer.yes) return answer;
       if (failure !== undefined) return { yes: false, seen: failure };
       if ('again' in answer) return answer;
-      end = Math.max(end, Math.min(until + (answer.alsoMs ?? 0), heardMs + limits.deadlineMs));
+      end = Math.max(end, Math.min(untilMs + (answer.alsoMs ?? 0), lastResponseMs + limits.deadlineMs));
       last = answer;
       afterMs = answer.afterMs;
     } else {
-      assertWithinSilenceLimit(work, heardMs, found.error);
-      told ??= await warnIfUnresponsive(work, answeredMs, end, found.error);
-      assertReachableAtDeadline(work, end, found.error);
-      last = { seen: found.error.message };
+      assertWithinSilenceLimit(execution, lastResponseMs, result.error);
+      warning ??= await warnIfUnresponsive(execution, answeredMs, end, result.error);
+      assertReachableAtDeadline(execution, end, result.error);
+      last = { seen: result.error.message };
     }
-    // Counted by the first deadline: a later one would make the wait look young for ever.
-    const waitedMs = clock.elapsed() - (until - limits.deadlineMs);
-    await sleepOrTimeOut(work, end, last, afterMs ?? getPollIntervalMs(waitedMs, getPollMs(handler)));
+    // The waiting time is derived from the original deadline, because an extended one would keep resetting the backoff.
+    const waitedMs = clock.elapsed() - (untilMs - limits.deadlineMs);
+    await sleepOrTimeOut(execution, end, last, afterMs ?? getPollIntervalMs(waitedMs, getPollMs(handler)));
   }
 }
 
-/** For a step found in flight: yes or no, but never "no answer". */
-async function pollUntilAnswered(work: StepExecution, remembered: StepMemo, until: number): Promise<StepProbeResult> {
-  const beganMs = work.context.runtime.ports.clock.elapsed();
-  let told: WarningEvent | undefined;
+/** Probes a step that was left in flight until the result is a clear yes or no. */
+async function pollUntilAnswered(execution: StepExecution, memo: StepMemo, untilMs: number): Promise<StepProbeResult> {
+  const beganMs = execution.context.runtime.ports.clock.elapsed();
+  let warning: WarningEvent | undefined;
   for (;;) {
-    const found = await tryProbe(work, remembered);
-    if (found.answered) {
-      await withdrawWarning(told, reachableAgainMessage, work.context);
-      return found.answer;
+    const result = await tryProbe(execution, memo);
+    if (result.answered) {
+      await withdrawWarning(warning, reachableAgainMessage, execution.context);
+      return result.answer;
     }
-    assertWithinSilenceLimit(work, beganMs, found.error);
-    assertReachableAtDeadline(work, until, found.error);
-    told ??= await warnIfUnresponsive(work, beganMs, until, found.error);
-    await sleepOrTimeOut(work, until, { seen: found.error.message });
+    assertWithinSilenceLimit(execution, beganMs, result.error);
+    assertReachableAtDeadline(execution, untilMs, result.error);
+    warning ??= await warnIfUnresponsive(execution, beganMs, untilMs, result.error);
+    await sleepOrTimeOut(execution, untilMs, { seen: result.error.message });
   }
 }
 
-async function readMemoWithRetries(work: StepExecution, until: () => number, rely: () => Promise<void>): Promise<StepMemo> {
-  const { step, handler, context } = work;
+async function readMemoWithRetries(
+  execution: StepExecution,
+  untilMs: () => number,
+  recheckOutsideDeadline: () => Promise<void>,
+): Promise<StepMemo> {
+  const { step, handler, context } = execution;
   const slowness = watchForSlowness(step, context);
   try {
-    for (let wasSilent = false; ;) {
+    for (let wasUnreachable = false; ;) {
       try {
-        const remembered = (await handler.remember?.(step, context)) ?? {};
+        const memo = (await handler.remember?.(step, context)) ?? {};
         await slowness.answered();
-        if (!wasSilent) return remembered;
-        await rely();
-        wasSilent = false;
+        if (!wasUnreachable) return memo;
+        await recheckOutsideDeadline();
+        wasUnreachable = false;
       } catch (error) {
         if (!isTransientError(error)) throw error;
-        wasSilent = true;
+        wasUnreachable = true;
         slowness.noteFailure(error);
-        // Nothing has begun yet that could have gone wrong.
-        assertReachableAtDeadline(work, until(), error, `, before ${step.id}`);
-        await sleepOrTimeOut(work, until(), { seen: error.message });
+        // The step has not started yet, so a timeout is blamed on the unreachable host.
+        assertReachableAtDeadline(execution, untilMs(), error, `, before ${step.id}`);
+        await sleepOrTimeOut(execution, untilMs(), { seen: error.message });
       }
     }
   } finally {
@@ -201,57 +207,69 @@ async function readMemoWithRetries(work: StepExecution, until: () => number, rel
 
 type ProbeAttempt = { readonly answered: true; readonly answer: StepProbeResult } | { readonly answered: false; readonly error: Error };
 
-async function tryProbe({ step, handler, context }: StepExecution, remembered: StepMemo): Promise<ProbeAttempt> {
+async function tryProbe({ step, handler, context }: StepExecution, memo: StepMemo): Promise<ProbeAttempt> {
   try {
-    return { answered: true, answer: await handler.probe(step, remembered, context) };
+    return { answered: true, answer: await handler.probe(step, memo, context) };
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return { answered: false, error };
   }
 }
 
-/** A VM that was just started has its agent after some 100 s. */
+/** A VM that has just started needs about 100 s before its guest agent responds. */
 const guestBootGraceMs = 180_000;
 
-/** Warns once that the machine is silent, except during a reboot. @returns the warning */
+/**
+ * Warns that the machine is unreachable, unless it is expected to be rebooting.
+ *
+ * @returns The warning, if one was recorded.
+ */
 async function warnIfUnresponsive(
-  { step, about, limits, context }: StepExecution,
-  heardMs: number,
-  until: number,
+  { step, traits, limits, context }: StepExecution,
+  lastResponseMs: number,
+  untilMs: number,
   error: Error,
 ): Promise<WarningEvent | undefined> {
   const nowMs = context.runtime.ports.clock.elapsed();
   const { silenceMs = Number.POSITIVE_INFINITY } = limits;
-  const leftMs = Math.min(until, heardMs + silenceMs) - nowMs;
-  const mayBoot = isMachineStep(step) && step.guest !== undefined && nowMs - heardMs < guestBootGraceMs;
-  if (about.silent === true || mayBoot) return undefined;
+  const leftMs = Math.min(untilMs, lastResponseMs + silenceMs) - nowMs;
+  const mayBoot = isMachineStep(step) && step.guest !== undefined && nowMs - lastResponseMs < guestBootGraceMs;
+  if (traits.silent === true || mayBoot) return undefined;
   const then = isMachineStep(step) ? 'goes on without it' : undefined;
-  const said = createUnresponsiveHostWarning(error, nowMs - heardMs, leftMs, formatStepSuffix(step), then);
-  if (said !== undefined) await context.record(said);
-  return said;
+  const warning = createUnresponsiveHostWarning(error, nowMs - lastResponseMs, leftMs, formatStepSuffix(step), then);
+  if (warning !== undefined) await context.record(warning);
+  return warning;
 }
 
 function formatStepSuffix({ id }: Step): string {
   return `, in the middle of ${id}`;
 }
 
-/** @throws PauseError when the machine has been silent for longer than the step allows */
-function assertWithinSilenceLimit({ step, limits, context }: StepExecution, heardMs: number, error: Error): void {
+/**
+ * Checks how long the machine has been unreachable.
+ *
+ * @throws PauseError if it has been unreachable for longer than the step allows.
+ */
+function assertWithinSilenceLimit({ step, limits, context }: StepExecution, lastResponseMs: number, error: Error): void {
   const { silenceMs = Number.POSITIVE_INFINITY } = limits;
-  if (context.runtime.ports.clock.elapsed() - heardMs >= silenceMs)
+  if (context.runtime.ports.clock.elapsed() - lastResponseMs >= silenceMs)
     throw createUnresponsiveHostPause(step.node, error, formatStepSuffix(step));
 }
 
-/** When a step's time ends in silence, the silent machine is the reason to name, not what the step would say. @throws PauseError */
+/**
+ * If a step times out while its machine is unreachable, the pause names that as the cause instead of the step's own timeout message.
+ *
+ * @throws PauseError
+ */
 function assertReachableAtDeadline(
   { step, limits, context }: StepExecution,
-  until: number,
+  untilMs: number,
   error: Error,
   when = formatStepSuffix(step),
 ): void {
-  if (context.runtime.ports.clock.elapsed() < until) return;
+  if (context.runtime.ports.clock.elapsed() < untilMs) return;
   const host = getUnresponsiveHostName(error);
-  // The silence of a node is no reason to undo anything in its guests.
+  // An unreachable node pauses the run, because it is no reason to undo anything in its guests.
   if (isMachineStep(step) && step.guest !== undefined && host !== undefined && host !== step.node)
     throw createUnresponsiveHostPause(host, error, when);
   if (limits.silenceMs !== undefined && error instanceof ShellError) throw createUnresponsiveHostPause(step.node, error, when);
@@ -261,12 +279,12 @@ type PendingStatus = Pick<Extract<StepProbeResult, { yes: false }>, 'seen' | 'ne
 
 async function sleepOrTimeOut(
   { step, handler, limits, context }: StepExecution,
-  until: number,
+  untilMs: number,
   { seen, next }: PendingStatus,
   afterMs?: number,
 ): Promise<void> {
   if (context.stop.aborted) throw new ProcessStoppedError(step);
-  const leftMs = until - context.runtime.ports.clock.elapsed();
+  const leftMs = untilMs - context.runtime.ports.clock.elapsed();
   if (leftMs <= 0) {
     const { code, reason } = handler.onTimeout(step, seen, next);
     throw new PauseError(code, reason);

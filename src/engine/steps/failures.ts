@@ -1,4 +1,4 @@
-/** What an error means: the run pauses, only one machine is left out, or it is a bug. */
+/** Decides what an error means: the run pauses, a single machine is skipped, or it is a bug. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getPauseTraits, PauseError, type PauseReason } from '../../model/run/pause.ts';
@@ -12,7 +12,7 @@ import { createUnresponsiveHostPause } from './unresponsive-hosts.ts';
 import type { Runtime } from '../runtime.ts';
 import { getStepHandler } from './step-limits.ts';
 
-/** @returns the pause for an error; nothing for a bug */
+/** Returns the pause for an error, or `undefined` if the error is a bug. */
 export function convertErrorToPause(error: unknown, context: RunContext): PauseError | undefined {
   if (error instanceof PauseError) return error;
   if (error instanceof ProcessStoppedError)
@@ -33,35 +33,35 @@ function createStoppedPause(seen: string): PauseError {
   return new PauseError('asked', { what: 'the run was asked to stop', seen, next: 'continue with: proxroll resume' });
 }
 
-function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime: site }: RunContext): string {
-  if (getStepHandler(step, site.stages).traits.runsDetached === true) return `${id} is under way and continues without proxroll`;
-  // The reboot may still have waited for its checks.
+function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime }: RunContext): string {
+  if (getStepHandler(step, runtime.stages).traits.runsDetached === true) return `${id} is under way and continues without proxroll`;
+  // The reboot step may still have been waiting for its checks.
   if (kind === 'reboot') return `it is in step ${id}; if the reboot was ordered already, it happens without proxroll`;
   return `it is in step ${id}; what is under way there ends by itself, and nothing new is started`;
 }
 
 /** Nothing starts these guests before the run continues. */
 function formatStoppedGuests(context: RunContext): string {
-  const titles = context.state().loans.flatMap((loan) => (loan.kind === 'guest-stopped' ? [loan.title] : []));
+  const titles = context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' ? [change.title] : []));
   return titles.length === 0 ? '' : `; stopped until the run continues: ${titles.join(', ')}`;
 }
 
-/** @returns what `work` does, or why that machine is left out @throws what concerns the whole run */
+/** Returns the result of `work`, or the reason to skip the machine if it fails. Errors that affect the whole run are rethrown. */
 export async function catchAsSkipReason<T>(
   machine: string,
-  site: Pick<Runtime, 'onBug'>,
+  runtime: Pick<Runtime, 'onBug'>,
   work: () => T | Promise<T>,
 ): Promise<T | Required<SkipReason>> {
   try {
     return await work();
   } catch (error) {
     if (affectsWholeRun(error)) throw error;
-    const { what, seen, next } = error instanceof PauseError ? error.reason : describeError(machine, error, site);
+    const { what, seen, next } = error instanceof PauseError ? error.reason : describeError(machine, error, runtime);
     return { why: `${what}: ${seen}`, lift: next };
   }
 }
 
-/** @returns the pause that ends the turn of that machine, also for a bug @throws what concerns the whole run */
+/** Converts any error, even a bug, to the pause that ends one machine's turn. Errors that affect the whole run are rethrown. */
 export function toMachineFailure(machine: string, error: unknown, context: RunContext): PauseError {
   if (affectsWholeRun(error)) throw error;
   const pause =
@@ -79,8 +79,8 @@ function affectsWholeRun(error: unknown): boolean {
 const maxMessageLength = 300;
 
 function describeError(machine: string, error: unknown, { onBug }: Pick<Runtime, 'onBug'>): PauseReason {
-  const said = error instanceof Error ? error.message : String(error);
-  const seen = said.length > maxMessageLength ? `${said.slice(0, maxMessageLength)}…` : said;
+  const message = error instanceof Error ? error.message : String(error);
+  const seen = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
   if (error instanceof WebServiceError) return { what: `a request to ${machine} failed`, seen, next: error.next || `check ${machine}` };
   if (isTransientError(error)) return { what: `${machine} gives no useful answer`, seen, next: `check ${machine}` };
   onBug?.(machine, error);

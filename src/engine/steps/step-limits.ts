@@ -1,4 +1,4 @@
-/** The handler of a step, and its limits by `deadlines` and `attempts` of the configuration. */
+/** Looks up a step's handler, and derives its limits from the `deadlines` and `attempts` settings. */
 import type { Config } from '../../config/schema.ts';
 import { traitsByStepKind, type StepTraits } from '../../model/plan/step-traits.ts';
 import { isMachineStep, getShortStepKind, type Step } from '../../model/plan/step.ts';
@@ -10,7 +10,7 @@ interface ResolvedStepHandler {
   readonly traits: StepTraits;
 }
 
-/** @returns nothing for a step that only another release knows */
+/** Returns `undefined` for a step that was planned by a different release and is unknown to this one. */
 export function findStepHandler(step: Step, { nodes, later }: Stages): ResolvedStepHandler | undefined {
   if (!isMachineStep(step)) {
     if (!Object.hasOwn(nodes.steps, step.kind)) return undefined;
@@ -22,29 +22,31 @@ export function findStepHandler(step: Step, { nodes, later }: Stages): ResolvedS
   return handler === undefined ? undefined : { handler, traits: handler.traits };
 }
 
-/** For a step of this release: `assertKnownSteps` has checked those of a journal. @throws a bug */
+/** An unknown step is a bug here, because `assertKnownSteps` has already checked the steps of a resumed journal. */
 export function getStepHandler(step: Step, stages: Stages): ResolvedStepHandler {
-  const known = findStepHandler(step, stages);
-  if (known === undefined) throw new Error(`no stage knows how to do ${step.id}`);
-  return known;
+  const resolved = findStepHandler(step, stages);
+  if (resolved === undefined) throw new Error(`no stage knows how to do ${step.id}`);
+  return resolved;
 }
 
 export interface StepLimits {
-  /** From the step's start in this process until the run pauses. */
+  /** The run pauses if the step takes longer than this, counted from its start in the current process. */
   readonly deadlineMs: number;
-  /** How often the step is run in all. It is run again only if it clearly did not happen. */
+  /** The maximum number of attempts. A step is retried only if it clearly did not take effect. */
   readonly attempts: number;
-  /** How long the machine may be silent before the run pauses. Missing if silence is part of the step, as in a reboot. */
+  /**
+   * The run pauses if the machine is unreachable for longer than this. It is missing for steps such as a reboot, where that is expected.
+   */
   readonly silenceMs?: number;
 }
 
 export function getStepLimits(
-  { deadlineKeys: mayTake, attempts: of, mustStayReachable: answers }: StepTraits,
+  { deadlineKeys: mayTake, attempts: attemptsKey, mustStayReachable: answers }: StepTraits,
   { deadlines, attempts }: Config,
 ): StepLimits {
   return {
     deadlineMs: minutesToMs(mayTake.reduce((minutes, key) => minutes + deadlines[key], 0)),
-    attempts: attempts[of],
+    attempts: attempts[attemptsKey],
     ...(answers === true ? { silenceMs: minutesToMs(deadlines.rejoin) } : {}),
   };
 }

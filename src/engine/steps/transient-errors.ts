@@ -1,21 +1,25 @@
-/** Errors that may pass by themselves: no answer, or an answer that makes no sense. All others are a pause or a bug. */
+/** Classifies errors as transient: a host did not respond, or its response made no sense. Any other error is a pause or a bug. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import { ShellError } from '../../ports/shell.ts';
 
-/** Something that a step needs to know could not be read; the message says what, and why. */
+/** A step could not read something that it needs. The message says what and why. */
 export class UnreadableStateError extends Error {
   override readonly name = 'Unseen';
 }
 
-/** @throws UnreadableStateError if the value is unknown */
-export function unwrapOrThrow<T>(reading: QueryResult<T>): T {
-  if (!reading.known) throw new UnreadableStateError(reading.why);
-  return reading.value;
+/**
+ * Returns the value of a query result.
+ *
+ * @throws UnreadableStateError if the value is unknown.
+ */
+export function unwrapOrThrow<T>(result: QueryResult<T>): T {
+  if (!result.known) throw new UnreadableStateError(result.why);
+  return result.value;
 }
 
-/** A question had no answer before the step had changed anything: this does not count as an attempt. */
+/** A query failed before the step changed anything, so the failure does not use up one of the step's attempts. */
 export class StepNotStartedError extends UnreadableStateError {}
 
 export function isTransientError(error: unknown): error is Error {
@@ -28,10 +32,14 @@ export function isTransientError(error: unknown): error is Error {
   );
 }
 
-/** For what a step asks before it changes anything. @throws StepNotStartedError if there is no answer for now */
-export async function queryBeforeChanges<T>(asked: Promise<T>): Promise<T> {
+/**
+ * Wraps a query that a step makes before it changes anything.
+ *
+ * @throws StepNotStartedError if the query fails with a transient error.
+ */
+export async function queryBeforeChanges<T>(query: Promise<T>): Promise<T> {
   try {
-    return await asked;
+    return await query;
   } catch (error) {
     throw isTransientError(error) ? new StepNotStartedError(error.message, { cause: error }) : error;
   }

@@ -1,4 +1,4 @@
-/** Machines that give no useful answer: what a person is told, and how long is waited once the run was asked to stop. */
+/** Builds the warnings and pauses for hosts that stop responding, and limits how long a stopping run waits for them. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import type { RunEvent } from '../../model/run/event.ts';
 import { formatDuration } from '../../model/text/format.ts';
@@ -9,49 +9,61 @@ import type { RunContext } from '../run-context.ts';
 
 export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
 
-/** @param during ends the sentence, such as `, in the middle of pve/pve2/upgrade`; may be empty */
-export function createUnresponsiveHostPause(host: string, error: Error, during: string): PauseError {
+/**
+ * Creates the pause for a host that stopped responding.
+ *
+ * @param suffix - Is appended to the headline to say when it happened. It may be empty.
+ */
+export function createUnresponsiveHostPause(host: string, error: Error, suffix: string): PauseError {
   const [what, next] = describeHostFailure(host, error);
-  return new PauseError('host.silent', { what: `${what}${during}`, seen: error.message, next: `${next}, then: proxroll resume` });
+  return new PauseError('host.silent', { what: `${what}${suffix}`, seen: error.message, next: `${next}, then: proxroll resume` });
 }
 
-/** @returns the machine that gave no useful answer: the node, if a guest could not be reached through it */
+/** Returns the host that caused the error. If a guest could not be reached through its node, that is the node. */
 export function getUnresponsiveHostName(error: unknown): string | undefined {
   if (error instanceof ShellError) return getUnresponsiveHostName(error.cause) ?? error.host;
   return error instanceof CommandFailedError || error instanceof UnparsableOutputError ? error.host : undefined;
 }
 
-/** A link that was cut for a moment is back by then. One question may hang for half a minute, and a silent node is to be named within a minute. */
+/**
+ * This delay outlasts a brief network interruption. A query can hang for another 30 s, so an unreachable node is reported within a minute.
+ */
 const warnAfterMs = 30_000;
 
 /**
- * @param silentMs how long the host has given no answer
- * @param leftMs until the run pauses for it, or does what `then` says
- * @returns the warning; nothing while it is too early
+ * Returns a warning about an unreachable host, or `undefined` if it is too early to warn.
+ *
+ * @param silentMs - How long the host has been unreachable.
+ * @param leftMs - How much longer the run will wait.
+ * @param then - What the run will do after that.
  */
 export function createUnresponsiveHostWarning(
   error: Error,
   silentMs: number,
   leftMs: number,
-  during: string,
+  suffix: string,
   then = 'pauses',
 ): WarningEvent | undefined {
   if (!(error instanceof ShellError) || silentMs < warnAfterMs) return undefined;
   const host = getUnresponsiveHostName(error) ?? error.host;
   const [what, next] = describeHostFailure(host, error);
   const waits = `the run waits up to ${formatDuration(Math.max(0, leftMs))} more, then it ${then}`;
-  return { type: 'warned', subject: host, what: `${what}${during}`, next: `${next}; ${waits}` };
+  return { type: 'warned', subject: host, what: `${what}${suffix}`, next: `${next}; ${waits}` };
 }
 
 export const reachableAgainMessage = 'it answers again';
 
-/** Withdraws a warning once its reason is over, so that it is not in the report of a run that went well. @returns nothing, as the new warning */
+/**
+ * Withdraws a warning that no longer applies, so that it does not appear in the report of a successful run.
+ *
+ * @returns Always `undefined`, so that callers can use the result to clear their variable.
+ */
 export async function withdrawWarning(
-  said: WarningEvent | undefined,
+  warning: WarningEvent | undefined,
   what: string,
   context: Pick<RunContext, 'record'>,
 ): Promise<undefined> {
-  if (said !== undefined) await context.record({ type: 'warned', subject: said.subject, what, next: '', takesBack: said.what });
+  if (warning !== undefined) await context.record({ type: 'warned', subject: warning.subject, what, next: '', takesBack: warning.what });
 }
 
 function describeHostFailure(host: string, error: Error): readonly [what: string, next: string] {
@@ -67,21 +79,21 @@ function describeHostFailure(host: string, error: Error): readonly [what: string
   return [`${host} gives no useful answer any more`, `look at ${host}`];
 }
 
-/** How long a look may still take after the run was asked to stop. */
+/** A query may take this much longer after the process was asked to stop. */
 const graceMs = 10_000;
 
 /**
- * Cuts looks short once the run was asked to stop: systemd gives the service two minutes, and a node that hangs would take all of them. Commands that
- * change something are always waited for: their outcome would be unknown.
+ * Aborts read-only commands shortly after the process is asked to stop, because a hung node would use up the two minutes that systemd
+ * allows. Commands that change something are always awaited, because their outcome would otherwise be unknown.
  */
 export function abortQueriesAfterStop(inner: Shell, stop: AbortSignal, clock: Clock): Shell {
-  // One listener for all looks: dozens of nodes are looked at together.
-  const underWay = new Set<() => void>();
-  stop.addEventListener('abort', () => underWay.forEach((countDown) => countDown()), { once: true });
+  // All queries share one abort listener, because dozens of nodes are queried at once.
+  const pending = new Set<() => void>();
+  stop.addEventListener('abort', () => pending.forEach((countDown) => countDown()), { once: true });
 
-  function briefly<T>(answer: Promise<T>, { name }: Host, argv: Argv): Promise<T> {
+  function briefly<T>(result: Promise<T>, { name }: Host, argv: Argv): Promise<T> {
     return new Promise((resolve, reject) => {
-      // Only for a run that was asked to stop: hardly a look ever needs it.
+      // The timer is created only after a stop request, because most queries never need one.
       let timer: AbortController | undefined;
       const countDown = (): void => {
         timer = new AbortController();
@@ -90,24 +102,24 @@ export function abortQueriesAfterStop(inner: Shell, stop: AbortSignal, clock: Cl
         }, reject);
       };
       if (stop.aborted) countDown();
-      else underWay.add(countDown);
+      else pending.add(countDown);
       const answered = (): void => {
-        underWay.delete(countDown);
+        pending.delete(countDown);
         timer?.abort();
       };
-      void answer.then(resolve, reject).finally(answered);
+      void result.then(resolve, reject).finally(answered);
     });
   }
 
   return {
     run: (host, command) => {
-      const answer = inner.run(host, command);
-      return command.effect === 'changes' ? answer : briefly(answer, host, command.argv);
+      const result = inner.run(host, command);
+      return command.effect === 'changes' ? result : briefly(result, host, command.argv);
     },
     runAll: (host, commands) => {
-      const answers = inner.runAll(host, commands);
+      const results = inner.runAll(host, commands);
       const [first] = commands;
-      return first === undefined ? answers : briefly(answers, host, first.argv);
+      return first === undefined ? results : briefly(results, host, first.argv);
     },
     disconnect: (host) => inner.disconnect(host),
   };

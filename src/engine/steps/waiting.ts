@@ -1,93 +1,99 @@
-/** How a run waits: how often it looks again, what wakes it up earlier, and how long it waits for a cluster that is not ready. */
+/** Implements the run's waiting: poll intervals, early wake-up when remote work ends, and retries while the cluster is not ready. */
 import { formatDuration } from '../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../model/run/pause.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { isTransientError } from './transient-errors.ts';
 
 /**
- * The pause until the next look: at most a thirtieth of the time already waited is lost by looking late. Each look costs the node that is asked a
- * process, some of them a second of a core.
- * @param longestMs a person who asks for something is heard within ten seconds
+ * Returns a poll interval that grows to a thirtieth of the time already waited. Polling backs off because each query starts a process on
+ * the node, and some take a CPU second.
+ *
+ * @param maxMs - The default ensures that a request to pause or stop is noticed within ten seconds.
  */
-export function getPollIntervalMs(waitedMs: number, pollMs: number, longestMs = 10_000): number {
-  return Math.max(pollMs, Math.min(Math.round(waitedMs / 30), longestMs));
+export function getPollIntervalMs(waitedMs: number, pollMs: number, maxMs = 10_000): number {
+  return Math.max(pollMs, Math.min(Math.round(waitedMs / 30), maxMs));
 }
 
+/** The keys consist of the host name and the name of the work. */
+export type CompletionWatches = Map<string, CompletionWatch>;
+
 export interface WaitContext {
+  readonly watches: CompletionWatches;
   readonly runtime: { readonly ports: { readonly clock: Clock } };
   readonly stop: AbortSignal;
 }
 
-/** `not-yet`: it has waited long enough. `cannot`: the host will never tell, and is not asked again. */
+/** `not-yet` means that the wait timed out. `cannot` means that the host cannot report completion, so it is not asked again. */
 export type CompletionWaitResult = 'ended' | 'not-yet' | 'cannot';
 
 interface CompletionWatch {
   readonly host: string;
-  /** Settles when the work has ended, and never otherwise. */
+  /** Resolves when the work has ended, and otherwise never settles. */
   readonly end: Promise<void>;
-  /** `told`: a sleeper was woken for it. If the work is still not done then, the next look is by the clock. */
-  state: 'awaited' | 'ended' | 'told';
+  /** `reported` means that a sleeper has already been woken. If the work turns out not to be done, polling continues by the clock. */
+  state: 'pending' | 'ended' | 'reported';
 }
 
-/** Each of these commands takes one of the eight places on its host (`ssh-shell.ts`), and questions need some too. */
+/** Each watch occupies one of the host's eight SSH sessions, and queries need some of them too. */
 const maxWatchesPerHost = 4;
 
-const awaited = new WeakMap<WaitContext, Map<string, CompletionWatch>>();
-
-function awaitedIn(context: WaitContext): Map<string, CompletionWatch> {
-  const all = awaited.get(context) ?? new Map<string, CompletionWatch>();
-  awaited.set(context, all);
-  return all;
-}
-
 /**
- * Has the host itself tell when some work there ends, so that no sleep lasts longer. Where the host cannot tell, the clock alone decides.
- * @param wait asks the host once; not called while an earlier one is under way, and must not reject
+ * Asks the host to report when some work ends, so that a sleep can be cut short. If the host cannot do that, normal polling applies.
+ *
+ * @param wait - Waits once on the host. It is not called while an earlier call is pending, and it must not reject.
  */
 export function watchForCompletion(host: string, what: string, wait: () => Promise<CompletionWaitResult>, context: WaitContext): void {
-  const all = awaitedIn(context);
+  const { watches } = context;
   const key = `${host} ${what}`;
-  const before = all.get(key);
-  if (before !== undefined && before.state !== 'told') return;
-  if ([...all.values()].filter((one) => one.host === host && one.state !== 'told').length >= maxWatchesPerHost) return;
+  const existing = watches.get(key);
+  if (existing !== undefined && existing.state !== 'reported') return;
+  if ([...watches.values()].filter((watch) => watch.host === host && watch.state !== 'reported').length >= maxWatchesPerHost) return;
   const end = new Promise<void>((resolve) => {
-    void wait().then((told) => {
-      if (told === 'ended') {
+    void wait().then((result) => {
+      if (result === 'ended') {
         one.state = 'ended';
         resolve();
       }
-      if (told === 'not-yet') all.delete(key);
+      if (result === 'not-yet') watches.delete(key);
     });
   });
-  const one: CompletionWatch = { host, end, state: 'awaited' };
-  all.set(key, one);
+  const one: CompletionWatch = { host, end, state: 'pending' };
+  watches.set(key, one);
 }
 
-/** Whether the host has told the end. True only once: otherwise a question without an answer would be repeated for ever. */
+/**
+ * Returns true if the host has reported completion. It does so only once, because a failing query would otherwise be repeated without any
+ * delay.
+ */
 export function consumeCompletion(host: string, what: string, context: WaitContext): boolean {
-  const state = awaitedIn(context).get(`${host} ${what}`)?.state;
-  if (state !== 'ended' && state !== 'told') return false;
+  const state = context.watches.get(`${host} ${what}`)?.state;
+  if (state !== 'ended' && state !== 'reported') return false;
   stopWatchingCompletion(host, what, context);
   return true;
 }
 
-/** The end was seen, or is not awaited any more. */
 export function stopWatchingCompletion(host: string, what: string, context: WaitContext): void {
-  awaitedIn(context).delete(`${host} ${what}`);
+  context.watches.delete(`${host} ${what}`);
 }
 
-/** Sleeps for `ms`, or until awaited work has ended. @param host only work on this host counts */
+/**
+ * Sleeps for `ms`, or until watched work completes.
+ *
+ * @param host - If given, only work on this host ends the sleep.
+ */
 export async function sleepUntilCompletion(ms: number, context: WaitContext, host?: string): Promise<void> {
   const { clock } = context.runtime.ports;
-  const mine = [...awaitedIn(context).values()].filter((one) => one.state !== 'told' && (host === undefined || one.host === host));
-  if (mine.length === 0) return clock.sleep(ms, context.stop);
+  const relevant = [...context.watches.values()].filter(
+    (watch) => watch.state !== 'reported' && (host === undefined || watch.host === host),
+  );
+  if (relevant.length === 0) return clock.sleep(ms, context.stop);
   const awake = new AbortController();
   const wake = () => awake.abort('awake');
   context.stop.addEventListener('abort', wake, { once: true });
   if (context.stop.aborted) wake();
-  const ends = mine.map((one) =>
-    one.end.then(() => {
-      one.state = 'told';
+  const ends = relevant.map((watch) =>
+    watch.end.then(() => {
+      watch.state = 'reported';
       wake();
     }),
   );
@@ -99,12 +105,12 @@ export interface RetryOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   readonly stop: AbortSignal;
-  /** What cannot be done meanwhile: `the cluster cannot be locked`. */
+  /** Says what is blocked while the retries last, such as `cannot lock the cluster`. */
   readonly what: string;
   readonly next: string;
-  /** Called once, when it lasts. */
+  /** Is called once if the retries last long enough to be worth reporting. */
   readonly onLongWait: (reason: PauseReason) => Promise<void>;
-  /** The cause in better words than the error's, if there is one; may fail. */
+  /** Returns a clearer cause than the error message, if it can find one. It may throw a transient error. */
   readonly diagnose?: () => Promise<string | undefined>;
 }
 
@@ -112,13 +118,15 @@ const readyPollMs = 2000;
 const longWaitMs = 15_000;
 
 /**
- * Repeats `attempt` while its errors may pass: after a power cut, the cluster file system and quorum are as late as the slowest server.
- * @throws PauseError `cluster.unready` when the patience ends, `asked` when somebody stops it, or a bug
+ * Retries `attempt` while it fails with transient errors. After a power cut, the cluster file system and quorum return only once the
+ * slowest node has booted.
+ *
+ * @throws PauseError with the code `cluster.unready` on timeout, or `asked` if the process is stopped.
  */
 export async function retryTransientErrors<T>(wait: RetryOptions, attempt: () => Promise<T>): Promise<T> {
-  const { clock, timeoutMs: patienceMs, stop, what, next } = wait;
+  const { clock, timeoutMs, stop, what, next } = wait;
   const beganMs = clock.elapsed();
-  let told = false;
+  let hasReported = false;
   for (;;) {
     try {
       return await attempt();
@@ -127,15 +135,15 @@ export async function retryTransientErrors<T>(wait: RetryOptions, attempt: () =>
       const waitedMs = clock.elapsed() - beganMs;
       if (stop.aborted)
         throw new PauseError('asked', { what: 'the run was asked to stop', seen: `${what}: ${await describeCause(error, wait)}`, next });
-      if (waitedMs >= patienceMs)
+      if (waitedMs >= timeoutMs)
         throw new PauseError('cluster.unready', {
           what,
           seen: `${await describeCause(error, wait)}, for ${formatDuration(waitedMs)}`,
           next,
         });
-      if (!told && waitedMs >= longWaitMs) {
-        told = true;
-        await wait.onLongWait({ what, seen: `${await describeCause(error, wait)}; it is tried for ${formatDuration(patienceMs)}`, next });
+      if (!hasReported && waitedMs >= longWaitMs) {
+        hasReported = true;
+        await wait.onLongWait({ what, seen: `${await describeCause(error, wait)}; it is tried for ${formatDuration(timeoutMs)}`, next });
       }
       await clock.sleep(getPollIntervalMs(waitedMs, readyPollMs), stop);
     }
@@ -145,8 +153,8 @@ export async function retryTransientErrors<T>(wait: RetryOptions, attempt: () =>
 async function describeCause(error: Error, { diagnose: look }: RetryOptions): Promise<string> {
   try {
     return (await look?.()) ?? error.message;
-  } catch (worse) {
-    if (!isTransientError(worse)) throw worse;
+  } catch (diagnoseError) {
+    if (!isTransientError(diagnoseError)) throw diagnoseError;
     return error.message;
   }
 }

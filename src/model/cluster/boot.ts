@@ -1,13 +1,13 @@
-/** What decides whether a node comes back from a reboot, apart from its kernels. */
+/** Types for the DKMS modules and block devices that determine whether a node can boot. */
 
 /** One row of `dkms status`. */
 export interface DkmsBuild {
   /** The name that DKMS uses, which need not be that of a kernel module. */
   readonly name: string;
   readonly version: string;
-  /** Missing if the source is registered but not built for any kernel. */
+  /** This is missing if the source is registered but not built for any kernel. */
   readonly kernel?: string;
-  /** The kernel can load it. False if it is only built, or if DKMS finds its files missing or changed. */
+  /** True if the kernel can load the module. False if it is only built, or if DKMS finds its files missing or changed. */
   readonly installed: boolean;
 }
 
@@ -23,12 +23,12 @@ export interface DkmsFacts {
 
 export interface BlockDevice {
   readonly name: string;
-  /** As lsblk names it: `disk`, `part`, `lvm`, `raid1`, `crypt`, `mpath`, … */
+  /** The device type from lsblk, such as `disk`, `part`, `lvm`, `raid1`, `crypt` or `mpath`. */
   readonly type: string;
   readonly holdsRoot: boolean;
 }
 
-/** The kernels for which these packages contain the headers: `6.14.8-2-pve` for `proxmox-headers-6.14.8-2-pve`. */
+/** Extracts kernel releases from header package names, such as `6.14.8-2-pve` from `proxmox-headers-6.14.8-2-pve`. */
 export function listKernelsWithHeaders(packages: readonly string[]): readonly string[] {
   return packages.flatMap((name) => /^(?:proxmox|pve|linux)-headers-(\d+\.\d+\.\d[^:]*)/.exec(name)?.[1] ?? []);
 }

@@ -1,4 +1,7 @@
-/** The whole site as seen at one moment. Plain data: it is saved with the run, printed, compared and replayed. */
+/**
+ * The state of the whole cluster at one moment. It is plain data, so it can be saved with the run (as `snapshot.json`), printed, compared
+ * and replayed.
+ */
 import type { BackupListing } from '../guests/backup.ts';
 import type { GuestFacts } from '../guests/guest.ts';
 import type { NodeFacts, TaskFacts } from './node.ts';
@@ -9,30 +12,30 @@ export interface ClusterState {
   /** The node that runs proxroll. */
   readonly ownNode: string;
   readonly membership: Membership;
-  /** Sorted by name. */
+  /** The nodes are sorted by name. */
   readonly nodes: readonly NodeFacts[];
-  /** Sorted by vmid. */
+  /** The guests are sorted by VMID. */
   readonly guests: QueryResult<readonly GuestFacts[]>;
   readonly storages: QueryResult<readonly StorageFacts[]>;
-  /** Only read where `backups.newest` is set, and only until every guest has a recent backup. */
+  /** Backups are listed only if `backups.newest` is set, and only until a recent one has been found for every guest. */
   readonly backupListings?: readonly BackupListing[];
   readonly ha: QueryResult<HaFacts>;
   readonly tasks: QueryResult<readonly TaskFacts[]>;
   readonly ceph: QueryResult<CephFacts>;
-  /** Missing if none was read, like the next three. */
+  /** This field and the next three are missing if there was nothing to read. */
   readonly mappings?: QueryResult<readonly ResourceMappingFacts[]>;
-  /** Nodes of SDN networks that are not everywhere, by the network's name. */
+  /** Maps each SDN network that is restricted to some nodes to the names of those nodes. */
   readonly networkNodes?: Readonly<Record<string, readonly string[]>>;
   readonly storageServers?: Readonly<Record<string, string>>;
-  /** Where the servers of the storages are that guests need. */
+  /** Tells which node or guest hosts the server of each storage that guests depend on. */
   readonly serverLocations?: readonly StorageServerLocation[];
-  /** The balancer of the HA manager: `crs` of datacenter.cfg. */
+  /** The `crs` setting in datacenter.cfg, which configures the HA manager's balancer. */
   readonly crs?: string;
-  /** The network for migrations in datacenter.cfg, as `10.1.2.0/24`. */
+  /** The migration network from datacenter.cfg, such as `10.1.2.0/24`. */
   readonly migrationNetwork?: string;
-  /** `max_workers` of datacenter.cfg: how many guests one node may move at the same time. */
+  /** The `max_workers` setting in datacenter.cfg, which limits how many guests a node migrates at once. */
   readonly maxWorkers?: number;
-  /** The holder of the cluster-wide lock, us included. */
+  /** The holder of the cluster-wide lock, which may be this run. */
   readonly lock: QueryResult<'free' | LockHolder>;
 }
 
@@ -43,18 +46,18 @@ export interface StorageServerLocation {
   readonly addresses: readonly string[];
   readonly node?: string;
   readonly vmid?: number;
-  /** Why it could not be located. */
+  /** The reason why the server could not be located. */
   readonly unknownBecause?: string;
 }
 
 export type Membership =
-  /** A node without a cluster: no quorum, and no other node for its guests. */
+  /** A standalone node has no quorum and no other node to migrate guests to. */
   | { readonly kind: 'lone' }
   | {
       readonly kind: 'cluster';
       readonly name: string;
       readonly quorum: QueryResult<QuorumFacts>;
-      /** Why not even the members are known: the own node has had no contact with its cluster since it came up. */
+      /** If set, the members are unknown for this reason: the local node has had no contact with its cluster since it booted. */
       readonly unheard?: string;
     };
 
@@ -72,25 +75,25 @@ export type QdeviceFacts =
   | {
       readonly kind: 'configured';
       readonly votes: number;
-      /** It is connected, and every member sees it alive and voting. */
+      /** True if the quorum device is connected and every member sees it alive and voting. */
       readonly trusted: boolean;
       readonly seen: string;
-      /** Address of the machine that casts the vote; missing if only a name is known. */
+      /** The IP address of the quorum device. It is missing if only a host name is known. */
       readonly host?: string;
-      /** The vmid of that machine, if it is a guest of this cluster. */
+      /** The VMID of the quorum device, if it is a guest of this cluster. */
       readonly guest?: number;
     };
 
-/** One row for each node and storage, as pvestatd of that node broadcast it. */
+/** The status of one storage on one node, as broadcast by that node's pvestatd. */
 export interface StorageFacts {
   readonly node: string;
   readonly storage: string;
   readonly plugin: string;
   readonly shared: boolean;
-  /** False also if its node sends nothing about it. */
+  /** This is also false if the node reports nothing about the storage. */
   readonly available: boolean;
   readonly content: readonly string[];
-  /** Missing if its node has not broadcast it. */
+  /** The capacity is missing if the node has not broadcast it. */
   readonly room?: { readonly totalBytes: number; readonly freeBytes: number };
 }
 
@@ -107,7 +110,7 @@ export type HaFacts =
   | {
       readonly kind: 'used';
       readonly master?: string;
-      /** Seconds since the master's last status; if that is long, HA does not work. */
+      /** The seconds since the HA master last wrote its status. A large value means that HA is not working. */
       readonly masterAgeS?: number;
       readonly nodes: Readonly<Record<string, HaNodeFacts>>;
       readonly services: readonly HaServiceFacts[];
@@ -115,9 +118,9 @@ export type HaFacts =
     };
 
 export interface HaNodeFacts {
-  /** In the manager's words: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
+  /** The node's state according to the HA manager: `online`, `maintenance`, `unknown`, `fence` or `gone`. */
   readonly state: string;
-  /** Somebody asked for maintenance, whether or not the manager has got there. */
+  /** True if maintenance mode was requested, even if the HA manager has not applied it yet. */
   readonly maintenanceRequested: boolean;
   readonly lrmMode: string;
   readonly lrmState: string;
@@ -131,23 +134,23 @@ export interface HaServiceFacts {
   readonly state: string;
   readonly requested: string;
   readonly maintenanceNode?: string;
-  /** False if it stays instead; true, the default, is left out. */
+  /** False if failback is disabled for the service. The default, true, is omitted. */
   readonly failback?: false;
 }
 
-/** Where the HA manager may run its services: a group of Proxmox VE 8, or a rule of 9. */
+/** Restricts where the HA manager may run services. It represents an HA group of Proxmox VE 8 or an HA rule of version 9. */
 export type HaRule =
   | {
       readonly kind: 'node-affinity';
       readonly id: string;
       readonly services: readonly string[];
       readonly nodes: readonly string[];
-      /** The manager uses the nodes with the highest number, as long as one of them is there. Missing if no node has one. */
+      /** The HA manager prefers the available nodes with the highest priority. This is missing if no node has a priority. */
       readonly priorities?: Readonly<Record<string, number>>;
-      /** Never on other nodes (`restricted` in a group); otherwise only if none of these can. */
+      /** If true (`restricted` in a group), the services never run on other nodes. Otherwise other nodes are the last resort. */
       readonly strict: boolean;
     }
-  /** Together on one node, or each on its own. The manager never breaks it. */
+  /** The services are kept together on one node (`positive`) or on separate nodes (`negative`). The HA manager never violates this. */
   | {
       readonly kind: 'resource-affinity';
       readonly id: string;
@@ -162,20 +165,22 @@ export type CephFacts =
       readonly health: string;
       /** Codes of the raised health checks that are not muted. */
       readonly checks: readonly string[];
-      /** Those of them that Ceph calls an error. Like the other optional fields missing in snapshots of older releases. */
+      /** The codes in `checks` that have error severity. This and the other optional fields are missing in data saved by older releases. */
       readonly errors?: readonly string[];
       readonly osdsUp: number;
       readonly osds: number;
-      /** Placement groups in another state than active+clean and its harmless forms. */
+      /** The number of placement groups that are not active+clean or in a harmless variant of that state. */
       readonly unsettledPgs: number;
-      /** All of those are being healed, and nothing prevents it. */
+      /** True if all unsettled placement groups are recovering and nothing blocks their recovery. */
       readonly heals?: true;
       /** OSD ids by node name, from the CRUSH tree. */
       readonly osdsByHost: Readonly<Record<string, readonly number[]>>;
       readonly nooutHosts: readonly string[];
-      /** Flags of the whole cluster: `noout`, `norebalance`, … */
+      /** The cluster-wide flags that are set, such as `noout` or `norebalance`. */
       readonly flags?: readonly string[];
-      /** Names of the monitors in quorum, usually those of their hosts, and how many there are. */
+      /**
+       * `inQuorum` has the names of the monitors in quorum, which are usually host names, and `configured` is the total number of monitors.
+       */
       readonly monitors?: { readonly inQuorum: readonly string[]; readonly configured: number };
       readonly managers?: { readonly active: string; readonly standbys: readonly string[] };
     };
@@ -187,15 +192,15 @@ export interface LockHolder {
   readonly sinceMs: number;
 }
 
-/** @throws a bug when the snapshot has no such node */
-export function getNodeOrThrow(snapshot: ClusterState, name: string): NodeFacts {
-  const node = snapshot.nodes.find((candidate) => candidate.name === name);
+/** Returns the node with this name. A missing node is a bug in the caller. */
+export function getNodeOrThrow(cluster: ClusterState, name: string): NodeFacts {
+  const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) throw new Error(`the snapshot has no node ${name}`);
   return node;
 }
 
-/** The node's boot, or `unknown`: for the record, never to decide by. */
-export function getNodeBootId(snapshot: ClusterState, name: string): string {
-  const { host } = getNodeOrThrow(snapshot, name);
+/** Returns the node's boot id, or `unknown`. The result is meant for logging and must not be used for decisions. */
+export function getNodeBootId(cluster: ClusterState, name: string): string {
+  const { host } = getNodeOrThrow(cluster, name);
   return host.answered && host.facts.bootId.known ? host.facts.bootId.value : 'unknown';
 }

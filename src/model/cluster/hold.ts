@@ -1,11 +1,11 @@
-/** Hold files: they exclude a machine from runs, with a reason and perhaps an end. */
+/** A hold file excludes a machine from runs. It has a reason and an optional expiry time. */
 import { toSingleLine } from '../text/untrusted-text.ts';
 import { parseDateTime } from '../time/point-in-time.ts';
 
-/** The file of `proxroll hold` and `proxroll unhold`. */
+/** `proxroll hold` writes this file and `proxroll unhold` removes it. */
 export const nodeHoldPath = '/etc/proxroll/hold';
 
-/** On the node that carries proxroll: while it is there, the timer starts nothing. */
+/** While this file exists on the node that runs proxroll, the timer starts no runs. */
 export const clusterHoldPath = '/etc/proxroll/maintenance';
 
 /** The files that proxroll writes itself. */
@@ -13,41 +13,41 @@ export type HoldPath = typeof nodeHoldPath | typeof clusterHoldPath;
 
 export interface HoldRequest {
   readonly reason: string;
-  /** Who puts it on hold, if known. */
+  /** The user who sets the hold, if known. */
   readonly by?: string;
-  /** Without it the hold lasts until it is removed. */
+  /** Without an expiry time, the hold lasts until it is removed. */
   readonly untilMs?: number;
 }
 
-/** What `proxroll hold` writes. */
+/** Returns the content that `proxroll hold` writes to the hold file. */
 export function formatHoldFile({ reason, by, untilMs }: HoldRequest): string {
   const words = [reason, ...(by === undefined ? [] : [`by ${by}`])].filter((word) => word !== '').join(', ');
   return `${untilMs === undefined ? '' : `until: ${formatTimeWithOffset(untilMs)}\n`}reason: ${words.replaceAll('\n', ' ')}\n`;
 }
 
-/** Whether `proxroll hold` wrote this text, so that it may be replaced. */
+/** Returns true if `proxroll hold` wrote this content, in which case it is safe to overwrite. */
 export function isProxrollHoldFile(text: string): boolean {
   return /^(until: \S+\n)?reason:[^\n]*$/.test(text.trim());
 }
 
-/** The text in one line. */
+/** Joins the lines of a hold file into one line. */
 export function formatHoldSummary(text: string): string {
   const lines = text.split('\n').map((line) => line.trim());
   const words = lines.filter((line) => line !== '').join(', ');
   return parseHoldExpiry(text) === 'strange' ? `${words} (which is no date, so it has no end)` : words;
 }
 
-/** `2026-12-01T06:00+01:00`: the same moment on all nodes. */
+/** Includes the UTC offset, as in `2026-12-01T06:00+01:00`, so that all nodes read it as the same moment. */
 function formatTimeWithOffset(ms: number): string {
   const minutes = -new Date(ms).getTimezoneOffset();
-  const two = (value: number) => String(Math.floor(value)).padStart(2, '0');
-  const offset = `${minutes < 0 ? '-' : '+'}${two(Math.abs(minutes) / 60)}:${two(Math.abs(minutes) % 60)}`;
+  const pad2 = (value: number) => String(Math.floor(value)).padStart(2, '0');
+  const offset = `${minutes < 0 ? '-' : '+'}${pad2(Math.abs(minutes) / 60)}:${pad2(Math.abs(minutes) % 60)}`;
   return `${new Date(ms + minutes * 60_000).toISOString().slice(0, 16)}${offset}`;
 }
 
 /**
- * Any file is a hold, whatever its text, as sites have files of their own; only a line `until: TIME` in the past ends it. A time that cannot be read
- * does not.
+ * Any content counts as a hold, because administrators may use hold files of their own. Only a valid `until: TIME` line in the past ends
+ * it.
  */
 export function isHoldActive(text: string, nowMs: number): boolean {
   const end = parseHoldExpiry(text);
@@ -61,12 +61,12 @@ function parseHoldExpiry(text: string): number | 'none' | 'strange' {
   return end === undefined || 'wrong' in end ? 'strange' : end.ms;
 }
 
-/** @returns the first file that still holds */
+/** Returns the first hold file that has not expired. */
 export function findActiveHold<File extends { readonly text: string }>(files: readonly File[], nowMs: number): File | 'none' {
   return files.find(({ text }) => isHoldActive(text, nowMs)) ?? 'none';
 }
 
-/** Of the whole cluster, by the file of its own. */
+/** A hold on the whole cluster, which comes from the file at `clusterHoldPath`. */
 export interface ClusterHold {
   readonly node?: undefined;
   readonly known: true;
@@ -84,10 +84,10 @@ export function formatUnholdHint(node: string | undefined, path: string): string
   return `when it may be touched again: ${path === nodeHoldPath ? `proxroll unhold ${node}` : `on ${node}: rm ${path}`}`;
 }
 
-/** `pve2 is on hold (/etc/proxroll/hold: until: 2026-12-01T00:00:00.000Z, reason: new disk); …`: what the file says, in its own words. */
+/** Describes a hold in one line that quotes the file's content and says how to release it. */
 export function formatHoldStatus(hold: HoldStatus): string {
   if (!hold.known) return `whether ${hold.node} is on hold is unknown: ${toSingleLine(hold.why)}`;
-  const said = toSingleLine(formatHoldSummary(hold.text));
-  const who = hold.node ?? 'the timer starts nothing: the cluster';
-  return `${who} is on hold (${hold.path}${said === '' ? '' : `: ${said}`}); ${formatUnholdHint(hold.node, hold.path)}`;
+  const summary = toSingleLine(formatHoldSummary(hold.text));
+  const subject = hold.node ?? 'the timer starts nothing: the cluster';
+  return `${subject} is on hold (${hold.path}${summary === '' ? '' : `: ${summary}`}); ${formatUnholdHint(hold.node, hold.path)}`;
 }

@@ -1,20 +1,20 @@
-/** The condition of a node right before its reboot, for the notification. */
+/** Summarizes the state of a node just before its reboot, for the reboot notification. */
 import { formatBytes } from '../text/format.ts';
 import type { HostFacts } from './node.ts';
 import { extractPveVersion } from '../guests/migration-obstacles.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { StorageFacts } from './cluster-state.ts';
 
-/** Journaled with the step. */
+/** The summary is stored in the journal with the reboot step. */
 export interface PreRebootSummary {
   readonly [key: string]: string;
-  /** The installed release: `9.1.2`. */
+  /** The installed Proxmox VE version, such as `9.1.2`. */
   readonly release: string;
-  /** `none`, `healthy`, or what `zpool status` says first. */
+  /** The ZFS status: `none`, `healthy`, or the first lines of `zpool status`. */
   readonly pools: string;
-  /** `62 GiB of 94 GiB free`. */
+  /** The free space on the root file system, such as `62 GiB of 94 GiB free`. */
   readonly root: string;
-  /** `local: 62 GiB of 94 GiB free; backups: not available`. */
+  /** The state of each storage, such as `local: 62 GiB of 94 GiB free; backups: not available`. */
   readonly storages: string;
 }
 
@@ -31,7 +31,7 @@ export function buildPreRebootSummary(
       const root = all.find(({ mountPoint }) => mountPoint === '/');
       return root === undefined ? 'unknown: df says nothing of /' : formatFreeSpace(root);
     }),
-    storages: formatResult(storages, (all) => all.map((one) => `${one.storage}: ${formatStorageCapacity(one)}`).join('; ')),
+    storages: formatResult(storages, (all) => all.map((storage) => `${storage.storage}: ${formatStorageCapacity(storage)}`).join('; ')),
   };
 }
 
@@ -44,13 +44,13 @@ function formatFreeSpace({ freeBytes, totalBytes }: { readonly freeBytes: number
   return `${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free`;
 }
 
-function formatResult<T>(reading: QueryResult<T>, text: (value: T) => string): string {
-  return reading.known ? text(reading.value) : `unknown: ${reading.why}`;
+function formatResult<T>(result: QueryResult<T>, format: (value: T) => string): string {
+  return result.known ? format(result.value) : `unknown: ${result.why}`;
 }
 
-/** They name the pool and its state. */
-function joinFirstLines(text: string): string {
-  return text
+/** The first two lines of `zpool status` name the pool and its state. */
+function joinFirstLines(format: string): string {
+  return format
     .split('\n')
     .map((line) => line.trim())
     .filter((line) => line !== '')

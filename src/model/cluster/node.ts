@@ -1,4 +1,6 @@
-/** What is known of one node. Optional fields are missing if there was no need to ask, and in snapshots of older releases. */
+/**
+ * The facts collected about one node. Optional fields are missing if they were not needed, and in cluster states saved by older releases.
+ */
 import type { BackupAttempt, VmidChange } from '../guests/backup.ts';
 import type { BlockDevice, DkmsFacts } from './boot.ts';
 import type { PackageSet } from '../packages/package-set.ts';
@@ -6,14 +8,14 @@ import type { QueryResult } from '../query-result.ts';
 
 export interface NodeFacts {
   readonly name: string;
-  /** The address pmxcfs broadcasts for it. Missing if it was off since the local pmxcfs started. */
+  /** The address that pmxcfs broadcasts for the node. It is missing if the node has been down since the local pmxcfs started. */
   readonly address?: string;
-  /** corosync's node id; 0 on a lone node. */
+  /** The corosync node id, or 0 on a standalone node. */
   readonly nodeId: number;
   readonly votes: number;
-  /** Member of the cluster as corosync on the own node sees it. */
+  /** True if corosync on the local node sees this node as a member. */
   readonly online: boolean;
-  /** Threads of its processors, which is what Proxmox VE counts. */
+  /** The number of CPU threads, which is what Proxmox VE counts as CPUs. */
   readonly processors?: number;
   readonly host: HostQueryResult;
 }
@@ -22,7 +24,14 @@ export type HostQueryResult =
   | { readonly answered: true; readonly facts: HostFacts }
   | { readonly answered: false; readonly code: HostFailureCode; readonly why: string };
 
-/** `unreachable`: no connection. `host-key`: it answered with a key the cluster does not know. `login`: it refused us. `no-answer`: it stopped answering. */
+/**
+ * Explains why a node could not be queried.
+ *
+ * - `unreachable`: no connection could be made.
+ * - `host-key`: the node presented an SSH key that the cluster does not know.
+ * - `login`: the node refused the login.
+ * - `no-answer`: the node stopped responding.
+ */
 export type HostFailureCode = 'unreachable' | 'host-key' | 'login' | 'no-answer';
 
 export interface HostFacts {
@@ -33,39 +42,39 @@ export interface HostFacts {
   readonly codename: QueryResult<string>;
   readonly kernel: QueryResult<KernelFacts>;
   readonly bootOnce?: QueryResult<BootOnceSupport>;
-  /** Missing if dkms is not installed. */
+  /** This is missing if dkms is not installed. */
   readonly dkms?: QueryResult<DkmsFacts>;
-  /** Asked only where the config allows another than a normal reboot. */
+  /** These facts are collected only if the configuration allows soft reboots or quick boots. */
   readonly fastRestarts?: FastRestartFacts;
-  /** Names below `/run/reboot-required.pkgs`, or `(unnamed)`. An empty list does not prove that no reboot is due. */
+  /** The packages listed in `/run/reboot-required.pkgs`, or `(unnamed)`. An empty list does not prove that no reboot is due. */
   readonly rebootRequired: QueryResult<readonly string[]>;
   /** Packages installed since the last boot that take effect with the next one, sorted. */
   readonly changedSinceBoot?: QueryResult<readonly string[]>;
-  /** What needrestart says, if it is installed. */
+  /** The result of needrestart, if it is installed. */
   readonly restarts?: QueryResult<NeedrestartFacts>;
   readonly tasks?: QueryResult<readonly TaskFacts[]>;
-  /** unattended-upgrades works on it. Missing if it is not installed. */
+  /** True if unattended-upgrades is active on the node. It is missing if the package is not installed. */
   readonly unattended?: QueryResult<boolean>;
-  /** What this node has backed up, or tried to. */
+  /** The backups that this node has made or attempted. */
   readonly backups?: QueryResult<readonly BackupAttempt[]>;
-  /** Missing if there are none, or if the task list is unreadable, which makes `backups` unknown. */
+  /** This is missing if there are none, or if the task list is unreadable, in which case `backups` is unknown. */
   readonly vmidChanges?: readonly VmidChange[];
-  /** Running tasks of a backup server on this node. */
+  /** The running tasks of a Proxmox Backup Server installed on this node. */
   readonly serverTasks?: QueryResult<readonly BackupServerTask[]>;
   /** Processes whose program was replaced on disk. */
   readonly staleProcesses?: QueryResult<readonly { readonly pid: number; readonly program: string }[]>;
-  /** The process of every VM here, by vmid. */
+  /** The process id of each VM on this node, keyed by VMID. */
   readonly vmProcesses?: QueryResult<Readonly<Record<string, number>>>;
-  /** The node's clock minus ours. Its error is at most the round trip, which is part of the reading. */
+  /** The node's clock minus the local clock. The error is at most one round trip. */
   readonly clockOffsetMs: QueryResult<number>;
   readonly clockSynchronised: QueryResult<boolean>;
   readonly memory: QueryResult<MemoryFacts>;
   readonly cpuModel: QueryResult<string>;
-  /** Text of `dpkg --audit`; empty means no problem. */
+  /** The output of `dpkg --audit`, which is empty if there is no problem. */
   readonly dpkgAudit: QueryResult<string>;
   readonly aptHolds: QueryResult<readonly string[]>;
   readonly pending: QueryResult<PackageSet>;
-  /** Bytes that `pending` still has to download. Asked only if there is little room. */
+  /** The bytes that still have to be downloaded for `pending`. They are queried only if disk space is low. */
   readonly fetchBytes?: QueryResult<number>;
   readonly repositories: QueryResult<readonly RepositoryFacts[]>;
   /** Whether a subscription key is installed (`/etc/subscription`). */
@@ -73,47 +82,47 @@ export interface HostFacts {
   readonly fileSystems: QueryResult<readonly FileSystemFacts[]>;
   readonly zfs: QueryResult<ZfsHealth>;
   readonly failedUnits: QueryResult<readonly string[]>;
-  /** `systemctl is-active` of the units that a node cannot do without. */
+  /** The result of `systemctl is-active` for each of the node's essential units. */
   readonly services: QueryResult<Readonly<Record<string, string>>>;
   /** Interfaces and bridges that are up, except those of guests. */
   readonly links: QueryResult<readonly string[]>;
   readonly configuredLinks?: QueryResult<readonly string[]>;
-  /** What the node's own name resolves to on it. */
+  /** The addresses to which the node resolves its own host name. */
   readonly addressesOfName?: QueryResult<readonly string[]>;
-  /** File systems without which it does not boot, and the UUIDs of all that are there. */
+  /** The file systems that the node needs in order to boot. `diskUuids` lists the file systems that are present. */
   readonly neededDisks?: QueryResult<readonly { readonly place: string; readonly uuid: string }[]>;
   readonly diskUuids?: QueryResult<readonly string[]>;
-  /** Addresses of interfaces that are up. Asked only if datacenter.cfg names a migration network. */
+  /** The addresses of the interfaces that are up. They are queried only if datacenter.cfg sets a migration network. */
   readonly addresses?: QueryResult<readonly string[]>;
   /** Paths on the node that guests name in their configuration. */
   readonly files?: NodeFiles;
   readonly corosyncConfig?: QueryResult<CorosyncConfigFacts>;
-  /** Connected links of corosync to other members; unknown on a lone node. */
+  /** The connected corosync links to other members. They are unknown on a standalone node. */
   readonly corosyncLinks: QueryResult<readonly string[]>;
-  /** Kernel errors since the boot, each once, with `#` for numbers. */
+  /** The distinct kernel errors since boot, with numbers replaced by `#`. */
   readonly kernelErrors: QueryResult<readonly string[]>;
-  /** Transient units of proxroll, by name: `proxroll-…`. */
+  /** The names of the transient `proxroll-…` units on the node. */
   readonly ourUnits: QueryResult<readonly string[]>;
   readonly hold: QueryResult<HoldFacts | 'none'>;
-  /** Whether ProxLB runs here, which moves guests by itself. */
+  /** True if ProxLB, a load balancer that migrates guests on its own, is running on the node. */
   readonly proxlb: QueryResult<boolean>;
   /** Installed versions of the packages that decide compatibility, by package name. */
   readonly versions: QueryResult<Readonly<Record<string, string>>>;
 }
 
-/** A file that is not there is missing; a node without a cluster has neither. */
+/** A field is missing if its file does not exist. A standalone node has neither file. */
 export interface CorosyncConfigFacts {
-  /** `/etc/pve/corosync.conf`, one file for the whole cluster. */
+  /** The content of `/etc/pve/corosync.conf`, which the whole cluster shares. */
   readonly cluster?: CorosyncFile;
-  /** `/etc/corosync/corosync.conf`, the copy that corosync reads when it starts. */
+  /** The content of `/etc/corosync/corosync.conf`, the local copy that corosync reads at startup. */
   readonly local?: CorosyncFile;
 }
 
 export interface CorosyncFile {
-  /** `config_version`; it grows with every change. */
+  /** The `config_version`, which increases with every change. */
   readonly version: number;
   readonly clusterName: string;
-  /** Sorted by name. */
+  /** The nodes are sorted by name. */
   readonly nodes: readonly { readonly name: string; readonly nodeId: number }[];
 }
 
@@ -132,7 +141,7 @@ export interface TaskFacts {
   readonly startedAtS: number;
 }
 
-/** A running task of Proxmox Backup Server. `type` and `id` in its own words: `backup`, `tank:vm/105`. */
+/** A running task of Proxmox Backup Server, with a `type` such as `backup` and an `id` such as `tank:vm/105`. */
 export type BackupServerTask = Omit<TaskFacts, 'upid' | 'node'>;
 
 export interface HoldFacts {
@@ -142,26 +151,28 @@ export interface HoldFacts {
 
 export interface MemoryFacts {
   readonly totalBytes: number;
-  /** What guests can have: the kernel's own estimate (MemAvailable), which includes the page cache, and what ZFS's cache gives back. */
+  /** The memory available to guests: the kernel's MemAvailable, which includes the page cache, plus what the ZFS cache can release. */
   readonly availableBytes: number;
-  /** The part of it that ZFS's cache holds. Nodes broadcast it as used. */
+  /** The part of `availableBytes` that the ZFS cache holds. Nodes broadcast it as used memory. */
   readonly cachedBytes?: number;
 }
 
-/** The last backup of one guest, or a job that failed before it came to its guests. */
 export interface KernelFacts {
   readonly running: string;
-  /** The kernel of the next boot: next-boot pin, else pin, else what was chosen in GRUB, else the newest with an initrd. */
+  /**
+   * The kernel of the next boot. In order of precedence it is the next-boot pin, the permanent pin, the GRUB default, or the newest kernel
+   * with an initrd.
+   */
   readonly expected: string;
-  /** Somebody has chosen it, with proxmox-boot-tool or in `/etc/default/grub`. */
+  /** True if an administrator chose the kernel with proxmox-boot-tool or in `/etc/default/grub`. */
   readonly pinned: boolean;
   readonly installed: readonly string[];
   readonly loader?: BootLoader;
 }
 
 /**
- * `grub` reads `/boot`; partitions that proxmox-boot-tool manages hold kernels of their own. `grub: true` if GRUB starts them too, as after a boot by
- * BIOS; else it is systemd-boot.
+ * `grub` boots from `/boot`. `managed` boots from partitions to which proxmox-boot-tool copies the kernels; they are started by GRUB if
+ * `grub` is true, as on BIOS systems, and by systemd-boot otherwise.
  */
 export type BootLoader =
   | { readonly kind: 'grub' }
@@ -170,33 +181,33 @@ export type BootLoader =
 export interface BootPartition {
   readonly uuid: string;
   readonly versions: readonly string[];
-  /** It is listed but does not exist: its disk was replaced. */
+  /** True if the partition is listed but no longer exists, usually because its disk was replaced. */
   readonly gone?: true;
 }
 
-/** The boot loaders that forget an entry for one boot before they start it. */
+/** These boot loaders clear a one-time boot entry before starting it, so a failed boot falls back to the default kernel. */
 export type BootOnceLoader = 'systemd-boot' | 'grub';
 
-/** What speaks for and against soft reboots and quick boots. */
+/** The facts that decide whether a node can use a soft reboot or a quick boot (kexec). */
 export interface FastRestartFacts {
-  /** systemd counts soft reboots, which is how one is noticed afterwards. */
+  /** True if systemd counts soft reboots, which is the only way to detect one afterwards. */
   readonly isCounted: QueryResult<boolean>;
-  /** The watchdog cannot be switched off. */
+  /** True if the watchdog cannot be disabled. */
   readonly watchdogStays: QueryResult<boolean>;
-  /** Network settings wait for the next boot. */
+  /** True if network changes are pending until the next boot. */
   readonly newNetwork: QueryResult<boolean>;
-  /** Software-defined networks. */
+  /** True if the node uses software-defined networking. */
   readonly sdn: QueryResult<boolean>;
   /** Services that would be missing after a soft reboot. */
   readonly notStartedAgain: QueryResult<readonly string[]>;
   readonly blockDevices?: QueryResult<readonly BlockDevice[]>;
   readonly hasKexec: QueryResult<boolean>;
-  /** With Secure Boot only the firmware starts kernels. */
+  /** True if the kernel is locked down by Secure Boot, so that only the firmware may start a kernel. */
   readonly isLockedDown: QueryResult<boolean>;
   readonly isKexecOff: QueryResult<boolean>;
-  /** Drivers whose devices need the reset of a normal boot. */
+  /** The loaded drivers whose devices need the hardware reset of a normal boot. */
   readonly unreadyDrivers: QueryResult<readonly string[]>;
-  /** What its boots so far say about quick ones. */
+  /** Whether the node's earlier boots qualify it for quick boots: `not yet`, `earned`, or `lost` after a failure. */
   readonly quickBoots: 'not yet' | 'earned' | 'lost';
 }
 
@@ -207,21 +218,21 @@ export interface KernelTrial {
   readonly before: string;
 }
 
-/** Whether the node can try a new kernel once. `lacks`: the package that would enable it. */
+/** Whether the node can boot a new kernel once as a trial. `lacks` names the package that would make it possible. */
 export type BootOnceSupport =
   | { readonly can: true; readonly by: BootOnceLoader }
   | { readonly can: false; readonly why: string; readonly lacks?: string };
 
 export interface RepositoryFacts {
   readonly uri: string;
-  /** As configured: `trixie`, `trixie-security`, … */
+  /** The suite as configured, such as `trixie` or `trixie-security`. */
   readonly suite: string;
   readonly component: string;
-  /** In its release file, if that is another name: `trixie` for `stable`. */
+  /** The code name from the release file if it differs from the suite, such as `trixie` for `stable`. */
   readonly codename?: string;
-  /** Whether apt has checked its signature, or was told not to (`Trusted: yes`). */
+  /** Whether apt trusts the repository, either by its signature or through `Trusted: yes`. */
   readonly trusted?: boolean;
-  /** From its release file, which a mirror keeps: `Debian`, `Proxmox`. */
+  /** The `Origin` field of the release file, such as `Debian` or `Proxmox`. Mirrors leave it unchanged. */
   readonly origin?: string;
 }
 
@@ -236,29 +247,32 @@ export type ZfsHealth =
   | { readonly kind: 'healthy' }
   | { readonly kind: 'unhealthy'; readonly text: string; readonly pools?: readonly ZfsPoolFacts[] };
 
-/** `disk` is any block device. */
+/** The type and permissions of a path on a node. `disk` stands for any block device. */
 export interface PathFacts {
   readonly kind: 'missing' | 'file' | 'folder' | 'device' | 'disk';
   readonly executable: boolean;
 }
 
-/** By the name in the guest's configuration, a path or a volume such as `local:snippets/mounts.sh`; `path` is where that is on the node. */
+/**
+ * The keys are the names in guest configurations, either paths or volumes such as `local:snippets/mounts.sh`. `path` is the resolved
+ * location on the node.
+ */
 export type NodeFiles = Readonly<Record<string, QueryResult<PathFacts & { readonly path: string }>>>;
 
-/** One ZFS pool of which `zpool status -x` has something to say. */
+/** A ZFS pool that `zpool status -x` reports. */
 export interface ZfsPoolFacts {
   readonly name: string;
-  /** In ZFS's words: `ONLINE`, `DEGRADED`, `SUSPENDED`, … */
+  /** The ZFS state, such as `ONLINE`, `DEGRADED` or `SUSPENDED`. */
   readonly state: string;
   /**
-   * `whole`: all devices with data are online without errors, and ZFS only has a remark. `healing`: data is being copied to a new device or one that
-   * was away. `sick`: anything else.
+   * `whole` means that all data devices are online without errors and ZFS only has a remark. `healing` means that a device is being
+   * resilvered. `sick` covers everything else.
    */
   readonly condition: 'whole' | 'healing' | 'sick';
-  /** What ZFS says and advises, a line each; may be empty. */
+  /** The `status` and `action` texts from ZFS, each as one line. They may be empty. */
   readonly status: string;
   readonly action: string;
-  /** Devices with a problem, as `sdb3 UNAVAIL`, or the progress of healing. */
+  /** The faulty devices, such as `sdb3 UNAVAIL`, or the progress of the resilver. */
   readonly seen: string;
 }
 

@@ -1,14 +1,14 @@
-/** What is known about backups of guests. */
+/** Types that describe the backups of guests. */
 import type { GuestKind } from './guest.ts';
 import type { QueryResult } from '../query-result.ts';
 
 /** The outcome of a guest's backup, from the logs of the node that ran it. It does not prove that the backup still exists. */
 export interface BackupAttempt {
-  /** Missing in snapshots of 0.3.0, for a job that did not name its guests. */
+  /** This is missing in cluster states saved by 0.3.0, if the job did not name its guests. */
   readonly vmid?: number;
-  /** Missing for a failed task, because the task list names only the VMID. */
+  /** This is missing for a failed task, because the task list names only the VMID. */
   readonly kind?: GuestKind;
-  /** When it ended. */
+  /** The time at which the backup ended. */
   readonly atMs: number;
   readonly made: boolean;
 }
@@ -23,14 +23,14 @@ export interface VmidChange {
 export interface StoredBackup {
   readonly vmid: number;
   readonly kind: GuestKind;
-  /** When it began. */
+  /** The time at which the backup started. */
   readonly atMs: number;
 }
 
 /** The newest backup of each guest on one storage. */
 export interface BackupListing {
   readonly storage: string;
-  /** Missing for a shared storage, which has the same content on every node. */
+  /** This is missing for a shared storage, which has the same content on every node. */
   readonly node?: string;
   readonly backups: QueryResult<readonly StoredBackup[]>;
 }

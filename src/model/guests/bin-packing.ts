@@ -1,6 +1,6 @@
 /**
- * Which guest goes to which node, if each node has limited room and not every guest may go everywhere. Deterministic: quick rules of thumb come
- * first; if all of them fail, a bounded search decides.
+ * Assigns guests to nodes when each node has limited capacity and each guest is allowed only on some nodes. The result is deterministic:
+ * greedy heuristics are tried first, then a bounded search.
  */
 import { compareNames } from '../text/compare-names.ts';
 
@@ -16,92 +16,94 @@ export interface PackingBin {
 }
 
 export interface PackingResult {
-  /** The bin's name by parcel id. */
+  /** Maps the id of each placed item to the name of its bin. */
   readonly placed: ReadonlyMap<number, string>;
   readonly unplaced: readonly PackingItem[];
-  /** False if the search gave up before it had tried everything: a packing may exist then. */
+  /** False if the search hit its limit, in which case a complete packing may still exist. */
   readonly exhausted: boolean;
 }
 
-/** How many placements the search may try: a fraction of a second of CPU. */
+/** This limit keeps the search to a fraction of a second. */
 const maxSearchSteps = 200_000;
 
-/** @returns a packing of all parcels if one is found, else the one with the most bytes placed */
-export function packIntoBins(parcels: readonly PackingItem[], bins: readonly PackingBin[]): PackingResult {
-  const bySize = [...parcels].sort((a, b) => b.bytes - a.bytes || a.allowed.length - b.allowed.length || a.id - b.id);
-  const byChoice = [...parcels].sort((a, b) => a.allowed.length - b.allowed.length || b.bytes - a.bytes || a.id - b.id);
+/** Returns a packing of all items if one is found, and otherwise the packing that places the most bytes. */
+export function packIntoBins(items: readonly PackingItem[], bins: readonly PackingBin[]): PackingResult {
+  const bySize = [...items].sort((a, b) => b.bytes - a.bytes || a.allowed.length - b.allowed.length || a.id - b.id);
+  const byFewestBins = [...items].sort((a, b) => a.allowed.length - b.allowed.length || b.bytes - a.bytes || a.id - b.id);
   let best: PackingResult | undefined;
-  for (const order of [bySize, byChoice])
+  for (const order of [bySize, byFewestBins])
     for (const prefer of [preferEmptiest, preferFullest]) {
       const packing = packGreedily(order, bins, prefer);
       if (packing.unplaced.length === 0) return packing;
       if (best === undefined || sumBytes(packing.unplaced) < sumBytes(best.unplaced)) best = packing;
     }
-  // More than all rooms together can hold, or a parcel that fits nowhere: nothing to search for.
-  if (best === undefined || isClearlyInfeasible(parcels, bins))
-    return { ...(best ?? { placed: new Map(), unplaced: [] }), exhausted: true };
+  // Searching is pointless if the items exceed the total capacity or one of them fits nowhere.
+  if (best === undefined || isClearlyInfeasible(items, bins)) return { ...(best ?? { placed: new Map(), unplaced: [] }), exhausted: true };
   const found = searchExhaustively(bySize, bins);
   return found.placed === undefined ? { ...best, exhausted: found.exhausted } : { placed: found.placed, unplaced: [], exhausted: true };
 }
 
 type BinPreference = (a: number, b: number) => number;
 const preferEmptiest: BinPreference = (a, b) => b - a;
-/** Fills the fullest first, which keeps room for large guests. */
+/** Filling the fullest bin first keeps space free for large guests. */
 const preferFullest: BinPreference = (a, b) => a - b;
 
 function packGreedily(order: readonly PackingItem[], bins: readonly PackingBin[], prefer: BinPreference): PackingResult {
-  const room = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
+  const freeBytes = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
   const placed = new Map<number, string>();
   const unplaced: PackingItem[] = [];
-  for (const parcel of order) {
-    const target = parcel.allowed
-      .filter((name) => (room.get(name) ?? -1) >= parcel.bytes)
-      .sort((a, b) => prefer(room.get(a) ?? 0, room.get(b) ?? 0) || compareNames(a, b))[0];
-    if (target === undefined) unplaced.push(parcel);
+  for (const item of order) {
+    const target = item.allowed
+      .filter((name) => (freeBytes.get(name) ?? -1) >= item.bytes)
+      .sort((a, b) => prefer(freeBytes.get(a) ?? 0, freeBytes.get(b) ?? 0) || compareNames(a, b))[0];
+    if (target === undefined) unplaced.push(item);
     else {
-      placed.set(parcel.id, target);
-      room.set(target, (room.get(target) ?? 0) - parcel.bytes);
+      placed.set(item.id, target);
+      freeBytes.set(target, (freeBytes.get(target) ?? 0) - item.bytes);
     }
   }
   return { placed, unplaced: unplaced.sort((a, b) => b.bytes - a.bytes || a.id - b.id), exhausted: false };
 }
 
-function isClearlyInfeasible(parcels: readonly PackingItem[], bins: readonly PackingBin[]): boolean {
-  const room = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
+function isClearlyInfeasible(items: readonly PackingItem[], bins: readonly PackingBin[]): boolean {
+  const freeBytes = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
   const total = bins.reduce((sum, bin) => sum + Math.max(0, bin.roomBytes), 0);
-  return sumBytes(parcels) > total || parcels.some((parcel) => !parcel.allowed.some((name) => (room.get(name) ?? -1) >= parcel.bytes));
+  return sumBytes(items) > total || items.some((item) => !item.allowed.some((name) => (freeBytes.get(name) ?? -1) >= item.bytes));
 }
 
-/** Depth first, largest parcel first. Parcels of equal size and choice are tried in one order of bins only. */
+/**
+ * Searches depth first, starting with the largest item. Interchangeable items are tried in only one order, which prunes symmetric
+ * solutions.
+ */
 function searchExhaustively(
   order: readonly PackingItem[],
   bins: readonly PackingBin[],
 ): { readonly placed?: ReadonlyMap<number, string>; readonly exhausted: boolean } {
-  const room = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
-  const place = new Map(bins.map((bin, index) => [bin.name, index]));
+  const freeBytes = new Map(bins.map((bin) => [bin.name, bin.roomBytes]));
+  const binIndex = new Map(bins.map((bin, index) => [bin.name, index]));
   const placed = new Map<number, string>();
   let steps = 0;
-  const next = (index: number): boolean => {
-    const parcel = order[index];
-    if (parcel === undefined) return true;
-    const before = order[index - 1];
-    const twin =
-      before !== undefined && before.bytes === parcel.bytes && hasSameAllowedBins(before, parcel)
-        ? (place.get(placed.get(before.id) ?? '') ?? 0)
+  const placeFrom = (index: number): boolean => {
+    const item = order[index];
+    if (item === undefined) return true;
+    const previous = order[index - 1];
+    const firstBinIndex =
+      previous !== undefined && previous.bytes === item.bytes && hasSameAllowedBins(previous, item)
+        ? (binIndex.get(placed.get(previous.id) ?? '') ?? 0)
         : 0;
-    for (const name of parcel.allowed) {
-      const free = room.get(name) ?? -1;
-      if (free < parcel.bytes || (place.get(name) ?? 0) < twin) continue;
+    for (const name of item.allowed) {
+      const free = freeBytes.get(name) ?? -1;
+      if (free < item.bytes || (binIndex.get(name) ?? 0) < firstBinIndex) continue;
       if (++steps > maxSearchSteps) return false;
-      placed.set(parcel.id, name);
-      room.set(name, free - parcel.bytes);
-      if (next(index + 1)) return true;
-      room.set(name, free);
-      placed.delete(parcel.id);
+      placed.set(item.id, name);
+      freeBytes.set(name, free - item.bytes);
+      if (placeFrom(index + 1)) return true;
+      freeBytes.set(name, free);
+      placed.delete(item.id);
     }
     return false;
   };
-  const found = next(0);
+  const found = placeFrom(0);
   return found ? { placed, exhausted: true } : { exhausted: steps <= maxSearchSteps };
 }
 
@@ -109,6 +111,6 @@ function hasSameAllowedBins(a: PackingItem, b: PackingItem): boolean {
   return a.allowed.length === b.allowed.length && a.allowed.every((name, index) => name === b.allowed[index]);
 }
 
-function sumBytes(parcels: readonly PackingItem[]): number {
-  return parcels.reduce((sum, parcel) => sum + parcel.bytes, 0);
+function sumBytes(items: readonly PackingItem[]): number {
+  return items.reduce((sum, item) => sum + item.bytes, 0);
 }

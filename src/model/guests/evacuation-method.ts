@@ -1,16 +1,21 @@
-/** How a guest leaves its node: by what the administrator allows, its kind, and whether the HA manager runs it. */
+/** Chooses how a guest is taken off its node, based on its configured policy, its type and whether it is under HA. */
 import { needsEvacuation, type GuestFacts, type GuestKind } from './guest.ts';
 import { hasLocalDisks, isFullyReplicated, isEfiDisk, listLocalDisks } from './disks.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 
 /**
- * - `live-migration`: a running VM. `replica-migration`: the same, to the node that has a fresh replica of its local disks.
- * - `restart-migration`: a container, stopped, moved and started by `pct`.
- * - `disk-migration`: one of these two, with local disks copied along.
- * - `restart-elsewhere`: a VM, shut down, moved and started on the target.
- * - `ha-manager`: what the HA manager does when its node goes into maintenance. `ha-stop`: stopped through it, and started afterwards.
- * - `shutdown`: stopped on its node, and started there afterwards. `leave`: goes down with its node.
- * - `block`: prevents the reboot of its node.
+ * The methods by which a guest is taken off its node. Plans store the method in the field `way`.
+ *
+ * - `live-migration`: a running VM is migrated.
+ * - `replica-migration`: a running VM is migrated to a node with a recent replica of its local disks.
+ * - `restart-migration`: `pct` stops a container, migrates it and starts it.
+ * - `disk-migration`: a live or restart migration also copies the local disks.
+ * - `restart-elsewhere`: a VM is shut down, migrated and started on the target.
+ * - `ha-manager`: the HA manager migrates the guest when its node enters maintenance mode.
+ * - `ha-stop`: the guest is stopped through the HA manager and started again afterwards.
+ * - `shutdown`: the guest is stopped on its node and started there afterwards.
+ * - `leave`: the guest goes down with its node.
+ * - `block`: the guest prevents its node from rebooting.
  */
 export const evacuationMethods = [
   'live-migration',
@@ -27,63 +32,64 @@ export const evacuationMethods = [
 
 export type EvacuationMethod = (typeof evacuationMethods)[number];
 
-export function chooseEvacuationMethod(guest: GuestFacts, snapshot: ClusterState, config: GuestPolicyConfig): EvacuationMethod {
-  return chooseMethodForPolicy(getGuestPolicy(guest, config), guest, snapshot);
+export function chooseEvacuationMethod(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): EvacuationMethod {
+  return chooseMethodForPolicy(getGuestPolicy(guest, config), guest, cluster);
 }
 
-export function chooseMethodForPolicy(policy: GuestPolicy, guest: GuestFacts, snapshot: ClusterState): EvacuationMethod {
+export function chooseMethodForPolicy(policy: GuestPolicy, guest: GuestFacts, cluster: ClusterState): EvacuationMethod {
   if (policy === 'block') return 'block';
-  if (isHaManagedGuest(guest, snapshot)) return policy === 'shutdown' ? 'ha-stop' : 'ha-manager';
+  if (isHaManagedGuest(guest, cluster)) return policy === 'shutdown' ? 'ha-stop' : 'ha-manager';
   if (policy === 'shutdown' || policy === 'leave') return policy;
   if (guest.kind === 'lxc') {
-    const copied = policy === 'migrate-with-disks' && hasLocalDisks(guest, snapshot) && !isFullyReplicated(guest, snapshot);
+    const copied = policy === 'migrate-with-disks' && hasLocalDisks(guest, cluster) && !isFullyReplicated(guest, cluster);
     return copied ? 'disk-migration' : 'restart-migration';
   }
   if (policy === 'restart') return 'restart-elsewhere';
-  if (isFullyReplicated(guest, snapshot)) return 'replica-migration';
-  const mayCopy = policy === 'migrate-with-disks' || listLocalDisks(guest, snapshot).every(isEfiDisk);
-  return hasLocalDisks(guest, snapshot) && mayCopy ? 'disk-migration' : 'live-migration';
+  if (isFullyReplicated(guest, cluster)) return 'replica-migration';
+  const mayCopy = policy === 'migrate-with-disks' || listLocalDisks(guest, cluster).every(isEfiDisk);
+  return hasLocalDisks(guest, cluster) && mayCopy ? 'disk-migration' : 'live-migration';
 }
 
-/** Whether the guest moves to another node, which needs room for it. */
-export function needsTargetNode(way: EvacuationMethod): boolean {
-  return !['ha-stop', 'shutdown', 'leave', 'block'].includes(way);
+/** Returns true if the guest migrates, so another node needs capacity for it. */
+export function needsTargetNode(method: EvacuationMethod): boolean {
+  return !['ha-stop', 'shutdown', 'leave', 'block'].includes(method);
 }
 
-/** Whether it is stopped on its node and started there after the reboot. */
-export function isShutdownMethod(way: EvacuationMethod): boolean {
-  return way === 'shutdown' || way === 'ha-stop';
+/** Returns true if the guest is stopped on its node and started there again after the reboot. */
+export function isShutdownMethod(method: EvacuationMethod): boolean {
+  return method === 'shutdown' || method === 'ha-stop';
 }
 
-/** Whether it may be moved to make room for others: quickly, and not by the HA manager. */
-export function canMoveToFreeCapacity(way: EvacuationMethod): boolean {
-  return way === 'live-migration' || way === 'restart-migration';
+/** Only guests that migrate quickly and are not under HA may be moved to free capacity for others. */
+export function canMoveToFreeCapacity(method: EvacuationMethod): boolean {
+  return method === 'live-migration' || method === 'restart-migration';
 }
 
-/** Whether the guest keeps running while it moves: then processor, QEMU and devices must fit. */
-export function isLiveMigration(way: EvacuationMethod, guest: GuestFacts): boolean {
-  return guest.kind === 'qemu' && ['live-migration', 'disk-migration', 'replica-migration', 'ha-manager'].includes(way);
+/** Returns true if the guest keeps running during the migration, so the target's CPU, QEMU version and devices must be compatible. */
+export function isLiveMigration(method: EvacuationMethod, guest: GuestFacts): boolean {
+  return guest.kind === 'qemu' && ['live-migration', 'disk-migration', 'replica-migration', 'ha-manager'].includes(method);
 }
 
-/** Whether the HA manager runs it now. */
-export function isHaManagedGuest(guest: GuestFacts, snapshot: ClusterState): boolean {
-  return guest.ha !== undefined && snapshot.ha.known && snapshot.ha.value.kind === 'used';
+export function isHaManagedGuest(guest: GuestFacts, cluster: ClusterState): boolean {
+  return guest.ha !== undefined && cluster.ha.known && cluster.ha.value.kind === 'used';
 }
 
-/** Whether it has to be away or stopped before its node reboots. */
-export function mustLeaveBeforeReboot(guest: GuestFacts, snapshot: ClusterState, config: GuestPolicyConfig): boolean {
-  return needsEvacuation(guest) && chooseEvacuationMethod(guest, snapshot, config) !== 'leave';
+/** Returns true if the guest has to be migrated or stopped before its node reboots. */
+export function mustLeaveBeforeReboot(guest: GuestFacts, cluster: ClusterState, config: GuestPolicyConfig): boolean {
+  return needsEvacuation(guest) && chooseEvacuationMethod(guest, cluster, config) !== 'leave';
 }
 
-export function methodRestartsGuest(way: EvacuationMethod, kind: GuestKind): boolean {
-  return ['restart-migration', 'restart-elsewhere', 'shutdown', 'ha-stop', 'leave'].includes(way) || (kind === 'lxc' && way !== 'block');
+export function methodRestartsGuest(method: EvacuationMethod, kind: GuestKind): boolean {
+  return (
+    ['restart-migration', 'restart-elsewhere', 'shutdown', 'ha-stop', 'leave'].includes(method) || (kind === 'lxc' && method !== 'block')
+  );
 }
 
-/** The gentlest first. */
+/** The policies are ordered from least to most disruptive. */
 export const guestPolicies = ['migrate', 'migrate-with-disks', 'restart', 'shutdown', 'leave', 'block'] as const;
 export type GuestPolicy = (typeof guestPolicies)[number];
 
-/** The part of the configuration with the policies; `migrate` is the default. */
+/** The part of the configuration that sets guest policies. The default policy is `migrate`. */
 export interface GuestPolicyConfig {
   readonly guests?: {
     readonly default: GuestPolicy;
@@ -94,7 +100,7 @@ export interface GuestPolicyConfig {
 
 type TaggedGuest = Pick<GuestFacts, 'vmid' | 'tags'>;
 
-/** The vmid decides before tags, and tags before the default. Tags that contradict each other block, and a check names them. */
+/** A policy set by VMID overrides tags, and tags override the default. Conflicting tags result in `block`, and a check reports them. */
 export function getGuestPolicy(guest: TaggedGuest, config: GuestPolicyConfig): GuestPolicy {
   const own = config.guests?.by_vmid[String(guest.vmid)];
   if (own !== undefined) return own;
@@ -102,14 +108,14 @@ export function getGuestPolicy(guest: TaggedGuest, config: GuestPolicyConfig): G
   return listTagPolicies(guest, config)[0]?.policy ?? config.guests?.default ?? 'migrate';
 }
 
-/** The key of the configuration that decides. */
+/** Returns the path of the configuration key that determines the guest's policy. */
 export function getGuestPolicyConfigPath(guest: TaggedGuest, config: GuestPolicyConfig): readonly string[] {
   if (config.guests?.by_vmid[String(guest.vmid)] !== undefined) return ['guests', 'by_vmid', String(guest.vmid)];
   const [first] = listTagPolicies(guest, config);
   return first === undefined ? ['guests', 'default'] : ['guests', 'by_tag', first.tag];
 }
 
-/** @returns the tags and their policies, if they contradict each other and the vmid does not decide */
+/** Returns the guest's tags with their policies if they conflict and no policy is set for its VMID. */
 export function findConflictingPolicyTags(
   guest: TaggedGuest,
   config: GuestPolicyConfig,

@@ -1,24 +1,24 @@
-/** Guests that are not where the plan had them at the end of a run, and those that still run an old QEMU. */
+/** Describes the guests that ended up in an unexpected place or state after a run, and those that still run an old QEMU. */
 import { formatHealthProblem, type HealthProblem } from '../run/health.ts';
 import type { TemporaryChange } from '../run/temporary-change.ts';
 
 export interface FinalGuestState {
-  /** Not where the plan had them, or not running although they ran before. */
+  /** The guests that are not on their planned node, or that were running before the run and are stopped now. */
   readonly elsewhere: readonly DisplacedGuest[];
   /** VMs that started before QEMU was upgraded. */
   readonly oldQemu: readonly { readonly vmid: number; readonly title: string; readonly on: string }[];
-  /** Nodes that do not answer at the end. */
+  /** The nodes that are unreachable at the end of the run. */
   readonly silent?: readonly { readonly node: string; readonly why: string }[];
-  /** Machines that are not known to be down, but do not answer as they did before the run. */
+  /** The machines that are not known to be down, but fail a probe that they passed before the run. */
   readonly unresponsive?: readonly HealthProblem[];
-  /** Why some of it could not be seen. */
+  /** The reason why some guests could not be checked. */
   readonly unseen?: string;
 }
 
 export interface DisplacedGuest {
   readonly vmid: number;
   readonly title: string;
-  /** Missing when it is gone. */
+  /** The guest's current node. It is missing if the guest no longer exists. */
   readonly on?: string;
   readonly planned: string;
   readonly stopped?: true;
@@ -27,15 +27,17 @@ export interface DisplacedGuest {
 
 export const placedByHaManagerReason = 'the HA manager has it there';
 
-/** What a person should look at, without guests whose temporary changes are reported already. */
+/**
+ * Lists the problems that need attention. Guests with an unreverted temporary change are omitted, because those are reported separately.
+ */
 export function listFinalGuestProblems(
   { elsewhere, silent = [], unresponsive = [], unseen }: FinalGuestState,
-  loans: readonly TemporaryChange[],
+  changes: readonly TemporaryChange[],
 ): readonly string[] {
-  const onLoan = new Set(loans.flatMap((loan) => ('vmid' in loan ? [loan.vmid] : [])));
-  const ours = elsewhere.filter(({ vmid, why }) => !onLoan.has(vmid) && why !== placedByHaManagerReason);
+  const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
+  const displaced = elsewhere.filter(({ vmid, why }) => !reportedVmids.has(vmid) && why !== placedByHaManagerReason);
   return [
-    ...ours.map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`),
+    ...displaced.map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`),
     ...silent.map(({ node, why }) => `${node}: ${formatUnreachableNode(why)}`),
     ...unresponsive.map(formatHealthProblem),
     ...(unseen === undefined ? [] : [`some guests could not be checked: ${unseen}`]),
@@ -46,16 +48,16 @@ export function formatUnreachableNode(why: string): string {
   return `it does not answer any more (${why})`;
 }
 
-/** What needs no action. */
+/** Lists the remarks that need no action. */
 export function listFinalGuestRemarks({ elsewhere, oldQemu }: FinalGuestState): readonly string[] {
-  const kept = elsewhere
+  const placedByHa = elsewhere
     .filter(({ why }) => why === placedByHaManagerReason)
     .map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`);
-  const old = oldQemu.map(({ title, on }) => `${title} on ${on}`);
-  return [...kept, ...(old.length === 0 ? [] : [`still on the old QEMU: ${old.join(', ')}`])];
+  const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
+  return [...placedByHa, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
 }
 
-/** `on pve3 and not on pve2: pve2: it is on hold`. */
+/** Returns a phrase such as `on pve3 and not on pve2: pve2: it is on hold`. */
 export function formatDisplacedGuest({ on, planned, why }: DisplacedGuest): string {
   if (on === undefined) return `gone: ${why}`;
   return on === planned ? `on ${on}, but ${why}` : `on ${on} and not on ${planned}: ${why}`;

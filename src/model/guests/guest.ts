@@ -1,14 +1,14 @@
-/** What is known of one guest: a VM (`qemu`) or a container (`lxc`). */
+/** Types and functions for a single guest, which is a VM (`qemu`) or a container (`lxc`). */
 import type { BackupServerTask } from '../cluster/node.ts';
 import { mapQueryResult, type QueryResult } from '../query-result.ts';
 
 export type GuestKind = 'qemu' | 'lxc';
 
-/** A guest in journals and reports. */
+/** Identifies a guest in journals and reports. */
 export interface NamedGuest {
   readonly vmid: number;
   readonly kind: GuestKind;
-  /** `vm 101 (db)`. */
+  /** The display name, such as `vm 101 (db)`. */
   readonly title: string;
 }
 
@@ -16,36 +16,42 @@ export interface GuestFacts {
   readonly vmid: number;
   readonly kind: GuestKind;
   readonly name: string;
-  /** From `.vmlist`: current even when the metrics are not. */
+  /** This comes from `.vmlist`, so it is current even when the guest's metrics are stale. */
   readonly node: string;
-  /** As broadcast by its node, so up to 300 s old if that node is gone. */
+  /** The guest's node broadcasts the status, so it can be up to 300 s old if that node is down. */
   readonly status: QueryResult<GuestStatus>;
-  /** Its maximum. Missing right after a boot: unknown, never 0. */
+  /** The configured memory. Right after a node boots it is unknown, which must never be treated as 0. */
   readonly memoryBytes: QueryResult<number>;
-  /** What it uses now, as broadcast by its node. */
+  /** The current memory usage, as broadcast by the guest's node. */
   readonly usedBytes?: number;
   readonly template: boolean;
   readonly tags: readonly string[];
-  /** The configuration's lock: `backup`, `migrate`, …. */
+  /** The lock in the guest's configuration, such as `backup` or `migrate`. */
   readonly lock?: string;
-  /** Only of guests that the HA manager runs. */
+  /** This is present only for guests that the HA manager controls. */
   readonly ha?: GuestHaState;
   readonly config: QueryResult<GuestConfig>;
   readonly pool?: string;
   readonly replicas?: QueryResult<readonly ReplicaFacts[]>;
-  /** Running tasks of a backup server in it. Only asked if the guest is shut down for its node. */
+  /**
+   * The running tasks of a Proxmox Backup Server inside the guest. They are queried only if the guest will be shut down for its node's
+   * reboot.
+   */
   readonly serverTasks?: QueryResult<readonly BackupServerTask[]>;
 }
 
 export interface ReplicaFacts {
   readonly target: string;
-  /** Seconds since the epoch; 0 if it never was synced. */
+  /** The time of the last sync in seconds since the epoch, or 0 if it has never synced. */
   readonly lastSyncS: QueryResult<number>;
-  /** A failed job is not marked: its target was away, as in each reboot, and the migration replicates first. */
+  /**
+   * True if the replication job is disabled. A failed job is not flagged, because jobs fail during every reboot of their target, and a
+   * migration syncs first anyway.
+   */
   readonly switchedOff?: true;
 }
 
-/** `odd` are other words of QEMU (`io-error`, `prelaunch`, …): such a guest is not moved. */
+/** `odd` covers QEMU's other states, such as `io-error` or `prelaunch`. A guest in such a state is never migrated. */
 export type GuestStatus =
   | { readonly kind: 'running' }
   | { readonly kind: 'paused' }
@@ -53,9 +59,9 @@ export type GuestStatus =
   | { readonly kind: 'odd'; readonly word: string };
 
 export interface GuestHaState {
-  /** What the administrator asked for: `started`, `stopped`, `ignored`, … */
+  /** The state that the administrator requested, such as `started`, `stopped` or `ignored`. */
   readonly requested: string;
-  /** What the manager does with it now: `started`, `migrate`, `freeze`, `error`, …. */
+  /** The HA manager's current state for the guest, such as `started`, `migrate`, `freeze` or `error`. */
   readonly crmState: string;
   readonly comment?: string;
 }
@@ -63,98 +69,104 @@ export interface GuestHaState {
 /** The part of a guest's configuration that decides whether it can move. */
 export interface GuestConfig {
   readonly volumes: readonly GuestVolume[];
-  /** Keys of raw host devices that pin a VM to its node: `hostpci0`, `usb1`, `serial0`, … */
+  /** The configuration keys of host devices that pin a VM to its node, such as `hostpci0`, `usb1` or `serial0`. */
   readonly pinnedBy: readonly string[];
   readonly bridges: readonly string[];
   readonly cpuType: string;
   readonly onBoot: boolean;
   /** When a VM was created. Containers, and VMs from before Proxmox VE 7.1, do not record it. */
   readonly createdAtMs?: number;
-  /** Those of `pinnedBy` that are resource mappings: a stopped VM can move to the nodes of the mapping. */
+  /** The devices in `pinnedBy` that use resource mappings. A stopped VM can move to any node of the mapping. */
   readonly mapped?: readonly MappedDevice[];
-  /** Names of its snapshots, oldest first. */
+  /** The names of the guest's snapshots, oldest first. */
   readonly snapshots?: readonly string[];
-  /** Images that only a snapshot or a pending change still names; they cannot be ejected. */
+  /** ISO images that only a snapshot or a pending change still references, so they cannot be ejected. */
   readonly heldImages?: readonly GuestVolume[];
-  /** A pinned machine version: `pc-i440fx-9.2`. */
+  /** The pinned QEMU machine version, such as `pc-i440fx-9.2`. */
   readonly machine?: string;
-  /** Memory in pages that its node must have in one piece. */
+  /** The `hugepages` setting. The node must have this memory available in contiguous pages. */
   readonly hugepages?: string;
-  /** What the balloon may shrink it to, in bytes; 0 if ballooning is off. */
+  /** The minimum that ballooning may shrink the VM's memory to, or 0 if ballooning is off. */
   readonly balloonBytes?: number;
-  /** `startup: order=N`. */
+  /** The value of `startup: order=N`. */
   readonly startOrder?: number;
-  /** `startup: down=S`: how long it may take to shut down, in seconds. */
+  /** The shutdown timeout in seconds, from `startup: down=S`. */
   readonly shutdownS?: number;
-  /** `startup: up=S`: the pause before its node starts the next guest, in seconds. */
+  /** The delay in seconds before the node starts the next guest, from `startup: up=S`. */
   readonly startDelayS?: number;
   readonly isWindows?: true;
-  /** `agent` of a VM, as it is written: `1,fstrim_cloned_disks=1`. */
+  /** The VM's raw `agent` setting, such as `1,fstrim_cloned_disks=1`. */
   readonly agent?: string;
-  /** `clipboard=vnc`, which an older QEMU cannot move live. */
+  /** True if the VM has `clipboard=vnc`, which prevents live migration on older QEMU versions. */
   readonly vncClipboard?: true;
   readonly needs?: readonly RequiredHostPath[];
-  /** A VM's virtual processors including those that may be hotplugged; missing for one. No node starts a VM with more than it has itself. */
+  /**
+   * The number of vCPUs, including hotpluggable ones; it is missing if there is only one. A node refuses to start a VM with more vCPUs than
+   * it has CPUs.
+   */
   readonly processors?: number;
-  /** The lowest number of a processor that a VM is bound to (`affinity`): a node with fewer does not start it. */
+  /** The lowest CPU number in the VM's `affinity` setting. A node without that CPU cannot start the VM. */
   readonly boundFrom?: number;
 }
 
-/** A file, folder or device on the node that the guest's configuration names. */
+/** A file, directory or device on the node that the guest's configuration refers to. */
 export interface RequiredHostPath {
-  /** `dev0`, `lxc.mount.entry`, `hookscript`. */
+  /** The configuration key, such as `dev0`, `lxc.mount.entry` or `hookscript`. */
   readonly key: string;
   /** An absolute path, or a volume such as `local:snippets/mounts.sh`. */
   readonly path: string;
   /**
-   * - `system`: part of every installation, or a device: every node has the same.
-   * - `file`: copied there by somebody. `script`: the same, and it must be executable.
-   * - `declared`: the administrator says that it is the same everywhere (`shared=1`).
-   * - `data`: exists on this node alone, whatever others have under that name.
+   * Describes how the path can be expected to exist on other nodes.
+   *
+   * - `system`: it is a device or part of every installation, so it is the same on all nodes.
+   * - `file`: an administrator has to copy it to each node.
+   * - `script`: it is like `file`, and must also be executable.
+   * - `declared`: the administrator has declared it identical on all nodes (`shared=1`).
+   * - `data`: its content exists only on this node, even if other nodes have the same path.
    */
   readonly kind: 'system' | 'file' | 'script' | 'declared' | 'data';
   readonly optional?: true;
-  /** Needed for a start, not for a live migration. */
+  /** True if the path is needed to start the guest, but not to migrate it live. */
   readonly atStart?: true;
 }
 
 export interface MappedDevice {
-  /** `hostpci0`, `usb1`, `virtiofs0`. */
+  /** The configuration key, such as `hostpci0`, `usb1` or `virtiofs0`. */
   readonly key: string;
   readonly kind: 'pci' | 'usb' | 'dir';
   readonly mapping: string;
 }
 
 export interface GuestVolume {
-  /** `scsi0`, `rootfs`, `mp1`. */
+  /** The configuration key, such as `scsi0`, `rootfs` or `mp1`. */
   readonly key: string;
-  /** Missing for a path on the host. */
+  /** This is missing if the volume is a path on the host. */
   readonly storage?: string;
   readonly volume: string;
-  /** `cloud-init` is copied by qm itself; a local `iso` prevents a migration. */
+  /** `qm` copies a `cloud-init` volume automatically, whereas an `iso` on local storage prevents migration. */
   readonly use: 'disk' | 'iso' | 'cloud-init' | 'bind-mount' | 'state';
-  /** The administrator says that the path is the same everywhere (`shared=1`). */
+  /** True if the administrator has declared the path identical on all nodes (`shared=1`). */
   readonly declaredShared: boolean;
   readonly bytes?: number;
-  /** False if replication leaves it out (`replicate=0`). */
+  /** False if the volume is excluded from replication (`replicate=0`). */
   readonly replicated?: false;
-  /** The image of a template that it is a linked clone of. */
+  /** The template's base image, if the volume is a linked clone. */
   readonly cloneOf?: string;
 }
 
 export interface SshTarget {
   readonly user: string;
   readonly address: string;
-  /** 22 if missing. */
+  /** The port defaults to 22. */
   readonly port?: number;
   readonly device?: DeviceLogin;
 }
 
-/** For a network device. Its one user is root under any name. */
+/** The SSH login of a network device. The device has a single user, who is root regardless of the user name. */
 export interface DeviceLogin {
-  /** Where the password is among the logins of the configuration; without one proxroll's own key opens it. */
+  /** The configuration key under which the password is stored. Without it, proxroll logs in with its own SSH key. */
   readonly password?: string;
-  /** The MD5 or SHA256 fingerprint of its host key, as its controller knows it. */
+  /** The MD5 or SHA256 fingerprint of the device's host key, as reported by its controller. */
   readonly hostKey?: string;
 }
 
@@ -162,7 +174,7 @@ export function getGuestCliTool(kind: GuestKind): 'qm' | 'pct' {
   return kind === 'qemu' ? 'qm' : 'pct';
 }
 
-/** `qm unlock 101`: safe once nothing works on the guest. */
+/** Returns a command such as `qm unlock 101`, which is safe to run once no task is working on the guest. */
 export function formatUnlockCommand({ kind, vmid }: { readonly kind: GuestKind; readonly vmid: number }): string {
   return `${getGuestCliTool(kind)} unlock ${vmid}`;
 }
@@ -176,58 +188,63 @@ export function getHaServiceId(guest: Pick<GuestFacts, 'kind' | 'vmid'>): string
   return `${guest.kind === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`;
 }
 
-/** The manager forgets the error of a service only in state `disabled`, in which it stops a running guest (`man ha-manager`). */
+/** The HA manager clears a service's error only in the `disabled` state, which also stops a running guest (see `man ha-manager`). */
 export function formatClearHaErrorHint(sid: string): string {
   return `ha-manager set ${sid} --state disabled (stops it if it runs), and once its error is gone: ha-manager set ${sid} --state started`;
 }
 
-/** Whether it is known to run, also if it is paused. */
+/** A paused guest counts as running. */
 export function isKnownToBeRunning({ status }: GuestFacts): boolean {
   return status.known && status.value.kind !== 'stopped';
 }
 
-/** Whether it has to move before its node goes down; also if its state is unknown. */
+/** Returns true if the guest may be running, so it has to be handled before its node goes down. An unknown state counts as running. */
 export function needsEvacuation(guest: GuestFacts): boolean {
   return !guest.template && !(guest.status.known && guest.status.value.kind === 'stopped');
 }
 
-/** It may grow while it moves, and soon after. */
+/** A guest's memory usage may grow by this factor during and shortly after its migration. */
 const memoryGrowthFactor = 1.25;
 
 /**
- * The memory that a node must have for it: its maximum, which a VM comes to use in time. But the limit of a container reserves nothing, and many
- * nodes have promised containers more than they have; a VM with a lower `balloon` gives memory back. For them the present use counts.
+ * Returns the memory that a target node must have free for the guest. For most VMs that is the configured maximum, which they eventually
+ * use.
+ *
+ * Containers and ballooning VMs are sized by their current usage instead: a container's limit reserves nothing and is often overcommitted,
+ * and a ballooning VM gives memory back.
  */
 export function getRequiredMemoryBytes({ kind, memoryBytes, usedBytes, config }: GuestFacts): QueryResult<number> {
-  const least = kind === 'lxc' ? 0 : config.known ? config.value.balloonBytes : undefined;
-  // With `balloon: 0` a VM gives nothing back.
-  if (usedBytes === undefined || least === undefined || (kind === 'qemu' && least === 0)) return memoryBytes;
-  return mapQueryResult(memoryBytes, (most) => Math.min(most, Math.max(least, Math.ceil(usedBytes * memoryGrowthFactor))));
+  const minBytes = kind === 'lxc' ? 0 : config.known ? config.value.balloonBytes : undefined;
+  // `balloon: 0` disables ballooning, so the VM never gives memory back.
+  if (usedBytes === undefined || minBytes === undefined || (kind === 'qemu' && minBytes === 0)) return memoryBytes;
+  return mapQueryResult(memoryBytes, (maxBytes) => Math.min(maxBytes, Math.max(minBytes, Math.ceil(usedBytes * memoryGrowthFactor))));
 }
 
 /**
- * Keeps the highest use seen of each guest: a container uses little right after a restart on another node, which would be filled with more guests.
- * @param before the same guests at an earlier look
+ * Keeps each guest's highest observed memory usage. A container uses little memory right after a restart migration, and its new node would
+ * otherwise be overfilled.
+ *
+ * @param before - The same guests from an earlier cluster state.
  */
 export function withPeakMemoryUsage(guests: readonly GuestFacts[], before: QueryResult<readonly GuestFacts[]>): readonly GuestFacts[] {
-  const most = new Map(before.known ? before.value.map(({ vmid, usedBytes = 0 }) => [vmid, usedBytes]) : []);
+  const maxBytes = new Map(before.known ? before.value.map(({ vmid, usedBytes = 0 }) => [vmid, usedBytes]) : []);
   return guests.map((guest) => {
-    const usedBefore = most.get(guest.vmid) ?? 0;
+    const usedBefore = maxBytes.get(guest.vmid) ?? 0;
     return usedBefore > (guest.usedBytes ?? 0) ? { ...guest, usedBytes: usedBefore } : guest;
   });
 }
 
-/** What `proxroll guests` lists. */
+/** One row in the output of `proxroll guests`. */
 export interface ListedGuest extends Pick<GuestFacts, 'vmid' | 'kind' | 'name' | 'node'> {
-  /** Whether `guests.patch` names it. */
+  /** True if the guest is selected by `guests.patch`. */
   readonly named: boolean;
-  /** `Debian GNU/Linux 13 (trixie)`; like the next ones missing if it is unknown. */
+  /** The operating system, such as `Debian GNU/Linux 13 (trixie)`. This and the following fields are missing if unknown. */
   readonly system?: string;
   readonly pending?: number;
   readonly security?: number;
   readonly restartDue?: boolean;
   readonly patchedAtMs?: number;
-  /** Why it would not be patched, and how to change that. */
+  /** The reason why the guest would not be patched. `lift` says how to change that. */
   readonly why?: string;
   readonly lift?: string;
 }

@@ -1,11 +1,11 @@
-/** Where the HA manager may run a guest, and where it will. */
+/** Predicts on which nodes the HA manager may and will place a guest. */
 import { compareNamesNaturally } from '../text/compare-names.ts';
 import { getHaServiceId, type GuestFacts } from './guest.ts';
 import type { HaFacts, HaRule, ClusterState } from '../cluster/cluster-state.ts';
 
-/** @returns why the manager's rules do not let it run this guest there; empty if they do, or if it does not run the guest */
-export function findHaRuleObstacles(guest: GuestFacts, target: string, snapshot: ClusterState): readonly string[] {
-  const ha = getActiveHa(snapshot);
+/** Lists the HA rules that keep the guest off the target node. The list is empty for a guest that is not under HA. */
+export function findHaRuleObstacles(guest: GuestFacts, target: string, cluster: ClusterState): readonly string[] {
+  const ha = getActiveHa(cluster);
   if (ha === undefined || guest.ha === undefined || ha.rules === undefined) return [];
   if (!ha.rules.known) return [`the rules of the HA manager are unknown (${ha.rules.why})`];
   const sid = getHaServiceId(guest);
@@ -13,15 +13,15 @@ export function findHaRuleObstacles(guest: GuestFacts, target: string, snapshot:
 }
 
 /**
- * The manager's preference for each node: it takes one of the highest. Nodes it may not use are missing; nodes outside a rule that is not strict come
- * after those that it names.
+ * Returns the priority of each node that the HA manager may use; it picks one with the highest. With a non-strict rule, nodes outside the
+ * rule rank below those in it.
  */
-export function getHaNodePriorities(guest: GuestFacts, snapshot: ClusterState): Readonly<Record<string, number>> {
-  const ha = getActiveHa(snapshot);
+export function getHaNodePriorities(guest: GuestFacts, cluster: ClusterState): Readonly<Record<string, number>> {
+  const ha = getActiveHa(cluster);
   if (ha === undefined) return {};
   const rules = ha.rules?.known === true ? ha.rules.value : [];
   const sid = getHaServiceId(guest);
-  const rule = rules.find((one) => one.kind === 'node-affinity' && one.services.includes(sid));
+  const rule = rules.find((candidate) => candidate.kind === 'node-affinity' && candidate.services.includes(sid));
   const online = Object.entries(ha.nodes).flatMap(([name, { state }]) => (state === 'online' ? [name] : []));
   if (rule?.kind !== 'node-affinity') return Object.fromEntries(online.map((name) => [name, 0]));
   return Object.fromEntries(
@@ -32,23 +32,23 @@ export function getHaNodePriorities(guest: GuestFacts, snapshot: ClusterState): 
   );
 }
 
-/** The other nodes to which the manager may move this guest. It looks at neither storages nor replicas. */
-export function listHaTargetNodes(guest: GuestFacts, snapshot: ClusterState): readonly string[] {
-  const wish = getHaNodePriorities(guest, snapshot);
-  const open = Object.keys(wish).filter((name) => name !== guest.node && findHaRuleObstacles(guest, name, snapshot).length === 0);
-  const highest = Math.max(...open.map((name) => wish[name] ?? 0));
-  return open.filter((name) => wish[name] === highest).sort(compareNamesNaturally);
+/** Lists the other nodes to which the HA manager may move the guest. The manager ignores storages and replicas when it chooses. */
+export function listHaTargetNodes(guest: GuestFacts, cluster: ClusterState): readonly string[] {
+  const priorities = getHaNodePriorities(guest, cluster);
+  const allowed = Object.keys(priorities).filter((name) => name !== guest.node && findHaRuleObstacles(guest, name, cluster).length === 0);
+  const highest = Math.max(...allowed.map((name) => priorities[name] ?? 0));
+  return allowed.filter((name) => priorities[name] === highest).sort(compareNamesNaturally);
 }
 
-/** Whether the manager moves it back to its node once that is available again. */
-export function hasHaFailback(guest: GuestFacts, snapshot: ClusterState): boolean {
+/** Returns true if the HA manager moves the guest back once its node is available again. */
+export function hasHaFailback(guest: GuestFacts, cluster: ClusterState): boolean {
   const sid = getHaServiceId(guest);
-  return getActiveHa(snapshot)?.services.find((service) => service.sid === sid)?.failback !== false;
+  return getActiveHa(cluster)?.services.find((service) => service.sid === sid)?.failback !== false;
 }
 
-/** Services that the manager counts for a node when it looks for the one with the fewest: also those on their way there. */
-export function listHaServicesOnNode(node: string, snapshot: ClusterState): readonly string[] {
-  const services = getActiveHa(snapshot)?.services ?? [];
+/** Lists the services that the HA manager counts for a node when it looks for the least loaded one, including those migrating to it. */
+export function listHaServicesOnNode(node: string, cluster: ClusterState): readonly string[] {
+  const services = getActiveHa(cluster)?.services ?? [];
   return services
     .filter((service) => (service.target ?? service.node) === node && !/^(stopped|request_start|queued)$/.test(service.state))
     .map(({ sid }) => sid);
@@ -67,7 +67,7 @@ function findRuleViolations(rule: HaRule, sid: string, target: string, ha: Activ
     return partners
       .filter(({ on }) => on === target)
       .map((partner) => `the HA rule ${rule.id} keeps it apart from ${partner.sid}, which is there`);
-  // Partners on its own node come along.
+  // Partners on the same node migrate together with the guest, so they are no obstacle.
   return partners
     .filter(({ on }) => on !== home && on !== target)
     .map((partner) => `the HA rule ${rule.id} keeps it together with ${partner.sid}, which is on ${partner.on}`);

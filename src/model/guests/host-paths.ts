@@ -1,6 +1,6 @@
 /**
- * Whether a node has the devices, scripts and folders that a guest names in its configuration. Proxmox VE does not check this before a migration; the
- * guest then does not start on the other node.
+ * Checks whether a node has the devices, scripts and directories that a guest's configuration refers to. Proxmox VE does not check this
+ * before a migration, and the guest would then fail to start.
  */
 import { indexStoragesByNode } from './disks.ts';
 import type { GuestFacts, RequiredHostPath } from './guest.ts';
@@ -8,39 +8,43 @@ import type { NodeFacts, NodeFiles } from '../cluster/node.ts';
 import type { ClusterState, StorageFacts } from '../cluster/cluster-state.ts';
 import { isLiveMigration, type EvacuationMethod } from './evacuation-method.ts';
 
-/** @returns what the guest needs for this migration and would not find there */
+/** Describes each path that the guest needs for this migration and that the target lacks. */
 export function findMissingHostPaths(
   guest: GuestFacts,
   target: NodeFacts,
-  snapshot: ClusterState,
-  way: EvacuationMethod | undefined,
+  cluster: ClusterState,
+  method: EvacuationMethod | undefined,
 ): readonly string[] {
-  return listPathsForMigration(guest, way, snapshot).flatMap((need) => checkPathOnNode(need, target, snapshot) ?? []);
+  return listPathsForMigration(guest, method, cluster).flatMap((need) => checkPathOnNode(need, target, cluster) ?? []);
 }
 
-/** Without data of its own node: that holds the guest whatever the other nodes have. */
-function listPathsForMigration(guest: GuestFacts, way: EvacuationMethod | undefined, snapshot: ClusterState): readonly RequiredHostPath[] {
-  const anew = way !== undefined && !isLiveMigration(way, guest);
+/** Node-local data is excluded here, because it pins the guest to its node regardless of the target. */
+function listPathsForMigration(
+  guest: GuestFacts,
+  method: EvacuationMethod | undefined,
+  cluster: ClusterState,
+): readonly RequiredHostPath[] {
+  const restarts = method !== undefined && !isLiveMigration(method, guest);
   return listRequiredHostPaths(guest).filter(
-    (need) => (need.kind !== 'data' || isPathOnSharedStorage(need, guest, snapshot)) && (need.atStart !== true || anew),
+    (need) => (need.kind !== 'data' || isPathOnSharedStorage(need, guest, cluster)) && (need.atStart !== true || restarts),
   );
 }
 
 export interface UnavailableHostPath extends RequiredHostPath {
   readonly file: string;
-  /** Another node has it in a form that does not serve. */
+  /** True if another node has the path, but in an unusable form, such as a script that is not executable. */
   readonly isThere: boolean;
 }
 
-/** @returns what the guest needs and no other node has */
+/** Lists the paths that the guest needs and that no other node has. */
 export function findPathsOnNoOtherNode(
   guest: GuestFacts,
-  snapshot: ClusterState,
-  way: EvacuationMethod | undefined,
+  cluster: ClusterState,
+  method: EvacuationMethod | undefined,
 ): readonly UnavailableHostPath[] {
-  const others = snapshot.nodes.filter(({ name }) => name !== guest.node);
-  return listPathsForMigration(guest, way, snapshot).flatMap((need) => {
-    if (others.some((node) => checkPathOnNode(need, node, snapshot) === undefined)) return [];
+  const others = cluster.nodes.filter(({ name }) => name !== guest.node);
+  return listPathsForMigration(guest, method, cluster).flatMap((need) => {
+    if (others.some((node) => checkPathOnNode(need, node, cluster) === undefined)) return [];
     const found = others.flatMap((node) => {
       const file = findNodeFile(node, need.path);
       return file?.known === true ? [file.value] : [];
@@ -50,33 +54,33 @@ export function findPathsOnNoOtherNode(
   });
 }
 
-/** @returns data that exists on its present node only, whatever other nodes have under the same name */
-export function findNodeLocalMounts(guest: GuestFacts, snapshot: ClusterState): readonly string[] {
-  const here = snapshot.nodes.find(({ name }) => name === guest.node);
+/** Describes the mounted data that exists only on the guest's current node, even if other nodes have the same path. */
+export function findNodeLocalMounts(guest: GuestFacts, cluster: ClusterState): readonly string[] {
+  const currentNode = cluster.nodes.find(({ name }) => name === guest.node);
   return listRequiredHostPaths(guest)
-    .filter((need) => need.kind === 'data' && !isPathOnSharedStorage(need, guest, snapshot))
-    .filter(({ path, optional }) => optional !== true || existsOnNode(here, path) !== false)
+    .filter((need) => need.kind === 'data' && !isPathOnSharedStorage(need, guest, cluster))
+    .filter(({ path, optional }) => optional !== true || existsOnNode(currentNode, path) !== false)
     .map(({ key, path }) => `it mounts ${path} of its node (${key})`);
 }
 
-/** @returns optional paths that exist on its present node and not on the target */
-export function findMissingOptionalPaths(guest: GuestFacts, target: NodeFacts, snapshot: ClusterState): readonly string[] {
-  const here = snapshot.nodes.find(({ name }) => name === guest.node);
+/** Lists the optional paths that exist on the guest's current node but not on the target. */
+export function findMissingOptionalPaths(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
+  const currentNode = cluster.nodes.find(({ name }) => name === guest.node);
   return listRequiredHostPaths(guest).flatMap(({ path, optional }) =>
-    optional === true && existsOnNode(here, path) === true && existsOnNode(target, path) === false ? [path] : [],
+    optional === true && existsOnNode(currentNode, path) === true && existsOnNode(target, path) === false ? [path] : [],
   );
 }
 
-/** @returns what a VM can do without while it is moved live, but not when it is started there */
-export function findPathsMissingAtStart(guest: GuestFacts, target: NodeFacts, snapshot: ClusterState): readonly string[] {
-  return listRequiredHostPaths(guest).flatMap((need) => (need.atStart === true ? (checkPathOnNode(need, target, snapshot) ?? []) : []));
+/** Describes the missing paths that a VM does not need for a live migration, but would need to start on the target. */
+export function findPathsMissingAtStart(guest: GuestFacts, target: NodeFacts, cluster: ClusterState): readonly string[] {
+  return listRequiredHostPaths(guest).flatMap((need) => (need.atStart === true ? (checkPathOnNode(need, target, cluster) ?? []) : []));
 }
 
 export function listRequiredHostPaths({ config }: GuestFacts): readonly RequiredHostPath[] {
   return config.known ? (config.value.needs ?? []) : [];
 }
 
-/** The storage of a volume, or of a path below `/mnt/pve`, where Proxmox VE mounts shares. */
+/** Returns the storage of a volume id, or of a path below `/mnt/pve`, where Proxmox VE mounts network shares. */
 export function getStorageIdFromPath(path: string): string | undefined {
   return (path.startsWith('/') ? /^\/mnt\/pve\/([^/]+)(?:\/|$)/ : /^([^:]+):/).exec(path)?.[1];
 }
@@ -86,8 +90,8 @@ function findPathStorage(node: string, path: string, { storages }: ClusterState)
   return storage === undefined || !storages.known ? undefined : indexStoragesByNode(storages.value).get(`${node}/${storage}`);
 }
 
-function isPathOnSharedStorage({ path }: RequiredHostPath, { node }: GuestFacts, snapshot: ClusterState): boolean {
-  return findPathStorage(node, path, snapshot)?.shared === true;
+function isPathOnSharedStorage({ path }: RequiredHostPath, { node }: GuestFacts, cluster: ClusterState): boolean {
+  return findPathStorage(node, path, cluster)?.shared === true;
 }
 
 function findNodeFile(node: NodeFacts | undefined, name: string): NodeFiles[string] | undefined {
@@ -99,16 +103,16 @@ function existsOnNode(node: NodeFacts | undefined, name: string): boolean | unde
   return file?.known === true ? file.value.kind !== 'missing' : undefined;
 }
 
-function checkPathOnNode({ key, path, kind, optional }: RequiredHostPath, target: NodeFacts, snapshot: ClusterState): string | undefined {
-  const row = findPathStorage(target.name, path, snapshot);
+function checkPathOnNode({ key, path, kind, optional }: RequiredHostPath, target: NodeFacts, cluster: ClusterState): string | undefined {
+  const row = findPathStorage(target.name, path, cluster);
   if (row?.shared === true) return row.available ? undefined : `storage ${row.storage} with its ${path} (${key}) is not available there`;
-  const reading = findNodeFile(target, path);
-  if (reading?.known !== true)
+  const result = findNodeFile(target, path);
+  if (result?.known !== true)
     return optional === true
       ? undefined
-      : `it is unknown whether ${path} (${key}) is there (${reading?.why ?? 'it was not checked since its config names it'})`;
-  const file = reading.value;
-  // A disk has data of this node. Loop devices are the kernel's own.
+      : `it is unknown whether ${path} (${key}) is there (${result?.why ?? 'it was not checked since its config names it'})`;
+  const file = result.value;
+  // The same block device path is a different disk on another node. Loop devices are exempt, because they hold no data themselves.
   if (kind === 'system' && file.kind === 'disk' && !/^\/dev\/loop/.test(path)) return `${path} (${key}) is another disk there`;
   if (optional === true) return undefined;
   if (file.kind === 'missing') return `${file.path} (${key}) is not there`;

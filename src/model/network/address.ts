@@ -1,10 +1,14 @@
-/** Addresses and networks, IPv4 and IPv6, and where people open web pages. */
+/** Parses and formats IP addresses, host names and the URLs of the web interfaces. */
 import { domainToASCII } from 'node:url';
 import { BlockList, isIP } from 'node:net';
 import { valueOrDefault, unknownValue, type QueryResult } from '../query-result.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 
-/** @param network `10.1.2.0/24` @returns the addresses that are in it; nothing if it is not a network */
+/**
+ * Returns the addresses that are inside the network, or `undefined` if the network is invalid.
+ *
+ * @param network - A network in CIDR notation, such as `10.1.2.0/24`.
+ */
 export function filterAddressesInNetwork(network: string, addresses: readonly string[]): readonly string[] | undefined {
   const [base = '', length = ''] = network.split('/');
   const family = isIP(base);
@@ -18,47 +22,56 @@ export function formatHttpsOrigin({ host, port }: { readonly host: string; reado
   return `https://${isIP(host) === 6 ? `[${host}]` : host}${port === 443 ? '' : `:${port}`}`;
 }
 
-/** Programs take a name that ends in a number, such as `192.0.2`, for an address, and often for another one than was meant. */
+/** Names that end in a number, such as `192.0.2`, are rejected, because many programs would parse them as an unintended IP address. */
 const hostNamePattern = /^(?!(.*\.)?\d+$)[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$/;
 
-/** @returns the address without brackets, and the port; nothing if it is neither an address nor a host name */
+/** Splits `host:port` and removes IPv6 brackets. Returns `undefined` if the host is neither an IP address nor a host name. */
 export function parseHostAndPort(text: string): { readonly host: string; readonly port?: number } | undefined {
   if (isIP(text) !== 0) return { host: text };
-  const [, bracketed, name = '', behind] = /^(?:\[([^\]]*)\]|([^:]*?)\.?)(?::(\d{1,5}))?$/.exec(text) ?? [];
+  const [, bracketed, name = '', portText] = /^(?:\[([^\]]*)\]|([^:]*?)\.?)(?::(\d{1,5}))?$/.exec(text) ?? [];
   const host = bracketed ?? (/^[\x00-\x7f]*$/.test(name) ? name : domainToASCII(name));
-  const number = Number(behind ?? 22);
+  const port = Number(portText ?? 22);
   if (bracketed === undefined ? isIP(host) !== 4 && !hostNamePattern.test(host) : isIP(host) !== 6) return undefined;
-  if (number < 1 || number > 65535) return undefined;
-  return { host, ...(behind === undefined ? {} : { port: number }) };
+  if (port < 1 || port > 65535) return undefined;
+  return { host, ...(portText === undefined ? {} : { port }) };
 }
 
-/** As in the files of ssh, and for `proxroll trust`. */
+/** Formats an address the way `known_hosts` and `proxroll trust` expect it. */
 export function formatKnownHostsName({ address, port = 22 }: { readonly address: string; readonly port?: number }): string {
   return port === 22 ? address : `[${address}]:${port}`;
 }
 
-/** @param set `web_address` of the configuration @returns the node's own address if that is `auto`: phones rarely know its name */
-export function resolveProxmoxWebUrl(set: string, { ownNode, nodes }: Pick<ClusterState, 'ownNode' | 'nodes'>): string {
-  if (set !== 'auto') return set;
+/**
+ * Returns the URL of the Proxmox VE web interface. With `auto` it uses the local node's IP address, because phones can rarely resolve its
+ * name.
+ *
+ * @param configured - The `web_address` setting.
+ */
+export function resolveProxmoxWebUrl(configured: string, { ownNode, nodes }: Pick<ClusterState, 'ownNode' | 'nodes'>): string {
+  if (configured !== 'auto') return configured;
   const own = nodes.find(({ name }) => name === ownNode);
   const facts = own?.host.answered === true ? own.host.facts : undefined;
   return buildProxmoxWebUrl(ownNode, own?.address, facts?.addressesOfName);
 }
 
-/** @param address as pmxcfs knows it, which does so in a cluster alone */
+/**
+ * Builds the URL of a node's web interface from its best known address.
+ *
+ * @param address - The address from pmxcfs, which knows it only in a cluster.
+ */
 export function buildProxmoxWebUrl(
   node: string,
   address: string | undefined,
   addressesOfName: QueryResult<readonly string[]> = unknownValue(''),
 ): string {
-  const [ofName] = valueOrDefault(addressesOfName, []).filter((one) => !/^(127\.|::1$)/.test(one));
-  return formatHttpsOrigin({ host: address ?? ofName ?? node, port: 8006 });
+  const [resolved] = valueOrDefault(addressesOfName, []).filter((candidate) => !/^(127\.|::1$)/.test(candidate));
+  return formatHttpsOrigin({ host: address ?? resolved ?? node, port: 8006 });
 }
 
-/** Where people open Proxmox VE in a browser: links of notifications and alerts lead there. */
+/** The port on which proxroll serves its own web UI. */
 export const webUiPort = 8016;
 
-/** Our own page has the host name of Proxmox VE's: browsers send a login to no other. */
+/** The web UI uses the same host name as Proxmox VE, because browsers send the login cookie only to that host. */
 export function getWebUiUrl(web: string): string {
   return `https://${new URL(web).hostname}:${webUiPort}`;
 }

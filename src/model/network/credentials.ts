@@ -1,6 +1,5 @@
 /** Credentials for the machines and services of the configuration. */
 
-/** An API key. */
 export interface ApiKeyCredentials {
   readonly key: string;
 }
@@ -13,11 +12,11 @@ export interface PasswordCredentials {
 }
 
 export interface HeaderCredentials {
-  /** As it is sent; missing if none is needed. */
+  /** The complete value of the `Authorization` header. It is missing if the service needs none. */
   readonly authorization?: string;
   /** PEM certificates to trust instead of the system's CAs. */
   readonly trusts?: string;
 }
 
-/** By their keys in the configuration, such as `machines.network`; missing if they could not be read. */
+/** The keys are configuration paths such as `machines.network`. Credentials that could not be read are missing. */
 export type CredentialsByConfigKey = Readonly<Record<string, ApiKeyCredentials | PasswordCredentials | HeaderCredentials>>;

@@ -1,4 +1,7 @@
-/** Where a service listens: an address, or a network in which each machine uses its own address, and perhaps a port. */
+/**
+ * Parses the listen address of a service. It is an IP address, or a network in which each machine uses its own address, with an optional
+ * port.
+ */
 import { isIP } from 'node:net';
 import { filterAddressesInNetwork } from './address.ts';
 
@@ -8,30 +11,32 @@ export interface ListenAddress {
   readonly port?: number;
 }
 
-/** The kernel gives ports from here on to outgoing connections. */
+/** The kernel assigns ports from this number upwards to outgoing connections, so a service must not use them. */
 const firstEphemeralPort = 32_768;
 
-/** @returns nothing for what is neither `192.0.2.5`, `192.0.2.0/24`, `2001:db8::/64` nor one of them with a port, such as `[2001:db8::5]:9100` */
+/**
+ * Parses an address or network with an optional port, such as `192.0.2.0/24` or `[2001:db8::5]:9100`. Returns `undefined` if it is invalid.
+ */
 export function parseListenAddress(text: string): ListenAddress | undefined {
-  const [, bracketed, plain, behind] = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d{1,5}))?$/.exec(text) ?? [];
+  const [, bracketed, plain, portText] = /^(?:\[([^\]]+)\]|([^:[\]]+))(?::(\d{1,5}))?$/.exec(text) ?? [];
   const at = bracketed ?? plain ?? text;
-  const port = behind === undefined ? undefined : Number(behind);
+  const port = portText === undefined ? undefined : Number(portText);
   if (port !== undefined && (port === 0 || port >= firstEphemeralPort)) return undefined;
   if (isIP(at) === 0 && filterAddressesInNetwork(at, []) === undefined) return undefined;
   return { at: isIP(at) === 6 ? normalizeIpv6(at) : at, ...(port === undefined ? {} : { port }) };
 }
 
-/** One spelling for each IPv6 address. */
+/** Returns the canonical spelling of an IPv6 address, so that addresses can be compared as strings. */
 function normalizeIpv6(address: string): string {
   return new URL(`http://[${address}]`).hostname.slice(1, -1);
 }
 
-/** `192.0.2.5:9100`, `[2001:db8::5]:9100` */
+/** Formats an address and port, such as `192.0.2.5:9100` or `[2001:db8::5]:9100`. */
 export function formatSocketAddress(address: string, port: number): string {
   return `${isIP(address) === 6 ? `[${address}]` : address}:${port}`;
 }
 
-/** The address is empty if it means all, as in `:9100` or `*:9100`. */
+/** Splits a socket address. The address is empty for a wildcard such as `:9100` or `*:9100`. */
 export function parseSocketAddress(text: string): { readonly address: string; readonly port: number } | undefined {
   const [, bracketed, plain = '', port] = /^(?:\[([^\]]*)\]|([^[\]]*)):(\d{1,5})$/.exec(text) ?? [];
   if (port === undefined) return undefined;

@@ -1,19 +1,19 @@
-/** Network devices as their controller knows them, and how they are connected. */
+/** Types for network devices as their controller reports them, and functions for their uplink topology. */
 
 export interface NetworkDevice {
   readonly mac: string;
   readonly name: string;
   readonly model: string;
-  /** `console`: the controller runs on it. */
+  /** A `console` is the device that runs the controller. */
   readonly kind: 'access point' | 'switch' | 'gateway' | 'console' | 'power outlet' | 'other';
-  /** `busy`: ends by itself. `away`: not connected. `out`: needs a person. */
+  /** `busy` is a state that ends by itself, `away` means disconnected, and `out` needs manual attention. */
   readonly condition: { readonly is: 'up' } | { readonly is: 'busy' | 'away' | 'out'; readonly what: string };
   readonly version?: string;
   /** A newer firmware that the controller would install. */
   readonly newer?: string;
   readonly startedAtS?: number;
   readonly seenAtS?: number;
-  /** It reports about this often. */
+  /** The interval in seconds at which the device reports to its controller. */
   readonly everyS: number;
   readonly uplink?: string;
   readonly address?: string;
@@ -21,7 +21,7 @@ export interface NetworkDevice {
   readonly hostKey?: string;
 }
 
-/** A machine on a cable, and the device it is connected to. */
+/** A wired client. `at` is the MAC address of the device that it is plugged into. */
 export interface WiredClient {
   readonly mac: string;
   readonly ip?: string;
@@ -30,37 +30,37 @@ export interface WiredClient {
 
 type DeviceLink = Pick<NetworkDevice, 'mac' | 'uplink'>;
 
-/** The devices between this one and the gateway, the nearest first. */
+/** Lists the devices between this one and the gateway, nearest first. */
 export function listUplinkChain(mac: string, devices: readonly DeviceLink[]): readonly string[] {
-  const way: string[] = [];
-  for (let here = mac; ;) {
-    const next = devices.find((device) => device.mac === here)?.uplink;
-    if (next === undefined || next === mac || way.includes(next)) return way;
-    way.push(next);
-    here = next;
+  const chain: string[] = [];
+  for (let current = mac; ;) {
+    const next = devices.find((device) => device.mac === current)?.uplink;
+    if (next === undefined || next === mac || chain.includes(next)) return chain;
+    chain.push(next);
+    current = next;
   }
 }
 
-/** All devices that are connected through this one. */
+/** Lists all devices whose uplink path goes through this one. */
 export function listDownstreamDevices(mac: string, devices: readonly DeviceLink[]): readonly string[] {
   return devices.flatMap((device) => (listUplinkChain(device.mac, devices).includes(mac) ? [device.mac] : []));
 }
 
-/** Sorts devices before those they are connected to; the controller comes last, as it reports on all others. */
+/** Sorts each device before its uplink. The console comes last, because it reports on all the others. */
 export function sortDownstreamFirst<D extends Pick<NetworkDevice, 'mac' | 'uplink' | 'kind'>>(
-  wanted: readonly D[],
+  selected: readonly D[],
   devices: readonly DeviceLink[],
 ): readonly D[] {
   const rank = ({ mac, kind }: D): number => (kind === 'console' ? -2 : kind === 'gateway' ? -1 : listUplinkChain(mac, devices).length);
-  return [...wanted].sort((one, other) => rank(other) - rank(one));
+  return [...selected].sort((a, b) => rank(b) - rank(a));
 }
 
-/** Below 0 if `one` is older. */
-function compareFirmwareVersions(one: string, other: string): number {
-  const [left, right] = [one, other].map((version) => version.replace(/^v/i, '').split(/\D+/).map(Number));
+/** Returns a negative number if the first version is older. */
+function compareFirmwareVersions(a: string, b: string): number {
+  const [left, right] = [a, b].map((version) => version.replace(/^v/i, '').split(/\D+/).map(Number));
   const parts = Math.max(left?.length ?? 0, right?.length ?? 0);
-  for (let at = 0; at < parts; at++) {
-    const difference = (left?.[at] ?? 0) - (right?.[at] ?? 0);
+  for (let index = 0; index < parts; index++) {
+    const difference = (left?.[index] ?? 0) - (right?.[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return 0;
@@ -70,27 +70,26 @@ export function isNewerFirmware(version: string, than: string): boolean {
   return compareFirmwareVersions(version, than) > 0;
 }
 
-/** Only one of them may have a build number. */
+/** Two versions also match if only one of them includes a build number. */
 export function isSameFirmwareVersion(one: string, other: string): boolean {
   const [shorter = '', longer = ''] = [one, other].map((version) => version.replace(/^v/i, '')).sort((a, b) => a.length - b.length);
   return longer === shorter || longer.startsWith(`${shorter}.`);
 }
 
-/** What `proxroll devices` lists. */
+/** One row in the output of `proxroll devices`. */
 export interface ListedDevice extends Pick<NetworkDevice, 'mac' | 'name' | 'model' | 'kind' | 'version' | 'newer'> {
-  /** Its controller's name in the configuration. */
+  /** The name of the device's controller in the configuration. */
   readonly controller: string;
   /** The device's name in the configuration; missing if it is not there. */
   readonly called?: string;
-  /** Its uptime at its last report. */
+  /** The uptime in seconds when the device last reported. */
   readonly upForS?: number;
   /** The name of the device it is connected to. */
   readonly uplink?: string;
-  /** Its problem, if it has one. */
+  /** A description of the device's problem, if it has one. */
   readonly condition?: string;
 }
 
-/** A controller that did not answer. */
 export interface UnreachableController {
   readonly controller: string;
   readonly why: string;

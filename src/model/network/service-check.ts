@@ -1,13 +1,13 @@
-/** A service that must answer: `http://:3000/api/health`, `tcp://:5432`, `dns:///example.org`. */
+/** Parses checks for services that must respond, such as `http://:3000/api/health`, `tcp://:5432` or `dns:///example.org`. */
 
 export interface ServiceCheck {
-  /** As it was written. */
+  /** The check exactly as it is written in the configuration. */
   readonly text: string;
   readonly kind: 'http' | 'https' | 'tcp' | 'dns';
-  /** Missing for the machine itself. */
+  /** If this is missing, the check targets the patched machine itself. */
   readonly host?: string;
   readonly port: number;
-  /** The path of a page, or the name to look up. */
+  /** The URL path for an HTTP check, or the name to resolve for a DNS check. */
   readonly wanted: string;
 }
 

@@ -1,7 +1,10 @@
-/** A notification about a run; `receiver.ts` has where it is sent. */
+/** Types and formatting for notifications. `receiver.ts` describes where they are sent. */
 import { toSingleLine, stripControlCharacters } from '../text/untrusted-text.ts';
 
-/** `planned`: a day before the timer starts a run. `blocked`: nothing was started. `failed`: the service ended with an error. `not-back`: sent by another node. */
+/**
+ * `planned` is sent a day before the timer starts a run, `blocked` when a start is refused, and `failed` when the service ends with an
+ * error. Another node sends `not-back` if the node that runs proxroll does not return from its reboot.
+ */
 export const notificationKinds = [
   'planned',
   'started',
@@ -22,18 +25,18 @@ export type NotificationSeverity = (typeof notificationSeverities)[number];
 export interface NotificationMessage {
   readonly kind: NotificationKind;
   readonly severity: NotificationSeverity;
-  /** Empty if unknown. A lone node is its own cluster. */
+  /** The cluster name, or an empty string if it is unknown. A standalone node uses its own name. */
   readonly cluster: string;
   readonly host: string;
   readonly run?: string;
   readonly atMs: number;
-  /** What happened, in a few words without a full stop: `run paused at pve2 drain`. */
+  /** A short headline without a full stop, such as `run paused at pve2 drain`. */
   readonly outcome: string;
   readonly text: string;
   readonly facts: readonly NotificationFact[];
-  /** Instead of `facts` on a small screen, if they are too long for it. */
+  /** A shorter replacement for `facts` that is used on small screens. */
   readonly brief?: readonly NotificationFact[];
-  /** Of a check, a pause or an exit: `proxroll explain` has a text for it. */
+  /** The code of a check, pause or exit, which `proxroll explain` documents. */
   readonly code?: string;
   readonly links?: readonly NotificationLink[];
 }
@@ -48,17 +51,16 @@ export interface NotificationFact {
   readonly value: string;
 }
 
-/** The outcome first, because a phone shows some 40 characters: `3 nodes patched (homelab)`. */
+/** The outcome comes first, as in `3 nodes patched (homelab)`, because a phone shows only about 40 characters. */
 export function formatNotificationSubject({ cluster, host, outcome }: Pick<NotificationMessage, 'cluster' | 'host' | 'outcome'>): string {
   return `${outcome} (${cluster === '' ? host : cluster})`;
 }
 
-/** The mark at its end is for mail filters. */
+/** The `[proxroll]` suffix lets mail filters recognise the message. */
 export function formatMailSubject(message: Pick<NotificationMessage, 'cluster' | 'host' | 'outcome'>): string {
   return `${formatNotificationSubject(message)} [proxroll]`;
 }
 
-/** The message as plain text, without its subject. */
 export function formatPlainTextBody({ text, facts, run }: Pick<NotificationMessage, 'text' | 'facts' | 'run'>): string {
   const lines = facts.map(({ name, value }) => `${name}: ${value}`);
   return [
@@ -68,32 +70,35 @@ export function formatPlainTextBody({ text, facts, run }: Pick<NotificationMessa
   ].join('\n\n');
 }
 
-/** The short form for a phone or a channel. */
+/** Returns the short form of a notification, for push services and chat channels. */
 export function toShortNotification({ brief, ...message }: NotificationMessage): NotificationMessage {
   return brief === undefined ? message : { ...message, facts: brief };
 }
 
-/** Without control codes that machines may have sent. Facts become one line each; text keeps its line breaks. */
+/** Removes control characters that machines may have sent. Each fact becomes a single line, while the text keeps its line breaks. */
 export function sanitizeNotification({ brief, ...message }: NotificationMessage): NotificationMessage {
   const lines = (text: string) => text.split('\n').map(stripControlCharacters).join('\n');
-  const plain = (facts: readonly NotificationFact[]) =>
+  const sanitizeFacts = (facts: readonly NotificationFact[]) =>
     facts.map(({ name, value }) => ({ name: toSingleLine(name), value: toSingleLine(value) }));
   return {
     ...message,
     outcome: lines(message.outcome),
     text: lines(message.text),
-    facts: plain(message.facts),
-    ...(brief === undefined ? {} : { brief: plain(brief) }),
+    facts: sanitizeFacts(message.facts),
+    ...(brief === undefined ? {} : { brief: sanitizeFacts(brief) }),
   };
 }
 
-/** It can be read in the morning: a phone makes no sound for it. The timer is due at night, and so is what is told a day before. */
+/**
+ * Returns true if the notification can wait until morning, so a phone should make no sound. Timer runs and their advance notices usually
+ * happen at night.
+ */
 export function isSilentNotification({ kind, severity }: Pick<NotificationMessage, 'kind' | 'severity'>): boolean {
   return kind !== 'test' && (severity === 'info' || kind === 'planned' || (kind === 'finished' && severity !== 'error'));
 }
 
-export function isSeverityAtLeast(severity: NotificationSeverity, wanted: NotificationSeverity): boolean {
-  return notificationSeverities.indexOf(severity) >= notificationSeverities.indexOf(wanted);
+export function isSeverityAtLeast(severity: NotificationSeverity, minimum: NotificationSeverity): boolean {
+  return notificationSeverities.indexOf(severity) >= notificationSeverities.indexOf(minimum);
 }
 
 const placeholderPattern = /\{\{([^{}]*)\}\}/g;
@@ -112,7 +117,7 @@ const placeholderValues: Readonly<Record<string, (message: NotificationMessage) 
   time: ({ atMs }) => new Date(atMs).toISOString(),
 };
 
-/** The body of a webhook, with `{{placeholders}}` for the parts of a message. */
+/** The names that can be used as `{{placeholders}}` in a webhook's body template. */
 export const webhookPlaceholders: readonly string[] = Object.keys(placeholderValues);
 
 export function findUnknownPlaceholders(template: string): readonly string[] {
@@ -121,16 +126,20 @@ export function findUnknownPlaceholders(template: string): readonly string[] {
     .filter((name) => !Object.hasOwn(placeholderValues, name));
 }
 
-/** @param escape applied to each value */
+/**
+ * Replaces the placeholders in a template.
+ *
+ * @param escape - Is applied to each inserted value.
+ */
 export function renderWebhookTemplate(template: string, message: NotificationMessage, escape: (value: string) => string): string {
-  return template.replaceAll(placeholderPattern, (whole, between: string) => {
-    const name = between.trim();
-    const part = Object.hasOwn(placeholderValues, name) ? placeholderValues[name] : undefined;
-    return part === undefined ? whole : escape(part(message));
+  return template.replaceAll(placeholderPattern, (whole, rawName: string) => {
+    const name = rawName.trim();
+    const getValue = Object.hasOwn(placeholderValues, name) ? placeholderValues[name] : undefined;
+    return getValue === undefined ? whole : escape(getValue(message));
   });
 }
 
-/** Inside the quotes of a JSON string. */
+/** Escapes a value for use between the quotes of a JSON string. */
 export function escapeJsonString(value: string): string {
   return JSON.stringify(value).slice(1, -1);
 }

@@ -1,13 +1,13 @@
-/** Receivers of notifications, with their secrets: never print them as a whole. */
+/** Types for notification receivers. They contain secrets, so a receiver must never be printed as a whole. */
 import { isSeverityAtLeast, type NotificationMessage, type NotificationKind, type NotificationSeverity } from './message.ts';
 
 export type NotificationReceiver = MailReceiver | DiscordReceiver | NtfyReceiver | GotifyReceiver | WebhookReceiver;
 
 interface ReceiverBase {
   readonly name: string;
-  /** Messages below it are not sent. */
+  /** Notifications with a lower severity are not sent. */
   readonly severity: NotificationSeverity;
-  /** Only these kinds; empty means all. */
+  /** The kinds of notification to send. An empty list means all kinds. */
   readonly about: readonly NotificationKind[];
 }
 
@@ -15,14 +15,14 @@ export interface MailReceiver extends ReceiverBase {
   readonly kind: 'mail';
   readonly to: readonly [string, ...string[]];
   readonly from?: string;
-  /** Missing: by the sendmail of the node. */
+  /** If this is missing, mail is sent through the node's sendmail. */
   readonly smtp?: SmtpServer;
 }
 
 export interface SmtpServer {
   readonly host: string;
   readonly port: number;
-  /** `starttls` is demanded, not merely offered. */
+  /** With `starttls`, the connection fails if the server does not offer TLS. */
   readonly tls: 'starttls' | 'implicit' | 'none';
   readonly login?: { readonly user: string; readonly password: string };
   readonly trusts?: string;
@@ -35,7 +35,7 @@ export interface DiscordReceiver extends ReceiverBase {
 
 export interface NtfyReceiver extends ReceiverBase {
   readonly kind: 'ntfy';
-  /** Without a path at its end. */
+  /** The URL of the ntfy server, without the topic. */
   readonly server: string;
   readonly topic: string;
   readonly token?: string;
@@ -56,7 +56,7 @@ export interface WebhookReceiver extends ReceiverBase {
   readonly method: 'POST' | 'PUT';
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
-  /** Missing: the whole message as JSON. */
+  /** The body template. If it is missing, the whole notification is sent as JSON. */
   readonly template?: string;
   readonly trusts?: string;
 }
@@ -71,7 +71,10 @@ export function receiverAcceptsMessage(
   return isSeverityAtLeast(message.severity, severity) && (about.length === 0 || kinds.some((kind) => about.includes(kind)));
 }
 
-/** The result of one attempt. `later`: try again, after `afterMs` if the receiver said so. `refused`: the same would be refused again. */
+/**
+ * The result of one delivery attempt. `later` should be retried, after `afterMs` if the receiver asked for a delay. `refused` would fail
+ * again.
+ */
 export type DeliveryResult =
   | { readonly kind: 'delivered' }
   | { readonly kind: 'later'; readonly why: string; readonly afterMs?: number }

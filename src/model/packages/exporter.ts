@@ -1,6 +1,6 @@
-/** Prometheus exporters that Debian packages, and that are useful without settings. */
+/** The Prometheus exporters that Debian packages and that are useful without configuration. */
 
-/** Their default ports on Debian 13, on all addresses. */
+/** On Debian 13 the exporters listen on these ports by default, on all addresses. */
 const defaultPorts = { node: 9100, process: 9256, blackbox: 9115 } as const;
 
 export type ExporterName = keyof typeof defaultPorts;
@@ -11,7 +11,7 @@ export function getDefaultExporterPort(kind: ExporterName): number {
   return defaultPorts[kind];
 }
 
-/** The name of its package, service, program and file below `/etc/default`. */
+/** Debian uses this one name for the package, the service, the binary and the file in `/etc/default`. */
 export function getExporterPackageName(kind: ExporterName): `prometheus-${ExporterName}-exporter` {
   return `prometheus-${kind}-exporter`;
 }

@@ -1,29 +1,29 @@
-/** What apt would do to one machine, by its simulation (`apt-get -s dist-upgrade`). */
+/** A package set describes what apt would change on one machine, according to `apt-get -s dist-upgrade`. */
 import { compareVersions } from './version.ts';
 
 export interface PackageChange {
   readonly name: string;
-  /** Missing if the package is not installed yet. */
+  /** The installed version. It is missing if the package is new. */
   readonly from?: string;
   readonly to: string;
-  /** The repositories it comes from, as apt prints them: `Debian-Security:12/oldstable-security`. */
+  /** The source repositories as apt prints them, such as `Debian-Security:12/oldstable-security`. */
   readonly origin: string;
 }
 
-/** Names are apt's own, in apt's order. */
+/** Package names and their order are exactly as apt prints them. */
 export interface PackageSet {
   readonly changes: readonly PackageChange[];
   readonly removals: readonly string[];
   readonly keptBack: readonly string[];
-  /** Packages of `keptBack` that the archive gives to some of its users first; they come by themselves. */
+  /** The packages in `keptBack` that are phased updates. They become available later without any action. */
   readonly phased?: readonly string[];
-  /** What apt was asked for, as `name=version`, if not everything. */
+  /** The packages requested from apt as `name=version`. It is missing if everything is upgraded. */
   readonly chosen?: readonly string[];
 }
 
 export const emptyPackageSet: PackageSet = { changes: [], removals: [], keptBack: [] };
 
-/** Nothing happens to packages that are kept back, so they do not count. */
+/** Packages that are kept back do not count, because nothing happens to them. */
 export function isEmptyPackageSet(set: PackageSet): boolean {
   return set.changes.length === 0 && set.removals.length === 0;
 }
@@ -32,12 +32,12 @@ export function countSecurityUpdates(set: PackageSet): number {
   return set.changes.filter(isSecurityUpdate).length;
 }
 
-/** By the origin, as unattended-upgrades does it. */
+/** Recognises security updates by their repository, as unattended-upgrades does. */
 export function isSecurityUpdate({ origin }: Pick<PackageChange, 'origin'>): boolean {
   return /Debian-Security|[-/]security/i.test(origin);
 }
 
-/** One line that is equal for equal sets. */
+/** Returns a string that is identical for two sets with the same changes. */
 export function getPackageSetFingerprint(set: PackageSet): string {
   return listPackageSpecs(set).join(' ');
 }
@@ -50,38 +50,44 @@ export function findDowngrades(set: PackageSet): readonly PackageChange[] {
   return set.changes.filter(({ from, to }) => from !== undefined && compareVersions(to, from) < 0);
 }
 
-/** apt names a foreign architecture (`libc6:i386`), dpkg's lists do not. */
+/** apt adds a suffix for a foreign architecture (`libc6:i386`), but dpkg's lists do not. */
 export function stripArchitecture(name: string): string {
   return name.replace(/:.*/s, '');
 }
 
-/** Whether the change is still to be made; a newer version than planned is as good. @param installed versions by bare name */
+/**
+ * Returns true if the change has not been made yet. A newer version than planned counts as done.
+ *
+ * @param installed - The installed versions, keyed by package name without architecture.
+ */
 export function isPackageChangePending({ name, to }: PackageChange, installed: Readonly<Record<string, string>>): boolean {
   const version = installed[stripArchitecture(name)];
   return version === undefined || compareVersions(version, to) < 0;
 }
 
-/** What was added to a set and what is gone from it, in words. */
-export function diffPackageSets(was: PackageSet, is: PackageSet): { readonly added: string; readonly gone: string } {
-  const [before, after] = [listPackageSpecs(was), listPackageSpecs(is)];
-  const text = (some: readonly string[]) => some.join(', ') || 'none';
+/** Lists the packages that were added to and removed from a set, formatted for display. */
+export function diffPackageSets(oldSet: PackageSet, newSet: PackageSet): { readonly added: string; readonly gone: string } {
+  const [before, after] = [listPackageSpecs(oldSet), listPackageSpecs(newSet)];
+  const text = (specs: readonly string[]) => specs.join(', ') || 'none';
   return { added: text(after.filter((word) => !before.includes(word))), gone: text(before.filter((word) => !after.includes(word))) };
 }
 
-/** Whether all of `now` was planned: after an interruption less is pending. */
-export function isPackageSubset(now: PackageSet, planned: PackageSet): boolean {
-  const wanted = new Set(listPackageSpecs(planned));
-  return listPackageSpecs(now).every((word) => wanted.has(word));
+/** Returns true if every change in `current` was planned. After an interrupted upgrade, only a part of the plan is still pending. */
+export function isPackageSubset(current: PackageSet, planned: PackageSet): boolean {
+  const plannedSpecs = new Set(listPackageSpecs(planned));
+  return listPackageSpecs(current).every((word) => plannedSpecs.has(word));
 }
 
 /**
- * What `upgrade: security` installs: upgrades from a security origin, and those that the configuration names. apt adds the new packages they need.
- * @param also names, or patterns with `*` @returns `name=version`, sorted
+ * Selects what `upgrade: security` installs: the security updates and the additionally configured packages. apt adds any new dependencies.
+ *
+ * @param also - Package names or patterns with `*`.
+ * @returns A sorted list of `name=version`.
  */
 export function selectSecurityUpdates(pending: PackageSet, also: readonly string[]): readonly string[] {
   const patterns = also.map(packageGlobToRegExp);
   return pending.changes
-    .filter((change) => change.from !== undefined && (isSecurityUpdate(change) || patterns.some((one) => one.test(change.name))))
+    .filter((change) => change.from !== undefined && (isSecurityUpdate(change) || patterns.some((pattern) => pattern.test(change.name))))
     .map(({ name, to }) => `${name}=${to}`)
     .sort();
 }
@@ -89,14 +95,22 @@ export function selectSecurityUpdates(pending: PackageSet, also: readonly string
 const essentialPackages =
   /^(proxmox-ve|proxmox-default-kernel|pve-manager|qemu-server|pve-container|pve-cluster|pve-ha-manager|pve-qemu-kvm|lxc-pve|corosync|ceph-.+|proxroll)$/;
 
-/** @param runningKernel as `uname -r` says; its package stays until another one has booted @returns removals that stop a run */
+/**
+ * Lists the removals that always stop a run: essential packages and the running kernel.
+ *
+ * @param runningKernel - The output of `uname -r`.
+ */
 export function findForbiddenRemovals(set: PackageSet, runningKernel: string | undefined): readonly string[] {
   return set.removals.filter(
     (name) => essentialPackages.test(name) || (runningKernel !== undefined && getKernelRelease(name) === runningKernel),
   );
 }
 
-/** Removals that need permission. Old kernels do not: apt keeps the important ones by its own rules. @param allowed names, or patterns with `*` */
+/**
+ * Lists the removals that the configuration must allow. Old kernels are exempt, because apt already protects the important ones.
+ *
+ * @param allowed - Package names or patterns with `*`.
+ */
 export function findUnexpectedRemovals(set: PackageSet, runningKernel: string | undefined, allowed: readonly string[]): readonly string[] {
   const forbidden = findForbiddenRemovals(set, runningKernel);
   const patterns = allowed.map(packageGlobToRegExp);
@@ -104,16 +118,16 @@ export function findUnexpectedRemovals(set: PackageSet, runningKernel: string | 
     (name) =>
       !forbidden.includes(name) &&
       !(runningKernel !== undefined && getKernelRelease(name) !== undefined) &&
-      !patterns.some((one) => one.test(name)),
+      !patterns.some((pattern) => pattern.test(name)),
   );
 }
 
-/** A package name in which `*` matches anything. */
+/** Converts a package name in which `*` matches anything to a regular expression. */
 export function packageGlobToRegExp(text: string): RegExp {
   return new RegExp(`^${text.replace(/[.+]/g, '\\$&').replaceAll('*', '.*')}$`);
 }
 
-/** `6.14.8-2-pve` of `proxmox-kernel-6.14.8-2-pve-signed`. `proxmox-kernel-helper` brings proxmox-boot-tool and is no kernel. */
+/** Extracts `6.14.8-2-pve` from `proxmox-kernel-6.14.8-2-pve-signed`. `proxmox-kernel-helper` is excluded, because it is not a kernel. */
 function getKernelRelease(name: string): string | undefined {
   return /^(?:proxmox-kernel|pve-kernel|linux-image)-(?!helper$)(.+?)(?:-signed)?$/.exec(name)?.[1];
 }

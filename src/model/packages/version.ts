@@ -1,8 +1,9 @@
-/** Package versions, compared as dpkg does. */
+/** Compares package versions the way dpkg does. */
 
 /**
- * Runs of digits are compared by number, everything else by character, with `~` before the end.
- * @returns below 0 when `a` is older than `b`, 0 when neither is
+ * Compares runs of digits numerically and everything else by character, with `~` sorting before the end of the string.
+ *
+ * @returns A negative number if `a` is older than `b`, and 0 if they are equal.
  */
 export function compareVersions(a: string, b: string): number {
   const [epochA, restA] = splitEpoch(a);
@@ -13,12 +14,12 @@ export function compareVersions(a: string, b: string): number {
   return compareParts(upstreamA, upstreamB) || compareParts(revisionA, revisionB);
 }
 
-/** `10.0.2` of `10.0.2-4`. */
+/** Removes the Debian revision, so `10.0.2-4` becomes `10.0.2`. */
 export function getUpstreamVersion(version: string): string {
   return splitRevision(version)[0];
 }
 
-/** 9 of `9.0.3`. */
+/** Returns the first number after the epoch, such as 9 for `9.0.3`. */
 export function getMajorVersion(version: string): number | undefined {
   const digits = /^(?:\d+:)?(\d+)/.exec(version)?.[1];
   return digits === undefined ? undefined : Number(digits);
@@ -45,7 +46,7 @@ function compareParts(a: string, b: string): number {
   return 0;
 }
 
-/** Characters and digits by turns, beginning with characters, which may be empty. */
+/** Splits a version into alternating runs of non-digits and digits. The first run is always non-digits and may be empty. */
 function splitIntoRuns(text: string): readonly string[] {
   const parts: readonly string[] = text.match(/\d+|\D+/g) ?? [];
   return /^\D/.test(text) ? parts : ['', ...parts];

@@ -1,4 +1,4 @@
-/** The packages of a whole plan, each change once, with the machines that get it. */
+/** Lists each package change of a plan once, together with the machines that get it. */
 import { isSecurityUpdate, type PackageChange } from '../packages/package-set.ts';
 import type { Plan } from './plan.ts';
 import type { QueryResult } from '../query-result.ts';
@@ -10,7 +10,7 @@ export interface PlannedPackageChange extends Omit<PackageChange, 'origin'> {
 
 export type PackageChangeWithChangelog = PlannedPackageChange & { readonly changelog: QueryResult<string> };
 
-/** Sorted by name; one entry where nodes go from the same version to the same version. */
+/** The result is sorted by name. Machines that upgrade between the same two versions share one entry. */
 export function listPlannedPackageChanges({ tracks, machines = [] }: Plan): readonly PlannedPackageChange[] {
   const found = new Map<string, PlannedPackageChange>();
   for (const { node, set } of [...tracks, ...machines])

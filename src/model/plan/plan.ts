@@ -1,35 +1,38 @@
-/** What a run will do, and what it leaves out and why. Plain data: printed, compared, journaled. */
+/** A plan says what a run will do, and which machines it skips and why. It is plain data, so it can be printed, compared and journaled. */
 import type { PackageSet } from '../packages/package-set.ts';
 import type { MachineStep, Step } from './step.ts';
 import { isShutdownMethod, type EvacuationMethod } from '../guests/evacuation-method.ts';
 
 export interface Plan {
-  /** Of the snapshot it was made for. */
+  /** The time of the cluster state that the plan was made from. */
   readonly takenAtMs: number;
-  /** The nodes in their order; the own node last. */
+  /** The nodes in the order in which they are patched. The local node comes last. */
   readonly tracks: readonly NodePlan[];
-  /** The machines of the later stages, in their order. */
+  /** The machines of the later stages, in the order in which they are patched. */
   readonly machines?: readonly MachinePlan[];
   readonly left: readonly SkippedMachine[];
-  /** Missing if no node is emptied or there is no other node. */
+  /** This is missing if no node is drained or the cluster has only one node. */
   readonly moves?: MigrationPlanSummary;
 }
 
-/** What is done to one node. Whether it reboots is decided again after its upgrade. */
+/** The plan for one node. Whether the node reboots is decided again after its upgrade. */
 export interface NodePlan {
   readonly node: string;
   readonly steps: readonly Step[];
   readonly set: PackageSet;
-  /** Empty if no reboot is expected. */
+  /** The list is empty if no reboot is expected. */
   readonly rebootReasons: readonly string[];
-  /** Whether guests leave it before its packages change. */
+  /** True if the node is drained before its packages are upgraded. */
   readonly drained: boolean;
   readonly guests: readonly GuestEvacuation[];
-  /** In an order in which each guest fits: first guests that make room on other nodes, then those of this node. Missing if no plan was found. */
+  /**
+   * The migrations that drain the node, ordered so that each guest fits: first those that free capacity elsewhere, then the node's own
+   * guests. It is missing if no placement was found.
+   */
   readonly out?: readonly PlannedMove[];
-  /** Moves back once the node is healthy. */
+  /** The migrations that bring guests back once the node is healthy. */
   readonly back?: readonly PlannedMove[];
-  /** Why it has this place in the order, if that is not obvious. */
+  /** A remark for the user, such as why the node has this position in the order. */
   readonly note?: string;
 }
 
@@ -37,24 +40,24 @@ export interface MachinePlan {
   readonly stage: string;
   readonly node: string;
   readonly steps: readonly MachineStep[];
-  /** Machines with a lower number are done first; those without one come last. */
+  /** Machines with a lower number are patched first. Those without a number come last. */
   readonly wave?: number;
-  /** It is patched before its node, whose turn restarts it anyway. */
+  /** True if the guest is patched before the nodes, because its node's turn restarts it anyway. */
   readonly beforeNodes?: true;
-  /** The check that follows its upgrade if the rest of its turn waits for its node. */
+  /** The check that runs after the upgrade if the rest of the guest's turn has to wait for its node. */
   readonly precheck?: MachineStep;
-  /** The restart that is added to its turn if its upgrade asks for one; missing if one is planned or none is allowed. */
+  /** The restart to add if the upgrade turns out to need one. It is missing if a restart is already planned or is not allowed. */
   readonly lateRestart?: MachineStep;
-  /** Other machines need it, so none has its turn at the same time. */
+  /** True if other machines depend on this one, so that no other turn runs at the same time. */
   readonly alone?: true;
-  /** What it gets, in words: `a new certificate`. */
+  /** Phrases that describe the changes for display, such as `a new certificate`. */
   readonly gets: readonly string[];
   readonly set?: PackageSet;
-  /** Why it has this place in the order, if that is not obvious. */
+  /** A remark for the user, such as why the machine has this position in the order. */
   readonly note?: string;
 }
 
-/** Guests that leave before the upgrade; some are shut down only right before the reboot. */
+/** Guests that are only shut down for the reboot may keep running during the upgrade, so they are not included then. */
 export function listGuestsLeavingBeforeUpgrade({ steps, guests }: Pick<NodePlan, 'steps' | 'guests'>): readonly GuestEvacuation[] {
   const isSpared = steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
   return isSpared ? guests.filter(({ way }) => !isShutdownMethod(way)) : guests;
@@ -68,12 +71,12 @@ export interface GuestEvacuation {
   readonly vmid: number;
   readonly title: string;
   readonly way: EvacuationMethod;
-  /** Missing in plans of 0.1.0. */
+  /** True if the guest is restarted. Plans of 0.1.0 lack this field. */
   readonly restarts?: true;
   readonly memoryBytes?: number;
 }
 
-/** The target is checked again right before the move, and another one is taken if it does not fit any more. */
+/** The target is checked again just before the migration, and a different one is chosen if the guest no longer fits. */
 export interface PlannedMove {
   readonly vmid: number;
   readonly title: string;
@@ -82,30 +85,36 @@ export interface PlannedMove {
   readonly bytes: number;
 }
 
-/** Memory that the whole run moves, in bytes. */
+/** Summarizes how much guest memory the whole run migrates. */
 export type MigrationPlanSummary =
   | {
       readonly kind: 'planned';
       readonly movedBytes: number;
-      /** A lower bound for every plan. */
+      /** No possible plan could migrate fewer bytes than this. */
       readonly boundBytes: number;
       readonly without: GreedyPlacementResult;
-      /** Nodes during whose reboot no other one (`also`) may fail: the memory that would be missing then. */
+      /**
+       * Lists the nodes during whose reboot the cluster could not absorb the failure of the node `also`, and how much memory would be
+       * missing.
+       */
       readonly spare: readonly { readonly node: string; readonly also: string; readonly missingBytes: number }[];
     }
-  /** No plan: `impossible` is proven; `not-found` means that not everything could be tried. */
+  /** No placement was found. `impossible` means that none exists, and `not-found` that the search hit its limit. */
   | {
       readonly kind: 'impossible' | 'not-found';
       readonly node: string;
       readonly missingBytes: number;
-      /** Those without a place, if known. */
+      /** The titles of the guests that fit nowhere, if known. */
       readonly guests: readonly string[];
-      /** The node to which the HA manager would still send the first of them: it counts services, not memory. */
+      /** The node to which the HA manager would send the first of these guests anyway, because it counts services and not memory. */
       readonly sentTo?: string;
       readonly without: GreedyPlacementResult;
     };
 
-/** For comparison: what moving each guest to the node with most free memory would move, and which guests (vmids) would have no place. */
+/**
+ * A baseline for comparison: the result of moving each guest to the node with the most free memory. `stranded` lists the VMIDs that would
+ * not fit.
+ */
 export interface GreedyPlacementResult {
   readonly movedBytes: number;
   readonly stranded: readonly number[];
@@ -119,7 +128,7 @@ export interface SkippedMachine extends SkipReason {
 
 export interface SkipReason {
   readonly why: string;
-  /** How to change that; missing if there is no need, and in plans of 0.1.0. */
+  /** What the user can do to have the machine patched. It is missing if no action is needed, and in plans of 0.1.0. */
   readonly lift?: string;
 }
 

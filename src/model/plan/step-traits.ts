@@ -1,23 +1,23 @@
-/** What is known of each kind of step besides how it is done. */
+/** The static properties of each kind of step, such as its timeout, retry limit and typical duration. */
 import type { NodeStepKind } from './step.ts';
 
 export interface StepTraits {
-  /** The deadline is the sum of these settings of `deadlines`. */
+  /** The step's timeout is the sum of these `deadlines` settings. */
   readonly deadlineKeys: readonly ('refresh' | 'fetch' | 'maintenance' | 'drain' | 'guest' | 'upgrade' | 'reboot' | 'rejoin')[];
-  /** The setting of `attempts`. */
+  /** The key of the `attempts` setting that limits retries of the step. */
   readonly attempts: 'refresh' | 'fetch' | 'upgrade' | 'reboot' | 'other';
-  /** The run pauses if the node gives no answer for `deadlines.rejoin`. */
+  /** If true, the run pauses when the node is unreachable for longer than `deadlines.rejoin`. */
   readonly mustStayReachable?: true;
-  /** The node is expected to give no answer for a while. */
+  /** If true, the node is expected to be unreachable for a while. */
   readonly silent?: true;
-  /** What is waited for. */
+  /** A phrase that completes "waiting for …" in progress messages. */
   readonly awaited: string;
-  /** An estimate in seconds, until it has been measured. Missing if it depends on the guests. */
+  /** The estimated duration in seconds, used until it has been measured. It is missing if the duration depends on the guests. */
   readonly usuallyS?: number;
   readonly work: StepCategory;
-  /** It brings a node back to normal, so a run that is asked to stop does it first. */
+  /** True if the step returns a node to normal operation, so it still runs after a cancellation was requested. */
   readonly restoresNode?: true;
-  /** It is a transient unit, which goes on without proxroll. */
+  /** True if the step runs as a transient systemd unit, which continues even if proxroll stops. */
   readonly runsDetached?: true;
 }
 
@@ -55,7 +55,7 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
   },
   'balancer-off': { ...settingStepTraits, awaited: 'the balancer to stop', usuallyS: 5 },
   'maintenance-on': { ...settingStepTraits, awaited: 'HA maintenance to begin', usuallyS: 30 },
-  // The moves keep to `drain`; the time of one more guest is for the look afterwards.
+  // The migrations must finish within `drain`. The extra `guest` time covers the check that follows them.
   drain: {
     deadlineKeys: ['drain', 'guest'],
     attempts: 'other',
@@ -72,7 +72,7 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
     work: 'moving guests away',
   },
   protect: { ...settingStepTraits, awaited: 'noout to be set', usuallyS: 5 },
-  // Repeated only if dpkg was locked or the unit never began; an apt that failed pauses the run.
+  // An upgrade is retried only if dpkg was locked or its unit never started. If apt itself fails, the run pauses.
   upgrade: {
     deadlineKeys: ['upgrade'],
     attempts: 'upgrade',
@@ -116,7 +116,7 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
   'balancer-on': { ...settingStepTraits, awaited: 'the balancer to start', usuallyS: 5, restoresNode: true },
 };
 
-/** A journal may have a kind that only another release knows. */
+/** Returns `undefined` for an unknown kind, because a journal may come from a different release. */
 export function findStepTraits(kind: string): StepTraits | undefined {
   return Object.hasOwn(traitsByStepKind, kind) ? traitsByStepKind[kind as NodeStepKind] : undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Steps are data. A plan lists them, the journal records them, the handlers of their stage carry them out. The same id is in plan, journal, log and
- * report: `pve/pve2/reboot`.
+ * Steps are plain data: a plan lists them, the journal records them, and their stage's handlers execute them. A step has the same id, such
+ * as `pve/pve2/reboot`, in the plan, journal, log and report.
  */
 import type { ExporterName } from '../packages/exporter.ts';
 import type { GuestKind, NamedGuest } from '../guests/guest.ts';
@@ -11,9 +11,9 @@ export type StepId = string;
 
 interface StepBase {
   readonly id: StepId;
-  /** The machine: a node, or what another stage works on. */
+  /** The name of the machine that the step works on, which need not be a cluster node. */
   readonly node: string;
-  /** The reason, as it is printed in plan and journal. */
+  /** The reason for the step, as shown in the plan and the journal. */
   readonly why: string;
 }
 
@@ -24,39 +24,39 @@ interface StepWithKind<K extends string> extends StepBase {
 export type RefreshStep = StepWithKind<'refresh'>;
 /** Downloads what will be installed, on all nodes before the first one is changed. */
 export interface FetchStep extends StepWithKind<'fetch'> {
-  /** Only these, as `name=version`; everything if missing. */
+  /** The packages to download, as `name=version`. All pending packages are downloaded if it is missing. */
   readonly chosen?: readonly string[];
 }
 export type MaintenanceOnStep = StepWithKind<'maintenance-on'>;
 export interface DrainStep extends StepWithKind<'drain'> {
-  /** Guests that are shut down for their node keep running until `stop-guests`. */
+  /** If true, guests that have to be shut down keep running until the `stop-guests` step. */
   readonly sparesStopped?: true;
 }
 /** Shuts down the last guests right before the reboot. */
 export type StopGuestsStep = StepWithKind<'stop-guests'>;
-/** Sets Ceph's noout for this host, so that no data is moved while its OSDs are away. */
+/** Sets Ceph's `noout` flag for this host, so that Ceph does not rebalance while its OSDs are down. */
 export type SetNooutStep = StepWithKind<'protect'>;
 export interface UpgradeStep extends StepWithKind<'upgrade'> {
-  /** The simulated changes; what is installed afterwards must be the same. */
+  /** The changes that apt simulated. The real upgrade must install exactly these. */
   readonly set: PackageSet;
-  /** A boot interrupted this run while it installed packages, so half-installed ones are its own. */
+  /** True if a reboot interrupted this run's own upgrade, so any half-installed packages were caused by this run. */
   readonly wholeBefore?: true;
 }
-/** `soft`: only its programs start anew. `quick`: its kernel starts the next one, without firmware and boot loader. */
+/** `soft` restarts only userspace. `quick` uses kexec to start the next kernel, which skips the firmware and the boot loader. */
 export type FastRebootMethod = 'soft' | 'quick';
 export const fastRebootLabels: Readonly<Record<FastRebootMethod, string>> = { soft: 'soft reboot', quick: 'quick boot' };
 
 export interface RebootStep extends StepWithKind<'reboot'> {
-  /** Missing if it is unknown which kernel will boot; then any is accepted. */
+  /** This is missing if it is unknown which kernel will boot, in which case any kernel is accepted. */
   readonly expectedKernel?: string;
-  /** The boot loader takes the expected kernel for this boot only. */
+  /** If set, the boot loader starts the expected kernel for this one boot only. */
   readonly trial?: KernelTrial;
-  /** Missing for a normal reboot. */
+  /** This is missing for a normal reboot. */
   readonly by?: FastRebootMethod;
-  /** Where the config allows a faster one: why it is a normal one. */
+  /** The faster methods that the configuration allows, each with the reason why it is not used. */
   readonly insteadOf?: readonly { readonly by: FastRebootMethod; readonly why: string }[];
 }
-/** The new kernel boots once; a power cycle brings back the present one. */
+/** Sets the new kernel to boot once, so that a power cycle brings back the current one. */
 export interface TryKernelStep extends StepWithKind<'try-kernel'> {
   readonly trial: KernelTrial;
 }
@@ -70,51 +70,51 @@ export type UnsetNooutStep = StepWithKind<'protect-off'>;
 export type MaintenanceOffStep = StepWithKind<'maintenance-off'>;
 /** Moves guests back and starts stopped ones. */
 export interface ReturnGuestsStep extends StepWithKind<'return'> {
-  /** Only these; if missing, all that left the node or made room for its guests. */
+  /** The guests to bring back. If it is missing, all guests that left the node or made room for its guests are brought back. */
   readonly vmids?: readonly number[];
 }
-/** Timers on other nodes that send an alert if this node, which runs proxroll, does not come back from its reboot. */
+/** Starts timers on other nodes that send an alert if the node that runs proxroll does not come back from its reboot. */
 export interface ArmRebootAlertStep extends StepWithKind<'guard-on'> {
   readonly peers: readonly string[];
 }
 export type DisarmRebootAlertStep = StepWithKind<'guard-off'>;
 export interface CleanUpStep extends StepWithKind<'clean-up'> {
   readonly what: 'none' | 'kernels' | 'autoclean' | 'autoremove';
-  /** The kernel before the node's turn, which is kept to go back to. Missing if unknown. */
+  /** The kernel that ran before the node's turn, which is kept as a fallback. It is missing if unknown. */
   readonly kernelBefore?: string;
 }
-/** Stops ProxLB on the node, or the HA manager's balancer from there, for the time of the run. */
+/** Stops ProxLB on the node, or disables the HA manager's balancer, for the duration of the run. */
 export interface BalancerOffStep extends StepWithKind<'balancer-off'> {
-  /** ProxLB if missing. */
+  /** If this is missing, the balancer is ProxLB. */
   readonly balancer?: 'ha-manager';
 }
 export interface BalancerOnStep extends StepWithKind<'balancer-on'> {
   readonly balancer?: 'ha-manager';
 }
 
-/** A step of a machine that is not a node. It says itself what reports need to know. */
+/** A step for a machine that is not a cluster node. It carries everything that reports need, so they do not depend on its stage. */
 export interface MachineStep extends StepBase {
-  /** The name of its stage and a word of its own: `guests:restart`. */
+  /** The stage name followed by the step name, such as `guests:restart`. */
   readonly kind: `${string}:${string}`;
   readonly awaited: string;
-  /** An estimate in seconds, until the step has been measured. */
+  /** The estimated duration in seconds, used until the step has been measured. */
   readonly usuallyS?: number;
-  /** If the machine is a guest. */
+  /** This is set if the machine is a guest. */
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
   readonly set?: PackageSet;
-  /** If the machine is a network device. */
+  /** This is set if the machine is a network device. */
   readonly device?: NetworkDeviceRef;
   /** The name of the certificate in the configuration. */
   readonly certificate?: string;
   readonly exporter?: ExporterRef;
-  /** The machine casts the vote of the cluster's quorum device. */
+  /** True if the machine is the cluster's quorum device. */
   readonly isVoting?: boolean;
   /** Guests with disks on the machine, which are shut down for its turn. */
   readonly dependants?: readonly DependentGuest[];
 }
 
 export interface NetworkDeviceRef {
-  /** Its name in the configuration. */
+  /** The name of the device's controller in the configuration. */
   readonly controller: string;
   readonly mac: string;
   readonly model: string;
@@ -122,18 +122,18 @@ export interface NetworkDeviceRef {
   readonly version?: string;
   /** The firmware that `version` replaces, if known. */
   readonly installedVersion?: string;
-  /** The gateway: all traffic to other networks goes through it. */
+  /** True if the device is the gateway, through which all traffic to other networks passes. */
   readonly isWayOut?: true;
-  /** It is not connected to its controller, and gets its order over ssh. */
+  /** True if the device is disconnected from its controller, so it is restarted over SSH. */
   readonly isAway?: true;
 }
 
 export interface ExporterRef {
   readonly kind: ExporterName;
   readonly on: string;
-  /** The machine's name for others. */
+  /** The host name under which other machines know this machine. */
   readonly name: string;
-  /** The arguments that proxroll sets, by their names without dashes. */
+  /** The command-line flags that proxroll sets, keyed by name without the leading dashes. */
   readonly flags: Readonly<Record<string, string>>;
 }
 
@@ -164,11 +164,14 @@ export type Step = NodeStep | MachineStep;
 export type StepKind = Step['kind'];
 export type NodeStepKind = NodeStep['kind'];
 
-/** How a node was before its turn. Optional fields are missing in older journals; then they are not compared. */
+/**
+ * The state of a node before its turn, which it must regain afterwards. Optional fields are missing in older journals and are then not
+ * compared.
+ */
 export interface NodeBaseline {
   readonly bootId: string;
   readonly failedUnits: readonly string[];
-  /** Active units that a node cannot do without. */
+  /** The essential systemd units that were active. */
   readonly activeServices: readonly string[];
   readonly storages: readonly string[];
   readonly kernel?: string;
@@ -177,7 +180,7 @@ export interface NodeBaseline {
   readonly corosyncLinks?: readonly string[];
   readonly kernelErrors?: readonly string[];
   readonly clockSynchronised?: boolean;
-  /** Running guests that start with the node, except those of the HA manager. */
+  /** The VMIDs of the running guests that start on boot, except those under HA. */
   readonly onBoot?: readonly number[];
 }
 
@@ -189,7 +192,7 @@ export function listFastRebootRefusals({ insteadOf = [] }: Pick<RebootStep, 'ins
   return insteadOf.map(({ by, why }) => `no ${fastRebootLabels[by]}: ${why}`);
 }
 
-/** @returns nothing for a normal reboot, and for other steps */
+/** Returns `undefined` for a normal reboot and for all other steps. */
 export function getFastRebootMethod(step: Step): FastRebootMethod | undefined {
   return step.kind === 'reboot' ? step.by : undefined;
 }
@@ -202,7 +205,7 @@ export function getStepStageName({ kind }: Pick<MachineStep, 'kind'>): string {
   return kind.slice(0, kind.indexOf(':'));
 }
 
-/** `restart` of `guests:restart`; the whole kind of a node's step. */
+/** Removes the stage prefix, so `guests:restart` becomes `restart`. The kind of a node step is returned unchanged. */
 export function getShortStepKind(kind: string): string {
   return kind.slice(kind.indexOf(':') + 1);
 }

@@ -1,4 +1,7 @@
-/** What happened in a run. Journal, log, status, report, metrics and messages read nothing else. Optional fields are missing in older journals. */
+/**
+ * The events of a run. The journal, log, status, report, metrics and notifications are all derived from them. Optional fields may be
+ * missing in older journals.
+ */
 import type { Finding } from './finding.ts';
 import type { NamedGuest } from '../guests/guest.ts';
 import type { FinalGuestState } from '../guests/final-guest-state.ts';
@@ -16,25 +19,27 @@ export type RunEvent =
       readonly bootId: string;
       readonly version: string;
       readonly cluster: string;
-      /** The nodes a person asked for; empty means all. */
+      /** The nodes selected with `--node`. An empty list means all nodes. */
       readonly only: readonly string[];
-      /** The stages a person asked for; all if missing. */
+      /** The stages selected with `--stage`. All stages run if it is missing. */
       readonly stages?: readonly string[];
-      /** The digest of the plan a person approved; no other is carried out. */
+      /** The digest of the approved plan. The run executes no other plan. */
       readonly approved?: string;
-      /** Missing if an operator began the run, and in journals of 0.3.0 and earlier. */
+      /** This is missing if an operator started the run, and in journals of 0.3.0 and earlier. */
       readonly trigger?: 'timer';
-      /** Nothing is installed: `all` nodes reboot (`--reboot-only`), or those where a reboot is `due` (`upgrade: none`). */
+      /**
+       * If set, nothing is installed. Either `all` nodes reboot (`--reboot-only`), or only those where a reboot is `due` (`upgrade: none`).
+       */
       readonly rebootOnly?: 'all' | 'due';
       readonly findings?: readonly Finding[];
-      /** Who started it, if known. */
+      /** The user who started the run, if known. */
       readonly by?: string;
-      /** The settings that are not defaults, in words. */
+      /** The settings that differ from their defaults, formatted for display. */
       readonly settings?: readonly string[];
     }
   /**
-   * A new process continues the run: after a pause, a crash or the reboot of the own node. `settings`: if they have changed since. `by`: who
-   * resumed it after a pause, if known.
+   * A new process continues the run after a pause, a crash or the reboot of the local node. `settings` is present only if they have
+   * changed, and `by` is the user who resumed a paused run.
    */
   | {
       readonly type: 'run.resumed';
@@ -48,15 +53,15 @@ export type RunEvent =
       readonly type: 'steps.planned';
       readonly wave: Wave;
       readonly steps: readonly Step[];
-      /** How the node was before its turn. */
+      /** The state of the node before its turn. */
       readonly before?: NodeBaseline;
-      /** Why a reboot that is due is left out. */
+      /** The reason why a due reboot is skipped. */
       readonly left?: string;
       readonly failed?: FailedTurn;
     }
-  /** `findings`: of the look that the plan was made on. */
+  /** `findings` are the check results for the cluster state that the plan was made from. */
   | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
-  /** Written before the step acts. `remembered` tells later whether it happened. */
+  /** This is written before the step changes anything. `remembered` lets a later process find out whether the step took effect. */
   | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepMemo }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
   | {
@@ -69,19 +74,19 @@ export type RunEvent =
       readonly managed?: readonly HaManagedGuest[];
     }
   | { readonly type: 'loan.taken'; readonly loan: TemporaryChange }
-  /** `gone`: the guest does not exist any more. */
+  /** A temporary change was reverted. `gone` means that the guest no longer exists. */
   | { readonly type: 'loan.returned'; readonly loan: TemporaryChange; readonly detail?: string; readonly gone?: true }
-  /** What answered in the guests before the turn of this node or machine restarted them. */
+  /** Records which probes succeeded in the guests before this node's or machine's turn restarted them. */
   | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestBaseline[] }
-  /** Written before the guest is moved, stopped or started. */
+  /** This is written before a guest is migrated, stopped or started. */
   | (NamedGuest & {
       readonly type: 'guest.leaving';
       readonly from: string;
       readonly to: string;
       readonly how: GuestOperation;
-      /** Its maximum, if known. */
+      /** The guest's configured memory, if known. */
       readonly memoryBytes?: number;
-      /** Whether it was paused before, if known. */
+      /** Whether the guest was paused before the operation, if known. */
       readonly paused?: boolean;
     })
   | { readonly type: 'guest.arrived'; readonly vmid: number; readonly title: string; readonly on: string; readonly tookMs: number }
@@ -91,25 +96,25 @@ export type RunEvent =
       readonly title: string;
       readonly on: string;
       readonly detail: string;
-      /** Nothing shows that the command ever ran, so it may be tried again as if for the first time. */
+      /** There is no sign that the command ever ran, so a retry does not count as a second attempt. */
       readonly begun?: false;
-      /** It does not run, and only this run starts it again. */
+      /** The guest is stopped, and nothing except this run will start it again. */
       readonly down?: true;
-      /** It was asked to shut down, still ran when the command gave up, and may shut down yet. */
+      /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
     }
   /** The turn of a machine is over. */
   | {
       readonly type: 'node.done';
       readonly node: string;
-      /** Missing for a node. */
+      /** This is missing if the machine is a cluster node. */
       readonly stage?: string;
       readonly packages: number;
       readonly rebooted: boolean;
       readonly left: readonly string[];
-      /** The node could not be emptied, and the run continues without it. */
+      /** The node could not be drained, so the run continued without it. */
       readonly givenUp?: true;
-      /** Another machine did not get through its turn. */
+      /** The turn of a machine that is not a node failed. */
       readonly failed?: true;
       /** True if the node turned out to need nothing when its turn came. */
       readonly upToDate?: true;
@@ -119,12 +124,12 @@ export type RunEvent =
       readonly subject: string;
       readonly what: string;
       readonly next: string;
-      /** Why a guest is left where it is. */
+      /** The reason why a guest stays on its current node. */
       readonly stays?: string;
-      /** An earlier warning whose reason is over. */
+      /** The text of an earlier warning that no longer applies. */
       readonly takesBack?: string;
     }
-  /** `by`: who asked for it, if known. `votes`: missing where there is no cluster, or they are not known. */
+  /** `by` is the user who requested the pause. `votes` is missing on a standalone node or if quorum could not be read. */
   | (PauseReason & {
       readonly type: 'run.paused';
       readonly step?: StepId;
@@ -132,7 +137,7 @@ export type RunEvent =
       readonly by?: string;
       readonly votes?: QuorumVotes;
     })
-  /** `after`: where guests are at the end. `unhealthy`: what the last health check found, if anything. */
+  /** `after` describes where the guests ended up, and `unhealthy` lists what the final health check found. */
   | {
       readonly type: 'run.finished';
       readonly patched: readonly string[];
@@ -140,42 +145,50 @@ export type RunEvent =
       readonly after?: FinalGuestState;
       readonly unhealthy?: readonly HealthProblem[];
     }
-  /** `refused`: nobody cancelled the run, but the admission gate refused its plan for this reason. */
+  /** If `refused` is set, nobody cancelled the run; the admission gate refused its plan for that reason. */
   | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string; readonly refused?: string };
 
-/** Of the cluster: present now, needed for quorum, and left if the node with the most votes fails as well. */
+/** The cluster's votes: those present now, those needed for quorum, and those left if the node with the most votes also fails. */
 export interface QuorumVotes {
   readonly present: number;
   readonly needed: number;
   readonly afterOneMore: number;
 }
 
-/** What an event says, without its type. */
+/** The fields of an event other than `type`. */
 export type EventPayload<T extends RunEvent['type']> = Omit<Extract<RunEvent, { type: T }>, 'type'>;
 
-/** Why the changes to a machine are undone, and what is reported afterwards. */
+/** Holds the reason why a machine's changes are being undone, and the message to report afterwards. */
 export interface FailedTurn {
   readonly why: string;
   readonly undone: string;
 }
 
-/** Where a guest is that the HA manager moves for a node: there are no `guest.leaving` and `guest.arrived` for it. */
+/** The location of a guest that the HA manager moves. Such a guest has no `guest.leaving` or `guest.arrived` events. */
 export interface HaManagedGuest extends NamedGuest {
   readonly on: string;
 }
 
 /**
- * - `before:NODE`: up to the upgrade. `after:NODE`: planned on what the upgrade left to do. `again:NODE`: what a pause before its reboot has undone.
- * - `turn:MACHINE`: the whole turn of a machine that is not a node. `undo:MACHINE`: undoes it after a failure.
+ * A wave is a group of steps that are planned together.
+ *
+ * - `before:NODE`: the node's steps up to and including the upgrade.
+ * - `after:NODE`: the remaining steps, planned once the result of the upgrade is known.
+ * - `again:NODE`: steps that are repeated because a pause before the reboot reverted them.
+ * - `turn:MACHINE`: the whole turn of a machine that is not a node.
+ * - `undo:MACHINE`: the steps that undo a failed turn.
  */
 export type Wave = RunWideWave | `before:${string}` | `after:${string}` | `again:${string}` | `turn:${string}` | `undo:${string}`;
 
-/** `refresh-machines`: package lists of machines that are not nodes. `put-back`: temporary changes undone at a pause or at the end of a run. */
+/**
+ * `refresh-machines` updates the package lists of machines that are not nodes. `put-back` reverts temporary changes when a run pauses or
+ * ends.
+ */
 export type RunWideWave = 'refresh' | 'refresh-machines' | 'balancer-off' | 'fetch' | 'balancer-on' | 'put-back';
 
 /**
- * What is done to a guest. `disk-migration` is live too, with local disks copied along or followed to their replica. `halt` shuts it down in order to
- * start it elsewhere: `offline-migration` and `start` come next. `shutdown`, `halt` and `start` happen on the node it is on.
+ * An operation on a guest. `disk-migration` is a live migration that also copies local disks or switches to their replica. `halt` shuts a
+ * guest down so that `offline-migration` and `start` can follow. `shutdown`, `halt` and `start` run on the guest's current node.
  */
 export type GuestOperation =
   | 'live-migration'
@@ -195,14 +208,14 @@ export interface JournalEntry {
   readonly event: RunEvent;
 }
 
-// What journals of 0.1.0 say only in sentences, and later ones in fields.
+// Journals of 0.1.0 have the following facts only in their messages, so these functions fall back to parsing them.
 
-/** @returns the kernel that a node came back with */
+/** Returns the kernel that a node was running after its reboot. */
 export function getBootedKernel({ step, kernel, detail = '' }: Extract<RunEvent, { type: 'step.done' }>): string | undefined {
   return kernel ?? (step.endsWith('/reboot') ? /^kernel ([^\s,;]+)/.exec(detail)?.[1] : undefined);
 }
 
-/** @returns why a guest is left where it is */
+/** Returns the reason why a guest stays on its current node. */
 export function getGuestStayReason({ stays, what }: Extract<RunEvent, { type: 'warned' }>): string | undefined {
   return stays ?? /^stays (?:(?:stopped )?on|away from) \S+: (.*)/.exec(what)?.[1];
 }

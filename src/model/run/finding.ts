@@ -1,23 +1,23 @@
-/** The result of a check. All are collected before they are shown, so that one look shows every reason. */
+/** A finding is the result of a check. All findings are collected first, so that the user sees every problem at once. */
 
-/** `blocker` and `unknown` stop a run from starting or going on; a `warning` is said and the run goes on. */
+/** `blocker` and `unknown` keep a run from starting or continuing. A `warning` is reported, and the run continues. */
 export type FindingSeverity = 'blocker' | 'unknown' | 'warning' | 'info';
 
 export interface Finding {
-  /** One word for each check: `quorum`, `root-space`, … `proxroll explain` has a text for each. */
+  /** The code of the check, such as `quorum` or `root-space`. `proxroll explain` documents each code. */
   readonly check: string;
   readonly severity: FindingSeverity;
-  /** What it is about: `cluster`, `pve2`, `vm 101 (db)`. */
+  /** The affected object, such as `cluster`, `pve2` or `vm 101 (db)`. */
   readonly subject: string;
   readonly what: string;
   readonly seen: string;
-  /** What to do next; empty only for `info`. */
+  /** What the user should do next. It is empty only for `info` findings. */
   readonly next: string;
-  /** The same by ways, the shortest first, where a line of the configuration is one of them. */
+  /** The advice as a list of alternatives, simplest first. It is present if one of them is a configuration change. */
   readonly fixes?: readonly SuggestedFix[];
-  /** Where it is about several guests: `vm 101 (web)`. */
+  /** The titles of the affected guests, such as `vm 101 (web)`, if the finding covers several. */
   readonly guests?: readonly string[];
-  /** It is work that ends by itself, in minutes or hours: a run under way waits for it. */
+  /** True if the cause ends by itself within minutes or hours, so that a running run waits for it. */
   readonly passes?: true;
   /** The run can start, but leaves a node without the reboot that it needs. */
   readonly leavesReboot?: true;
@@ -27,20 +27,20 @@ export function isBlockingFinding(finding: Finding): boolean {
   return finding.severity === 'blocker' || finding.severity === 'unknown';
 }
 
-/** What the code of a check, a pause or an exit means. `proxroll explain` prints it, and `docs/problems.md` is made from it. */
+/** The explanation of a check, pause or exit code. `proxroll explain` prints it, and `docs/problems.md` is generated from it. */
 export interface Explanation {
   readonly means: string;
-  /** Empty where nothing has to be done. */
+  /** This is empty if no action is needed. */
   readonly fix: string;
-  /** How it is judged, limits and exceptions. */
+  /** Further details, such as thresholds and exceptions. */
   readonly more?: string;
 }
 
 export interface SuggestedFix {
   readonly how: string;
-  /** For the configuration, which accepts each of them below whatever is there. */
+  /** Lines to add to the configuration file. Each of them can be appended to any existing content. */
   readonly lines?: readonly string[];
-  /** The guests of the finding are then down while their node reboots. */
+  /** True if this fix means that the affected guests are down while their node reboots. */
   readonly shutsDown?: true;
 }
 

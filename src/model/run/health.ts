@@ -1,7 +1,7 @@
-/** What the recovery gate compares, and what it finds. Both are stored in the journal. */
+/** Types for the input and the result of the recovery gate. Both are stored in the journal. */
 import type { NamedGuest } from '../guests/guest.ts';
 
-/** What answered in a guest before the run restarted it. */
+/** Records which probes succeeded in a guest before the run restarted it. */
 export interface GuestBaseline extends NamedGuest {
   /** The names of the probes that succeeded: its guest agent, and its `checks` as they are written in the configuration. */
   readonly probes: readonly string[];
@@ -10,7 +10,7 @@ export interface GuestBaseline extends NamedGuest {
 }
 
 export interface HealthProblem {
-  /** The node, guest, machine or device. */
+  /** The name of the affected node, guest, machine or device. */
   readonly subject: string;
   readonly problem: string;
 }

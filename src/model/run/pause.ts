@@ -1,17 +1,17 @@
-/** Reasons to pause: the run stops at a safe point, and a person decides how it continues. */
+/** Defines why a run can pause. A paused run stops at a safe point until an administrator decides how to continue. */
 
 interface PauseTraits {
-  /** Found before an upgrade or a reboot begins. */
+  /** True if the problem was detected before an upgrade or reboot started. */
   readonly gate?: true;
-  /** It concerns the whole run, whichever machine's turn it is. */
+  /** True if the pause affects the whole run and not only the current machine. */
   readonly whole?: true;
-  /** The node could not be emptied: the configuration may let the run continue without it. */
+  /** True if the node could not be drained. The configuration may let the run continue without that node. */
   readonly stuck?: true;
-  /** Of the notification; `error` if missing. */
+  /** The severity of the notification, which defaults to `error`. */
   readonly severity?: 'info' | 'warning';
 }
 
-/** Every reason a run can pause for. `proxroll explain` has a text for each. */
+/** This table lists every pause code. `proxroll explain` documents each of them. */
 const traitsByPauseCode = {
   'check.blocked': { gate: true },
   'refresh.failed': {},
@@ -52,12 +52,11 @@ const traitsByPauseCode = {
 export type PauseCode = keyof typeof traitsByPauseCode;
 export const pauseCodes = Object.keys(traitsByPauseCode) as readonly PauseCode[];
 
-/** A journal may have a code that only another release knows. */
+/** Returns no traits for an unknown code, because a journal may come from a different release. */
 export function getPauseTraits(code: PauseCode): PauseTraits {
   return Object.hasOwn(traitsByPauseCode, code) ? traitsByPauseCode[code] : {};
 }
 
-/** What a paused run waits for. */
 export function describePauseWaitsFor(code: PauseCode): 'you' | 'the next window' {
   return code === 'window.closed' ? 'the next window' : 'you';
 }
@@ -66,9 +65,9 @@ export interface PauseReason {
   readonly what: string;
   readonly seen: string;
   readonly next: string;
-  /** Kernel errors, if they are the reason: resuming accepts them. */
+  /** The kernel errors that caused the pause. Resuming the run accepts them. */
   readonly kernelErrors?: readonly string[];
-  /** Guests that do not run or answer after their node's turn, by vmid, if they are the reason: resuming accepts it. */
+  /** The VMIDs of the stopped or unresponsive guests that caused the pause. Resuming the run accepts their state. */
   readonly guestsDown?: readonly number[];
 }
 

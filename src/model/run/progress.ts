@@ -1,13 +1,13 @@
-/** What is going on within a step at this moment. The journal does not keep it. */
+/** Types for the live progress of a running step. Progress is not written to the journal. */
 import type { StepId } from '../plan/step.ts';
 
 export const aptActions = ['downloading', 'unpacking', 'setting up', 'removing', 'running triggers of'] as const;
 
 export interface AptProgress {
   readonly action: (typeof aptActions)[number];
-  /** The package. */
+  /** The name of the package that apt is working on. */
   readonly name?: string;
-  /** The how manyth package, or file, this action has come to. */
+  /** The number of the current package or file, out of the total in `of`. */
   readonly count?: number;
   readonly of?: number;
 }

@@ -1,9 +1,9 @@
-/** The results of `proxroll rehearse`, printed or given as JSON. Times are milliseconds since the rehearsal began. */
+/** Types for the results of `proxroll rehearse`. Times are in milliseconds since the start of the rehearsal. */
 import type { EventPayload } from './event.ts';
 import type { Finding } from './finding.ts';
 import type { Plan } from '../plan/plan.ts';
 
-/** Progress: first the nodes of a whole run, then the single faults, if wanted. */
+/** A rehearsal first goes through the nodes of a whole run, and then through the single faults if they were requested. */
 export interface RehearsalProgress {
   readonly of: 'nodes' | 'faults';
   readonly done: number;
@@ -11,21 +11,20 @@ export interface RehearsalProgress {
   readonly share: number;
 }
 
-/** One line of the transcript. */
 export interface TranscriptLine {
   readonly atMs: number;
-  /** `proxroll`, a node, a guest, `cluster`, or `!` for a fault. */
+  /** The subject is `proxroll`, `cluster`, the name of a node or guest, or `!` for an injected fault. */
   readonly subject: string;
   readonly text: string;
   readonly level: 'info' | 'warning' | 'err';
   readonly margin?: SafetyMargin;
 }
 
-/** What is left while a node is away. */
+/** The votes and memory that the cluster has to spare while a node is down. */
 export interface SafetyMargin {
   readonly node: string;
   readonly atMs: number;
-  /** Missing on a node without a cluster. */
+  /** This is missing on a standalone node. */
   readonly votes?: { readonly left: number; readonly needed: number };
   /** The remaining node with the least free memory. */
   readonly memory?: { readonly node: string; readonly freeBytes: number };
@@ -33,19 +32,18 @@ export interface SafetyMargin {
 
 export type RehearsalEnd =
   | { readonly kind: 'finished' }
-  /** The rehearsal ended early, because the run went on as planned after the fault. */
+  /** The rehearsal was cut short, because the run continued as planned after the fault. */
   | { readonly kind: 'goes-on' }
   | { readonly kind: 'nothing-to-do' }
   | { readonly kind: 'blocked'; readonly findings: readonly Finding[] }
   | ({ readonly kind: 'paused' } & Pick<EventPayload<'run.paused'>, 'code' | 'step' | 'what' | 'seen' | 'next'>)
   /** The node that runs proxroll is off. */
   | { readonly kind: 'away'; readonly node: string }
-  /** Only in scenarios that cause it. */
+  /** These outcomes occur only in scenarios that provoke them. */
   | { readonly kind: 'abandoned' | 'busy' }
-  /** A defect of proxroll or of the simulator. */
+  /** These outcomes indicate a bug in proxroll or in the simulator. */
   | { readonly kind: 'stuck' | 'failed'; readonly why: string };
 
-/** One node's turn. */
 export interface NodeTurnTiming {
   readonly node: string;
   readonly beganMs: number;
@@ -58,24 +56,24 @@ export interface RehearsalResult {
   readonly acts: readonly TranscriptLine[];
   readonly margins: readonly SafetyMargin[];
   readonly turns: readonly NodeTurnTiming[];
-  /** Broken invariants; each is a defect. */
+  /** The invariants that were violated. Each of them indicates a bug. */
   readonly broken: readonly string[];
-  /** Faults that did not happen, because their moment never came. */
+  /** The faults that were never injected, because their trigger did not occur. */
   readonly unstruck: readonly string[];
   /** Guests that stopped because of a power cut. */
   readonly guestsDown: readonly string[];
   readonly tookMs: number;
 }
 
-/** One fault at one moment, and how the run ended. */
+/** Describes how the run ended after one fault was injected at one moment. */
 export interface FaultOutcome {
-  /** As `--fail` takes it. */
+  /** The fault in the syntax of `--fail`. */
   readonly words: string;
-  /** `a node`, `a VM`; and in `fault` what happens to it: `never returns`. */
+  /** The kind of target, such as `a node` or `a VM`. `fault` says what happens to it, such as `never returns`. */
   readonly who: string;
   readonly fault: string;
   readonly struck: string;
-  /** The node whose turn it was, and the step. */
+  /** The node that was being patched when the fault was injected. */
   readonly node: string;
   readonly step: string;
   readonly end: RehearsalEnd;
@@ -85,15 +83,15 @@ export interface FaultOutcome {
 
 export interface SingleFaultResults {
   readonly outcomes: readonly FaultOutcome[];
-  /** What stands for what: `pve2 stands for pve3 and pve4`. */
+  /** Notes on which machines represent others, such as `pve2 stands for pve3 and pve4`. */
   readonly sampled: readonly string[];
-  /** Nodes whose turn the run does not reach, so they are not in the table. */
+  /** The nodes that the run never reaches, so no faults were tried on them. */
   readonly unreached: readonly string[];
 }
 
 export interface RehearsalReport {
   readonly cluster: string;
-  /** When the real cluster was seen, since the epoch; missing for a scenario. */
+  /** The time at which the real cluster was observed, in milliseconds since the epoch. It is missing for a scenario. */
   readonly takenAtMs?: number;
   /** When the next maintenance window opens, if the rehearsal begins then. */
   readonly beginsAtMs?: number;
@@ -101,7 +99,7 @@ export interface RehearsalReport {
   readonly missing: readonly string[];
   readonly plan: Plan;
   readonly rehearsed: RehearsalResult;
-  /** Differences from what a scenario expects. */
+  /** The differences between the result and what the scenario expects. */
   readonly problems: readonly string[];
   readonly singleFaults?: SingleFaultResults;
   /** The simulated cluster and its faults as a scenario file, if asked for. */

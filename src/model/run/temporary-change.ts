@@ -1,6 +1,6 @@
 /**
- * A loan is a temporary change that the run undoes. It is journaled before it is made, so that any later process can undo it: memory and `finally` do
- * not survive a power cut.
+ * A temporary change is one that the run reverts later; the journal and the CLI call it a loan. It is journaled before it is made, so that
+ * any later process can revert it, even after a power cut.
  */
 import { getHaServiceId, getGuestCliTool, type GuestKind } from '../guests/guest.ts';
 import type { KernelTrial } from '../cluster/node.ts';
@@ -21,61 +21,65 @@ interface GuestChangeBase<K extends string> {
 
 export type TemporaryChange =
   | NodeChangeBase<'ha-maintenance' | 'noout' | 'proxlb'>
-  /** The HA manager's balancer is off. `crs`: what datacenter.cfg had before; `during`: what it has meanwhile. */
+  /** The HA manager's balancer is disabled. `crs` is the original value in datacenter.cfg, and `during` is the temporary one. */
   | (NodeChangeBase<'rebalance'> & { readonly crs: string; readonly during: string })
-  /** `before` is the default of its boot loader; `bootId`: of the boot in which that was set. */
+  /** A new kernel is on trial. `before` is the boot loader's default kernel, and `bootId` identifies the boot in which it was pinned. */
   | (NodeChangeBase<'kernel-trial'> & { readonly bootId: string } & KernelTrial)
-  /** A timer on `node` that sends an alert if `awaited` does not come back. `told`: its file may hold secrets of the receivers. */
+  /**
+   * A timer on `node` sends an alert if the node `awaited` does not come back. `told` means that the timer's file may contain notification
+   * secrets.
+   */
   | (NodeChangeBase<'guard'> & { readonly awaited: string; readonly unit: string; readonly told?: true })
   | (GuestChangeBase<'guest-moved'> & {
       readonly to: string;
-      /** The node for whose guests it made room. Missing if it left its own node for its turn. */
+      /** The node whose guests this guest made room for. It is missing if the guest moved because its own node is being patched. */
       readonly sake?: string;
-      /** It was asked to shut down for its way back then, and still ran when the run stopped waiting. */
+      /** The time at which the guest was asked to shut down for its move back, if it was still running when the run stopped waiting. */
       readonly askedAtMs?: number;
     })
   | (GuestChangeBase<'guest-stopped'> & {
-      /** The machine that has its disks and is being patched. Missing if it was stopped for its node or for itself. */
+      /**
+       * The machine being patched that serves this guest's disks. It is missing if the guest was stopped for its node's turn or its own.
+       */
       readonly sake?: string;
-      /** It was asked to shut down then, and still ran when the run stopped waiting. */
+      /** The time at which the guest was asked to shut down, if it was still running when the run stopped waiting. */
       readonly askedAtMs?: number;
-      /** Where it still ran by then, if not on `home`. */
+      /** The node on which the guest was still running, if that is not `home`. */
       readonly on?: string;
     })
-  /** By its policy it goes down with its node, and must run again afterwards. */
+  /** The guest's policy lets it go down with its node, and it must be running again afterwards. */
   | GuestChangeBase<'guest-left'>
-  /** Stopped through the HA manager; `requested` is the state it had there before. */
+  /** The guest was stopped through the HA manager. `requested` is its previous HA state. */
   | (GuestChangeBase<'ha-stopped'> & { readonly requested: string })
-  /** Moved by the HA manager, which would not move it back: it has no failback. */
+  /** The HA manager moved the guest and will not move it back, because failback is disabled. */
   | GuestChangeBase<'ha-moved'>
-  /** Services of another machine are offline while it is patched. `back` is the step that ends this. */
+  /** Services of a machine that is not a node are offline while it is patched. `back` is the step that brings them online again. */
   | (NodeChangeBase<'closed'> & {
-      /** Datastores or services. */
+      /** The names of the datastores or services that are offline. */
       readonly doors: readonly string[];
       readonly text: string;
       readonly byHand: string;
       readonly back: MachineStep;
     });
 
-/** Whether it was made for a machine that is not a node. */
-export function isChangeForNonNodeMachine(loan: TemporaryChange): boolean {
-  return loan.kind === 'closed' || (loan.kind === 'guest-stopped' && loan.sake !== undefined);
+export function isChangeForNonNodeMachine(change: TemporaryChange): boolean {
+  return change.kind === 'closed' || (change.kind === 'guest-stopped' && change.sake !== undefined);
 }
 
 export type TemporaryGuestChange = Extract<TemporaryChange, { vmid: number }>;
 
 interface ChangeFormatters<L> {
-  /** In a few words: `pve1 maintenance`. */
-  readonly name: (loan: L) => string;
-  readonly text: (loan: L) => string;
-  /** How a person undoes it. */
-  readonly byHand: (loan: L) => string;
+  /** Returns a short label, such as `pve1 maintenance`. */
+  readonly name: (change: L) => string;
+  readonly text: (change: L) => string;
+  /** Returns the command that reverts the change manually. */
+  readonly byHand: (change: L) => string;
 }
 
 const getServiceId = ({ guest, vmid }: TemporaryGuestChange) => getHaServiceId({ kind: guest, vmid });
-const formatStartCommand = (loan: TemporaryGuestChange) => `on ${loan.home}: ${getGuestCliTool(loan.guest)} start ${loan.vmid}`;
+const formatStartCommand = (change: TemporaryGuestChange) => `on ${change.home}: ${getGuestCliTool(change.guest)} start ${change.vmid}`;
 
-/** The kind is a label in the metrics, too. */
+/** These kinds also appear as label values in the metrics. */
 const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatters<Extract<TemporaryChange, { kind: K }>> } = {
   'ha-maintenance': {
     name: ({ node }) => `${node} maintenance`,
@@ -124,8 +128,8 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
       askedAtMs === undefined
         ? `${title} is stopped on ${home}`
         : `${title} was asked to shut down on ${home}, and may do so yet${on === home ? '' : ` on ${on}`}`,
-    byHand: ({ on, ...loan }) =>
-      `${loan.askedAtMs === undefined ? '' : 'when it is down, '}${formatStartCommand({ ...loan, home: on ?? loan.home })}`,
+    byHand: ({ on, ...change }) =>
+      `${change.askedAtMs === undefined ? '' : 'when it is down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`,
   },
   'guest-left': {
     name: ({ title, home }) => `${title} left on ${home}`,
@@ -135,7 +139,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   'ha-stopped': {
     name: ({ title, home }) => `${title} stopped on ${home}`,
     text: ({ title, home }) => `${title} is stopped on ${home}, and the HA manager does not start it`,
-    byHand: (loan) => `ha-manager set ${getServiceId(loan)} --state ${loan.requested}`,
+    byHand: (change) => `ha-manager set ${getServiceId(change)} --state ${change.requested}`,
   },
   closed: {
     name: ({ node, doors }) => `${doors.join(', ')} of ${node}`,
@@ -145,35 +149,35 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
   'ha-moved': {
     name: ({ title, home }) => `${title} away from ${home}`,
     text: ({ title, home }) => `${title} was moved away from ${home} by the HA manager`,
-    byHand: (loan) => `ha-manager crm-command migrate ${getServiceId(loan)} ${loan.home}`,
+    byHand: (change) => `ha-manager crm-command migrate ${getServiceId(change)} ${change.home}`,
   },
 };
 
 export const temporaryChangeKinds = Object.keys(formattersByKind) as readonly TemporaryChange['kind'][];
 
-function getFormatters(loan: TemporaryChange): ChangeFormatters<TemporaryChange> {
-  return formattersByKind[loan.kind] as ChangeFormatters<TemporaryChange>;
+function getFormatters(change: TemporaryChange): ChangeFormatters<TemporaryChange> {
+  return formattersByKind[change.kind] as ChangeFormatters<TemporaryChange>;
 }
 
-/** The same thing has the same id in journal, log and report. */
-export function getTemporaryChangeId(loan: TemporaryChange): string {
-  if (loan.kind === 'rebalance') return 'rebalance/cluster';
-  return 'vmid' in loan ? `guest/${loan.vmid}` : `${loan.kind}/${loan.node}`;
+/** Returns the id that identifies the change in the journal, the log and the report. */
+export function getTemporaryChangeId(change: TemporaryChange): string {
+  if (change.kind === 'rebalance') return 'rebalance/cluster';
+  return 'vmid' in change ? `guest/${change.vmid}` : `${change.kind}/${change.node}`;
 }
 
-export function getTemporaryChangeLabel(loan: TemporaryChange): string {
-  return getFormatters(loan).name(loan);
+export function getTemporaryChangeLabel(change: TemporaryChange): string {
+  return getFormatters(change).name(change);
 }
 
-export function describeTemporaryChange(loan: TemporaryChange): string {
-  return getFormatters(loan).text(loan);
+export function describeTemporaryChange(change: TemporaryChange): string {
+  return getFormatters(change).text(change);
 }
 
-export function formatRevertCommand(loan: TemporaryChange): string {
-  return getFormatters(loan).byHand(loan);
+export function formatRevertCommand(change: TemporaryChange): string {
+  return getFormatters(change).byHand(change);
 }
 
-/** For reports: the change, and how to undo it by hand. */
-export function formatUnrevertedChange(loan: TemporaryChange): string {
-  return `${describeTemporaryChange(loan)} (undo it with: ${formatRevertCommand(loan)})`;
+/** Describes the change together with the command that reverts it manually. */
+export function formatUnrevertedChange(change: TemporaryChange): string {
+  return `${describeTemporaryChange(change)} (undo it with: ${formatRevertCommand(change)})`;
 }

@@ -1,10 +1,10 @@
-/** Ignores case. Not by `localeCompare`, which would keep 3 MiB of tables in the service's memory. */
+/** Compares names case-insensitively. It avoids `localeCompare`, which would keep 3 MiB of locale tables in memory. */
 export function compareNames(a: string, b: string): number {
-  const [small, other] = [a.toLowerCase(), b.toLowerCase()];
-  return small < other ? -1 : small > other ? 1 : 0;
+  const [left, right] = [a.toLowerCase(), b.toLowerCase()];
+  return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** The same with `pve2` before `pve10`. */
+/** Compares names so that `pve2` sorts before `pve10`. */
 export function compareNamesNaturally(a: string, b: string): number {
   return compareNames(padNumbers(a), padNumbers(b));
 }

@@ -1,6 +1,6 @@
-/** Amounts and lists as people read them. */
+/** Formats counts, lists, durations and sizes for display. */
 
-/** `1 package`, `3 packages`. */
+/** Formats a count with its noun, such as `1 package` or `3 packages`. */
 export function pluralize(count: number, singular: string, plural = `${singular}s`): string {
   return `${count} ${count === 1 ? singular : plural}`;
 }
@@ -9,7 +9,7 @@ export function formatList(words: readonly string[]): string {
   return words.length < 2 ? (words[0] ?? '') : `${words.slice(0, -1).join(', ')} and ${words.at(-1) ?? ''}`;
 }
 
-/** Names the first five and counts the rest. */
+/** Lists the first five names and counts the rest. */
 export function formatShortList(names: readonly string[]): string {
   return names.length > 5 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : formatList(names);
 }
@@ -21,10 +21,10 @@ const durationUnits = [
   { name: 's', ms: 1000 },
 ] as const;
 
-/** `400 ms`, `40 s`, `1 min 40 s`, `2 h 5 min`, `3 d 4 h`. */
+/** Formats a duration with at most two units, such as `400 ms`, `1 min 40 s` or `3 d 4 h`. */
 export function formatDuration(ms: number): string {
   if (ms < 0) return `-${formatDuration(-ms)}`;
-  const first = durationUnits.findIndex((span) => ms >= span.ms);
+  const first = durationUnits.findIndex((unit) => ms >= unit.ms);
   if (first === -1) return `${Math.round(ms)} ms`;
   let rest = ms;
   const parts: string[] = [];
@@ -41,12 +41,12 @@ const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'] as const;
 export const mib = 1024 ** 2;
 export const gib = 1024 ** 3;
 
-/** `24 GiB`, `3.1 GiB`, `512 MiB`. */
+/** Formats a size in binary units, such as `3.1 GiB` or `512 MiB`. */
 export function formatBytes(bytes: number): string {
   if (bytes < 0) return `-${formatBytes(-bytes)}`;
   let amount = bytes;
   let unit = 0;
-  // Rounded first, so that 1023.9 MiB reads `1 GiB` and not `1024 MiB`.
+  // The value is rounded before the unit is chosen, so that 1023.9 MiB becomes `1 GiB` and not `1024 MiB`.
   while (roundForDisplay(amount) >= 1024 && unit < byteUnits.length - 1) {
     amount /= 1024;
     unit += 1;

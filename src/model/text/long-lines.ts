@@ -1,9 +1,15 @@
-/** A regular expression can take quadratic time on one line, so lines from machines that we do not trust are shortened before any parser sees them. */
+/** A regular expression can take quadratic time on a long line, so output from untrusted machines is truncated before it is parsed. */
 
-/** The longest real lines, such as apt's `Inst` with its list of broken packages, have all that matters at their start. */
+/**
+ * Truncating at this length is safe: the longest real lines, such as apt's `Inst` with its list of broken packages, have the relevant part
+ * at the start.
+ */
 const maxLineLength = 8192;
 
-/** The ellipsis keeps a shortened line from matching a pattern for a whole one. A word that is cut is dropped, because half a secret is not redacted. */
+/**
+ * Truncated lines end in an ellipsis, so they cannot match a pattern for a complete line. A word that would be cut is dropped, because
+ * redaction would miss half a secret.
+ */
 export function truncateLongLines(text: string): string {
   if (text.length <= maxLineLength) return text;
   return text

@@ -3,9 +3,9 @@
 const safeWordPattern = /^[A-Za-z0-9_@%+:,./-][A-Za-z0-9_@%+=:,./-]*$/;
 
 /**
- * Plain words stay as they are, so that process lists are readable.
+ * Quotes a word only if necessary, so that process lists stay readable.
  *
- * @throws TypeError for a NUL byte, which no argument can contain.
+ * @throws TypeError if the word contains a NUL byte, which no argument can hold.
  */
 export function posixQuote(word: string): string {
   if (word.includes('\0')) throw new TypeError('an argument cannot contain a NUL byte');

@@ -1,23 +1,23 @@
-/** Keeps secrets out of all that is written for people. */
+/** Removes secrets from logs, reports and notifications. */
 
 const replacement = '[secret]';
 
 /**
- * Text that is a secret wherever it is, and never part of our own sentences. Each pattern checks the secret's first character before it looks back:
- * otherwise a long row of blanks would take quadratic time.
+ * These patterns match secrets in any text and never match proxroll's own messages. Each checks the secret's first character before its
+ * lookbehind, because a long run of spaces would otherwise take quadratic time.
  */
 const unambiguousPatterns: readonly RegExp[] = [
   /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)/g,
-  // https://user:password@host; a password may hold an @ of its own.
+  // This matches the credentials in https://user:password@host, where the password may itself contain an @.
   /(?<=:\/\/)[^\s/?#"'\\<>]+(?=@)/g,
   // Webhooks carry their secret in the path.
   /(?<=https?:\/\/[^\s/"'\\<>]+\/)(?:api\/webhooks|hooks|services|webhook)\/[^\s"'\\<>]+/g,
   /(?=\S)(?<=\bBearer\s+|\bPVEAPIToken=)[^\s"'\\,;<>]+/g,
 ];
 
-/** Our own sentences may look like this too, so these are only for texts from outside. */
+/** These patterns could also match proxroll's own messages, so they are applied only to external text. */
 const aggressivePatterns: readonly RegExp[] = [
-  // //user:password@server/share, as mounts write it.
+  // This matches the credentials in //user:password@server/share, as used for CIFS mounts.
   /(?<=(?:^|[\s"'=(])\/\/)[^\s/?#"'\\<>]+(?=@)/gm,
   /(?=\S)(?<=\bBasic\s+)[^\s"'\\,;]+/g,
   /(?=[^\s"'\\,;&)])(?<=(?:pass(?:word|wd|phrase)?|pwd|secret|token|api[-_]?key|auth(?:orization)?|credentials?|private[-_]?key)["'\\]*\s*[:=]\s*["'\\]*)(?!\[|Bearer\b|Basic\b)[^\s"'\\,;&)]+/gi,
@@ -25,14 +25,14 @@ const aggressivePatterns: readonly RegExp[] = [
 
 export const secretPatterns: readonly RegExp[] = [...unambiguousPatterns, ...aggressivePatterns];
 
-/** For texts from outside, such as output of a command: removes what looks like a secret. */
+/** Removes anything that looks like a secret from external text, such as the output of a command. */
 export function redactLikelySecrets(text: string): string {
   return redactPatterns(text, secretPatterns);
 }
 
 /**
- * @returns a function that removes these secrets, also in the form they have in a URL, a JSON string, a page or broken into lines, and what is
- * clearly a secret
+ * Creates a function that removes the given secrets and anything that is clearly a secret. It also finds them when they are URL-encoded,
+ * JSON-escaped, HTML-escaped or wrapped across lines.
  */
 export function createRedactor(secrets: readonly string[]): (text: string) => string {
   const forms = new Set(
@@ -40,9 +40,9 @@ export function createRedactor(secrets: readonly string[]): (text: string) => st
       .filter((secret) => secret.trim() !== '')
       .flatMap((secret) => [secret, encodeURIComponent(secret), JSON.stringify(secret).slice(1, -1), escapeLikeHtml(secret)]),
   );
-  // The longest first: one secret may be a part of another.
-  const known = [...forms].sort((a, b) => b.length - a.length).map(toSecretPattern);
-  const all = known.length === 0 ? undefined : new RegExp(known.join('|'), 'g');
+  // Longer secrets are matched first, because one secret may contain another.
+  const patterns = [...forms].sort((a, b) => b.length - a.length).map(toSecretPattern);
+  const all = patterns.length === 0 ? undefined : new RegExp(patterns.join('|'), 'g');
   return (text) => redactPatterns(all === undefined ? text : text.replace(all, replacement), unambiguousPatterns);
 }
 
@@ -50,21 +50,21 @@ export function createRedactor(secrets: readonly string[]): (text: string) => st
 export function redactDeep<T>(value: T, redact: (text: string) => string): T;
 export function redactDeep(value: unknown, redact: (text: string) => string): unknown {
   if (typeof value === 'string') return redact(value);
-  if (Array.isArray(value)) return value.map((one: unknown) => redactDeep(one, redact));
+  if (Array.isArray(value)) return value.map((item: unknown) => redactDeep(item, redact));
   if (typeof value !== 'object' || value === null) return value;
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, redactDeep<unknown>(one, redact)]));
+  return Object.fromEntries(Object.entries(value).map(([name, item]) => [name, redactDeep<unknown>(item, redact)]));
 }
 
-function redactPatterns(text: string, shapes: readonly RegExp[]): string {
-  return shapes.reduce((left, shape) => left.replace(shape, replacement), text);
+function redactPatterns(text: string, patterns: readonly RegExp[]): string {
+  return patterns.reduce((redacted, pattern) => redacted.replace(pattern, replacement), text);
 }
 
-/** As `report/page/markup.ts` writes it. */
+/** This must escape the same characters as the `markup` template that builds HTML pages. */
 function escapeLikeHtml(text: string): string {
   return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;').replaceAll("'", '&#39;');
 }
 
-/** Texts are broken into lines at their blanks. */
+/** Any whitespace matches a space in the secret, because text may be wrapped at spaces. */
 function toSecretPattern(text: string): string {
   return text.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&').replaceAll(/\s+/g, '\\s+');
 }

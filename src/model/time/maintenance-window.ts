@@ -1,9 +1,9 @@
-/** Maintenance windows. */
+/** Parses maintenance windows and determines whether one is open. */
 
 const weekdays = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;
 export type Weekday = (typeof weekdays)[number];
 
-/** `from` and `to` are minutes since midnight; `to` at or before `from` ends on the next day. */
+/** The times are minutes since midnight. If `toMinute` is not after `fromMinute`, the window ends on the next day. */
 export interface MaintenanceWindow {
   readonly days: readonly Weekday[];
   readonly fromMinute: number;
@@ -18,13 +18,15 @@ export type MaintenanceWindowStatus =
 const minutesPerDay = 1440;
 
 /**
- * `sat,sun 04:00-08:00`, `mon-fri 22:00-02:00`, `daily 01:00-24:00`, and the same as people write it: `Saturday 4:00 – 8:00`, `Sat and Sun 4am-8am`.
- * @returns nothing for a text that is none or has two meanings
+ * Parses a window such as `sat,sun 04:00-08:00`, `mon-fri 22:00-02:00` or `daily 01:00-24:00`. It also accepts informal forms such as
+ * `Sat and Sun 4am-8am`.
+ *
+ * @returns `undefined` if the text is invalid or ambiguous.
  */
 export function parseMaintenanceWindow(text: string): MaintenanceWindow | undefined {
   const [, dayText, from, to] = /^(\D+?)[ ,](\d[\d:.]*(?: ?[ap]m)?)-(\d[\d:.]*(?: ?[ap]m)?)$/.exec(normalizeSeparators(text)) ?? [];
   if (dayText === undefined || from === undefined || to === undefined) return undefined;
-  // `4-8pm` begins in the morning for one reader and in the evening for another.
+  // `4-8pm` is rejected, because it could start at 4 am or at 4 pm.
   if (from.endsWith('m') !== to.endsWith('m')) return undefined;
   const days = /^(daily|every day)$/.test(dayText) ? weekdays : parseWeekdays(dayText);
   const [fromMinute, toMinute] = [parseTimeOfDay(from), parseTimeOfDay(to)];
@@ -32,22 +34,22 @@ export function parseMaintenanceWindow(text: string): MaintenanceWindow | undefi
   return { days, fromMinute, toMinute };
 }
 
-/** As it was understood: `Mon-Fri 22:00-02:00`. @param text one that is a window */
+/** Normalizes a valid window for display, such as `Mon-Fri 22:00-02:00`. */
 export function formatMaintenanceWindow(text: string): string {
   const { days = [], fromMinute = 0, toMinute = 0 } = parseMaintenanceWindow(text) ?? {};
   const inOrder = weekdays.filter((day) => days.includes(day));
   const names = inOrder.map((day) => `${day.slice(0, 1).toUpperCase()}${day.slice(1)}`);
-  const [first, last] = [inOrder[0], inOrder.at(-1)].map((day) => weekdays.findIndex((one) => one === day));
-  const isRow = names.length > 2 && Number(last) - Number(first) === names.length - 1;
-  const dayText = names.length === 7 ? 'every day' : isRow ? `${names[0] ?? ''}-${names.at(-1) ?? ''}` : names.join(', ');
+  const [first, last] = [inOrder[0], inOrder.at(-1)].map((day) => weekdays.findIndex((candidate) => candidate === day));
+  const isRange = names.length > 2 && Number(last) - Number(first) === names.length - 1;
+  const dayText = names.length === 7 ? 'every day' : isRange ? `${names[0] ?? ''}-${names.at(-1) ?? ''}` : names.join(', ');
   return `${dayText} ${formatTimeOfDay(fromMinute)}-${formatTimeOfDay(toMinute)}`;
 }
 
 function formatTimeOfDay(minuteOfDay: number): string {
-  return [Math.floor(minuteOfDay / 60), minuteOfDay % 60].map((figure) => String(figure).padStart(2, '0')).join(':');
+  return [Math.floor(minuteOfDay / 60), minuteOfDay % 60].map((part) => String(part).padStart(2, '0')).join(':');
 }
 
-/** In lower case, with `-` for "to" and `,` for "and". */
+/** Converts the text to lower case, and replaces "to" with `-` and "and" with `,`. */
 function normalizeSeparators(text: string): string {
   return text
     .toLowerCase()
@@ -74,32 +76,40 @@ function parseWeekdays(text: string): readonly Weekday[] | undefined {
 
 const fullWeekdayNames = ['monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday', 'sunday'] as const;
 
-/** `sat`, `Sat.`, `Saturdays`, `sa`. @returns the day counted from Monday */
+/**
+ * Parses a day such as `sat`, `Sat.`, `Saturdays` or `sa`.
+ *
+ * @returns The index of the day, where Monday is 0.
+ */
 export function parseWeekday(word: string): number | undefined {
   const [, name] = /^([a-z]{2,}?)s?\.?$/.exec(word.toLowerCase()) ?? [];
   const day = name === undefined ? -1 : fullWeekdayNames.findIndex((whole) => whole.startsWith(name));
   return day < 0 ? undefined : day;
 }
 
-/** `04:30`, `4.30`, `4`, `4:30 am` as minutes since midnight; `24:00` is the day's end. @returns nothing for another text */
+/**
+ * Converts `04:30`, `4.30`, `4` or `4:30 am` to minutes since midnight; `24:00` is the end of the day. Returns `undefined` for invalid
+ * text.
+ */
 export function parseTimeOfDay(text: string): number | undefined {
-  const [, hourText, minuteText = '00', half] = /^(\d{1,2})(?:[:.](\d{2}))? ?([ap]m)?$/.exec(text) ?? [];
+  const [, hourText, minuteText = '00', meridiem] = /^(\d{1,2})(?:[:.](\d{2}))? ?([ap]m)?$/.exec(text) ?? [];
   const [hours, minutes] = [Number(hourText), Number(minuteText)];
-  if (hourText === undefined || minutes > 59 || (half !== undefined && (hours < 1 || hours > 12))) return undefined;
-  const total = (half === undefined ? hours : (hours % 12) + (half === 'pm' ? 12 : 0)) * 60 + minutes;
+  if (hourText === undefined || minutes > 59 || (meridiem !== undefined && (hours < 1 || hours > 12))) return undefined;
+  const total = (meridiem === undefined ? hours : (hours % 12) + (meridiem === 'pm' ? 12 : 0)) * 60 + minutes;
   return total <= minutesPerDay ? total : undefined;
 }
 
 /**
- * Windows that follow on each other count as one. They are by the wall clock, so one may be an hour shorter or longer when the clock changes.
- * @param timeZone an IANA name, or `local` for the zone of this machine
+ * Adjacent windows count as one. Windows follow the wall clock, so a daylight saving change can make one an hour shorter or longer.
+ *
+ * @param timeZone - An IANA zone name, or `local` for this machine's zone.
  */
 export function getWindowStatus(windows: readonly MaintenanceWindow[], nowMs: number, timeZone: string): MaintenanceWindowStatus {
   if (windows.length === 0) return { kind: 'always' };
   const wallClock = createWallClock(timeZone);
   if (!isOpen(windows, wallClock(nowMs)))
     return { kind: 'closed', opensInMinutes: minutesUntilOpen(windows, (minutes) => wallClock(nowMs + minutes * 60_000)) };
-  // In real time: the wall clock may skip an hour.
+  // The remaining time is counted in real minutes, because the wall clock may skip an hour.
   let left = 1;
   while (left < 7 * minutesPerDay && isOpen(windows, wallClock(nowMs + left * 60_000))) left += 1;
   return { kind: 'open', leftMinutes: left };
@@ -109,9 +119,10 @@ export function getWindowStatus(windows: readonly MaintenanceWindow[], nowMs: nu
 const maxWaitMinutes = 15 * minutesPerDay;
 
 /**
- * Counts real minutes. Reading the wall clock of a zone is slow, so it is read once an hour, and every minute only in an hour in which it is changed.
+ * Counts the real minutes until a window opens. Converting to a time zone is slow, so it is done once per hour, and per minute only during
+ * a daylight saving change.
  *
- * @param wallClockIn gives the minute of the week after so many real minutes.
+ * @param wallClockIn - Returns the minute of the week after the given number of real minutes.
  */
 function minutesUntilOpen(windows: readonly MaintenanceWindow[], wallClockIn: (minutes: number) => number): number {
   for (let hour = 0, start = wallClockIn(0); hour < maxWaitMinutes; hour += 60) {
@@ -137,9 +148,9 @@ function isOpen(windows: readonly MaintenanceWindow[], minute: number): boolean 
   });
 }
 
-/** Minutes since Monday 00:00 on the wall clock of the zone. */
+/** Creates a function that converts a time to minutes since Monday 00:00 in the given zone. */
 function createWallClock(timeZone: string): (ms: number) => number {
-  // Intl would keep 8 MiB of tables in the service's memory.
+  // The local zone is handled without Intl, which would keep 8 MiB of tables in memory.
   if (timeZone === 'local')
     return (ms) => {
       const at = new Date(ms);

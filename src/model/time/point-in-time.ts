@@ -1,20 +1,26 @@
-/** Moments as people write them, in the time zone of this node unless they name one. */
+/** Parses times as users type them. A time without a zone is in the local time zone. */
 import { parseTimeOfDay, parseWeekday } from './maintenance-window.ts';
 
 export type ParsedTime =
   | { readonly ms: number }
-  /** The reason, to be put behind "this is no time: ". */
+  /** `wrong` explains why the text is not a valid time. */
   | { readonly wrong: string };
 
-/** `2026-12-01`, `2026-12-01 06:00`, `tomorrow 06:00`, `sat`, `sunday 8:00`, `18:30`, `2h`, `3d`. @param nowMs what the relative ones count from */
+/**
+ * Parses times such as `2026-12-01 06:00`, `tomorrow 06:00`, `sat`, `sunday 8:00`, `18:30`, `2h` or `3d`.
+ *
+ * @param nowMs - The time from which relative times are counted.
+ */
 export function parsePointInTime(text: string, nowMs: number): ParsedTime {
-  const plain = text.trim().toLowerCase().replaceAll(/\s+/g, ' ');
+  const normalized = text.trim().toLowerCase().replaceAll(/\s+/g, ' ');
   return (
-    parseDateTime(plain) ?? parseRelativeTime(plain, nowMs) ?? parseNextOccurrence(plain, nowMs) ?? { wrong: `'${text}' is not understood` }
+    parseDateTime(normalized) ??
+    parseRelativeTime(normalized, nowMs) ??
+    parseNextOccurrence(normalized, nowMs) ?? { wrong: `'${text}' is not understood` }
   );
 }
 
-/** A date with or without a time and a zone; a date alone means its midnight. @returns nothing for a text of another form */
+/** Parses a date with an optional time and zone; a date alone means midnight. Returns `undefined` if the text has a different form. */
 export function parseDateTime(text: string): ParsedTime | undefined {
   const [, date = '', time = '00:00', seconds = '0', zone] =
     /^(\d{4}-\d{1,2}-\d{1,2})(?:(?:t| )(\d{1,2}(?::\d{2})?(?: ?[ap]m)?)(?::(\d{2}(?:\.\d+)?))?(?: ?(z|utc|gmt|[+-]\d{2}(?::?\d{2})?))?)?$/.exec(
@@ -26,14 +32,17 @@ export function parseDateTime(text: string): ParsedTime | undefined {
   if (noon.getUTCMonth() !== month - 1 || noon.getUTCDate() !== day) return { wrong: `there is no ${date}` };
   const minute = parseTimeOfDay(time);
   if (minute === undefined || Number(seconds) >= 60) return { wrong: `there is no ${time} on any clock` };
-  const beyondMs = Number(seconds) * 1000;
-  if (zone === undefined) return { ms: toLocalTimeMs(year, month - 1, day, minute) + beyondMs };
+  const secondsMs = Number(seconds) * 1000;
+  if (zone === undefined) return { ms: toLocalTimeMs(year, month - 1, day, minute) + secondsMs };
   const [, sign = '+', hours = '0', minutes = '0'] = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone) ?? [];
   const offset = (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1);
-  return { ms: Date.UTC(year, month - 1, day, 0, minute - offset) + beyondMs };
+  return { ms: Date.UTC(year, month - 1, day, 0, minute - offset) + secondsMs };
 }
 
-/** `2h`, `in 3 days`, `1d 12h`, `1h30m`; `3m` could be months. Days and weeks end at the same time of day, also when the clock changes. */
+/**
+ * Parses `2h`, `in 3 days`, `1d 12h` or `1h30m`. `3m` is rejected because it could mean months. Days and weeks keep the time of day across
+ * daylight saving changes.
+ */
 function parseRelativeTime(text: string, nowMs: number): ParsedTime | undefined {
   const number = (unit: string) => `(?:(\\d{1,4}) ?(?:${unit}) ?)?`;
   const span = new RegExp(
@@ -47,25 +56,25 @@ function parseRelativeTime(text: string, nowMs: number): ParsedTime | undefined 
   return { ms: later.getTime() + (hours * 60 + minutes) * 60_000 };
 }
 
-/** `tomorrow`, `today 18:00`, `saturday`, `sun 8:00`, `06:00`: the next such time. */
+/** Returns the next occurrence of a time such as `tomorrow`, `today 18:00`, `saturday`, `sun 8:00` or `06:00`. */
 function parseNextOccurrence(text: string, nowMs: number): ParsedTime | undefined {
   const [whole, dayWord, time = '00:00'] = /^(?:on )?([a-z]+\.?)?(?:(?:^|,? )(?:at )?(\d{1,2}(?::\d{2})?(?: ?[ap]m)?))?$/.exec(text) ?? [];
-  // A number alone may be hours, days or a time.
+  // A bare number is rejected, because it could mean hours, days or a time of day.
   if (whole === undefined || /^\d*$/.test(text)) return undefined;
   const minute = parseTimeOfDay(time);
   const weekday = dayWord === undefined ? undefined : parseWeekday(dayWord);
-  const fixed = dayWord === 'today' ? 0 : dayWord === 'tomorrow' ? 1 : undefined;
-  if (minute === undefined || (dayWord !== undefined && weekday === undefined && fixed === undefined)) return undefined;
+  const dayOffset = dayWord === 'today' ? 0 : dayWord === 'tomorrow' ? 1 : undefined;
+  if (minute === undefined || (dayWord !== undefined && weekday === undefined && dayOffset === undefined)) return undefined;
   const now = new Date(nowMs);
   const after = (days: number) => toLocalTimeMs(now.getFullYear(), now.getMonth(), now.getDate() + days, minute);
-  if (fixed !== undefined) return { ms: after(fixed) };
+  if (dayOffset !== undefined) return { ms: after(dayOffset) };
   // getDay counts from Sunday.
   const first = weekday === undefined ? 0 : (weekday + 1 - now.getDay() + 7) % 7;
   const ms = after(first);
   return { ms: ms > nowMs ? ms : after(first + (weekday === undefined ? 1 : 7)) };
 }
 
-/** When the clock changes, a skipped time is the one after the gap, and of a repeated one the later counts, so that nothing ends too early. */
+/** Around a daylight saving change, a skipped or repeated time resolves to the later moment, so that nothing expires too early. */
 function toLocalTimeMs(year: number, month: number, day: number, minute: number): number {
   const first = new Date(year, month, day, 0, minute);
   const again = new Date(first.getTime() + 3_600_000);

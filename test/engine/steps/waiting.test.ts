@@ -14,7 +14,7 @@ import { VirtualClock } from '../../../sim/runtime/virtual-clock.ts';
 function waiter(): { readonly clock: VirtualClock; readonly who: WaitContext; readonly stop: () => void } {
   const clock = new VirtualClock();
   const stop = new AbortController();
-  return { clock, who: { runtime: { ports: { clock } }, stop: stop.signal }, stop: () => stop.abort() };
+  return { clock, who: { runtime: { ports: { clock } }, stop: stop.signal, watches: new Map() }, stop: () => stop.abort() };
 }
 
 /** How long a sleep of ten seconds lasts when a unit on pve2 tells `told` after three. */

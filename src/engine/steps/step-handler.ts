@@ -1,0 +1,82 @@
+/** Defines the contract between the step executor and the stages, which implement one handler for each kind of step. */
+import type { Dependency } from '../../gates/disruption.ts';
+import { omitUndefined } from '../../model/omit-undefined.ts';
+import type { StepTraits } from '../../model/plan/step-traits.ts';
+import type { MachineStep, NodeStep, NodeStepKind, Step } from '../../model/plan/step.ts';
+import type { QueryResult } from '../../model/query-result.ts';
+import type { HaManagedGuest, StepMemo } from '../../model/run/event.ts';
+import type { PauseCode, PauseReason } from '../../model/run/pause.ts';
+import type { RunContext } from '../run-context.ts';
+import { buildMachineStepId } from './step-ids.ts';
+
+/**
+ * Implements one kind of step. The executor in `execute-step.ts` calls these methods, and `step-limits.ts` provides the timeouts and retry
+ * limits.
+ */
+export interface StepHandler<S, R extends StepMemo = StepMemo> {
+  /** Reads the values that `probe` later needs to tell whether the step took effect. They are journaled before `run` is called. */
+  remember?(step: S, context: RunContext): Promise<R>;
+  /**
+   * Reports what currently depends on the machine, or nothing if the machine has already restarted. The executor passes the result to the
+   * disruption gate before each attempt. Steps that reboot, restart, shut down or roll back must implement it.
+   */
+  dependencies?(step: S, remembered: R, context: RunContext): Promise<readonly QueryResult<Dependency>[]>;
+  /**
+   * Performs the step. It is called again after a transient error if `probe` says that the goal is not reached, so it must be safe to
+   * repeat.
+   *
+   * @throws PauseError if an administrator has to decide how to continue.
+   */
+  run(step: S, remembered: R, context: RunContext): Promise<void>;
+  /**
+   * Checks whether the step's goal is reached. After a transient error it is called again.
+   *
+   * @throws PauseError if the goal can never be reached.
+   */
+  probe(step: S, remembered: R, context: RunContext): Promise<StepProbeResult>;
+  /** The initial interval between probes, which defaults to one second. It grows during long waits. */
+  readonly pollMs?: number;
+  /**
+   * Returns the pause to report when the step times out.
+   *
+   * @param seen - The last probe result or error.
+   * @param next - The advice from `probe`, if it gave any.
+   */
+  onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseReason };
+}
+
+export type StepProbeResult =
+  | { readonly yes: true; readonly detail?: string; readonly kernel?: string; readonly managed?: readonly HaManagedGuest[] }
+  /**
+   * The goal is not reached yet. `alsoMs` extends the timeout for something that finishes by itself, and `afterMs` delays the next probe.
+   */
+  | { readonly yes: false; readonly seen: string; readonly next?: string; readonly alsoMs?: number; readonly afterMs?: number }
+  /** The step failed with a transient error, and should be retried after `afterMs` if it has attempts left. */
+  | { readonly yes: false; readonly seen: string; readonly next?: string; readonly again: true; readonly afterMs?: number };
+
+/** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
+export function pauseOnTimeout(
+  code: PauseCode,
+  what: (node: string) => string,
+  next: string | ((node: string) => string),
+): StepHandler<Pick<Step, 'node'>>['onTimeout'] {
+  return ({ node }, seen) => ({ code, reason: { what: what(node), seen, next: typeof next === 'string' ? next : next(node) } });
+}
+
+export type NodeStepHandlers = { readonly [K in NodeStepKind]: StepHandler<Extract<NodeStep, { kind: K }>> };
+
+export interface MachineStepHandler extends StepHandler<MachineStep> {
+  readonly traits: StepTraits;
+}
+
+export function createMachineStep(stage: string, machine: string, name: string, { traits }: MachineStepHandler, why: string): MachineStep {
+  const { awaited, usuallyS } = traits;
+  return {
+    id: buildMachineStepId(stage, machine, name),
+    kind: `${stage}:${name}`,
+    node: machine,
+    why,
+    awaited,
+    ...omitUndefined({ usuallyS }),
+  };
+}
