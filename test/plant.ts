@@ -1,5 +1,5 @@
 /** Runs the product with one planted bug, and tells which invariants said something. */
-import type { NodeStepHandlers } from '../src/engine/run-context.ts';
+import type { NodeStepHandlers } from '../src/engine/steps/step-handler.ts';
 import { invariants } from '../sim/invariants/index.ts';
 import { runScenario } from '../sim/scenario/runner.ts';
 import type { AgentMain } from '../sim/scenario/runner.ts';

@@ -14,7 +14,8 @@ import type { MachinePatchStatus } from '../model/metrics.ts';
 import type { SkippedMachine, MachinePlan, Plan } from '../model/plan/plan.ts';
 import type { MachineStep, Step } from '../model/plan/step.ts';
 import type { Argv, Host } from '../ports/shell.ts';
-import type { RunContext, NodeStepHandlers, MachineStepHandler } from './run-context.ts';
+import type { RunContext } from './run-context.ts';
+import type { NodeStepHandlers, MachineStepHandler } from './steps/step-handler.ts';
 
 /** Bundles the ports, configuration and stages. It is created once, by `main.ts` or by the simulator. */
 export interface Runtime {

@@ -294,7 +294,7 @@ function buildResumedRebootMessage(state: RunState, atMs: number): NotificationM
 /** Names the machines that were skipped without failing, for example because they were on hold, unreachable or could not be drained. */
 function summarizeSkipped({ plan, nodesDone }: RunState): readonly string[] {
   const names = new Set([
-    ...(plan?.left ?? []).flatMap(({ subject, why }) => (isUpToDate(why) ? [] : [subject])),
+    ...(plan?.left ?? []).flatMap((skipped) => (isUpToDate(skipped) ? [] : [skipped.subject])),
     ...nodesDone.flatMap((done) => (done.failed !== true && wasSkippedOrFailed(done) ? [done.node] : [])),
   ]);
   return names.size === 0 ? [] : [`${names.size > 2 ? names.size : formatList([...names])} skipped`];

@@ -76,7 +76,7 @@ export function buildUpcomingRunMessage(
 
 function listPlanFacts(plan: Plan, earlierRuns: readonly RunState[]): readonly NameValuePair[] {
   const { tracks, machines = [] } = plan;
-  const skipped = plan.left.flatMap(({ subject, why }) => (isUpToDate(why) ? [] : [subject]));
+  const skipped = plan.left.flatMap((skipped) => (isUpToDate(skipped) ? [] : [skipped.subject]));
   const restarted = machines.filter(({ steps }) =>
     steps.some(({ kind, guest }) => getShortStepKind(kind) === 'restart' && guest === undefined),
   );

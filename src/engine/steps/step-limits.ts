@@ -2,7 +2,7 @@
 import type { Config } from '../../config/schema.ts';
 import { traitsByStepKind, type StepTraits } from '../../model/plan/step-traits.ts';
 import { isMachineStep, getShortStepKind, type Step } from '../../model/plan/step.ts';
-import type { StepHandler } from '../run-context.ts';
+import type { StepHandler } from './step-handler.ts';
 import type { Stages } from '../runtime.ts';
 
 interface ResolvedStepHandler {

@@ -3,6 +3,7 @@
  * checks the target's state, storages, CPU and versions.
  */
 import { filterAddressesInNetwork } from '../network/address.ts';
+import { findDiskCapacityObstacles, type DiskCapacityOptions } from './disk-capacity.ts';
 import {
   findDiskCopyObstacles,
   isFullyReplicated,
@@ -13,9 +14,7 @@ import {
   findReplicaObstacles,
   indexStoragesByNode,
   listUnreplicatedDisks,
-  findDiskCapacityObstacles,
   type DiskMigrationLimits,
-  type DiskCapacityOptions,
 } from './disks.ts';
 import type { GuestConfig, GuestFacts, GuestVolume, MappedDevice } from './guest.ts';
 import { findHaRuleObstacles } from './ha-rules.ts';

@@ -32,7 +32,7 @@ export function formatPlan(plan: Plan, { width, colour }: TextOutputOptions, ear
   const colourize = createColourizer(colour);
   const stats = buildStepDurationStats(earlierRuns);
   const { tracks, machines = [] } = plan;
-  const skipped = plan.left.filter(({ why }) => !isUpToDate(why));
+  const skipped = plan.left.filter((skipped) => !isUpToDate(skipped));
   const names = [...[...tracks, ...machines].map((nodePlan) => nodePlan.node), ...skipped.map(({ subject }) => subject)];
   const nameWidth = Math.max(6, ...names.map(getDisplayWidth)) + 2;
   const upToDate = formatUpToDateMachines(plan);

@@ -56,7 +56,7 @@ export function listUnfinishedWork({ nodes, left }: RunReport): readonly Unfinis
     ...nodes.flatMap(({ node, endedAtMs, result: { word, what, remaining } }) =>
       (endedAtMs === undefined ? [what === '' ? word : `${word}, ${what}`] : remaining).map((why) => ({ subject: node, why })),
     ),
-    ...left.filter(({ why }) => !isUpToDate(why)),
+    ...left.filter((skipped) => !isUpToDate(skipped)),
   ];
 }
 

@@ -178,7 +178,7 @@ export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): stri
 
 /** Names the machines that needed no changes, or returns an empty string if there are none. */
 export function formatUpToDateMachines({ left }: Pick<Plan, 'left'>): string {
-  const subjects = left.flatMap(({ subject, why }) => (isUpToDate(why) ? [subject] : []));
+  const subjects = left.flatMap((skipped) => (isUpToDate(skipped) ? [skipped.subject] : []));
   return subjects.length === 0 ? '' : `nothing to do: ${subjects.join(', ')}`;
 }
 

@@ -42,7 +42,7 @@ export function formatRunStatus(
 ): string {
   const colourize = createColourizer(colour);
   const rows = buildMachineStatusRows(state);
-  const skipped = (state.plan?.left ?? []).filter(({ why }) => !isUpToDate(why));
+  const skipped = (state.plan?.left ?? []).filter((skipped) => !isUpToDate(skipped));
   const nameWidth =
     Math.max(0, ...rows.map((row) => getDisplayWidth(row.node)), ...skipped.map(({ subject }) => getDisplayWidth(subject))) + 2;
   const headline = earlierRuns === 'lost' ? formatInterruptedHeadline(state) : formatRunHeadline(state, nowMs);

@@ -121,7 +121,7 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
 
 function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
   const { tracks, machines = [] } = plan;
-  const left = plan.left.filter(({ why }) => !isUpToDate(why));
+  const left = plan.left.filter((skipped) => !isUpToDate(skipped));
   const stages = [...new Set(machines.map(({ stage }) => stage))];
   return markup`${renderTurnList('Nodes, one at a time', tracks.map(describeNodeTurn), (node) => estimateTurnDurationMs({ plan }, node, earlierRuns))}
     ${stages.map((stage) => renderTurnList(capitalizeSentence(stage), machines.filter((machine) => machine.stage === stage).map(describeMachineTurn)))}

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gib } from '../../../src/model/text/format.ts';
-import { findDiskCapacityObstacles, type DiskCapacityOptions } from '../../../src/model/guests/disks.ts';
+import { findDiskCapacityObstacles, type DiskCapacityOptions } from '../../../src/model/guests/disk-capacity.ts';
 import { knownValue } from '../../../src/model/query-result.ts';
 import type { StorageFacts } from '../../../src/model/cluster/cluster-state.ts';
 import { guest, node, snapshot, storage, volume } from '../../builders.ts';

@@ -1,6 +1,6 @@
 /** The smallest stage there can be: each lamp gets a new bulb, which is one step. */
 import type { SkippedMachine } from '../../../src/model/plan/plan.ts';
-import { createMachineStep, type MachineStepHandler } from '../../../src/engine/run-context.ts';
+import { createMachineStep, type MachineStepHandler } from '../../../src/engine/steps/step-handler.ts';
 import { catchAsSkipReason } from '../../../src/engine/steps/failures.ts';
 import type { PlannedMachine, MachineStage } from '../../../src/engine/runtime.ts';
 
