@@ -1,11 +1,11 @@
-/** The commands as the program itself has them: the manual page and the completions are made from this. */
+/** Reads the command tree from the program itself. The man page and the shell completions are generated from it. */
 import type { Argument, Command } from 'commander';
 import type { CliEnvironment } from '../src/cli/interfaces.ts';
 import { buildCliProgram } from '../src/cli/program.ts';
 import { CliSession } from '../src/cli/session.ts';
 
 export interface CliCommandInfo {
-  /** `history show`; empty for the program. */
+  /** The path is the command's full name, such as `history show`. It is empty for the program itself. */
   readonly path: string;
   readonly description: string;
   readonly arguments: readonly {
@@ -19,16 +19,16 @@ export interface CliCommandInfo {
 }
 
 export interface CliOptionInfo {
-  /** `-o`, `--output`. */
+  /** The names include their dashes, as in `-o` and `--output`. */
   readonly names: readonly string[];
-  /** `<file>` where it takes a value. */
+  /** If the option takes a value, this is its placeholder, such as `<file>`. */
   readonly value?: string;
   readonly description: string;
 }
 
 export function buildCliCommandTree(): CliCommandInfo {
   const out = { colour: false, columns: () => 80, write: () => undefined };
-  // What is built is only looked at: nothing else of the entrance is needed for that.
+  // The program is only inspected and never run, so it needs no other part of the environment.
   const session = new CliSession({ version: '', out, err: out } as unknown as CliEnvironment);
   return describeCommand(buildCliProgram(session), '');
 }
@@ -48,7 +48,7 @@ function describeCommand(command: Command, path: string): CliCommandInfo {
       ...command.options.filter((option) => !option.hidden).map(describeOption),
       { names: ['-h', '--help'], description: 'show this help' },
     ],
-    // Those that only our own units call are hidden.
+    // Hidden commands are left out, because only our own systemd units call them.
     commands: command
       .createHelp()
       .visibleCommands(command)
@@ -61,7 +61,7 @@ function describeOption({ flags, description }: { readonly flags: string; readon
   return { names: flags.match(/--?[a-z][a-z-]*/g) ?? [], ...(value === undefined ? {} : { value }), description };
 }
 
-/** The program and everything below it. */
+/** Returns the command and all of its subcommands as a flat list. */
 export function listCliCommands(command: CliCommandInfo = buildCliCommandTree()): readonly CliCommandInfo[] {
   return [command, ...command.commands.flatMap(listCliCommands)];
 }

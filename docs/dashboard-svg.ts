@@ -1,4 +1,4 @@
-/** Panels of a dashboard with what their queries were answered, as an SVG. */
+/** Draws the panels of a Grafana dashboard and their query results as an SVG. */
 import { formatBytes, formatDuration } from '../src/model/text/format.ts';
 
 export interface GrafanaPanel {
@@ -19,7 +19,7 @@ interface Thresholds {
   readonly steps: readonly { readonly color: string; readonly value: number | null }[];
 }
 
-/** All series of a panel; `target` says which query they come from. */
+/** Holds all series of a panel. `target` is the index of the query that a series comes from. */
 export type PanelQueryResults = readonly {
   readonly metric: Readonly<Record<string, string>>;
   readonly value?: readonly [number, string];
@@ -39,7 +39,7 @@ const colours: Readonly<Record<string, string>> = {
 };
 const seriesColours = ['#0969da', '#bc4c00', '#1a7f37', '#8250df', '#cf222e'] as const;
 
-/** @param days from the first sample to the last */
+/** @param days The time from the first sample to the last. */
 export function renderDashboardSvg(panels: readonly GrafanaPanel[], answers: readonly PanelQueryResults[], days: number): string {
   const rows = Math.max(...panels.map(({ gridPos: { y, h } }) => y + h));
   const [width, height] = [24 * unit + gap, rows * (unit - 8) + gap];
@@ -69,11 +69,11 @@ function renderPanel(panel: GrafanaPanel, answers: PanelQueryResults, days: numb
 }
 
 function renderStat(panel: GrafanaPanel, [first]: PanelQueryResults): string {
-  const { unit: its, thresholds } = panel.fieldConfig.defaults;
+  const { unit: valueUnit, thresholds } = panel.fieldConfig.defaults;
   const legend = panel.targets[0]?.legendFormat ?? '';
   const value = Number(first?.value?.[1]);
   const named = /^\{\{(\w+)\}\}$/.exec(legend)?.[1];
-  const text = first === undefined ? 'No data' : named === undefined ? formatValue(value, its) : (first.metric[named] ?? '');
+  const text = first === undefined ? 'No data' : named === undefined ? formatValue(value, valueUnit) : (first.metric[named] ?? '');
   const own = panel.fieldConfig.overrides.find(({ matcher }) => matcher.options === text)?.properties.find(({ id }) => id === 'color');
   const fixed = own?.value as { readonly fixedColor: string } | undefined;
   const [width, height] = getPanelSize(panel);
@@ -112,13 +112,13 @@ function renderGraph(panel: GrafanaPanel, answers: PanelQueryResults, days: numb
   const [left, top, right, bottom] = [70, 34, width - 12, height - 46];
   const times = answers.flatMap(({ values = [] }) => values.map(([time]) => time));
   const [first, last] = [Math.min(...times), Math.max(...times)];
-  const most = Math.max(1, ...answers.flatMap(({ values = [] }) => values.map(([, value]) => Number(value))));
+  const maxValue = Math.max(1, ...answers.flatMap(({ values = [] }) => values.map(([, value]) => Number(value))));
   const x = (time: number): number => left + ((time - first) / Math.max(1, last - first)) * (right - left);
-  const y = (value: number): number => bottom - (value / most) * (bottom - top);
-  const its = panel.fieldConfig.defaults.unit;
+  const y = (value: number): number => bottom - (value / maxValue) * (bottom - top);
+  const valueUnit = panel.fieldConfig.defaults.unit;
   const grid = [0, 0.5, 1].map(
     (part) =>
-      `<path d="M${left} ${y(most * part)}H${right}" stroke="#d8dee4"/><text x="${left - 8}" y="${y(most * part) + 4}" text-anchor="end" fill="#59636e" font-size="11">${escapeXml(formatValue(most * part, its))}</text>`,
+      `<path d="M${left} ${y(maxValue * part)}H${right}" stroke="#d8dee4"/><text x="${left - 8}" y="${y(maxValue * part) + 4}" text-anchor="end" fill="#59636e" font-size="11">${escapeXml(formatValue(maxValue * part, valueUnit))}</text>`,
   );
   const marks = Array.from({ length: Math.floor(days) + 1 }, (_, day) => first + day * 86_400).map(
     (time) =>
@@ -126,7 +126,7 @@ function renderGraph(panel: GrafanaPanel, answers: PanelQueryResults, days: numb
   );
   const drawn = answers.map(({ values = [] }, at) => {
     const path = values.map(([time, value], index) => {
-      // What was not scraped is not drawn.
+      // The line is interrupted where samples are missing.
       const before = values[index - 1]?.[0];
       return `${before === undefined || time - before > 3600 ? 'M' : 'L'}${x(time).toFixed(1)} ${y(Number(value)).toFixed(1)}`;
     });
@@ -139,9 +139,9 @@ function renderGraph(panel: GrafanaPanel, answers: PanelQueryResults, days: numb
   return [...grid, ...marks, ...drawn, ...legend].join('');
 }
 
-function formatValue(value: number, its: string | undefined): string {
-  if (its === 's') return formatDuration(value * 1000);
-  return its === 'bytes' ? formatBytes(value) : String(Math.round(value * 10) / 10);
+function formatValue(value: number, valueUnit: string | undefined): string {
+  if (valueUnit === 's') return formatDuration(value * 1000);
+  return valueUnit === 'bytes' ? formatBytes(value) : String(Math.round(value * 10) / 10);
 }
 
 function getThresholdColour(thresholds: Thresholds | undefined, value: number): string {

@@ -1,7 +1,7 @@
 /**
- * Makes `docs/img/dashboard.svg`: `node --import tsx docs/dashboard.ts`. What the panels of the shipped dashboard show of two simulated runs, a
- * week apart, of which the second one has paused. Their queries are answered by a real Prometheus (Debian's `prometheus`); drawn by us, as
- * panels of that place, kind and unit, and not by Grafana.
+ * Generates `docs/img/dashboard.svg` when run as `node --import tsx docs/dashboard.ts`. The picture shows the shipped dashboard
+ * after two simulated runs a week apart, the second of which has paused. A real Prometheus (Debian's `prometheus`) answers the
+ * queries, but our own code draws the panels, not Grafana.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,10 +18,10 @@ const pictureFile = new URL('img/dashboard.svg', import.meta.url);
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
 
-/** How often node_exporter would be asked, more or less. */
+/** Prometheus would scrape node_exporter about this often. */
 const scrapeIntervalMs = 120_000;
 
-/** A run that ends well, six days with a look an hour, new packages, and a run that pauses. */
+/** Simulates a successful run, six days of hourly metrics with new packages appearing, and then a run that pauses. */
 async function simulateTwoRuns(): Promise<SimulatedProgram['figures']> {
   const service = await SimulatedProgram.make({
     world: fiveNodeWorld,
@@ -47,25 +47,25 @@ async function simulateTwoRuns(): Promise<SimulatedProgram['figures']> {
   return service.figures;
 }
 
-/** The same packages once more, one version further. */
+/** Returns the same packages again, each with a higher version. */
 function listNextVersions() {
   return (packageSets['month-9'] ?? []).map(({ to, ...rest }) => ({ ...rest, from: to, to: `${to}.1` }));
 }
 
-/** @returns what Prometheus says to each panel's queries */
-async function queryPanels(panels: readonly GrafanaPanel[], figures: SimulatedProgram['figures']): Promise<readonly PanelQueryResults[]> {
+/** Returns the results that Prometheus gives for each panel's queries. */
+async function queryPanels(panels: readonly GrafanaPanel[], samples: SimulatedProgram['figures']): Promise<readonly PanelQueryResults[]> {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-dashboard-'));
-  const [first, last] = [figures[0]?.atMs ?? 0, figures.at(-1)?.atMs ?? 0];
+  const [first, last] = [samples[0]?.atMs ?? 0, samples.at(-1)?.atMs ?? 0];
   try {
-    writeFileSync(join(folder, 'figures'), formatOpenMetrics(figures, first, last));
-    const made = ran('promtool', ['tsdb', 'create-blocks-from', 'openmetrics', join(folder, 'figures'), join(folder, 'tsdb')]);
-    if (made.exit !== 0) throw new Error(made.out);
+    writeFileSync(join(folder, 'figures'), formatOpenMetrics(samples, first, last));
+    const backfill = ran('promtool', ['tsdb', 'create-blocks-from', 'openmetrics', join(folder, 'figures'), join(folder, 'tsdb')]);
+    if (backfill.exit !== 0) throw new Error(backfill.out);
     writeFileSync(join(folder, 'prometheus.yml'), '{}');
     const port = await freePort();
     const api = `http://127.0.0.1:${port}/api/v1`;
-    const ask = async (path: string, words: Readonly<Record<string, string>>) =>
-      (JSON.parse(await got(`${api}/${path}?${new URLSearchParams(words).toString()}`)) as { data: { result: PanelQueryResults } }).data
-        .result;
+    const queryApi = async (path: string, parameters: Readonly<Record<string, string>>) =>
+      (JSON.parse(await got(`${api}/${path}?${new URLSearchParams(parameters).toString()}`)) as { data: { result: PanelQueryResults } })
+        .data.result;
     const prometheus = await started(
       'prometheus',
       [
@@ -85,7 +85,9 @@ async function queryPanels(panels: readonly GrafanaPanel[], figures: SimulatedPr
               targets.map(({ expr }) => {
                 const query = expr.replaceAll('$cluster', cluster);
                 const [start, end] = [String(first / 1000), String(last / 1000)];
-                return type === 'timeseries' ? ask('query_range', { query, start, end, step: '1800' }) : ask('query', { query, time: end });
+                return type === 'timeseries'
+                  ? queryApi('query_range', { query, start, end, step: '1800' })
+                  : queryApi('query', { query, time: end });
               }),
             )
           ).flatMap((result, at) => result.map((one) => ({ ...one, target: at }))),
@@ -99,11 +101,11 @@ async function queryPanels(panels: readonly GrafanaPanel[], figures: SimulatedPr
   }
 }
 
-/** The file as it stood at each scrape. */
-function formatOpenMetrics(figures: SimulatedProgram['figures'], firstMs: number, lastMs: number): string {
+/** Builds one sample for each scrape from the metrics file as it was at that time. */
+function formatOpenMetrics(samples: SimulatedProgram['figures'], firstMs: number, lastMs: number): string {
   const series = new Map<string, string[]>();
   for (let atMs = firstMs; atMs <= lastMs; atMs += scrapeIntervalMs) {
-    const { text = '' } = figures.filter((one) => one.atMs <= atMs).at(-1) ?? {};
+    const { text = '' } = samples.filter((one) => one.atMs <= atMs).at(-1) ?? {};
     for (const [, name = '', value = ''] of text.matchAll(/^(proxroll_\S*(?:\{.*\})?) (\S+)$/gm))
       series.set(name, [...(series.get(name) ?? []), `${name} ${value} ${(atMs / 1000).toFixed(3)}`]);
   }
@@ -111,8 +113,8 @@ function formatOpenMetrics(figures: SimulatedProgram['figures'], firstMs: number
 }
 
 const { panels } = JSON.parse(readFileSync(dashboardFile, 'utf8')) as { panels: readonly GrafanaPanel[] };
-const figures = await simulateTwoRuns();
+const samples = await simulateTwoRuns();
 writeFileSync(
   pictureFile,
-  renderDashboardSvg(panels, await queryPanels(panels, figures), ((figures.at(-1)?.atMs ?? 0) - (figures[0]?.atMs ?? 0)) / dayMs),
+  renderDashboardSvg(panels, await queryPanels(panels, samples), ((samples.at(-1)?.atMs ?? 0) - (samples[0]?.atMs ?? 0)) / dayMs),
 );

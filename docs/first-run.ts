@@ -1,10 +1,10 @@
-/** Fills `docs/first-run.md` with what its commands print on a simulated home cluster, one after the other, when every question is answered with yes. */
+/** Updates `docs/first-run.md` with the real output of its commands on a simulated home cluster. Every prompt is answered with yes. */
 import { homeLabWorld } from '../sim/world/presets.ts';
 import { SimulatedProgram, type InteractiveTerminal } from '../test/cli/simulated-program.ts';
 import { FakeTerminal } from '../test/report/fake-terminal.ts';
 import { readRepositoryFile, keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
 
-/** Commands load what they need in real time, so no two runs take the same simulated time. */
+/** The simulated durations vary slightly each time, because commands load their modules in real time. */
 export async function renderFirstRunPage(): Promise<string> {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: '# none yet', pace: 300 });
   const parts: string[] = [];
@@ -28,6 +28,6 @@ async function captureOutput(service: SimulatedProgram, argv: readonly string[])
   };
   await service.calls(argv, person);
   await service.ends();
-  // Of the log only the end of each node's turn.
+  // The log is shortened to the last line of each node's turn.
   return terminal.written.trim().replaceAll(/(?:^\d\d:\d\d:\d\d {2}(?!\w+: done).*\n)+/gm, '…\n');
 }

@@ -1,7 +1,7 @@
 /**
- * Makes from the schema `docs/configuration.md`, `etc/config.yaml` and proxroll-config(5), from the commands as the program has them
- * proxroll(8) and the completions, from what the program prints the other pages below: `node --import tsx docs/generate.ts`.
- * `test/config/documentation.test.ts` fails when they are behind.
+ * Generates the reference pages, the example configuration, the man pages, the completions and the terminal pictures from the
+ * program itself. Run it with `node --import tsx docs/generate.ts`. `test/config/documentation.test.ts` fails if a generated
+ * file is out of date.
  */
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -17,7 +17,7 @@ import { quantityExamples, configValueNotations } from './value-notations.ts';
 
 const repositoryRoot = new URL('..', import.meta.url);
 
-/** Each generated file by its path in the repository. */
+/** Maps the path of each generated file to the function that renders it. */
 export const docGenerators: Readonly<Record<string, () => string | Promise<string>>> = {
   'docs/configuration.md': renderConfigurationPage,
   'docs/first-run.md': renderFirstRunPage,
@@ -32,7 +32,7 @@ export const docGenerators: Readonly<Record<string, () => string | Promise<strin
   'debian/completions/_proxroll': renderZshCompletion,
 };
 
-/** As people look for them. What is in no group is needed rarely. */
+/** The reference lists the keys by topic. Keys that are in no group appear under "Rarely needed". */
 const keyGroups: readonly (readonly [title: string, keys: readonly string[]])[] = [
   ['When', ['windows', 'time_zone', 'excluded_nodes', 'hold_paths']],
   [

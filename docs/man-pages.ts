@@ -1,4 +1,4 @@
-/** Manual pages: proxroll(8) from the commands as they are, proxroll-config(5) from the schema. */
+/** Generates the man pages: proxroll(8) from the command tree, and proxroll-config(5) from the schema. */
 import { readFileSync } from 'node:fs';
 import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
 import { listConfigKeys, type ConfigKeyInfo } from '../src/config/schema-keys.ts';
@@ -8,14 +8,14 @@ import { quantityExamples } from './value-notations.ts';
 
 const renderHeader = (name: string, section: number) => `.TH ${name} ${section} "${readReleaseDate()}" "proxroll" "System administration"`;
 
-/** Of the newest entry of the package's changelog, so that a page does not change with the day it is made on. */
+/** The date comes from the newest entry in `debian/changelog`, so that a page does not depend on when it is generated. */
 function readReleaseDate(): string {
   const changelog = readFileSync(new URL('../debian/changelog', import.meta.url), 'utf8');
   const signed = /^ -- .*>  (.*)$/m.exec(changelog)?.[1] ?? '';
   return new Date(signed).toISOString().slice(0, 10);
 }
 
-/** Text in a page: a dash is a dash and no hyphen, and no line begins with a command of roff. */
+/** Escapes text for roff, so that dashes do not become hyphens and no line is read as a roff request. */
 function escapeRoff(text: string): string {
   return text
     .replaceAll('\\', '\\e')
@@ -31,7 +31,7 @@ function renderSentence(text: string): string {
 const renderOption = ({ names, value, description }: CliOptionInfo) =>
   `.TP\n${names.map((name) => `\\fB${escapeRoff(name)}\\fR`).join(', ')}${value === undefined ? '' : ` \\fI${escapeRoff(value.slice(1, -1))}\\fR`}\n${renderSentence(description)}`;
 
-/** What no help text has. */
+/** The man page adds this text to the help text of a command. */
 const extraCommandText: Readonly<Record<string, string>> = {
   rehearse: `The words of \\fB\\-\\-fail\\fR are
 .IR NODE " never\\-returns" ,
@@ -46,7 +46,7 @@ const extraCommandText: Readonly<Record<string, string>> = {
 .RI "apt failing\\-postinst on " NODE .`,
 };
 
-/** `RUN`, `[RUN]`, `[RECEIVER]...`: as the synopsis of a command has it. */
+/** Formats an argument for a synopsis, as in `RUN`, `[RUN]` or `[RECEIVER]...`. */
 function renderArgument({ name, required, variadic }: CliCommandInfo['arguments'][number]): string {
   const word = `\\fI${escapeRoff(name)}\\fR`;
   return `${required ? word : `[${word}]`}${variadic ? '...' : ''}`;

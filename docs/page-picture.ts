@@ -1,4 +1,7 @@
-/** `docs/img/page.webp`: the page on a phone during a run, when it needs somebody, and with a plan: `node --import tsx docs/page-picture.ts` */
+/**
+ * Generates `docs/img/page.webp` when run as `node --import tsx docs/page-picture.ts`. It shows the web page on a phone during
+ * a run, during a pause, and with a plan.
+ */
 import { writeFile } from 'node:fs/promises';
 import type { JournalEntry } from '../src/model/run/event.ts';
 import { savePlanByDigest } from '../src/engine/planning/saved-plans.ts';

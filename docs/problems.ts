@@ -1,4 +1,4 @@
-/** `docs/problems.md`: every code of a check, a pause and an exit, from the tables that `proxroll explain` prints. */
+/** Generates `docs/problems.md`, which lists every check, pause and exit code with the text that `proxroll explain` prints. */
 import { pauseExplanations } from '../src/report/status/pause-explanations.ts';
 import { Exit, exitCodeExplanations } from '../src/cli/exit-codes.ts';
 import { getExplanationsByCode } from '../src/cli/commands/explain.ts';
@@ -9,7 +9,7 @@ import { reportStylesheet } from '../src/report/html/stylesheet.ts';
 import { pveCheckExplanations } from '../src/stages/pve/checks/explained.ts';
 import type { CheckName } from '../src/stages/pve/checks/preflight.ts';
 
-/** What most clusters meet first, in this order. */
+/** Most clusters run into these problems first, so they are listed first. */
 const commonCodes: readonly (CheckName | PauseCode)[] = [
   'guest-moves',
   'guest-locks',
@@ -69,7 +69,7 @@ ${Object.entries(Exit)
 `;
 }
 
-/** The same for links of messages and alerts: each code is an anchor. Proxmox VE's web server shows it on the node that proxroll is on. */
+/** Renders the page that notifications and alerts link to, with an anchor for each code. Proxmox VE's web server serves it. */
 export async function renderProblemsHtml(): Promise<string> {
   const entry = ([code, { means, fix, more = '' }]: readonly [string, Explanation]) =>
     markup`<section id="${code}">

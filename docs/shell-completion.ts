@@ -1,7 +1,7 @@
-/** Completion for bash and zsh. Both know the commands by their path, and take runs and nodes from where they lie. */
+/** Generates the completions for bash and zsh. Both read the names of runs, plans and nodes from the file system. */
 import { listCliCommands, type CliCommandInfo } from './command-tree.ts';
 
-/** What an argument or the value of an option may be, by its name. */
+/** Infers what to complete from the name of an argument, or of an option's value. */
 function getValueKind(name: string): 'run' | 'node' | 'plan' | 'file' | undefined {
   if (/^(run|other)$/.test(name)) return 'run';
   if (/^(node|name|on)$/.test(name)) return 'node';
@@ -31,7 +31,7 @@ const listFlags = (command: CliCommandInfo) => command.options.flatMap(({ names 
 const getLastWord = (path: string) => path.split(' ').at(-1) ?? '';
 const quoteForShell = (text: string) => `'${text.replaceAll("'", "'\\''")}'`;
 
-/** For `/usr/share/bash-completion/completions/proxroll`. */
+/** The package installs the result as `/usr/share/bash-completion/completions/proxroll`. */
 export function renderBashCompletion(): string {
   const cases = listCliCommands().map((command) => {
     const words = [...command.commands.map(({ path }) => getLastWord(path)), ...listFlags(command)];
@@ -81,7 +81,7 @@ complete -F _proxroll proxroll
 `;
 }
 
-/** For `/usr/share/zsh/vendor-completions/_proxroll`. */
+/** The package installs the result as `/usr/share/zsh/vendor-completions/_proxroll`. */
 export function renderZshCompletion(): string {
   const described = (name: string, description: string) =>
     quoteForShell(`${name.replaceAll(':', '\\:')}:${description.replaceAll(':', '\\:')}`);

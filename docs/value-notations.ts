@@ -1,8 +1,8 @@
-/** Other ways to write a value than the one that the reference shows. A test reads them all. */
+/** Lists the alternative notations for values that the configuration reference shows. A test verifies that each one is accepted. */
 
 export interface ConfigValueNotation {
   readonly what: string;
-  /** The whole configuration for it; `VALUE` stands for the value. */
+  /** This is a whole configuration in which `VALUE` marks the position of the value. */
   readonly at: string;
   readonly plain: string;
   readonly also: readonly string[];
@@ -52,7 +52,7 @@ export const configValueNotations: readonly ConfigValueNotation[] = [
   { what: 'a key of a group', at: 'VALUE', plain: 'guests: { default: shutdown }', also: ['guests.default: shutdown'] },
 ];
 
-/** One of each kind, for a sentence. */
+/** Gives one example each of a duration, a percentage and a size, for use in a sentence. */
 export const quantityExamples = configValueNotations
   .slice(0, 3)
   .map(({ also }) => also[0])

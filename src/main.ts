@@ -1,4 +1,4 @@
-/** Starts proxroll: the only file besides `connect.ts` that knows real adapters, the environment, arguments and signals. */
+/** This is the entry point of the CLI. It connects the commands to the real adapters, the environment, the arguments and signals. */
 import { appendFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { readFileUpTo } from './adapters/files/bounded-file.ts';
@@ -21,22 +21,22 @@ import { createRedactor } from './model/text/redact.ts';
 import { encodeToMatchFile, decodeTextFile } from './model/text/encoding.ts';
 import { verifyLogin } from './web/auth/login.ts';
 
-/** Set by the build; missing if it runs from its sources. */
+/** The build defines this constant. It is missing when proxroll runs from source. */
 declare const __PROXROLL_VERSION__: string | undefined;
 
 const stateFolder = '/var/lib/proxroll';
 const keyFolder = `${stateFolder}/ssh`;
-/** This holds the largest configuration in any encoding, and any secret. */
+/** This limit fits the largest allowed configuration in any encoding, and any secret. */
 const maxConfigBytes = 4 * 1024 ** 2;
 /** A saved plan or rehearsal of a very large cluster has a few megabytes. */
 const maxNamedFileBytes = 64 * 1024 ** 2;
 const clock = createSystemClock();
 const version = typeof __PROXROLL_VERSION__ === 'string' ? __PROXROLL_VERSION__ : 'from source';
 
-/** Goes over all that is written for people: a foreign tool or server may repeat a secret. */
+/** All output passes through this function, because an external tool or server may echo a secret. */
 let redactSecrets = (text: string): string => text;
 
-/** Why a part of the output was not written. A run is on the disk all the same, so nothing ends because of it. */
+/** Records the first error in writing to stdout or stderr. Such an error does not stop a run, whose journal is on disk anyway. */
 let outputError: string | undefined;
 const onOutputError = (why: string) => void (outputError ??= why);
 
@@ -46,7 +46,7 @@ const environment: CliEnvironment = {
   out: createTerminalOutput(process.stdout, (text) => redactSecrets(text), onOutputError),
   err: createTerminalOutput(process.stderr, (text) => redactSecrets(text), onOutputError),
   interactive: Boolean(process.stdin.isTTY) && Boolean(process.stdout.isTTY),
-  // systemd names the timer that started a service (systemd.exec(5), since 252).
+  // Since version 252, systemd tells a service which timer started it (see systemd.exec(5)).
   startedByTimer: await wasStartedByTimer(process.env),
   prompt: (question) => promptUser(question, process),
   onInterrupt: (listener) => {
@@ -55,7 +55,7 @@ const environment: CliEnvironment = {
   },
   readConfig: async ({ configFile }) => {
     const loaded = await loadConfigFile(configFile, readTextFile);
-    // Secrets from other files come with the receivers.
+    // Secrets in other files are added when the receivers are loaded.
     redactSecrets = createRedactor('config' in loaded ? findInlineSecrets(loaded.config) : []);
     return loaded;
   },
@@ -65,11 +65,11 @@ const environment: CliEnvironment = {
     const { createMachineKeyStore: machineKeys } = await import('./adapters/ssh/machine-keys.ts');
     return machineKeys(keyFolder);
   },
-  connect: async (globals, config, need) => {
+  connect: async (globals, config, scope) => {
     assertRoot();
     const { connect } = await import('./connect.ts');
     const caller = globals.caller ?? (environment.startedByTimer ? 'the timer' : await identifyInvokingUser(process.env));
-    return connect(globals, config, need, await loadReceivers(config), {
+    return connect(globals, config, scope, await loadReceivers(config), {
       version,
       clock,
       stateFolder,
@@ -94,9 +94,9 @@ const environment: CliEnvironment = {
 };
 
 process.exitCode = await runCli(process.argv.slice(2), environment);
-// Kept connections and the lock's holder would keep the process alive; everything durable is on the disk by now.
+// The exit is explicit, because open connections and the lock holder would keep the process alive. All state is on disk by now.
 process.stdout.write('', () => {
-  // A file's error is reported a moment after the write.
+  // If stdout is a file, a write error is only reported a moment after the write.
   setImmediate(() => {
     if (outputError !== undefined && process.exitCode === Exit.ok) {
       process.stderr.write(
@@ -112,21 +112,20 @@ async function readTextFile(file: string, maxBytes = maxConfigBytes): Promise<st
   return decodeTextFile(await readFileUpTo(file, maxBytes));
 }
 
-/** The receivers with their secrets; what mail needs is loaded with the first letter. */
+/** Reads the receivers' secrets. The mail library is loaded only when the first mail is sent. */
 async function loadReceivers(config: Config): Promise<LoadedReceivers> {
   const { createMailClient: nodeMail } = await import('./adapters/network/mail-client.ts');
-  const read = await readSecrets(config, {
+  const secrets = await readSecrets(config, {
     env: (name) => process.env[name],
     credentialsFolder: process.env['CREDENTIALS_DIRECTORY'],
     read: async (file) => ({ text: await readTextFile(file), mode: (await stat(file)).mode }),
     run: runSecretCommand,
   });
-  const telling = buildLoadedReceivers(read, { http: createHttpClient(), mail: nodeMail() }, hostname().split('.')[0] ?? '');
-  redactSecrets = telling.redact;
-  return telling;
+  const loaded = buildLoadedReceivers(secrets, { http: createHttpClient(), mail: nodeMail() }, hostname().split('.')[0] ?? '');
+  redactSecrets = loaded.redact;
+  return loaded;
 }
 
-/** @throws CommandRefusedError */
 function assertRoot(): void {
   if (process.getuid?.() !== 0) throw createNotRootError();
 }

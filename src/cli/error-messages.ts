@@ -1,4 +1,4 @@
-/** Any error as what, seen, next and an exit code. The one place that turns errors into words for people. */
+/** Turns any error into a message (what happened, the evidence, the next step) and an exit code. No other file does this. */
 import { CommandFailedError, summarizeCommandOutput, UnparsableOutputError } from '../clients/core/command.ts';
 import { formatConfigProblem, type ConfigProblem } from '../config/load.ts';
 import { defaultConfigFile } from '../config/source.ts';
@@ -14,13 +14,13 @@ import { InvalidConfigError, CommandRefusedError } from './errors.ts';
 
 export interface ErrorExplanation {
   readonly what: string;
-  /** Empty when `what` says it all. */
+  /** This is the evidence. It is empty if `what` says everything. */
   readonly seen: string;
   readonly next: string;
   readonly exit: ExitCode;
 }
 
-/** @returns what to tell; an error that nobody expected is a bug and says so */
+/** Explains an error to the user. An error of an unexpected type is reported as a bug. */
 export function explainError(error: unknown): ErrorExplanation {
   if (error instanceof CommandRefusedError) return { what: error.what, seen: error.seen, next: error.next, exit: error.exit };
   if (error instanceof InvalidConfigError)
@@ -69,7 +69,7 @@ export function explainError(error: unknown): ErrorExplanation {
   return explainFileSystemError(error) ?? explainBug(error);
 }
 
-/** The option that names the file again, when it is not the one that is read by itself. */
+/** Returns the `-c FILE` option that a suggested command needs if the configuration is not in the default file. */
 function formatConfigOption(problems: readonly ConfigProblem[]): string {
   const file = problems[0]?.file ?? defaultConfigFile;
   return file === defaultConfigFile ? '' : `-c ${file} `;
@@ -91,18 +91,18 @@ function explainShellFailure(error: ShellError): ErrorExplanation {
   return { what: `${error.host} ${what}`, seen: error.message, next, exit: Exit.blocked };
 }
 
-/** Errors of the operating system about files. One of our own that is missing would be our mistake. */
+/** Explains file system errors. A missing file in our own state folder is left out, because that would be a bug. */
 function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code, path, message } = error as NodeJS.ErrnoException;
-  const about = path ?? 'a file';
+  const file = path ?? 'a file';
   if (code === 'EACCES' || code === 'EPERM')
-    return { what: `${about} may not be used by this user`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
+    return { what: `${file} may not be used by this user`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
   if (code === 'ENOSPC' || code === 'EDQUOT')
-    return { what: `the disk with ${about} is full`, seen: message, next: 'free space there, then try again', exit: Exit.paused };
+    return { what: `the disk with ${file} is full`, seen: message, next: 'free space there, then try again', exit: Exit.paused };
   if (code === 'EROFS')
     return {
-      what: `${about} is on a file system that is read-only`,
+      what: `${file} is on a file system that is read-only`,
       seen: message,
       next: 'find out why (dmesg), then try again',
       exit: Exit.paused,
@@ -123,26 +123,26 @@ function explainBug(error: unknown): ErrorExplanation {
 
 export interface ErrorFormatOptions {
   readonly width: number;
-  /** Adds the stack of a bug. */
+  /** If true, the stack trace of a bug is included. */
   readonly debug: boolean;
 }
 
-/** @returns text for stderr, ending in a line break */
+/** Formats an error for stderr. The text ends with a line break. */
 export function formatCliError(error: unknown, { width, debug }: ErrorFormatOptions): string {
-  const trouble = explainError(error);
+  const explanation = explainError(error);
   const problems = error instanceof InvalidConfigError ? error.problems.map(formatConfigProblem) : [];
-  const stack = debug && trouble.exit === Exit.bug ? listStackLines(error) : [];
+  const stack = debug && explanation.exit === Exit.bug ? listStackLines(error) : [];
   return [
-    ...wrapWithIndent('proxroll: ', trouble.what, width),
+    ...wrapWithIndent('proxroll: ', explanation.what, width),
     ...problems.map((problem) => `  ${problem}`),
-    ...(trouble.seen === '' ? [] : wrapWithIndent('    seen: ', trouble.seen, width)),
-    ...(trouble.next === '' ? [] : wrapWithIndent('    next: ', trouble.next, width)),
+    ...(explanation.seen === '' ? [] : wrapWithIndent('    seen: ', explanation.seen, width)),
+    ...(explanation.next === '' ? [] : wrapWithIndent('    next: ', explanation.next, width)),
     ...stack,
     '',
   ].join('\n');
 }
 
-/** With the causes below: the first error is often not the one that matters. */
+/** Includes the stack of each cause, because the outermost error is often not the one that matters. */
 function listStackLines(error: unknown): readonly string[] {
   if (!(error instanceof Error)) return [];
   return [

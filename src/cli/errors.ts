@@ -1,4 +1,4 @@
-/** Reasons why proxroll does not even begin: nothing was touched. */
+/** Defines the errors with which a command refuses to start. Nothing has been changed when one of them is thrown. */
 import { formatConfigProblem, type ConfigProblem } from '../config/load.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 
@@ -22,7 +22,7 @@ export function createNotRootError(): CommandRefusedError {
   );
 }
 
-/** @param seen what is missing here: `/etc/pve/.members is not there`, `pveversion is not installed` */
+/** @param seen The evidence, such as `pveversion is not installed`. */
 export function createNotProxmoxError(seen: string): CommandRefusedError {
   return new CommandRefusedError(
     'this machine is not a Proxmox VE node',
@@ -31,7 +31,7 @@ export function createNotProxmoxError(seen: string): CommandRefusedError {
   );
 }
 
-/** @param version as `pveversion` told it: `7.4-3` */
+/** @param version The version that `pveversion` reports, such as `7.4-3`. */
 export function createProxmoxTooOldError(node: string, version: string): CommandRefusedError {
   return new CommandRefusedError(
     `${node} runs Proxmox VE ${version}, and proxroll needs 8 or newer`,
@@ -41,8 +41,8 @@ export function createProxmoxTooOldError(node: string, version: string): Command
 }
 
 export function createUnknownNodeError(names: readonly string[], known: readonly string[]): CommandRefusedError {
-  const which = names.length === 1 ? `there is no node ${names.join('')}` : `there are no nodes ${names.join(', ')}`;
-  return new CommandRefusedError(which, `nodes of this cluster: ${known.join(', ')}`, 'name nodes by their short names');
+  const headline = names.length === 1 ? `there is no node ${names.join('')}` : `there are no nodes ${names.join(', ')}`;
+  return new CommandRefusedError(headline, `nodes of this cluster: ${known.join(', ')}`, 'name nodes by their short names');
 }
 
 export function createUnknownRunError(run: string): CommandRefusedError {

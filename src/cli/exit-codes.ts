@@ -1,4 +1,4 @@
-/** What a command's exit code means. */
+/** Defines the exit codes, and the explanations that `proxroll explain` and the manual give for them. */
 import type { Explanation } from '../model/run/finding.ts';
 
 export const Exit = {

@@ -1,17 +1,20 @@
-/** Reads and writes files that are named on the command line, with errors in plain words. */
+/** Reads and writes files that are named on the command line, and explains failures in plain words. */
 import type { CliEnvironment } from './interfaces.ts';
 import { CommandRefusedError } from './errors.ts';
 
-/** @param wanted what to name instead: `a file written by: proxroll plan --json` @throws CommandRefusedError */
-export async function readFileArgument({ readText }: Pick<CliEnvironment, 'readText'>, file: string, wanted: string): Promise<string> {
+/**
+ * @param expected Describes the expected file for the error message, such as `a file that --save has written`.
+ * @throws CommandRefusedError if the file cannot be read.
+ */
+export async function readFileArgument({ readText }: Pick<CliEnvironment, 'readText'>, file: string, expected: string): Promise<string> {
   try {
     return await readText(file);
   } catch (error) {
-    throw toFileRefusal(error, file, 'read', `name ${wanted}`);
+    throw toFileRefusal(error, file, 'read', `name ${expected}`);
   }
 }
 
-/** @param write how it is written @throws CommandRefusedError */
+/** Calls `write`, and turns a file system error into a `CommandRefusedError` that names the file. */
 export async function writeFileArgument(file: string, write: () => Promise<void>): Promise<void> {
   try {
     await write();
@@ -20,24 +23,24 @@ export async function writeFileArgument(file: string, write: () => Promise<void>
   }
 }
 
-/** @returns the error itself when it does not come from the system */
-function toFileRefusal(error: unknown, file: string, done: 'read' | 'written', next: string): unknown {
+/** An error that does not come from the operating system is returned unchanged. */
+function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', next: string): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (typeof code !== 'string') return error;
   switch (code) {
     case 'ENOENT':
       return new CommandRefusedError(
-        done === 'read' ? `${file} does not exist` : `${file} was not written: there is no such folder`,
+        verb === 'read' ? `${file} does not exist` : `${file} was not written: there is no such folder`,
         '',
         next,
       );
     case 'ENOTDIR':
-      return new CommandRefusedError(`${file} was not ${done}: something in its path is a file, not a folder`, '', next);
+      return new CommandRefusedError(`${file} was not ${verb}: something in its path is a file, not a folder`, '', next);
     case 'EISDIR':
       return new CommandRefusedError(`${file} is a folder, not a file`, '', next);
     case 'EACCES':
     case 'EPERM':
-      return new CommandRefusedError(`${file} may not be ${done} by this user`, '', `${next}, or call the same command as root`);
+      return new CommandRefusedError(`${file} may not be ${verb} by this user`, '', `${next}, or call the same command as root`);
     case 'ENOSPC':
     case 'EDQUOT':
       return new CommandRefusedError(
@@ -46,6 +49,6 @@ function toFileRefusal(error: unknown, file: string, done: 'read' | 'written', n
         'free space there, or name a file elsewhere',
       );
     default:
-      return new CommandRefusedError(`${file} could not be ${done}`, message, next);
+      return new CommandRefusedError(`${file} could not be ${verb}`, message, next);
   }
 }

@@ -1,7 +1,7 @@
-/** Options that several commands share, and what commander has no way for. */
+/** Defines the options and option parsers that several commands share. */
 import { type Command, InvalidArgumentError } from 'commander';
 
-/** What a plan or a run can be limited to. */
+/** These options limit what a plan or a run covers. */
 export interface RunScopeOptions {
   readonly node?: readonly string[];
   readonly stage?: readonly string[];
@@ -16,9 +16,9 @@ export function addNodeAndStageOptions(command: Command): Command {
     .option('--stage <name>', stages, collectRepeatedOption);
 }
 
-/** An option that may be given several times, as commander wants it told. */
-export function collectRepeatedOption(value: string, before: readonly string[] = []): readonly string[] {
-  return before.includes(value) ? before : [...before, value];
+/** Lets commander collect the values of an option that may be repeated, without duplicates. */
+export function collectRepeatedOption(value: string, previous: readonly string[] = []): readonly string[] {
+  return previous.includes(value) ? previous : [...previous, value];
 }
 
 export function parseWholeNumberOption(text: string): number {
@@ -26,7 +26,7 @@ export function parseWholeNumberOption(text: string): number {
   return Number(text);
 }
 
-/** Where the command above has `--json` too, commander gives it to that one. */
+/** Also checks the parent commands, because commander gives `--json` to the parent if both define it. */
 export function hasJsonOption(command: Command): boolean {
   return command.optsWithGlobals<{ json?: true }>().json === true;
 }

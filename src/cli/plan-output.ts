@@ -1,4 +1,4 @@
-/** What a person reads before agreeing to a run: the plan, and what stands against it. */
+/** Formats what the user reads before confirming a run: the plan and the findings. */
 import { pluralize } from '../model/text/format.ts';
 import type { Finding } from '../model/run/finding.ts';
 import { computePlanDigest } from '../model/plan/plan-facts.ts';
@@ -12,41 +12,45 @@ import type { CliActions } from './interfaces.ts';
 import { Exit } from './exit-codes.ts';
 import { CommandRefusedError } from './errors.ts';
 
-/** It may take a while, and without a word people take that for hanging. */
+/** Refreshing can take a while, and without this notice the command would seem to hang. */
 export function formatRefreshNotice(machines: number): string {
   return `Refreshing the package lists of ${pluralize(machines, 'machine')} …`;
 }
 
-/** The findings come last: they decide, and the end is what stays on the screen. */
+/** The findings come last, because they matter most and the end of the output stays on the screen. */
 export function formatPlanWithFindings(
   findings: readonly Finding[],
   plan: Plan,
   options: TextOutputOptions,
   earlier: readonly RunState[] = [],
 ): string {
-  const telling = findings.filter((finding) => finding.severity !== 'info');
-  if (isEmptyPlan(plan) && telling.length === 0) return formatPlan(plan, options);
-  return `${formatPlan(plan, options, earlier)}\n${formatFindings(telling, options, formatPlanSummary(plan, earlier))}`;
+  const relevant = findings.filter((finding) => finding.severity !== 'info');
+  if (isEmptyPlan(plan) && relevant.length === 0) return formatPlan(plan, options);
+  return `${formatPlan(plan, options, earlier)}\n${formatFindings(relevant, options, formatPlanSummary(plan, earlier))}`;
 }
 
 /**
- * @param asked what that plan was made for
- * @param isShown whether the new one was printed just before
+ * Builds the error for `run --plan DIGEST` when the current plan no longer matches the digest.
+ *
+ * @param request The options that the plan was made with. The suggested commands repeat them.
+ * @param isShown True if the new plan has just been printed.
  */
 export async function buildPlanChangedError(
   actions: CliActions,
   approved: string,
   plan: Plan,
-  asked: RunRequest,
+  request: RunRequest,
   isShown: boolean,
 ): Promise<CommandRefusedError> {
-  const look = isShown ? 'what would be done now is shown above; to do that' : `look at it: ${formatProxrollCommand('plan', asked)}; then`;
+  const reviewHint = isShown
+    ? 'what would be done now is shown above; to do that'
+    : `look at it: ${formatProxrollCommand('plan', request)}; then`;
   return new CommandRefusedError(
     `plan ${approved} is not what would be done now, so nothing was started`,
     await actions.describePlanDifference(approved, plan),
     isEmptyPlan(plan)
       ? 'nothing is left to be done'
-      : `${look}: ${formatProxrollCommand('run', { ...asked, plan: computePlanDigest(plan) })}`,
+      : `${reviewHint}: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
     Exit.blocked,
   );
 }

@@ -1,4 +1,4 @@
-/** The command line. Adapters and the simulated cluster are loaded by the commands that need them, so that `--help` answers at once. */
+/** Builds the command line. Commands load adapters and the simulator on demand, so that `--help` starts quickly. */
 import { Command, CommanderError, Help } from 'commander';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { CliEnvironment } from './interfaces.ts';
@@ -33,7 +33,11 @@ const exitCodes = Object.entries(Exit)
   .map(([word, code]) => `${code} ${word}`)
   .join(', ');
 
-/** @param argv without the names of node and of the script @returns the exit code; whatever went wrong has been told on stderr */
+/**
+ * Runs one command and returns its exit code. Errors are printed to stderr, not thrown.
+ *
+ * @param argv The arguments without the paths of node and the script.
+ */
 export async function runCli(argv: readonly string[], entrance: CliEnvironment): Promise<ExitCode> {
   const session = new CliSession(entrance);
   try {
@@ -103,13 +107,13 @@ export function buildCliProgram(session: CliSession): Command {
   return program;
 }
 
-/** Behind every complaint about a command line stands the command that shows the right one. */
+/** Makes every usage error end with the `--help` command of the subcommand concerned. */
 function addHelpHints(command: Command, name: string): void {
   command.showHelpAfterError(`    next: ${name} --help`);
-  for (const below of command.commands) addHelpHints(below, `${name} ${below.name()}`);
+  for (const subcommand of command.commands) addHelpHints(subcommand, `${name} ${subcommand.name()}`);
 }
 
-/** As people look for them. */
+/** The main help lists the commands by task, in this order. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
   ['Patch the cluster', ['check', 'plan', 'run', 'approve', 'why-not', 'explain']],
   ['While a run is under way', ['status', 'pause', 'resume', 'cancel', 'loans']],
@@ -120,38 +124,44 @@ const commandGroups: readonly (readonly [title: string, commands: readonly strin
   ['Try it without risk', ['demo', 'rehearse']],
 ];
 
-/** Names of `cancel` in earlier releases. */
+/** These are the names that `cancel` had in earlier releases. They still work, but the main help omits them. */
 const hiddenCancelAliases: readonly string[] = ['stop', 'abandon'];
 
-/** The help of the program itself has its commands in groups; that of each command is laid out as ever. */
+/** Groups the commands in the main help. The help of a subcommand keeps commander's default layout. */
 export function formatGroupedHelp(command: Command, helper: Help): string {
-  const usual = new Help();
-  if (command.parent !== null) return usual.formatHelp(command, helper);
-  const above = Object.assign(Object.create(helper) as Help, { visibleCommands: () => [] });
-  const all = helper.visibleCommands(command).filter((one) => !hiddenCancelAliases.includes(one.name()));
-  const term = (one: Command) =>
+  const defaultHelp = new Help();
+  if (command.parent !== null) return defaultHelp.formatHelp(command, helper);
+  const helperWithoutCommands = Object.assign(Object.create(helper) as Help, { visibleCommands: () => [] });
+  const all = helper.visibleCommands(command).filter((subcommand) => !hiddenCancelAliases.includes(subcommand.name()));
+  const term = (subcommand: Command) =>
     [
-      one.name(),
+      subcommand.name(),
       helper
-        .subcommandTerm(one)
+        .subcommandTerm(subcommand)
         .replace(/^\S+( \[options\])?/, '')
         .trim(),
     ]
       .join(' ')
       .trimEnd();
-  const width = Math.max(...all.map((one) => term(one).length));
-  const listed = (title: string, some: readonly Command[]): string =>
+  const width = Math.max(...all.map((subcommand) => term(subcommand).length));
+  const formatGroup = (title: string, members: readonly Command[]): string =>
     [
       helper.styleTitle(`${title}:`),
-      ...some.map((one) => helper.formatItem(term(one), width, helper.subcommandDescription(one), helper)),
+      ...members.map((subcommand) => helper.formatItem(term(subcommand), width, helper.subcommandDescription(subcommand), helper)),
       '',
     ].join('\n');
   const grouped = commandGroups.map(([title, names]) =>
-    listed(
+    formatGroup(
       title,
-      names.flatMap((name) => all.filter((one) => one.name() === name)),
+      names.flatMap((name) => all.filter((subcommand) => subcommand.name() === name)),
     ),
   );
-  const others = all.filter((one) => one.name() !== 'help' && !commandGroups.some(([, names]) => names.includes(one.name())));
-  return [usual.formatHelp(command, above), ...grouped, ...(others.length === 0 ? [] : [listed('More', others)])].join('\n');
+  const others = all.filter(
+    (subcommand) => subcommand.name() !== 'help' && !commandGroups.some(([, names]) => names.includes(subcommand.name())),
+  );
+  return [
+    defaultHelp.formatHelp(command, helperWithoutCommands),
+    ...grouped,
+    ...(others.length === 0 ? [] : [formatGroup('More', others)]),
+  ].join('\n');
 }

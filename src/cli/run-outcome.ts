@@ -1,4 +1,4 @@
-/** How a run ended, told to a person and to the shell. */
+/** Turns the outcome of a run into output for the user and an exit code for the shell. */
 import { formatHoldStatus } from '../model/cluster/hold.ts';
 import { isIncomplete } from '../gates/recovery.ts';
 import { formatFindings } from '../report/plan/findings.ts';
@@ -37,7 +37,7 @@ export function getFinishedRunExitCode(state: Pick<RunState, 'nodesDone' | 'unhe
   return isIncomplete(state) ? Exit.incomplete : Exit.ok;
 }
 
-/** Writes the answer to stdout. */
+/** Prints the outcome to stdout and returns the exit code. */
 export function printRunOutcome(session: CliSession, outcome: RunCommandOutcome, json: boolean): ExitCode {
   const { kind, ...facts } = outcome;
   if (json) session.printJson({ outcome: kind, ...('state' in outcome ? buildRunStatusJson(outcome.state) : facts) });
@@ -76,7 +76,7 @@ export function formatLocalRebootNotice(state: RunState): string {
   return `${state.node} reboots now, which ends this session. The run continues by itself; when it is back: proxroll status`;
 }
 
-/** As far as the journal tells; a process that was started by that very boot has another boot id. */
+/** Decides from the journal alone. A process that started after the reboot has a different boot id, so it gets `false`. */
 export function isLocalNodeRebooting({ steps, node, bootId }: RunState): boolean {
   return [...steps.values()].some(
     (state) =>

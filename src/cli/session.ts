@@ -1,4 +1,4 @@
-/** One call of the program: its global options, what it is connected to, and how it will exit. */
+/** A session holds the state of one CLI invocation: its global options, its environment and its exit code. */
 import { configSchema, type Config } from '../config/schema.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { escapeControlCharacters } from '../model/text/untrusted-text.ts';
@@ -10,18 +10,18 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 import type { RunScopeOptions } from './options.ts';
 import { InvalidConfigError } from './errors.ts';
 
-/** Longer lines are harder to read, however wide the screen. */
+/** Longer lines are hard to read, however wide the terminal is. */
 const maxLineWidth = 110;
 
 export class CliSession {
   globals: GlobalOptions = { debug: false };
   exit: ExitCode = Exit.ok;
-  /** Errors carry the priority that systemd reads. */
+  /** In the service, error lines are prefixed with a journald priority. */
   inService = false;
 
   constructor(readonly environment: CliEnvironment) {}
 
-  /** @throws InvalidConfigError with every problem */
+  /** @throws InvalidConfigError with every problem in the file. */
   async config(): Promise<Config> {
     const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded)
@@ -29,17 +29,17 @@ export class CliSession {
     throw new InvalidConfigError(loaded.problems);
   }
 
-  /** @throws InvalidConfigError, CommandRefusedError */
+  /** Connects for a command that needs working Proxmox VE tools. */
   async connect(): Promise<CliActions> {
     return this.environment.connect(this.globals, await this.config(), 'cluster');
   }
 
-  /** The same for commands that work from what runs have left on this node. @throws InvalidConfigError, CommandRefusedError */
+  /** Connects for a command that only uses what runs have saved on this node. */
   async connectForRecords(): Promise<CliActions> {
     return this.environment.connect(this.globals, await this.config(), 'records');
   }
 
-  /** For a word to the run that goes on: that must be heard although somebody has broken the config since it began. @throws CommandRefusedError */
+  /** Connects with the default settings if the configuration is invalid, so that a run can be paused even after the file was broken. */
   async connectForControl(): Promise<CliActions> {
     const loaded = await this.environment.readConfig(this.globals);
     if ('config' in loaded) return this.connectForRecords();
@@ -50,20 +50,20 @@ export class CliSession {
     this.globals = { ...this.globals, ...omitUndefined({ stages, rebootOnly, renew }) };
   }
 
-  /** What was asked for on this command line, without how much is logged. */
+  /** Returns the options of this invocation that affect the run, which excludes `--debug`. */
   buildRunRequest(nodes: readonly string[]): RunRequest {
     const { configFile, stages, rebootOnly, renew } = this.globals;
     return { nodes, ...omitUndefined({ configFile, stages, rebootOnly, renew }) };
   }
 
-  /** For what is said on stdout. */
+  /** Returns the width and colour settings for text on stdout. */
   textOptions(): TextOutputOptions {
     const { out } = this.environment;
     const width = Math.max(40, Math.min(maxLineWidth, out.columns()));
     return { width, colour: out.colour, ...omitUndefined({ configFile: this.globals.configFile }) };
   }
 
-  /** Only where the entrance is interactive. */
+  /** Asks a yes/no question. Call this only if the environment is interactive. */
   async confirm(question: string): Promise<boolean> {
     const answer = await this.environment.prompt(`${question} [y/N] `);
     return /^y(es)?$/i.test((answer ?? '').trim());
@@ -77,7 +77,7 @@ export class CliSession {
     this.environment.out.write(sanitizeForTerminal(text.endsWith('\n') ? text : `${text}\n`));
   }
 
-  /** Progress, and remarks that are not the answer. */
+  /** Prints progress and notes to stderr, so that stdout contains only the result. */
   printNotice(text: string): void {
     this.environment.err.write(sanitizeForTerminal(text.endsWith('\n') ? text : `${text}\n`));
   }

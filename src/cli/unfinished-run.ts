@@ -1,4 +1,4 @@
-/** An unfinished run keeps a new one from starting. */
+/** Finds the unfinished run on this node, which keeps a new run from starting. */
 import type { Finding } from '../model/run/finding.ts';
 import { JournalDamagedError } from '../engine/journal/journal.ts';
 import { recentRunCount } from '../engine/journal/stored-runs.ts';
@@ -7,8 +7,9 @@ import type { CliActions, StoredRun } from './interfaces.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 
 /**
- * @returns the newest run that is neither finished nor abandoned
- * @throws JournalDamagedError when a newer journal, or a recent one, cannot be read: then no run starts
+ * Returns the newest run that has neither finished nor been cancelled.
+ *
+ * @throws if a recent journal is damaged, because no run may start in that case.
  */
 export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunState | undefined> {
   const runs = await actions.readRuns();
@@ -20,9 +21,10 @@ export async function findNewestUnfinishedRun(actions: CliActions): Promise<RunS
 }
 
 /**
- * @returns the run that people mean: the one that is not over, else the newest. Runs are told apart by the clock, and one that was set back since
- * would put an earlier run last.
- * @throws JournalDamagedError when the newest of all cannot be read
+ * Returns the unfinished run, or else the newest one. The unfinished run takes priority because runs are sorted by time, and
+ * the clock may have been set back.
+ *
+ * @throws if the newest journal is damaged.
  */
 export async function findCurrentOrLatestRun(actions: CliActions): Promise<RunState | undefined> {
   const runs = await actions.readRuns();
@@ -39,11 +41,11 @@ function getStateOrThrow(run: StoredRun | undefined): RunState | undefined {
   throw new JournalDamagedError(run.run, run.detail, run.before);
 }
 
-/** What keeps a new run from starting on this node, whatever the cluster looks like. */
+/** Describes a run on this node that keeps a new run from starting, whatever state the cluster is in. */
 export interface BlockingRun {
   readonly finding: Finding;
   readonly exit: ExitCode;
-  /** Missing when its journal cannot be read. */
+  /** The state is missing if the run's journal is damaged. */
   readonly state?: RunState;
 }
 
@@ -60,14 +62,14 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
     return { finding: { ...lockFindingFields, severity: 'unknown', what, seen: error.detail, next }, exit: Exit.blocked };
   }
   if (state === undefined) return undefined;
-  const stands = (exit: ExitCode, what: string, seen: string, next: string): BlockingRun => {
+  const toBlockingRun = (exit: ExitCode, what: string, seen: string, next: string): BlockingRun => {
     return { finding: { ...lockFindingFields, severity: 'blocker', what: `run ${state.run} ${what}`, seen, next }, exit, state };
   };
-  if (await actions.isServiceActive()) return stands(Exit.busy, 'is going on', '', 'watch it with: proxroll status --follow');
-  if (state.phase !== 'paused') return stands(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
+  if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is going on', '', 'watch it with: proxroll status --follow');
+  if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
   const { what = 'no reason is known', next = resumeOrCancelHint } = state.paused ?? {};
-  const orElse = /proxroll (cancel|abandon)/.test(next) ? '' : ', or cancel it: proxroll cancel';
-  return stands(Exit.paused, 'is paused', what, `${next}${orElse}`);
+  const cancelHint = /proxroll (cancel|abandon)/.test(next) ? '' : ', or cancel it: proxroll cancel';
+  return toBlockingRun(Exit.paused, 'is paused', what, `${next}${cancelHint}`);
 }
 
 const lockFindingFields = { check: 'lock', subject: 'cluster' } as const;

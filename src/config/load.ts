@@ -1,4 +1,4 @@
-/** Reads the configuration: a text becomes a `Config`, or all its problems with their places. */
+/** Reads the configuration file, and returns either a `Config` or every problem with its position. */
 import { isMap, isScalar, Pair, Scalar, visit, YAMLMap, type Document } from 'yaml';
 import { getValueAtPath } from './schema-keys.ts';
 import { coerceConfigValues } from './parsing/coerce-values.ts';
@@ -9,7 +9,7 @@ import { configSchema, type Config } from './schema.ts';
 import { parseYamlWithPositions, type YamlProblem } from './parsing/yaml-file.ts';
 import { findAmbiguousNumbers, removeStrayYamlKeys, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
 
-/** The settings of a thousand guests take half of it. */
+/** The settings of a thousand guests need about half of this. */
 export const maxConfigLength = 1024 * 1024;
 
 export interface ConfigProblem extends YamlProblem {
@@ -19,17 +19,17 @@ export interface ConfigProblem extends YamlProblem {
 export type LoadedConfig = { readonly config: Config } | { readonly problems: readonly ConfigProblem[] };
 
 /**
- * @param named with `-c`. The default file may be missing: then every setting has its default.
- * @param readText rejects with a Node.js system error when it cannot read
+ * @param explicitFile The file given with `-c`. Only the default file may be missing, in which case all defaults apply.
+ * @param readText Must reject with a Node.js system error if the file cannot be read.
  */
-export async function loadConfigFile(named: string | undefined, readText: (file: string) => Promise<string>): Promise<LoadedConfig> {
-  const file = named ?? defaultConfigFile;
+export async function loadConfigFile(explicitFile: string | undefined, readText: (file: string) => Promise<string>): Promise<LoadedConfig> {
+  const file = explicitFile ?? defaultConfigFile;
   let text: string;
   try {
     text = await readText(file);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
-    if (code === 'ENOENT' && named === undefined) return { config: configSchema.parse({}) };
+    if (code === 'ENOENT' && explicitFile === undefined) return { config: configSchema.parse({}) };
     return { problems: [{ file, what: describeReadError(code, (error as Error).message) }] };
   }
   return loadConfig(text, file);
@@ -44,68 +44,78 @@ function describeReadError(code: string | undefined, message: string): string {
   return code === 'EISDIR' ? 'is a folder, not a file' : `cannot be read: ${message}`;
 }
 
-/** Spaces as they come with text from web pages. YAML takes them for letters. The text keeps its length, so that places stay right. */
+/**
+ * Text copied from web pages often contains these spaces, which YAML treats as letters. Each is replaced by one plain space, so
+ * that positions stay correct.
+ */
 const unicodeSpacePattern = /[\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000]/g;
 
-/** @param text as `decodeTextFile` gives it @param file only for the messages */
+/**
+ * @param text The decoded content of the file.
+ * @param file The file's name, which is only used in messages.
+ */
 export function loadConfig(text: string, file: string): LoadedConfig {
   if (text.length > maxConfigLength) return { problems: [{ file, what: tooLargeMessage }] };
   if (text.trim() === '') return { problems: [{ file, what: 'is empty: remove it to run with the defaults, or write at least one key' }] };
-  const read = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument);
-  if (!('value' in read)) return { problems: sortAndLimitProblems(read.problems, file) };
-  const { value: given, findPosition: placeOf } = read;
-  // A file of comments alone has no value.
-  const value = coerceConfigValues(given ?? {});
+  const yaml = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument);
+  if (!('value' in yaml)) return { problems: sortAndLimitProblems(yaml.problems, file) };
+  const { value: rawValue, findPosition: placeOf } = yaml;
+  // A file that contains only comments has no value.
+  const value = coerceConfigValues(rawValue ?? {});
   const parsed = configSchema.safeParse(value);
-  if (parsed.success && read.problems.length === 0) {
+  if (parsed.success && yaml.problems.length === 0) {
     const config = resolveMachineReferences(parsed.data);
-    const isWritten = (path: readonly string[]) => getValueAtPath(given, path) !== undefined;
+    const isWritten = (path: readonly string[]) => getValueAtPath(rawValue, path) !== undefined;
     rememberSource(config, { file, placeOf: (path) => placeOf(path, 'key'), isWritten });
     return { config };
   }
-  const wrong = describeSchemaIssues(parsed.error?.issues ?? [], value, given).map(({ path, at, what }) => ({
+  const schemaProblems = describeSchemaIssues(parsed.error?.issues ?? [], value, rawValue).map(({ path, at, what }) => ({
     ...placeOf(path, at),
     what,
   }));
-  const isTold = ({ line, column }: YamlProblem): boolean => read.problems.some((one) => one.line === line && one.column === column);
-  return { problems: sortAndLimitProblems([...read.problems, ...wrong.filter((problem) => !isTold(problem))], file) };
+  const isReported = ({ line, column }: YamlProblem): boolean =>
+    yaml.problems.some((other) => other.line === line && other.column === column);
+  return { problems: sortAndLimitProblems([...yaml.problems, ...schemaProblems.filter((problem) => !isReported(problem))], file) };
 }
 
-/** What its writer meant, whatever a keyboard, a web page or YAML itself made of it. */
+/** Undoes what keyboards, web pages and YAML's own typing rules do to the text, and returns the problems that remain. */
 function normalizeDocument(document: Document): readonly YamlProblemAtOffset[] {
   unfoldDottedKeys(document);
-  const doubtful = findAmbiguousNumbers(document);
+  const ambiguous = findAmbiguousNumbers(document);
   normalizeScalars(document);
-  return [...doubtful, ...removeStrayYamlKeys(document)];
+  return [...ambiguous, ...removeStrayYamlKeys(document)];
 }
 
-/** In the order of the file. */
+/** Sorts the problems by their position in the file, and cuts off a very long list. */
 function sortAndLimitProblems(problems: readonly YamlProblem[], file: string): readonly ConfigProblem[] {
-  const inOrder = [...problems].sort((a, b) => (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0));
-  const [next] = inOrder.slice(maxListedProblems);
+  const sorted = [...problems].sort((a, b) => (a.line ?? 0) - (b.line ?? 0) || (a.column ?? 0) - (b.column ?? 0));
+  const [next] = sorted.slice(maxListedProblems);
   return [
-    ...inOrder.slice(0, maxListedProblems).map((problem) => ({ file, ...problem, what: truncateMessage(problem.what) })),
+    ...sorted.slice(0, maxListedProblems).map((problem) => ({ file, ...problem, what: truncateMessage(problem.what) })),
     ...(next === undefined ? [] : [{ file, ...next, what: 'and more problems from here on' }]),
   ];
 }
 
-/** A key may be as long as the file. */
+/** Messages quote keys, and a key can be as long as the whole file. */
 function truncateMessage(what: string): string {
   return what.replaceAll(/\S{200,}/g, (word) => `${word.slice(0, 60)}…`).slice(0, 2000);
 }
 
-/** `FILE:LINE:COLUMN: what`. */
+/** Formats a problem as `FILE:LINE:COLUMN: message`. */
 export function formatConfigProblem({ file, line, column, what }: ConfigProblem): string {
   return line === undefined ? `${file} ${what}` : `${file}:${line}${column === undefined ? '' : `:${column}`}: ${what}`;
 }
 
-/** Around a whole text, as word processors make them. */
+/** This pattern matches a text that a word processor has wrapped in typographic quotes. */
 const curlyQuotedPattern =
   /^[\u201c-\u201e\u2018-\u201a\u00ab\u00bb]([^\u201c-\u201e\u2018-\u201a\u00ab\u00bb]*)[\u201c\u201d\u2018\u2019\u00ab\u00bb]$/;
-/** Latin letters as they are typed among Chinese and Japanese ones. */
+/** This pattern matches the full-width Latin letters that Chinese and Japanese input methods produce. */
 const fullWidthPattern = /^[\uff01-\uff5e ]+$/;
 
-/** A MAC address or a name of digits is not a number, and would lose its first zeros. `coerce-values.ts` makes a number of it where one is wanted. */
+/**
+ * Keeps digits as text where YAML's conversion would lose leading zeros, as in a MAC address. `coerce-values.ts` converts them
+ * where a number is expected. Also normalizes full-width letters and typographic quotes.
+ */
 function normalizeScalars(document: Document): void {
   visit(document, {
     Scalar: (key, node) => {
@@ -117,26 +127,26 @@ function normalizeScalars(document: Document): void {
   });
 }
 
-/** `guests.default: shutdown` becomes `guests: { default: shutdown }`: messages name keys this way, and people paste them. */
+/** Turns `guests.default: shutdown` into `guests: { default: shutdown }`, because users paste dotted keys from our messages. */
 function unfoldDottedKeys({ contents }: Document): void {
   if (!isMap(contents)) return;
   const dotted = contents.items.flatMap((pair) => {
-    const [, group = '', name = '', below] = (isScalar(pair.key) && /^([^.]+)\.([^.]+)(?:\.(.+))?$/.exec(String(pair.key.value))) || [];
-    // A tag may have dots itself.
-    return Object.hasOwn(configSchema.shape, group) ? [{ pair, path: [group, name, ...(below === undefined ? [] : [below])] }] : [];
+    const [, group = '', name = '', rest] = (isScalar(pair.key) && /^([^.]+)\.([^.]+)(?:\.(.+))?$/.exec(String(pair.key.value))) || [];
+    // The key is split into at most three parts, because a tag can contain dots.
+    return Object.hasOwn(configSchema.shape, group) ? [{ pair, path: [group, name, ...(rest === undefined ? [] : [rest])] }] : [];
   });
-  contents.items = contents.items.filter((pair) => !dotted.some((one) => one.pair === pair));
+  contents.items = contents.items.filter((pair) => !dotted.some((other) => other.pair === pair));
   for (const { pair, path } of dotted) setAtPath(contents, path, pair.value, (pair.key as Scalar).range);
 }
 
-function setAtPath(map: YAMLMap, [name = '', ...below]: readonly string[], value: unknown, range: Scalar['range']): void {
-  const there = map.items.find(({ key }) => isScalar(key) && String(key.value) === name);
-  if (below.length === 0) return void map.items.push(new Pair<unknown, unknown>(createScalar(name, range), value));
-  if (isMap(there?.value)) return setAtPath(there.value, below, value, range);
+function setAtPath(map: YAMLMap, [name = '', ...rest]: readonly string[], value: unknown, range: Scalar['range']): void {
+  const existing = map.items.find(({ key }) => isScalar(key) && String(key.value) === name);
+  if (rest.length === 0) return void map.items.push(new Pair<unknown, unknown>(createScalar(name, range), value));
+  if (isMap(existing?.value)) return setAtPath(existing.value, rest, value, range);
   const inner = new YAMLMap();
   inner.range = range ?? null;
-  setAtPath(inner, below, value, range);
-  if (there !== undefined && isScalar(there.value) && there.value.value === null) there.value = inner;
+  setAtPath(inner, rest, value, range);
+  if (existing !== undefined && isScalar(existing.value) && existing.value.value === null) existing.value = inner;
   else map.items.push(new Pair<unknown, unknown>(createScalar(name, range), inner));
 }
 

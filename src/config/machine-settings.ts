@@ -1,4 +1,4 @@
-/** Guests, other machines and controllers in the configuration: the keys that each kind has, and the settings that apply to one. */
+/** Looks up guests, other machines and UniFi controllers in the configuration, and the settings that apply to each. */
 import { z } from 'zod';
 import { parseHostAndPort, formatKnownHostsName } from '../model/network/address.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
@@ -20,12 +20,12 @@ import {
   vmidSchema,
 } from './sections/value-schemas.ts';
 
-/** Settings of a guest or another machine. Without `upgrade` and `hold_paths`, those of the nodes apply. */
+/** These settings apply to one guest or other machine. If `upgrade` or `hold_paths` is missing, the global setting applies. */
 export type MachineSettings = Omit<GuestPatchConfig, 'name' | 'ssh'>;
 export type UnifiControllerConfig = Extract<Config['machines'][string], { readonly kind: 'unifi' }>;
 export type MachineConfig = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
 
-/** As in steps: a guest by its VMID, any other machine by its name under `machines`. */
+/** Identifies a machine in the same way as a step does: a guest by its VMID, any other machine by its key under `machines`. */
 export interface MachineId {
   readonly node: string;
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
@@ -33,7 +33,7 @@ export interface MachineId {
 
 type GuestsAndMachinesConfig = Pick<Config, 'guests' | 'machines'>;
 
-/** All but controllers, with their names. */
+/** Returns the name and settings of every entry under `machines`, except UniFi controllers. */
 export function listConfiguredMachines({ machines }: Pick<Config, 'machines'>): readonly (readonly [string, MachineConfig])[] {
   return Object.entries(machines).flatMap(([name, machine]) => (machine.kind === 'unifi' ? [] : [[name, machine] as const]));
 }
@@ -44,7 +44,7 @@ export function listUnifiControllers({ machines }: Pick<Config, 'machines'>): re
 
 const defaultMachineSettings: MachineSettings = { snapshot: false, checks: [] };
 
-/** @returns nothing for a guest that is not patched */
+/** Returns `undefined` if the guest is neither listed under `guests.patch` nor selected by a tag. */
 export function findGuestPatchConfig(
   { guests }: Pick<Config, 'guests'>,
   { vmid, name, tags }: { readonly vmid: number; readonly name: string; readonly tags: readonly string[] },
@@ -55,17 +55,17 @@ export function findGuestPatchConfig(
   );
 }
 
-/** @returns nothing for a guest that is only patched because of a tag */
+/** Only looks at `guests.patch`, so it returns `undefined` for a guest that is selected by a tag. */
 export function findGuestConfigByVmid({ guests }: Pick<Config, 'guests'>, vmid: number): GuestPatchConfig | undefined {
-  const said = guests.patch[vmid];
-  return typeof said === 'string' ? { name: said, ...defaultMachineSettings } : said;
+  const entry = guests.patch[vmid];
+  return typeof entry === 'string' ? { name: entry, ...defaultMachineSettings } : entry;
 }
 
 export function findMachineConfigByVmid(config: Pick<Config, 'machines'>, vmid: number): readonly [string, MachineConfig] | undefined {
   return listConfiguredMachines(config).find(([, machine]) => machine.vmid === vmid);
 }
 
-/** Whether the guest with this VMID is patched and still has its name. */
+/** The guest's name must match the configured one as well, because VMIDs get reused. */
 export function isGuestConfiguredForPatching(config: GuestsAndMachinesConfig, guest: Parameters<typeof findGuestPatchConfig>[1]): boolean {
   return (findGuestPatchConfig(config, guest) ?? findMachineConfigByVmid(config, guest.vmid)?.[1])?.name === guest.name;
 }
@@ -81,7 +81,7 @@ export function getMachineSettings(config: GuestsAndMachinesConfig, machine: Mac
   return guest ?? findMachineConfig(config, machine) ?? defaultMachineSettings;
 }
 
-/** The configuration with the settings of one machine instead of those of the nodes. */
+/** Returns the configuration with the global settings overridden by those of one machine. */
 export function applyMachineSettings<C extends Pick<Config, 'upgrade' | 'hold_paths'>>(
   config: C,
   { upgrade, hold_paths }: MachineSettings,
@@ -90,27 +90,27 @@ export function applyMachineSettings<C extends Pick<Config, 'upgrade' | 'hold_pa
   return { ...config, upgrade: upgrade ?? config.upgrade, hold_paths: hold_paths ?? config.hold_paths };
 }
 
-/** @returns nothing if there is no condition */
+/** Returns `undefined` if the configuration does not require a recent backup. */
 export function getMaxBackupAgeMs({ backups }: Pick<Config, 'backups'>): number | undefined {
   return backups.newest === 'any' ? undefined : (parseQuantity(backups.newest, 'minutes') ?? 0) * 60_000;
 }
 
-/** What is deleted in guests and other machines. */
+/** Returns what to clean up in guests and other machines. A global `clean_up: none` overrides `guests.clean_up`. */
 export function getGuestCleanUpMode({ clean_up, guests }: Pick<Config, 'clean_up' | 'guests'>): Config['clean_up'] {
   return clean_up === 'none' ? 'none' : guests.clean_up;
 }
 
-/** For machines that are not reached through their node. */
+/** Returns the SSH login of a machine, or an empty object for a guest that is reached through its node. */
 export function getMachineSshTarget(config: GuestsAndMachinesConfig, machine: MachineId): { readonly ssh?: SshTarget } {
   const { host, port, user: loginName = 'root', ssh } = findMachineConfig(config, machine) ?? {};
   if (host !== undefined) return { ssh: { user: loginName, address: host, ...omitUndefined({ port }) } };
-  const [user, behind = ''] = (findGuestConfigByVmid(config, machine.guest?.vmid ?? 0)?.ssh ?? ssh ?? '').split('@');
-  const { host: address, ...at } = parseHostAndPort(behind) ?? {};
-  return user === undefined || address === undefined ? {} : { ssh: { user, address, ...at } };
+  const [user, hostText = ''] = (findGuestConfigByVmid(config, machine.guest?.vmid ?? 0)?.ssh ?? ssh ?? '').split('@');
+  const { host: address, ...portOption } = parseHostAndPort(hostText) ?? {};
+  return user === undefined || address === undefined ? {} : { ssh: { user, address, ...portOption } };
 }
 
 export interface SshMachine extends SshTarget {
-  /** Its VMID, or its name under `machines`. */
+  /** The id is the machine's VMID, or its key under `machines`. */
   readonly id: string;
   readonly name: string;
 }
@@ -192,18 +192,18 @@ const linuxMachineSchema = z
     ...commonKeys,
   })
   .superRefine((machine, context) => {
-    const wrong = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
+    const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
     const isGuest = machine.vmid !== undefined;
-    if (!isGuest && machine.host === undefined) wrong('kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
-    else if (isGuest && machine.host !== undefined) wrong('host', 'is not for a guest: remove it, or write `ssh: USER@ADDRESS`');
+    if (!isGuest && machine.host === undefined) addIssue('kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
+    else if (isGuest && machine.host !== undefined) addIssue('host', 'is not for a guest: remove it, or write `ssh: USER@ADDRESS`');
     else if (isGuest) {
-      if (machine.name === undefined) wrong('vmid', 'needs the name of the guest as well, because VMIDs get reused: `name: NAME`');
-      if (machine.port !== undefined) wrong('port', 'is not for a guest: write `ssh: USER@ADDRESS:PORT`');
-      if (machine.user !== undefined) wrong('user', 'is not for a guest: write `ssh: USER@ADDRESS`');
+      if (machine.name === undefined) addIssue('vmid', 'needs the name of the guest as well, because VMIDs get reused: `name: NAME`');
+      if (machine.port !== undefined) addIssue('port', 'is not for a guest: write `ssh: USER@ADDRESS:PORT`');
+      if (machine.user !== undefined) addIssue('user', 'is not for a guest: write `ssh: USER@ADDRESS`');
     } else {
-      if (machine.ssh !== undefined) wrong('ssh', `is only for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
-      if (machine.name !== undefined) wrong('name', 'is only for a guest: remove it');
-      if (machine.snapshot !== false) wrong('snapshot', 'is only for a guest: remove it');
+      if (machine.ssh !== undefined) addIssue('ssh', `is only for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
+      if (machine.name !== undefined) addIssue('name', 'is only for a guest: remove it');
+      if (machine.snapshot !== false) addIssue('snapshot', 'is only for a guest: remove it');
     }
   });
 
@@ -211,7 +211,7 @@ export const machineSchema = z.discriminatedUnion('kind', [linuxMachineSchema, u
   error: ({ code }) => (String(code) === 'invalid_type' ? undefined : 'must be one of pbs, omv, linux, unifi'),
 });
 
-/** Loose, because a machine that is listed twice is also reported if something else is wrong. */
+/** These schemas accept anything, so that a duplicate is reported even if the entries have other problems. */
 const lenientString = z.string().optional().catch(undefined);
 const lenientOptionalNumber = z.number().optional().catch(undefined);
 const identityFieldsSchema = z
@@ -227,7 +227,7 @@ interface Identity {
   readonly id: string;
 }
 
-/** @returns machines that are listed twice, and would be patched twice */
+/** Finds machines that are listed more than once, and would therefore be patched twice. */
 export function findDuplicateMachines(config: unknown): readonly { readonly path: readonly string[]; readonly message: string }[] {
   const { guests, machines } = machineListsSchema.safeParse(config).data ?? { guests: { patch: {} }, machines: {} };
   const all = [
@@ -236,7 +236,7 @@ export function findDuplicateMachines(config: unknown): readonly { readonly path
       return [{ path: [...path, 'vmid'], entry: path.join('.'), id: vmid }, ...listIdentities(path, guest).filter(({ id }) => id !== vmid)];
     }),
     ...Object.keys(machines).map((name) => ({ path: ['machines', name], entry: `machines.${name}`, id: JSON.stringify(name) })),
-    ...Object.entries(machines).flatMap(([name, one]) => listIdentities(['machines', name], one)),
+    ...Object.entries(machines).flatMap(([name, machine]) => listIdentities(['machines', name], machine)),
   ];
   const seen = new Map<string, string>();
   return all.flatMap(({ path, entry, id }) => {
@@ -246,20 +246,20 @@ export function findDuplicateMachines(config: unknown): readonly { readonly path
   });
 }
 
-function listIdentities(path: readonly string[], given: unknown): readonly Identity[] {
-  const { kind, vmid, host: address, port: behind, ssh, devices } = identityFieldsSchema.parse(given);
+function listIdentities(path: readonly string[], entryValue: unknown): readonly Identity[] {
+  const { kind, vmid, host: address, port: hostText, ssh, devices } = identityFieldsSchema.parse(entryValue);
   const entry = path.join('.');
-  // A controller may run on a machine that is listed itself.
+  // A controller's host is not compared, because the controller may run on a machine that is listed separately.
   if (kind === 'unifi')
     return Object.entries(devices).flatMap(([key, name]) =>
       [JSON.stringify(name), parseMacAddress(key) ?? key].map((id) => ({ path: [...path, 'devices', key], entry, id })),
     );
-  const ids = { vmid: vmid?.toString(), host: normalizeSshAddress(address, behind), ssh: normalizeSshAddress(ssh?.split('@')[1]) };
+  const ids = { vmid: vmid?.toString(), host: normalizeSshAddress(address, hostText), ssh: normalizeSshAddress(ssh?.split('@')[1]) };
   return Object.entries(ids).flatMap(([key, id]) => (id === undefined ? [] : [{ path: [...path, key], entry, id }]));
 }
 
-/** Several machines may share an address, each behind a port of its own. */
-function normalizeSshAddress(text: string | undefined, besides?: number): string | undefined {
-  const { host: address, port: behind = besides } = parseHostAndPort(text ?? '') ?? {};
-  return address === undefined ? text : formatKnownHostsName({ address, ...omitUndefined({ port: behind }) });
+/** The result includes the port, because several machines can share one address with different ports. */
+function normalizeSshAddress(text: string | undefined, defaultPort?: number): string | undefined {
+  const { host: address, port: hostText = defaultPort } = parseHostAndPort(text ?? '') ?? {};
+  return address === undefined ? text : formatKnownHostsName({ address, ...omitUndefined({ port: hostText }) });
 }

@@ -1,37 +1,41 @@
-/** Nodes, guests, machines and tags that the configuration refers to: which of them it means, and which do not exist. */
+/** Resolves the nodes, guests, machines and tags that the configuration refers to, and finds those that do not exist. */
 import { parseHostAndPort } from '../model/network/address.ts';
 import type { MachineReference } from './sections/certificates.ts';
 import { findClosestMatch } from './parsing/did-you-mean.ts';
 import { findGuestConfigByVmid, listConfiguredMachines } from './machine-settings.ts';
 import type { Config } from './schema.ts';
 
-/** @returns the same with each machine by its name under `machines`, and nodes by their short names */
+/** Rewrites each machine reference to its canonical form: a key under `machines`, a VMID, or a node's short name. */
 export function resolveMachineReferences(config: Config): Config {
-  const meant = (place: MachineReference): MachineReference => resolveMachineReference(place, config);
-  const certificates = Object.entries(config.certificates).map(([name, { ca, files, ...one }]) => {
-    const signedBy = ca.on === undefined ? ca : { ...ca, on: meant(ca.on) };
-    return [name, { ...one, ca: signedBy, ...(files === undefined ? {} : { files: { ...files, on: meant(files.on) } }) }] as const;
+  const resolved = (reference: MachineReference): MachineReference => resolveMachineReference(reference, config);
+  const certificates = Object.entries(config.certificates).map(([name, { ca, files, ...entry }]) => {
+    const signedBy = ca.on === undefined ? ca : { ...ca, on: resolved(ca.on) };
+    return [name, { ...entry, ca: signedBy, ...(files === undefined ? {} : { files: { ...files, on: resolved(files.on) } }) }] as const;
   });
-  const exporters = Object.entries(config.exporters).map(([kind, one]): [string, Config['exporters'][string]] => {
-    return [kind, { ...one, on: [...new Set(one.on.map(meant))] }];
+  const exporters = Object.entries(config.exporters).map(([kind, entry]): [string, Config['exporters'][string]] => {
+    return [kind, { ...entry, on: [...new Set(entry.on.map(resolved))] }];
   });
   return { ...config, certificates: Object.fromEntries(certificates), exporters: Object.fromEntries(exporters) };
 }
 
-function resolveMachineReference(place: MachineReference, config: Pick<Config, 'guests' | 'machines'>): MachineReference {
+function resolveMachineReference(reference: MachineReference, config: Pick<Config, 'guests' | 'machines'>): MachineReference {
   const names = Object.keys(config.machines);
-  if (typeof place === 'number' || names.includes(place)) return place;
-  const [alike, ...others] = names.filter((name) => normalizeName(name) === normalizeName(place));
-  if (alike !== undefined && others.length === 0) return alike;
-  const address = (parseHostAndPort(place.replace(/^.*@/, ''))?.host ?? place).toLowerCase();
-  const reached = listConfiguredMachines(config).find(([, { host, name }]) => host?.toLowerCase() === address || name === place)?.[0];
-  if (reached !== undefined) return reached;
-  const [guest, ...more] = Object.keys(config.guests.patch).filter((vmid) => findGuestConfigByVmid(config, Number(vmid))?.name === place);
+  if (typeof reference === 'number' || names.includes(reference)) return reference;
+  const [similar, ...others] = names.filter((name) => normalizeName(name) === normalizeName(reference));
+  if (similar !== undefined && others.length === 0) return similar;
+  const address = (parseHostAndPort(reference.replace(/^.*@/, ''))?.host ?? reference).toLowerCase();
+  const machineKey = listConfiguredMachines(config).find(
+    ([, { host, name }]) => host?.toLowerCase() === address || name === reference,
+  )?.[0];
+  if (machineKey !== undefined) return machineKey;
+  const [guest, ...more] = Object.keys(config.guests.patch).filter(
+    (vmid) => findGuestConfigByVmid(config, Number(vmid))?.name === reference,
+  );
   if (guest !== undefined && more.length === 0) return Number(guest);
-  return fqdnPattern.test(place) ? place.replace(/\..*/, '') : place;
+  return fqdnPattern.test(reference) ? reference.replace(/\..*/, '') : reference;
 }
 
-/** Names of nodes have no dots. The last part of a host name is never a number. */
+/** Node names have no dots, so a match is a full host name. An IP address does not match, because it ends in a number. */
 const fqdnPattern = /^[a-z0-9-]+(\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*$/i;
 
 function normalizeName(name: string): string {
@@ -41,23 +45,23 @@ function normalizeName(name: string): string {
     .replaceAll(/[\s_-]+/g, '');
 }
 
-/** @returns what to write in place of a text that can be the name of neither a machine nor a node */
-export function explainInvalidMachineName(place: string): string | undefined {
-  if (/^(all|any|every(where|thing|one|body)?|\*)$/i.test(place)) return 'must name each machine: [pve1, nas, 110]';
-  if (/^[a-z0-9][a-z0-9_-]*$/i.test(place)) return undefined;
-  const host = parseHostAndPort(place.replace(/^.*@/, ''))?.host ?? 'ADDRESS';
+/** Returns a message if the text cannot be the name of a machine or node, or `undefined` if it can. */
+export function explainInvalidMachineName(reference: string): string | undefined {
+  if (/^(all|any|every(where|thing|one|body)?|\*)$/i.test(reference)) return 'must name each machine: [pve1, nas, 110]';
+  if (/^[a-z0-9][a-z0-9_-]*$/i.test(reference)) return undefined;
+  const host = parseHostAndPort(reference.replace(/^.*@/, ''))?.host ?? 'ADDRESS';
   return `is not the name of a machine: add it to machines, \`NAME: { kind: linux, host: ${host} }\`, and write NAME here`;
 }
 
 export interface ConfigReference {
   readonly path: readonly string[];
-  /** A guest by its vmid, any other by its name. */
+  /** A guest is referenced by its VMID, and any other machine by its name. */
   readonly to: number | string;
-  /** The name that the guest with this vmid should have. */
+  /** The guest with this VMID is expected to have this name. */
   readonly name?: string | undefined;
 }
 
-/** @returns references that only the cluster can answer: nodes and guests */
+/** Lists the references that can only be verified against the cluster. */
 export function listNodeAndGuestReferences(config: Config): readonly ConfigReference[] {
   const { excluded_nodes, reboot_by_node, guests, certificates, exporters } = config;
   const machines = listConfiguredMachines(config);
@@ -84,7 +88,7 @@ export function listNodeAndGuestReferences(config: Config): readonly ConfigRefer
 
 export interface KnownNodesAndGuests {
   readonly nodes: readonly string[];
-  /** By vmid. */
+  /** The guests are keyed by VMID. */
   readonly guests: ReadonlyMap<number, { readonly name?: string | undefined; readonly tags: readonly string[] }>;
 }
 
@@ -93,7 +97,7 @@ interface ReferenceProblem {
   readonly what: string;
 }
 
-/** @returns references to nodes and guests that do not exist, or that are called something else */
+/** Finds references to nodes and guests that do not exist, or that have a different name. */
 export function findBrokenConfigReferences(config: Config, { nodes, guests }: KnownNodesAndGuests): readonly ReferenceProblem[] {
   const machines = listConfiguredMachines(config).map(([name]) => name);
   return listNodeAndGuestReferences(config).flatMap(({ path, to, name }) => {
@@ -107,25 +111,25 @@ export function findBrokenConfigReferences(config: Config, { nodes, guests }: Kn
     }
     if (nodes.includes(to)) return [];
     const isNode = path[0] === 'excluded_nodes' || path[0] === 'reboot_by_node';
-    const meant = findClosestMatch(to, isNode ? nodes : [...machines, ...nodes]);
+    const resolved = findClosestMatch(to, isNode ? nodes : [...machines, ...nodes]);
     const what = isNode ? `no node is called ${to}` : `no node, and nothing under machines, is called ${to}`;
-    return [{ path, what: `${what}: ${meant === undefined ? `the nodes are ${nodes.join(', ')}` : `did you mean ${meant}?`}` }];
+    return [{ path, what: `${what}: ${resolved === undefined ? `the nodes are ${nodes.join(', ')}` : `did you mean ${resolved}?`}` }];
   });
 }
 
-/** @returns tags that no guest has. That may be right: a guest can get one later. */
-export function findUnusedConfigTags({ guests: said }: Config, { guests }: KnownNodesAndGuests): readonly ReferenceProblem[] {
+/** Finds configured tags that no guest has. This is not an error, because a guest may get the tag later. */
+export function findUnusedConfigTags({ guests: settings }: Config, { guests }: KnownNodesAndGuests): readonly ReferenceProblem[] {
   const tags = [...new Set([...guests.values()].flatMap((guest) => guest.tags))];
-  const named = [
-    ...Object.keys(said.by_tag).map((tag) => ({ path: ['guests', 'by_tag', tag], tag })),
+  const configuredTags = [
+    ...Object.keys(settings.by_tag).map((tag) => ({ path: ['guests', 'by_tag', tag], tag })),
     ...(['patch_tags', 'never_patch_tags'] as const).flatMap((key) =>
-      said[key].map((tag, at) => ({ path: ['guests', key, `${at}`], tag })),
+      settings[key].map((tag, at) => ({ path: ['guests', key, `${at}`], tag })),
     ),
   ];
-  return named.flatMap(({ path, tag }) => {
-    const meant = findClosestMatch(tag, tags);
+  return configuredTags.flatMap(({ path, tag }) => {
+    const resolved = findClosestMatch(tag, tags);
     return tags.includes(tag)
       ? []
-      : [{ path, what: `no guest has the tag ${tag}${meant === undefined ? '' : `: did you mean ${meant}?`}` }];
+      : [{ path, what: `no guest has the tag ${tag}${resolved === undefined ? '' : `: did you mean ${resolved}?`}` }];
   });
 }

@@ -1,21 +1,21 @@
-/** The keys of the schema, for the documentation and for mistyped keys, and the values at them. */
+/** Lists the keys of the configuration schema, for the documentation and for suggestions after a typo. */
 import { z } from 'zod';
 import type { QuantityUnit } from './parsing/quantity.ts';
 import { configSchema } from './schema.ts';
 
-/** One key, or a group of keys (`limits`). */
+/** Describes one key, or a group of keys such as `limits`. */
 export interface ConfigKeyInfo {
-  /** From the top: `['limits', 'root_used_percent']`. */
+  /** The path starts at the top level, as in `['limits', 'root_used_percent']`. */
   readonly path: readonly string[];
   readonly description: string;
-  /** `text`, `whole number, 1 to 100`, `one of auto, always`. Empty for a group. */
+  /** The type is described in words, such as `whole number, 1 to 100`. It is empty for a group. */
   readonly type: string;
-  /** The default. Missing for a group. */
+  /** A group has no default value. */
   readonly defaultValue?: unknown;
   readonly group: boolean;
 }
 
-/** The part of JSON Schema that our schema uses. */
+/** This is the subset of JSON Schema that the configuration schema uses. */
 interface JsonSchema {
   readonly type?: string;
   readonly description?: string;
@@ -38,28 +38,32 @@ function getJsonSchema(): JsonSchema {
   return cachedJsonSchema;
 }
 
-/** @returns every key in the order of the schema, a group before its keys */
+/** Returns every key in schema order. A group comes before its keys. */
 export function listConfigKeys(): readonly ConfigKeyInfo[] {
   cachedKeys ??= listKeysBelow([], getJsonSchema(), configSchema.parse({}));
   return cachedKeys;
 }
 
-function listKeysBelow(path: readonly string[], schema: JsonSchema, instead: Readonly<Record<string, unknown>>): readonly ConfigKeyInfo[] {
-  return Object.entries(schema.properties ?? {}).flatMap(([name, below]): ConfigKeyInfo[] => {
-    const here = [...path, name];
-    const description = below.description ?? '';
-    const usual = instead[name];
-    if (below.properties === undefined) return [{ path: here, description, type: describeType(below), defaultValue: usual, group: false }];
-    return [{ path: here, description, type: '', group: true }, ...listKeysBelow(here, below, usual as Readonly<Record<string, unknown>>)];
+function listKeysBelow(path: readonly string[], schema: JsonSchema, defaults: Readonly<Record<string, unknown>>): readonly ConfigKeyInfo[] {
+  return Object.entries(schema.properties ?? {}).flatMap(([name, child]): ConfigKeyInfo[] => {
+    const current = [...path, name];
+    const description = child.description ?? '';
+    const defaultValue = defaults[name];
+    if (child.properties === undefined)
+      return [{ path: current, description, type: describeType(child), defaultValue: defaultValue, group: false }];
+    return [
+      { path: current, description, type: '', group: true },
+      ...listKeysBelow(current, child, defaultValue as Readonly<Record<string, unknown>>),
+    ];
   });
 }
 
 function describeType(schema: JsonSchema): string {
   if (schema.enum !== undefined) return `one of ${schema.enum.join(', ')}`;
   if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'the settings of one of several kinds';
-  const words = typeDescribers[schema.type ?? ''];
-  if (words === undefined) throw new Error(`the documentation has no words for a key of type ${String(schema.type)}`);
-  return words(schema);
+  const describe = typeDescribers[schema.type ?? ''];
+  if (describe === undefined) throw new Error(`the documentation has no words for a key of type ${String(schema.type)}`);
+  return describe(schema);
 }
 
 const typeDescribers: Readonly<Record<string, (schema: JsonSchema) => string>> = {
@@ -72,33 +76,37 @@ const typeDescribers: Readonly<Record<string, (schema: JsonSchema) => string>> =
 };
 
 function describeRange({ minimum, maximum }: JsonSchema): string {
-  // zod names the largest safe integer where there is no upper limit.
-  const open = maximum === undefined || maximum === Number.MAX_SAFE_INTEGER;
-  return open ? `${minimum ?? 0} or more` : `${minimum ?? 0} to ${maximum}`;
+  // zod reports the largest safe integer as the maximum if there is no upper limit.
+  const isUnbounded = maximum === undefined || maximum === Number.MAX_SAFE_INTEGER;
+  return isUnbounded ? `${minimum ?? 0} or more` : `${minimum ?? 0} to ${maximum}`;
 }
 
-/** @param config as far as it was understood, because the keys of a machine depend on its kind @returns the keys that are possible below this path */
+/**
+ * Returns the keys that are allowed below this path.
+ *
+ * @param config The configuration as parsed so far. It is needed because the keys of a machine depend on its `kind`.
+ */
 export function listAllowedConfigKeys(path: readonly string[], config: unknown): readonly string[] {
-  let forms = listSchemaVariants(getJsonSchema(), config);
-  let said = config;
+  let variants = listSchemaVariants(getJsonSchema(), config);
+  let value = config;
   for (const part of path) {
-    said = isMapping(said) ? said[part] : undefined;
-    forms = forms.flatMap(({ properties = {}, additionalProperties: values, items }) => {
-      const below = Object.hasOwn(properties, part) ? properties[part] : typeof values === 'object' ? values : items;
-      return below === undefined ? [] : listSchemaVariants(below, said);
+    value = isMapping(value) ? value[part] : undefined;
+    variants = variants.flatMap(({ properties = {}, additionalProperties: values, items }) => {
+      const child = Object.hasOwn(properties, part) ? properties[part] : typeof values === 'object' ? values : items;
+      return child === undefined ? [] : listSchemaVariants(child, value);
     });
   }
-  return [...new Set(forms.flatMap(({ properties = {} }) => Object.keys(properties)))];
+  return [...new Set(variants.flatMap(({ properties = {} }) => Object.keys(properties)))];
 }
 
-/** The forms of the kind that is set, or all if it has none. */
-function listSchemaVariants(schema: JsonSchema, said: unknown): readonly JsonSchema[] {
-  const all = (schema.anyOf ?? schema.oneOf)?.flatMap((one) => listSchemaVariants(one, said)) ?? [schema];
-  const kind = isMapping(said) ? said['kind'] : undefined;
-  const ofKind = all.filter(({ properties }) =>
-    [properties?.['kind']?.const, ...(properties?.['kind']?.enum ?? [])].some((one) => one === kind),
+/** Returns the union members that match the value's `kind`, or all members if it has none. */
+function listSchemaVariants(schema: JsonSchema, value: unknown): readonly JsonSchema[] {
+  const all = (schema.anyOf ?? schema.oneOf)?.flatMap((variant) => listSchemaVariants(variant, value)) ?? [schema];
+  const kind = isMapping(value) ? value['kind'] : undefined;
+  const matching = all.filter(({ properties }) =>
+    [properties?.['kind']?.const, ...(properties?.['kind']?.enum ?? [])].some((variant) => variant === kind),
   );
-  return kind === undefined || ofKind.length === 0 ? all : ofKind;
+  return kind === undefined || matching.length === 0 ? all : matching;
 }
 
 const unitsByKeySuffix: Readonly<Record<string, QuantityUnit>> = {
@@ -110,10 +118,10 @@ const unitsByKeySuffix: Readonly<Record<string, QuantityUnit>> = {
   days: 'days',
 };
 
-/** Of the number at this key. */
+/** Returns the unit of a numeric setting, which follows from the key's suffix. */
 export function getConfigKeyUnit(path: readonly string[]): QuantityUnit | undefined {
-  const ofName = unitsByKeySuffix[/[a-z]+$/.exec(path[path.length - 1] ?? '')?.[0] ?? ''];
-  return ofName ?? (path[0] === 'deadlines' ? 'minutes' : undefined);
+  const suffixUnit = unitsByKeySuffix[/[a-z]+$/.exec(path[path.length - 1] ?? '')?.[0] ?? ''];
+  return suffixUnit ?? (path[0] === 'deadlines' ? 'minutes' : undefined);
 }
 
 export function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {
@@ -122,7 +130,8 @@ export function isMapping(value: unknown): value is Readonly<Record<string, unkn
 
 export function getValueAtPath(value: unknown, path: readonly PropertyKey[]): unknown {
   return path.reduce(
-    (here, part) => (isMapping(here) || Array.isArray(here) ? (here as Readonly<Record<PropertyKey, unknown>>)[part] : undefined),
+    (current, part) =>
+      isMapping(current) || Array.isArray(current) ? (current as Readonly<Record<PropertyKey, unknown>>)[part] : undefined,
     value,
   );
 }

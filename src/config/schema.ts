@@ -1,4 +1,4 @@
-/** Every key of `/etc/proxroll/config.yaml`. The configuration reference is made from the descriptions. */
+/** Defines every key of `/etc/proxroll/config.yaml`. The configuration reference is generated from the descriptions. */
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { guestPolicies } from '../model/guests/evacuation-method.ts';
@@ -18,7 +18,7 @@ import {
   vmidKeySchema,
 } from './sections/value-schemas.ts';
 
-/** The full name of a node is accepted as well. */
+/** A node's full host name is accepted as well, and is cut to its short name. */
 const nodeNameSchema = z
   .string()
   .refine((text) => isIP(text) === 0 && /^[A-Za-z0-9][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)*$/.test(text), 'must be the short name of a node')
@@ -26,13 +26,14 @@ const nodeNameSchema = z
 const packagePatternSchema = z.string().regex(/^[a-z0-9*][a-z0-9.+*-]*$/, 'must be the name of a package, in which * matches anything');
 const tagSchema = z.string().regex(/^[A-Za-z0-9_][A-Za-z0-9_.+-]*$/, 'must be a tag');
 
-const booleanKey = (usual: boolean, what: string) => z.boolean().default(usual).describe(what);
-const integerKey = (usual: number, least: number, most: number, what: string) => z.int().min(least).max(most).default(usual).describe(what);
+const booleanKey = (defaultValue: boolean, description: string) => z.boolean().default(defaultValue).describe(description);
+const integerKey = (defaultValue: number, min: number, max: number, description: string) =>
+  z.int().min(min).max(max).default(defaultValue).describe(description);
 const unlimited = Number.MAX_SAFE_INTEGER;
-const minutesKey = (usual: number, what: string) => integerKey(usual, 1, 1440, `${what}, in minutes.`);
-const attemptsKey = (usual: number, what: string) => integerKey(usual, 1, 20, `${what}.`);
-const enumKey = <const Words extends readonly [string, ...string[]]>(words: Words, usual: Words[number], what: string) =>
-  z.enum(words).default(usual).describe(what);
+const minutesKey = (defaultValue: number, description: string) => integerKey(defaultValue, 1, 1440, `${description}, in minutes.`);
+const attemptsKey = (defaultValue: number, description: string) => integerKey(defaultValue, 1, 20, `${description}.`);
+const enumKey = <const Words extends readonly [string, ...string[]]>(choices: Words, defaultValue: Words[number], description: string) =>
+  z.enum(choices).default(defaultValue).describe(description);
 
 const rebootMethods = ['normal', 'auto', 'soft', 'quick'] as const;
 const cleanUpModes = ['none', 'kernels', 'autoclean', 'autoremove'] as const;
@@ -355,7 +356,7 @@ const keysSchema = z.strictObject({
     .describe('How often a step is tried before the run pauses. proxroll first checks whether the step took effect, and logs each retry.'),
 });
 
-/** What only several keys together show. */
+/** These checks involve more than one key. */
 const crossCheckedSchema = keysSchema.superRefine((config, context) => {
   const { upgrade, upgrade_also, reboot } = config;
   for (const { path, to } of listNodeAndGuestReferences(resolveMachineReferences(config))) {
@@ -389,7 +390,6 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-/** By its city. */
 function findTimeZoneByCity(city: string): string | undefined {
   const word = city.trim().toLowerCase().replaceAll(/\s+/g, '_');
   return Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(`/${word}`));

@@ -1,6 +1,6 @@
 /**
- * Reads the secrets that the configuration refers to. A receiver or machine without its secret is left out and reported, and does not keep a run
- * from starting.
+ * Reads the secrets that the configuration refers to. A receiver or machine whose secret is missing is reported and skipped,
+ * but does not keep a run from starting.
  */
 import { omitUndefined } from '../model/omit-undefined.ts';
 import type { PasswordCredentials, HeaderCredentials, ApiKeyCredentials, CredentialsByConfigKey } from '../model/network/credentials.ts';
@@ -15,55 +15,57 @@ import type { Config } from './schema.ts';
 
 export interface SecretSourceAccess {
   env(name: string): string | undefined;
-  /** `$CREDENTIALS_DIRECTORY`: only there in a service that was given credentials. */
+  /** This is `$CREDENTIALS_DIRECTORY`, which systemd sets only for a service that has credentials. */
   readonly credentialsFolder: string | undefined;
-  /** @throws a Node.js system error when it cannot be read */
+  /** Rejects with a Node.js system error if the file cannot be read. */
   read(file: string): Promise<{ readonly text: string; readonly mode: number }>;
-  /** @returns what the program prints @throws Error with its reason when it fails */
+  /** Returns the program's output, or rejects with an error that says why the program failed. */
   run(command: readonly string[]): Promise<string>;
 }
 
-/** Never has a secret in it. */
+/** A problem's text never contains the secret. */
 export interface SecretProblem {
-  /** In the config: `['receivers', 'office', 'smtp', 'password']`. */
+  /** The path locates the setting, as in `['receivers', 'office', 'smtp', 'password']`. */
   readonly path: readonly string[];
   readonly what: string;
 }
 
 export interface ResolvedSecrets {
-  /** Without those whose secrets are missing. */
+  /** Receivers whose secrets are missing are left out. */
   readonly receivers: readonly NotificationReceiver[];
   readonly logins: CredentialsByConfigKey;
-  /** Every secret in every form in which it may appear, to keep it out of logs and reports. */
+  /** Lists each secret in every form in which it may appear, so that it can be removed from logs and reports. */
   readonly secrets: readonly string[];
   readonly problems: readonly SecretProblem[];
 }
 
 type ConfigWithSecrets = Pick<Config, 'receivers'> & Partial<Pick<Config, 'machines' | 'certificates' | 'prometheus'>>;
 
-export async function readSecrets(config: ConfigWithSecrets, places: SecretSourceAccess): Promise<ResolvedSecrets> {
-  const readerOf = (...path: readonly string[]) => new SecretReader(path, places);
-  const told = Object.entries(config.receivers).map(([name, receiver]) => readReceiver(name, receiver, readerOf('receivers', name)));
-  const opened = [
+export async function readSecrets(config: ConfigWithSecrets, access: SecretSourceAccess): Promise<ResolvedSecrets> {
+  const createReader = (...path: readonly string[]) => new SecretReader(path, access);
+  const receiverReads = Object.entries(config.receivers).map(([name, receiver]) =>
+    readReceiver(name, receiver, createReader('receivers', name)),
+  );
+  const loginReads = [
     ...Object.entries(config.machines ?? {}).flatMap(([name, machine]) =>
       machine.kind === 'unifi'
-        ? [readLogin(machine, readerOf('machines', name)), readDeviceLogin(machine, readerOf('machines', name, 'ssh'))]
+        ? [readLogin(machine, createReader('machines', name)), readDeviceLogin(machine, createReader('machines', name, 'ssh'))]
         : [],
     ),
-    ...Object.entries(config.certificates ?? {}).map(([name, { npm }]) => readAccount(npm, readerOf('certificates', name))),
-    readPrometheus(config, readerOf('prometheus')),
+    ...Object.entries(config.certificates ?? {}).map(([name, { npm }]) => readAccount(npm, createReader('certificates', name))),
+    readPrometheus(config, createReader('prometheus')),
   ];
-  const [receivers, logins] = await Promise.all([Promise.all(told), Promise.all(opened)]);
+  const [receivers, logins] = await Promise.all([Promise.all(receiverReads), Promise.all(loginReads)]);
   const all = [...receivers, ...logins];
   return {
-    receivers: receivers.flatMap(({ read }) => read ?? []),
-    logins: Object.fromEntries(logins.flatMap(({ place, read }) => (read === undefined ? [] : [[place, read]]))),
+    receivers: receivers.flatMap(({ read: value }) => value ?? []),
+    logins: Object.fromEntries(logins.flatMap(({ place, read: value }) => (value === undefined ? [] : [[place, value]]))),
     secrets: [...all.flatMap(({ secrets }) => secrets), ...findInlineSecrets(config)],
     problems: all.flatMap(({ problems }) => problems),
   };
 }
 
-/** The secrets of one entry of the config. */
+/** Reads the secrets of one configuration entry, and collects their problems. */
 class SecretReader {
   readonly secrets: string[] = [];
   readonly #problems: SecretProblem[] = [];
@@ -74,9 +76,9 @@ class SecretReader {
     private readonly places: SecretSourceAccess,
   ) {}
 
-  /** @param read what was made of the secrets: nothing if one of them is missing */
-  result<T>(read: T | undefined) {
-    return { place: this.path.join('.'), read: this.#missing ? undefined : read, secrets: this.secrets, problems: this.#problems };
+  /** @param value The value that was built from the secrets. It is dropped if one of them is missing. */
+  result<T>(value: T | undefined) {
+    return { place: this.path.join('.'), read: this.#missing ? undefined : value, secrets: this.secrets, problems: this.#problems };
   }
 
   #problem(key: readonly string[], what: string): void {
@@ -88,7 +90,11 @@ class SecretReader {
     this.#problem(key, what);
   }
 
-  /** @param url of the server with the certificate */
+  /**
+   * Reads a CA certificate from `file`.
+   *
+   * @param url The address of the server that the CA is for.
+   */
   async trust(key: readonly string[], file: string | undefined, url?: string): Promise<{ readonly trusts?: string }> {
     if (file === undefined) return {};
     if (url !== undefined && /^http:/i.test(url)) {
@@ -101,14 +107,14 @@ class SecretReader {
     return {};
   }
 
-  async secret(key: readonly string[], where: SecretSource): Promise<string> {
-    const found = await findSecret(where, this.places);
+  async secret(key: readonly string[], source: SecretSource): Promise<string> {
+    const found = await findSecret(source, this.places);
     if ('missing' in found) {
       this.#unusable(key, found.missing);
       return '';
     }
     if (found.remark !== undefined) this.#problem(key, found.remark);
-    // A server that repeats it may have trimmed it.
+    // The trimmed form is included, because a server may trim the secret before echoing it.
     this.secrets.push(...new Set([found.value, found.value.trim()].flatMap(listSecretVariants)));
     return found.value;
   }
@@ -131,7 +137,7 @@ async function readLogin({ key, login }: UnifiControllerConfig, reader: SecretRe
   );
 }
 
-/** Of the devices behind a controller. */
+/** Reads the SSH login that the devices of a UniFi controller share. */
 async function readDeviceLogin({ ssh }: UnifiControllerConfig, reader: SecretReader) {
   return reader.result<PasswordCredentials>(ssh?.password && { user: ssh.user, password: await reader.secret(['password'], ssh.password) });
 }
@@ -140,25 +146,25 @@ async function readAccount(npm: NginxProxyManagerConfig | undefined, reader: Sec
   if (npm === undefined) return reader.result<PasswordCredentials>(undefined);
   const { https, ca_file, login } = npm;
   const password = await reader.secret(['npm', 'login', 'password'], login.password);
-  const trusting = await reader.trust(['npm', 'ca_file'], ca_file, https ? undefined : 'http:');
-  return reader.result<PasswordCredentials>({ user: login.user, password, ...trusting });
+  const trustOption = await reader.trust(['npm', 'ca_file'], ca_file, https ? undefined : 'http:');
+  return reader.result<PasswordCredentials>({ user: login.user, password, ...trustOption });
 }
 
 async function readPrometheus({ prometheus = 'none' }: ConfigWithSecrets, reader: SecretReader) {
-  const said = getPrometheusConfig({ prometheus });
-  if (said === undefined) return reader.result<HeaderCredentials>(undefined);
-  const { server, token, login, ca_file } = said;
-  const trusting = await reader.trust(['ca_file'], ca_file, server);
+  const settings = getPrometheusConfig({ prometheus });
+  if (settings === undefined) return reader.result<HeaderCredentials>(undefined);
+  const { server, token, login, ca_file } = settings;
+  const trustOption = await reader.trust(['ca_file'], ca_file, server);
   let authorization = token === undefined ? undefined : `Bearer ${await reader.secret(['token'], token)}`;
   if (login !== undefined) {
     const pair = toBase64(`${login.user}:${await reader.secret(['login', 'password'], login.password)}`);
     reader.secrets.push(pair);
     authorization = `Basic ${pair}`;
   }
-  return reader.result<HeaderCredentials>({ ...omitUndefined({ authorization }), ...trusting });
+  return reader.result<HeaderCredentials>({ ...omitUndefined({ authorization }), ...trustOption });
 }
 
-/** @returns parts of a webhook that look like a secret although they are in the configuration itself */
+/** Finds parts of a webhook's settings that look like secrets, although they are written in the configuration itself. */
 export function findInlineSecrets(config: Pick<Config, 'receivers'>): readonly string[] {
   return Object.values(config.receivers).flatMap((receiver) => {
     if (receiver.kind !== 'webhook') return [];
@@ -173,9 +179,9 @@ export function findInlineSecrets(config: Pick<Config, 'receivers'>): readonly s
 }
 
 async function readReceiver(name: string, config: ReceiverConfig, reader: SecretReader) {
-  return reader.result(await resolved());
+  return reader.result(await resolveReceiver());
 
-  async function resolved(): Promise<NotificationReceiver> {
+  async function resolveReceiver(): Promise<NotificationReceiver> {
     const base = { name, severity: config.severity, about: config.about };
     switch (config.kind) {
       case 'mail': {
@@ -232,66 +238,66 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
   async function smtp({ host, port, tls, user, password, ca_file }: NonNullable<Extract<ReceiverConfig, { kind: 'mail' }>['smtp']>) {
     const login =
       user === undefined || password === undefined ? undefined : { user, password: await reader.secret(['smtp', 'password'], password) };
-    // As the login is sent: a server may repeat it in an error.
+    // The login is also redacted in the encoding that SMTP sends, because a server may echo it in an error.
     if (login !== undefined && login.password !== '') reader.secrets.push(toUnpaddedBase64(`\0${login.user}\0${login.password}`));
-    const usual = { starttls: 587, implicit: 465, none: 25 }[tls];
-    return { host, port: port ?? usual, tls, ...omitUndefined({ login }), ...(await reader.trust(['smtp', 'ca_file'], ca_file)) };
+    const defaultPort = { starttls: 587, implicit: 465, none: 25 }[tls];
+    return { host, port: port ?? defaultPort, tls, ...omitUndefined({ login }), ...(await reader.trust(['smtp', 'ca_file'], ca_file)) };
   }
 }
 
 type SecretLookup = { readonly value: string; readonly remark?: string } | { readonly missing: string };
 
-async function findSecret(where: SecretSource, places: SecretSourceAccess): Promise<SecretLookup> {
-  if (where.env !== undefined) {
-    const value = places.env(where.env);
+async function findSecret(source: SecretSource, access: SecretSourceAccess): Promise<SecretLookup> {
+  if (source.env !== undefined) {
+    const value = access.env(source.env);
     return value === undefined
-      ? { missing: `the environment variable ${where.env} is not set` }
-      : validateSecret(value, `the environment variable ${where.env}`);
+      ? { missing: `the environment variable ${source.env} is not set` }
+      : validateSecret(value, `the environment variable ${source.env}`);
   }
-  if (where.file !== undefined) return readSecretFile(where.file, places);
-  if (where.command !== undefined) {
-    const [program = ''] = where.command;
-    return places.run(where.command).then(
+  if (source.file !== undefined) return readSecretFile(source.file, access);
+  if (source.command !== undefined) {
+    const [program = ''] = source.command;
+    return access.run(source.command).then(
       (text) => validateSecret(text, `the output of ${program}`),
       (error: Error) => ({ missing: `${program} failed: ${error.message}` }),
     );
   }
-  return readCredential(where.credential ?? '', places);
+  return readCredential(source.credential ?? '', access);
 }
 
-/** Where systemd looks for a credential without a path (`LoadCredential=`). */
+/** systemd searches these folders if `LoadCredential=` gives no path. */
 const credentialStores = ['/etc/credstore', '/run/credstore', '/usr/lib/credstore'];
 
-async function readCredential(name: string, places: SecretSourceAccess): Promise<SecretLookup> {
-  const folders = places.credentialsFolder === undefined ? credentialStores : [places.credentialsFolder];
+async function readCredential(name: string, access: SecretSourceAccess): Promise<SecretLookup> {
+  const folders = access.credentialsFolder === undefined ? credentialStores : [access.credentialsFolder];
   for (const folder of folders) {
-    const found = await readSecretFile(`${folder}/${name}`, places);
+    const found = await readSecretFile(`${folder}/${name}`, access);
     if (!('missing' in found) || !found.missing.endsWith(doesNotExist)) return found;
   }
-  return places.credentialsFolder === undefined
+  return access.credentialsFolder === undefined
     ? { missing: `there is no credential ${name} in ${credentialStores.join(', ')}; only the service has others` }
     : { missing: `the service has no credential ${name}: add LoadCredential=${name} to it with: systemctl edit proxroll` };
 }
 
 const doesNotExist = 'does not exist';
 
-async function readSecretFile(file: string, places: SecretSourceAccess): Promise<SecretLookup> {
-  const found = await readFile(file, places);
+async function readSecretFile(file: string, access: SecretSourceAccess): Promise<SecretLookup> {
+  const found = await readFile(file, access);
   if ('missing' in found) return found;
-  const open = (found.mode & 0o007) !== 0;
+  const isWorldReadable = (found.mode & 0o007) !== 0;
   const value = validateSecret(found.text, file);
-  if ('missing' in value || !open) return value;
+  if ('missing' in value || !isWorldReadable) return value;
   const mode = (found.mode & 0o777).toString(8).padStart(4, '0');
-  const lyingOpen = `${file} can be read by everybody (mode ${mode}): chmod 600 ${file}`;
-  return { ...value, remark: value.remark === undefined ? lyingOpen : `${lyingOpen}; ${value.remark}` };
+  const permissionWarning = `${file} can be read by everybody (mode ${mode}): chmod 600 ${file}`;
+  return { ...value, remark: value.remark === undefined ? permissionWarning : `${permissionWarning}; ${value.remark}` };
 }
 
 async function readFile(
   file: string,
-  places: SecretSourceAccess,
+  access: SecretSourceAccess,
 ): Promise<{ readonly text: string; readonly mode: number } | { readonly missing: string }> {
   try {
-    return await places.read(file);
+    return await access.read(file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
@@ -299,16 +305,16 @@ async function readFile(
   }
 }
 
-function validateSecret(text: string, where: string): SecretLookup {
+function validateSecret(text: string, source: string): SecretLookup {
   const value = text.replace(/[\r\n]+$/, '');
-  if (value.trim() === '') return { missing: `${where} is empty` };
-  const unread = findEncodingProblem(value);
-  if (unread !== undefined) return { missing: `${where} ${unread}` };
-  if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${where} has more than one line or a control character` };
-  return value === value.trim() ? { value } : { value, remark: `${where} begins or ends with a space, which is part of the secret` };
+  if (value.trim() === '') return { missing: `${source} is empty` };
+  const encodingProblem = findEncodingProblem(value);
+  if (encodingProblem !== undefined) return { missing: `${source} ${encodingProblem}` };
+  if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${source} has more than one line or a control character` };
+  return value === value.trim() ? { value } : { value, remark: `${source} begins or ends with a space, which is part of the secret` };
 }
 
-/** The secret itself, in base64 as logins send it, and the secret parts of an address: an error may repeat one of them. */
+/** Returns the secret, its base64 form and the long parts of a URL, because an error message may echo any of them. */
 function listSecretVariants(value: string): readonly string[] {
   const [, login = '', rest = ''] = /^https?:\/\/(?:([^/@]*)@)?[^/?#]*(.*)$/.exec(value) ?? [];
   const parts = [...login.split(':'), ...rest.split(/[/?&=#]+/)].filter((part) => part.length >= 12);

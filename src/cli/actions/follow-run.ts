@@ -18,83 +18,88 @@ import { Exit } from '../exit-codes.ts';
 import { isLocalNodeRebooting } from '../run-outcome.ts';
 import { CommandRefusedError } from '../errors.ts';
 
-/** How often a follower looks whether there is something new. */
 const pollIntervalMs = 1000;
-/** The order to reboot is given half a second before the node ends all sessions: after that it cannot be seen any more. */
+/** A reboot is scheduled only half a second before the node ends all sessions, so polling has to be faster than that. */
 const rebootPollIntervalMs = 200;
-/** The steps before that order are over by then, or take long. */
+/** Fast polling stops after this time: by then the reboot step has either scheduled the reboot or is a slow one. */
 const fastPollingDurationMs = 60_000;
-/** systemd is replaced by its own upgrade, and answers again after a moment. */
+/** systemd does not answer for a moment while it is being upgraded, so errors are tolerated for this long. */
 const systemdTimeoutMs = 60_000;
-/** A service that was restarted, or that stood still, goes on with its run after a moment. */
+/** A service that was restarted needs a moment to pick up its run again. */
 const serviceRestartGraceMs = 10_000;
 
-/** @param ending a run that may be over before the first look @throws what systemd fails with when that lasts; CommandRefusedError when another release writes the journal by now */
+/**
+ * Polls the journal and calls `onEntry` for each new entry, until the service ends or a signal aborts.
+ *
+ * @param cancelledRun A run that was just cancelled, and may be over before the first poll.
+ * @throws CommandRefusedError if another release of proxroll has taken over the journal.
+ * @throws the error from systemd if it stays unavailable.
+ */
 export async function followRun(
-  own: HostShell,
+  localShell: HostShell,
   { store, clock }: Pick<Ports, 'store' | 'clock'>,
   version: string,
   onEntry: (entry: JournalEntry, state: RunState) => void,
   signals: readonly AbortSignal[],
   onDoing?: (doing: ProgressByStep) => void,
-  ending?: string,
+  cancelledRun?: string,
 ): Promise<FollowResult> {
-  let told = 0;
+  let reportedCount = 0;
   let state: RunState | undefined;
   let run: string | undefined;
-  let [silentSince, endedSince, rebootsSince]: (number | undefined)[] = [];
-  const lasts = (since: number, ms: number) => clock.elapsed() - since >= ms;
+  let [unavailableSince, endedSince, rebootingSince]: (number | undefined)[] = [];
+  const hasElapsed = (since: number, ms: number) => clock.elapsed() - since >= ms;
   for (;;) {
-    // Asked before reading: what the service wrote before it ended is then read for certain.
-    const service = await tryReadServiceState(own);
-    if (service instanceof Error) silentSince ??= clock.elapsed();
-    else silentSince = undefined;
-    if (!(service instanceof Error)) run ??= service.active ? (await findUnfinishedRun(store))?.run : ending;
+    // The service state is read before the journal, so that no entry written just before the service ended is missed.
+    const service = await tryReadServiceState(localShell);
+    if (service instanceof Error) unavailableSince ??= clock.elapsed();
+    else unavailableSince = undefined;
+    if (!(service instanceof Error)) run ??= service.active ? (await findUnfinishedRun(store))?.run : cancelledRun;
     const text = run === undefined ? undefined : await store.read(getJournalPath(run));
     if (run !== undefined && text?.includes('\n') === true) {
       const { entries } = parseFollowedJournal(run, text, version);
       const cancelling = service instanceof Error || service.active ? await readCancelRequest(store) : undefined;
       if (state !== undefined) state = { ...state, cancelling };
-      for (const entry of entries.slice(told)) {
+      for (const entry of entries.slice(reportedCount)) {
         state = { ...applyJournalEntry(state, entry), cancelling };
         onEntry(entry, state);
       }
-      told = entries.length;
+      reportedCount = entries.length;
       onDoing?.(await readStepProgress(store, run));
     }
-    const reboots = state !== undefined && isLocalNodeRebooting(state);
-    rebootsSince = reboots ? (rebootsSince ?? clock.elapsed()) : undefined;
-    if (state !== undefined && reboots && (service instanceof Error || (await isRebootScheduled(own, state))))
+    const isRebooting = state !== undefined && isLocalNodeRebooting(state);
+    rebootingSince = isRebooting ? (rebootingSince ?? clock.elapsed()) : undefined;
+    if (state !== undefined && isRebooting && (service instanceof Error || (await isRebootScheduled(localShell, state))))
       return { kind: 'ended', state };
     if (service instanceof Error) {
-      if (silentSince !== undefined && lasts(silentSince, systemdTimeoutMs)) throw service;
+      if (unavailableSince !== undefined && hasElapsed(unavailableSince, systemdTimeoutMs)) throw service;
     } else if (service.active) endedSince = undefined;
-    else if (state === undefined) return describeEndWithoutRun(own, service);
+    else if (state === undefined) return describeEndWithoutRun(localShell, service);
     else {
       endedSince ??= clock.elapsed();
-      if (state.phase !== 'running' || reboots || lasts(endedSince, serviceRestartGraceMs)) return { kind: 'ended', state };
+      if (state.phase !== 'running' || isRebooting || hasElapsed(endedSince, serviceRestartGraceMs)) return { kind: 'ended', state };
     }
     if (signals.some(({ aborted }) => aborted)) return { kind: 'interrupted' };
     await clock.sleep(
-      rebootsSince !== undefined && !lasts(rebootsSince, fastPollingDurationMs) ? rebootPollIntervalMs : pollIntervalMs,
+      rebootingSince !== undefined && !hasElapsed(rebootingSince, fastPollingDurationMs) ? rebootPollIntervalMs : pollIntervalMs,
       signals[0],
     );
   }
 }
 
-async function tryReadServiceState(own: HostShell): Promise<ProxrollServiceState | Error> {
+async function tryReadServiceState(localShell: HostShell): Promise<ProxrollServiceState | Error> {
   try {
-    return await runQuery(own, proxrollServiceStateQuery);
+    return await runQuery(localShell, proxrollServiceStateQuery);
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return error;
   }
 }
 
-/** Whether the own node was told to reboot, or already does. A node that cannot tell is on its way down. */
-async function isRebootScheduled(own: HostShell, { run }: RunState): Promise<boolean> {
+/** Checks whether the local node's reboot is scheduled or under way. A node that cannot answer is assumed to be shutting down. */
+async function isRebootScheduled(localShell: HostShell, { run }: RunState): Promise<boolean> {
   try {
-    const { stopping, timer } = await runQueries(own, {
+    const { stopping, timer } = await runQueries(localShell, {
       stopping: isShuttingDownQuery,
       timer: unitStateQuery(`${rebootUnitName(run)}.timer`),
     });
@@ -109,10 +114,10 @@ function parseFollowedJournal(run: string, text: string, version: string): Retur
   try {
     return parseJournal(run, text);
   } catch (error) {
-    const by = error instanceof JournalDamagedError ? error.before?.version : undefined;
-    if (by === undefined || by === version) throw error;
+    const writerVersion = error instanceof JournalDamagedError ? error.before?.version : undefined;
+    if (writerVersion === undefined || writerVersion === version) throw error;
     throw new CommandRefusedError(
-      `proxroll was replaced by release ${by} meanwhile, and the run goes on with that`,
+      `proxroll was replaced by release ${writerVersion} meanwhile, and the run goes on with that`,
       '',
       'watch it again: proxroll status --follow',
       Exit.ok,
@@ -120,7 +125,7 @@ function parseFollowedJournal(run: string, text: string, version: string): Retur
   }
 }
 
-async function describeEndWithoutRun(own: HostShell, service: ProxrollServiceState): Promise<FollowResult> {
+async function describeEndWithoutRun(localShell: HostShell, service: ProxrollServiceState): Promise<FollowResult> {
   if (service.invocation === '') return { kind: 'idle' };
-  return { kind: 'no-run', log: await runQuery(own, proxrollServiceLogQuery(service.invocation)), exit: service.exitStatus };
+  return { kind: 'no-run', log: await runQuery(localShell, proxrollServiceLogQuery(service.invocation)), exit: service.exitStatus };
 }

@@ -1,4 +1,4 @@
-/** The receivers of the config, ready to be told: what `notify`, `config check` and a run work with. */
+/** Prepares the configured notification receivers for `notify`, `config check` and runs. */
 import type { ConfigProblem } from '../../config/load.ts';
 import { findConfigKeyPosition } from '../../config/source.ts';
 import type { Config } from '../../config/schema.ts';
@@ -10,17 +10,21 @@ import { redactDeep, createRedactor } from '../../model/text/redact.ts';
 import { deliverNotification, probeReceiver, type ReportHtmlLoader, type NotificationTransports } from '../../notifications/delivery.ts';
 
 export interface LoadedReceivers {
-  /** This node's own name, for messages from before the cluster is known. */
+  /** Messages use this name for the local node until the cluster has been discovered. */
   readonly host: string;
   readonly receivers: readonly NotificationReceiver[];
   readonly logins: CredentialsByConfigKey;
-  /** What is wrong with receivers and controllers, as far as it shows without asking them. */
+  /** These problems with secrets were found without contacting any receiver or controller. */
   readonly problems: readonly SecretProblem[];
-  /** Takes every secret of the receivers out of a text. */
+  /** Removes every configured secret from a text. */
   readonly redact: (text: string) => string;
-  /** One attempt; the answer is free of secrets. @param pageOf for mails about a paused or finished run */
-  deliver(receiver: NotificationReceiver, message: NotificationMessage, pageOf?: ReportHtmlLoader): Promise<DeliveryResult>;
-  /** Asks the receiver without telling it anything. @returns what is wrong, free of secrets, or nothing */
+  /**
+   * Makes one delivery attempt. The result contains no secrets.
+   *
+   * @param renderReport Supplies the HTML report for mails about a paused or finished run.
+   */
+  deliver(receiver: NotificationReceiver, message: NotificationMessage, renderReport?: ReportHtmlLoader): Promise<DeliveryResult>;
+  /** Tests the connection without sending a message. Returns the problem, with secrets removed, or `undefined` if there is none. */
   probe(receiver: NotificationReceiver): Promise<string | undefined>;
 }
 
@@ -36,38 +40,38 @@ export function buildLoadedReceivers(
     logins,
     problems,
     redact,
-    deliver: async (receiver, message, pageOf) => {
-      const delivery = await deliverNotification(receiver, redactMessage(message, redact), post, pageOf);
+    deliver: async (receiver, message, renderReport) => {
+      const delivery = await deliverNotification(receiver, redactMessage(message, redact), post, renderReport);
       return delivery.kind === 'delivered' ? delivery : { ...delivery, why: redact(delivery.why) };
     },
     probe: async (receiver) => {
-      const wrong = await probeReceiver(receiver, post);
-      return wrong === undefined ? undefined : redact(wrong);
+      const problem = await probeReceiver(receiver, post);
+      return problem === undefined ? undefined : redact(problem);
     },
   };
 }
 
-/** Another receiver's secret is none of this one's business. */
+/** A message must not reveal one receiver's secret to another receiver. */
 function redactMessage(message: NotificationMessage, redact: (text: string) => string): NotificationMessage {
   const { outcome, text, facts, brief } = message;
-  const short = brief === undefined ? {} : { brief: redactDeep(brief, redact) };
-  return { ...message, outcome: redact(outcome), text: redact(text), facts: redactDeep(facts, redact), ...short };
+  const briefField = brief === undefined ? {} : { brief: redactDeep(brief, redact) };
+  return { ...message, outcome: redact(outcome), text: redact(text), facts: redactDeep(facts, redact), ...briefField };
 }
 
-/** Everything wrong with the receivers, the unreachable ones included, as problems of the config file. */
-export async function findReceiverProblems(telling: LoadedReceivers, config: Config, file: string): Promise<readonly ConfigProblem[]> {
-  const asked = await Promise.all(
-    telling.receivers.map(async (receiver): Promise<readonly SecretProblem[]> => {
-      const what = await telling.probe(receiver);
+/** Probes the receivers, and returns every problem with its position in the configuration file. */
+export async function findReceiverProblems(loaded: LoadedReceivers, config: Config, file: string): Promise<readonly ConfigProblem[]> {
+  const probeProblems = await Promise.all(
+    loaded.receivers.map(async (receiver): Promise<readonly SecretProblem[]> => {
+      const what = await loaded.probe(receiver);
       return what === undefined ? [] : [{ path: ['receivers', receiver.name], what }];
     }),
   );
-  return [...telling.problems, ...asked.flat()].map(({ path, what }) => {
+  return [...loaded.problems, ...probeProblems.flat()].map(({ path, what }) => {
     return { file, ...findConfigKeyPosition(config, path), what: `${path.join('.')}: ${what}` };
   });
 }
 
-/** For the log at the start of a run: these will not be told or asked, or their secrets lie open. */
+/** Formats the warning that is logged at startup when a secret is missing or readable by everyone. */
 export function formatSecretProblem({ path, what }: SecretProblem): string {
   return `${path.join('.')}: ${what}`;
 }

@@ -1,4 +1,4 @@
-/** Does what a person has asked for on the page: with the power of root, and only with the rights that Proxmox VE gives them. */
+/** Performs the actions that users request on the web page. It runs as root, but honours each user's Proxmox VE privileges. */
 import { admitRun } from '../../gates/admission.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
@@ -18,7 +18,7 @@ import { describeWhatResumeAccepts } from '../commands/resume.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun, findNewestUnfinishedRun } from '../unfinished-run.ts';
 
-/** @param line what the page has handed over; anybody who took it over could have written it */
+/** @param line The request from the web server process. It is untrusted, because that process could be compromised. */
 export async function handlePageActionRequest(
   session: CliSession,
   line: string,
@@ -29,8 +29,8 @@ export async function handlePageActionRequest(
   return performIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
 }
 
-async function performPageAction(session: CliSession, wish: PageAction): Promise<PageActionResult> {
-  switch (wish.wish) {
+async function performPageAction(session: CliSession, action: PageAction): Promise<PageActionResult> {
+  switch (action.wish) {
     case 'resources':
       return { resources: await (await session.connectForControl()).listResources() };
     case 'facts':
@@ -39,19 +39,19 @@ async function performPageAction(session: CliSession, wish: PageAction): Promise
       await buildFreshPlan(await connectIgnoringWindows(session));
       return { said: 'The plan is new' };
     case 'pause':
-      return pause(session, wish.run);
+      return pause(session, action.run);
     case 'cancel':
-      await getUnfinishedRunById(session, wish.run);
+      await getUnfinishedRunById(session, action.run);
       await (await session.connectForControl()).cancel();
       return { said: 'The run is being cancelled: its temporary changes are undone' };
     case 'resume':
-      return resume(session, wish);
+      return resume(session, action);
     case 'start':
-      return start(session, wish.plan);
+      return start(session, action.plan);
     case 'approve':
-      return approve(session, wish.plan);
+      return approve(session, action.plan);
     case 'what-if': {
-      const report = await runRehearseCommand(session, { fail: [`${wish.node} never-returns`] });
+      const report = await runRehearseCommand(session, { fail: [`${action.node} never-returns`] });
       return { said: summarizeRehearsalOutcome(report).join('\n') };
     }
     case 'withdraw':
@@ -66,12 +66,12 @@ async function performPageAction(session: CliSession, wish: PageAction): Promise
       await (await session.connectForRecords()).unhold(undefined);
       return { said: 'The timer starts runs again' };
     default:
-      return wish satisfies never;
+      return action satisfies never;
   }
 }
 
 async function readFactsForPage(actions: CliActions, atMs: number): Promise<RootOnlyFacts> {
-  const [holds, others, approval, next, asked] = await Promise.all([
+  const [holds, others, approval, next, controlRequest] = await Promise.all([
     actions.holds(),
     actions.listOtherNodes(),
     actions.readApproval(),
@@ -84,32 +84,35 @@ async function readFactsForPage(actions: CliActions, atMs: number): Promise<Root
     ...omitUndefined({
       approved: approval === undefined ? undefined : { digest: approval.digest, ...omitUndefined({ by: approval.by }) },
       nextRunAtMs: next?.startsMs,
-      asked: asked === undefined ? undefined : { ...asked, atMs },
+      asked: controlRequest === undefined ? undefined : { ...controlRequest, atMs },
     }),
   };
 }
 
-/** A run that is not over refreshes the lists itself. */
+/** Package lists are not refreshed while a run is unfinished, because that run refreshes them itself. */
 async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
-  const standing = await findBlockingRun(actions);
-  return actions.plan({ nodes: [], ...(standing === undefined ? { onRefresh: () => undefined } : {}) });
+  const blockingRun = await findBlockingRun(actions);
+  return actions.plan({ nodes: [], ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}) });
 }
 
 async function pause(session: CliSession, run: string): Promise<PageActionResult> {
   await getUnfinishedRunById(session, run);
-  const heard = await (await session.connectForControl()).sendControlRequest('pause-between');
-  if (heard === 'told') return { said: 'The run pauses once the present node is finished' };
-  if (heard === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for its end');
+  const response = await (await session.connectForControl()).sendControlRequest('pause-between');
+  if (response === 'told') return { said: 'The run pauses once the present node is finished' };
+  if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for its end');
   throw new CommandRefusedError('nothing carries the run now', '', 'resume or cancel it');
 }
 
-/** @throws CommandRefusedError when the run waits for something else by now: resuming accepts what a pause tells of */
+/**
+ * @throws CommandRefusedError if the run has paused again since the page was loaded, because resuming would accept a problem
+ * that the user has not seen.
+ */
 async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageAction, { wish: 'resume' }>): Promise<PageActionResult> {
   const actions = await session.connect();
-  // Asked first: what nobody carries stays as it is read.
-  const isCarried = await actions.isServiceActive();
+  // The service is checked first: if it is not active, the journal cannot change after it has been read.
+  const isServiceActive = await actions.isServiceActive();
   const state = await getUnfinishedRunById(session, run);
-  if (isCarried) return { said: 'The run goes on already' };
+  if (isServiceActive) return { said: 'The run goes on already' };
   if (state.phase === 'paused' && state.paused?.atMs !== pausedAtMs)
     throw new CommandRefusedError('the run has paused again since then', state.paused?.what ?? '', 'read why before you resume it');
   await actions.startService({ nodes: [] });
@@ -119,12 +122,12 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageActi
 /**
  * Previews the admission, so that the page can answer with a reason. The service asks the gate again, under the cluster lock.
  *
- * @throws CommandRefusedError
+ * @throws CommandRefusedError if the run would not be admitted.
  */
 async function start(session: CliSession, digest: string): Promise<PageActionResult> {
   const actions = await session.connect();
-  const standing = await findBlockingRun(actions);
-  if (standing !== undefined) throw toStartRefusal(standing.finding);
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun !== undefined) throw toStartRefusal(blockingRun.finding);
   const { findings, plan } = await buildFreshPlan(actions);
   const preview = admitRun({ trigger: { kind: 'operator', plan: digest }, config: await session.config(), findings, plan });
   const blocker = preview.kind === 'blocked' ? preview.findings.find(isBlockingFinding) : undefined;
@@ -150,16 +153,20 @@ async function approve(session: CliSession, plan: string): Promise<PageActionRes
   return { said: `The timer carries out this plan at ${formatDateTime(next.startsMs)}, and no other` };
 }
 
-/** @throws CommandRefusedError for what a person has written by hand: that is a person's to give up */
+/** @throws CommandRefusedError if somebody wrote the cluster's hold file by hand. The page must not replace or remove such a file. */
 async function assertNoManualHold(session: CliSession): Promise<void> {
   const files = await (await session.connectForRecords()).readHoldFiles(undefined);
-  const strange = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
-  if (strange === undefined) return;
+  const manualHold = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
+  if (manualHold === undefined) return;
   const what = 'the cluster has a hold that was written by hand, and it was left as it is';
-  throw new CommandRefusedError(what, toSingleLine(formatHoldSummary(strange.text)), `if it may go, on this node: rm ${strange.path}`);
+  throw new CommandRefusedError(
+    what,
+    toSingleLine(formatHoldSummary(manualHold.text)),
+    `if it may go, on this node: rm ${manualHold.path}`,
+  );
 }
 
-/** @throws CommandRefusedError when another run goes on by now */
+/** @throws CommandRefusedError if this run is no longer the unfinished one. */
 async function getUnfinishedRunById(session: CliSession, run: string): Promise<RunState> {
   const state = await findNewestUnfinishedRun(await session.connectForControl());
   if (state?.run !== run) throw new CommandRefusedError(`run ${run} is over`, '', 'reload the page');

@@ -53,7 +53,10 @@ function toRefusal(error: unknown): Extract<PageActionResult, { refused: string 
   return { refused: what, ...(seen === '' ? {} : { seen }), next };
 }
 
-/** Refusals, and what a resume accepts, can name any node or guest. For an account that may not audit them all, they go to the log instead. */
+/**
+ * Hides details from an account that may not audit the whole cluster, because refusals and resume notes can name any node or
+ * guest. The reason for a refusal goes to the log instead.
+ */
 function redactAnswer(
   session: CliSession,
   answer: PageActionResult,

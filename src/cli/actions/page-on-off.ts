@@ -1,4 +1,4 @@
-/** Turns the page in the browser on and off on this node. */
+/** Turns the web page on and off on this node. */
 import type { HostShell } from '../../clients/core/command.ts';
 import { CommandFailedError } from '../../clients/core/command.ts';
 import { firewallEnabledQuery, hasManagementIpSetQuery, firewallLocalNetworkQuery } from '../../clients/proxmox/firewall.ts';
@@ -13,57 +13,65 @@ import { resolveHostnameQuery } from '../../stages/pve/clients/boot/next-boot.ts
 import type { PageStatus } from '../interfaces.ts';
 import { CommandRefusedError } from '../errors.ts';
 
-/** Its first start reads the program from the disk. */
+/** The first start can be slow, because the program has to be read from disk. */
 const pageStartTimeoutMs = 60_000;
 
-/** @param set `web_address` of the configuration */
-export async function readPageStatus(own: HostShell, set: string): Promise<PageStatus> {
-  return { state: await runQuery(own, webUiStateQuery), address: getWebUiUrl(await resolveProxmoxUrl(own, set)) };
+/** @param configuredUrl The `web_address` setting. */
+export async function readPageStatus(localShell: HostShell, configuredUrl: string): Promise<PageStatus> {
+  return { state: await runQuery(localShell, webUiStateQuery), address: getWebUiUrl(await resolveProxmoxUrl(localShell, configuredUrl)) };
 }
 
-/** Idempotent. @throws CommandRefusedError when it does not work; then it is off */
-export async function turnPageOn(own: HostShell, http: Http, set: string): Promise<PageStatus> {
+/**
+ * Starts the page and verifies that it answers. Calling this again is harmless.
+ *
+ * @throws CommandRefusedError if the page does not work. It is turned off again in that case.
+ */
+export async function turnPageOn(localShell: HostShell, http: Http, configuredUrl: string): Promise<PageStatus> {
   const next = 'look at: journalctl -b -u "proxroll-page*"; then call the same command again';
   try {
-    await enableWebUi(own);
+    await enableWebUi(localShell);
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
-    await disableWebUi(own);
+    await disableWebUi(localShell);
     throw new CommandRefusedError(
       'the page was not turned on',
       error.message,
       `see whether another program has port ${webUiPort}: ss -ltnp; ${next}`,
     );
   }
-  const silence = await probePage(http, `https://127.0.0.1:${webUiPort}`);
-  if (silence !== undefined) {
-    await disableWebUi(own);
-    throw new CommandRefusedError('the page does not answer, so it was turned off again', silence, next);
+  const failure = await probePage(http, `https://127.0.0.1:${webUiPort}`);
+  if (failure !== undefined) {
+    await disableWebUi(localShell);
+    throw new CommandRefusedError('the page does not answer, so it was turned off again', failure, next);
   }
-  const [facts, rule] = await Promise.all([readPageStatus(own, set), suggestFirewallRule(own)]);
+  const [facts, rule] = await Promise.all([readPageStatus(localShell, configuredUrl), suggestFirewallRule(localShell)]);
   return { ...facts, ...omitUndefined({ rule, silence: await probePage(http, facts.address) }) };
 }
 
-/** Returns the command that admits to the page whom the firewall admits to the web interface, or nothing if the firewall is off. */
-async function suggestFirewallRule(own: HostShell): Promise<string | undefined> {
-  if (!valueOrDefault(await tryQuery(own, firewallEnabledQuery), false)) return undefined;
-  const [{ ownNode }, hasManagementSet] = await Promise.all([readClusterMembers(own), tryQuery(own, hasManagementIpSetQuery)]);
-  // The firewall adds the local network to the set by itself. Proxmox VE rejects the placeholder, so pasting it opens nothing.
+/** Returns a command that opens the page to the same networks as the Proxmox VE web interface, or `undefined` if the firewall is off. */
+async function suggestFirewallRule(localShell: HostShell): Promise<string | undefined> {
+  if (!valueOrDefault(await tryQuery(localShell, firewallEnabledQuery), false)) return undefined;
+  const [{ ownNode }, hasManagementSet] = await Promise.all([
+    readClusterMembers(localShell),
+    tryQuery(localShell, hasManagementIpSetQuery),
+  ]);
+  // The firewall adds the local network to the `management` IP set by itself. Proxmox VE rejects the placeholder, so pasting it unchanged
+  // opens nothing.
   const source = valueOrDefault(hasManagementSet, false)
     ? '+management'
-    : valueOrDefault(await tryQuery(own, firewallLocalNetworkQuery), 'YOUR_NETWORK');
+    : valueOrDefault(await tryQuery(localShell, firewallLocalNetworkQuery), 'YOUR_NETWORK');
   return `pvesh create /nodes/${ownNode}/firewall/rules --type in --action ACCEPT --source ${source} --proto tcp --dport ${webUiPort} --enable 1`;
 }
 
-async function resolveProxmoxUrl(own: HostShell, set: string): Promise<string> {
-  if (set !== 'auto') return set;
-  const members = await readClusterMembers(own);
+async function resolveProxmoxUrl(localShell: HostShell, configuredUrl: string): Promise<string> {
+  if (configuredUrl !== 'auto') return configuredUrl;
+  const members = await readClusterMembers(localShell);
   const { ownNode } = members;
   const address = members.kind === 'lone' ? undefined : members.nodes.find(({ name }) => name === ownNode)?.address;
-  return buildProxmoxWebUrl(ownNode, address, await tryQuery(own, resolveHostnameQuery(ownNode)));
+  return buildProxmoxWebUrl(ownNode, address, await tryQuery(localShell, resolveHostnameQuery(ownNode)));
 }
 
-/** Without a login there is an answer too. @returns why there was none */
+/** Returns why the page does not answer, or `undefined` if it does. A working page answers 401, because no login is sent. */
 async function probePage(http: Http, origin: string): Promise<string | undefined> {
   try {
     const { status } = await http.send({

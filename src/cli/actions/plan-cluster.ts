@@ -1,4 +1,4 @@
-/** The look at the cluster and the plan that `check`, `plan` and a dry run share. */
+/** Discovers the cluster and builds the plan. `check`, `plan` and `run --dry-run` share this code. */
 import { isBlockingFinding, type Finding } from '../../model/run/finding.ts';
 import { isEmptyPlan } from '../../model/plan/plan.ts';
 import { createDryRunHttp } from '../../ports/http.ts';
@@ -16,56 +16,64 @@ import type { RunCommandOutcome, PlanResult, StartRunOptions } from '../interfac
 import { createUnknownNodeError, CommandRefusedError } from '../errors.ts';
 import type { BlockingRun } from '../unfinished-run.ts';
 
-/** The same looks and decisions with a shell that refuses every change: nothing is touched, whatever happens. */
+/** Discovers and plans through a read-only shell, so that even a bug cannot change anything. */
 export async function performDryRun(
-  site: Runtime,
+  runtime: Runtime,
   options: StartRunOptions,
-  standing: BlockingRun | undefined,
+  blockingRun: BlockingRun | undefined,
 ): Promise<RunCommandOutcome> {
-  const { findings: seen, plan } = await discoverAndPlan(toReadOnlyRuntime(site), options.nodes);
-  const findings = [...(standing === undefined ? [] : [standing.finding]), ...seen];
+  const { findings: checkFindings, plan } = await discoverAndPlan(toReadOnlyRuntime(runtime), options.nodes);
+  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...checkFindings];
   options.onFindings(findings);
   if (findings.some(isBlockingFinding)) return { kind: 'blocked', findings };
   if (isEmptyPlan(plan)) return { kind: 'nothing-to-do', findings, plan };
   const refused = [...plan.tracks, ...(plan.machines ?? [])]
-    .map((track) => `${track.node}: ${track.steps.map((step) => step.kind).join(', ')}`)
+    .map((machinePlan) => `${machinePlan.node}: ${machinePlan.steps.map((step) => step.kind).join(', ')}`)
     .join('; ');
   return { kind: 'dry-run', findings, plan, refused };
 }
 
-/** A site through ports that refuse every change. */
-export function toReadOnlyRuntime(site: Runtime): Runtime {
-  const { shell, http } = site.ports;
-  return { ...site, ports: { ...site.ports, shell: createDryRunShell(shell), http: createDryRunHttp(http) } };
+/** Returns a copy of the runtime whose shell and HTTP client refuse every change. */
+export function toReadOnlyRuntime(runtime: Runtime): Runtime {
+  const { shell, http } = runtime.ports;
+  return { ...runtime, ports: { ...runtime.ports, shell: createDryRunShell(shell), http: createDryRunHttp(http) } };
 }
 
-/** What a run would find and do now. @throws CommandRefusedError for nodes that there are not */
+/**
+ * Returns what a run would find and do now.
+ *
+ * @throws CommandRefusedError if a named node does not exist.
+ */
 export async function discoverAndPlan(
-  site: Runtime,
+  runtime: Runtime,
   nodes: readonly string[],
   onRefresh?: (machines: number) => void,
 ): Promise<PlanResult> {
-  const first = await discoverCluster(site);
-  const names = first.nodes.map((node) => node.name);
+  const initialState = await discoverCluster(runtime);
+  const names = initialState.nodes.map((node) => node.name);
   const missing = nodes.filter((node) => !names.includes(node));
   if (missing.length > 0) throw createUnknownNodeError(missing, names);
-  if (nodes.length > 0 && site.onlyStages?.includes(site.stages.nodes.name) === false)
+  if (nodes.length > 0 && runtime.onlyStages?.includes(runtime.stages.nodes.name) === false)
     throw new CommandRefusedError(
-      `--node is about nodes, and --stage ${site.onlyStages.join(' --stage ')} leaves them out`,
+      `--node is about nodes, and --stage ${runtime.onlyStages.join(' --stage ')} leaves them out`,
       '',
       'give one of the two',
     );
-  const scope = await buildStartCheckScope(site, nodes);
-  const held = await listClusterHoldFindings(site);
-  const findings = [...held, ...site.stages.nodes.check(first, site.config, scope)];
+  const scope = await buildStartCheckScope(runtime, nodes);
+  const holdFindings = await listClusterHoldFindings(runtime);
+  const findings = [...holdFindings, ...runtime.stages.nodes.check(initialState, runtime.config, scope)];
   if (onRefresh === undefined || findings.some(isBlockingFinding))
-    return { snapshot: first, findings, plan: await buildFullPlan(site, first, nodes) };
-  const old = await refreshPackageLists(site, first, nodes, onRefresh);
-  const snapshot = await discoverCluster(site);
+    return { snapshot: initialState, findings, plan: await buildFullPlan(runtime, initialState, nodes) };
+  const refreshFindings = await refreshPackageLists(runtime, initialState, nodes, onRefresh);
+  const clusterState = await discoverCluster(runtime);
   return {
-    snapshot,
-    findings: [...held, ...site.stages.nodes.check(snapshot, site.config, { ...scope, refreshed: true }), ...old],
-    plan: await buildFullPlan(site, snapshot, nodes),
+    snapshot: clusterState,
+    findings: [
+      ...holdFindings,
+      ...runtime.stages.nodes.check(clusterState, runtime.config, { ...scope, refreshed: true }),
+      ...refreshFindings,
+    ],
+    plan: await buildFullPlan(runtime, clusterState, nodes),
   };
 }
 
@@ -74,9 +82,9 @@ export async function listClusterHoldFindings({ ports: { shell, clock } }: Runti
   return hold === undefined ? [] : [buildClusterHoldFinding(hold)];
 }
 
-/** A run of ours that is not over borrowed things itself; they are not held against going on. */
-export async function buildStartCheckScope(site: Runtime, only: readonly string[]) {
-  const unfinished = await findReadableUnfinishedRun(site);
+/** The scope includes the temporary changes of an unfinished run, so that the checks do not report them as blockers. */
+export async function buildStartCheckScope(runtime: Runtime, only: readonly string[]) {
+  const unfinished = await findReadableUnfinishedRun(runtime);
   return {
     when: 'start' as const,
     only,
@@ -84,11 +92,11 @@ export async function buildStartCheckScope(site: Runtime, only: readonly string[
   };
 }
 
-async function findReadableUnfinishedRun(site: Runtime) {
+async function findReadableUnfinishedRun(runtime: Runtime) {
   try {
-    return await findUnfinishedRun(site.ports.store);
+    return await findUnfinishedRun(runtime.ports.store);
   } catch (error) {
-    // A check must still be able to speak; a run reports the journal.
+    // The checks must still run. A damaged journal is reported when a run is started.
     if (error instanceof JournalDamagedError) return undefined;
     throw error;
   }

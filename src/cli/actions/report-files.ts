@@ -1,4 +1,4 @@
-/** The report of a run in its folder: as text, as JSON and as a page. */
+/** Writes the report of a run into the run's folder as text, JSON and HTML. */
 import { renderHtmlReport } from '../../report/html/html-report.ts';
 import { formatRunReport } from '../../report/run-report/text-report.ts';
 import { buildRunReport, type RunReport } from '../../report/run-report/run-report.ts';
@@ -8,15 +8,14 @@ import { readEarlierRuns, saveRunFile } from '../../engine/journal/stored-runs.t
 
 export type ReportWriteResult = { readonly kind: 'written'; readonly path: string } | { readonly kind: 'failed'; readonly why: string };
 
-/** Lines of the text that lies in the folder. */
 const reportWidth = 110;
 
-/** The page as it is now, for a mail about a run. @returns nothing where it cannot be made: the mail goes out without it */
+/** Renders the current HTML report for a mail. Returns `undefined` on any error, so that the mail is still sent. */
 export async function tryRenderHtmlReport(store: StateStore, run: string, redact: (text: string) => string): Promise<string | undefined> {
   try {
     return redact(renderHtmlReport(await loadRunReport(store, run)));
   } catch {
-    // Writing it at the end of the same run reports the reason.
+    // The same error is reported when the report files are written at the end of the run.
     return undefined;
   }
 }
@@ -27,8 +26,8 @@ async function loadRunReport(store: StateStore, run: string): Promise<RunReport>
 }
 
 /**
- * Writes all three anew. Never throws: a report must not change how a run ends. It can be made
- * again from the journal at any time.
+ * Writes or replaces all three files. It never throws, because the report must not change how a run ends and can be generated
+ * from the journal again.
  */
 export async function writeReportFiles(store: StateStore, run: string, redact: (text: string) => string): Promise<ReportWriteResult> {
   try {

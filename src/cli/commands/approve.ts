@@ -27,7 +27,7 @@ export function addApproveCommand(program: Command, session: CliSession): void {
     .action((digest: string | undefined, options: ApproveOptions) => approve(session, digest, options));
 }
 
-async function approve(session: CliSession, given: string | undefined, { withdraw, yes, json }: ApproveOptions): Promise<void> {
+async function approve(session: CliSession, requestedDigest: string | undefined, { withdraw, yes, json }: ApproveOptions): Promise<void> {
   const actions = await session.connect();
   if (withdraw) {
     await actions.approve(undefined);
@@ -35,7 +35,7 @@ async function approve(session: CliSession, given: string | undefined, { withdra
     else session.print('No plan is approved any more.');
     return;
   }
-  const digest = given ?? (await showAndConfirmPlan(session, yes === true));
+  const digest = requestedDigest ?? (await showAndConfirmPlan(session, yes === true));
   if (digest === undefined) return;
   await approveSavedPlan(actions, digest);
   const { timer } = await session.config();
@@ -45,7 +45,11 @@ async function approve(session: CliSession, given: string | undefined, { withdra
     session.printNotice('The timer does not ask for an approval yet. For that, set in the configuration: timer: approved-plans');
 }
 
-/** @throws CommandRefusedError for a plan that was not made here */
+/**
+ * Approves a saved plan for the timer.
+ *
+ * @throws CommandRefusedError if the plan was not made on this node.
+ */
 export async function approveSavedPlan(actions: CliActions, digest: string): Promise<void> {
   if ((await actions.readSavedPlan(digest)) === undefined) {
     const what = `nothing was approved: there is no plan ${digest} on this node`;
@@ -54,12 +58,12 @@ export async function approveSavedPlan(actions: CliActions, digest: string): Pro
   await actions.approve(digest);
 }
 
-/** For a plan to be carried out later: which window is open now does not matter. */
+/** Connects without the maintenance windows, because they do not matter for a plan that is executed later. */
 export async function connectIgnoringWindows(session: CliSession): Promise<CliActions> {
   return session.environment.connect(session.globals, { ...(await session.config()), windows: [] }, 'cluster');
 }
 
-/** @returns the digest of the plan that the person has seen and agreed to */
+/** Shows the current plan and asks for confirmation. Returns its digest, or `undefined` if nothing was approved. */
 async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<string | undefined> {
   if (!yes && !session.environment.interactive)
     throw new CommandRefusedError(

@@ -32,7 +32,7 @@ export function addBundleCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** The page and the data of the report are made from the journal and would only say it again. */
+/** The HTML and JSON reports are generated from the journal, so they would add nothing to the bundle. */
 function omitGeneratedReports(files: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(files).filter(([name]) => name !== 'report.html' && name !== 'report.json'));
 }

@@ -13,15 +13,15 @@ export function addCheckCommand(program: Command, session: CliSession): void {
     .option('--json', 'print the findings as JSON')
     .action(async ({ json }: { json?: true }) => {
       const actions = await session.connect();
-      const seen = await actions.check();
-      const standing = await findBlockingRun(actions);
-      const findings = [...(standing === undefined ? [] : [standing.finding]), ...seen.findings];
+      const result = await actions.check();
+      const blockingRun = await findBlockingRun(actions);
+      const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...result.findings];
       const blocked = findings.some(isBlockingFinding);
       if (json) session.printJson({ blocked, findings: sortBySeverity(findings) });
       else
         session.print(
-          formatFindings(findings, session.textOptions(), formatPlanSummary(seen.plan, blocked ? [] : await actions.readEarlierRuns(''))),
+          formatFindings(findings, session.textOptions(), formatPlanSummary(result.plan, blocked ? [] : await actions.readEarlierRuns(''))),
         );
-      session.exit = standing?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+      session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
     });
 }

@@ -32,14 +32,14 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     .action(async ({ json }: { json?: true }) => {
       const loaded = await session.environment.readConfig(session.globals);
       const { problems, notes } = 'problems' in loaded ? { ...loaded, notes: [] } : await checkReferences(session, loaded.config);
-      const [wrong, remarks] = [problems, notes].map((some) => some.map(formatConfigProblem));
+      const [problemLines, noteLines] = [problems, notes].map((some) => some.map(formatConfigProblem));
       if (json) session.printJson({ problems, notes });
-      else if ('problems' in loaded || problems.length > 0) session.print([...(wrong ?? []), ...(remarks ?? [])].join('\n'));
+      else if ('problems' in loaded || problems.length > 0) session.print([...(problemLines ?? []), ...(noteLines ?? [])].join('\n'));
       else {
         const lines = summarizeConfig(loaded.config).map((line) => `  ${line}`);
         const valid =
           lines.length === 0 ? ['The configuration is valid. Every setting has its default.'] : ['The configuration is valid:', ...lines];
-        session.print([...valid, ...(remarks ?? [])].join('\n'));
+        session.print([...valid, ...(noteLines ?? [])].join('\n'));
       }
       session.exit = problems.length === 0 ? Exit.ok : Exit.usage;
     });
@@ -68,7 +68,7 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** A list of commands would not limit a user that may install packages and write systemd units. */
+/** The rule allows every command, because a user who may install packages and write systemd units cannot be restricted anyway. */
 function formatSudoersFile(user: string): string {
   return [
     `# This makes ${user} as good as root on this node: protect its SSH key like root's. Made by: proxroll config sudoers`,
@@ -79,7 +79,7 @@ function formatSudoersFile(user: string): string {
 
 interface ReferenceCheckResult {
   readonly problems: readonly ConfigProblem[];
-  /** Not necessarily wrong. */
+  /** Notes point out settings that look suspicious but may be intended. */
   readonly notes: readonly ConfigProblem[];
 }
 
@@ -91,10 +91,10 @@ async function checkReferences(session: CliSession, config: Config): Promise<Ref
   const isTagged = [Object.keys(guests.by_tag), guests.patch_tags, guests.never_patch_tags].flat().length > 0;
   if (listNodeAndGuestReferences(config).length === 0 && !isTagged) return { problems, notes: [] };
   const file = globals.configFile ?? defaultConfigFile;
-  const present = await readClusterNames(entrance);
-  if (present === undefined)
+  const clusterNames = await readClusterNames(entrance);
+  if (clusterNames === undefined)
     return { problems, notes: [{ file, what: 'names nodes, guests or tags: run this on a node, as root, to check that they exist' }] };
-  const placed = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
+  const toConfigProblem = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
     return {
       file,
       ...findConfigKeyPosition(config, path),
@@ -102,38 +102,38 @@ async function checkReferences(session: CliSession, config: Config): Promise<Ref
     };
   };
   return {
-    problems: [...problems, ...findBrokenConfigReferences(config, present).map(placed)],
-    notes: findUnusedConfigTags(config, present).map(placed),
+    problems: [...problems, ...findBrokenConfigReferences(config, clusterNames).map(toConfigProblem)],
+    notes: findUnusedConfigTags(config, clusterNames).map(toConfigProblem),
   };
 }
 
-/** Checks secrets, and whether receivers can be reached. Sends no notifications. */
+/** Checks that the secrets can be read and the receivers can be reached. It sends no notifications. */
 async function checkSecretsAndReceivers({ environment: entrance, globals }: CliSession, config: Config): Promise<readonly ConfigProblem[]> {
   // The default receiver is not checked: a node may have no sendmail.
-  const isUsual = Object.keys(config.receivers).length === 0 || isDeepStrictEqual(config.receivers, defaultReceivers);
+  const usesDefaultReceivers = Object.keys(config.receivers).length === 0 || isDeepStrictEqual(config.receivers, defaultReceivers);
   const needsSecrets =
     listUnifiControllers(config).length > 0 || Object.keys(config.certificates).length > 0 || getPrometheusConfig(config) !== undefined;
-  if (isUsual && !needsSecrets) return [];
+  if (usesDefaultReceivers && !needsSecrets) return [];
   const file = globals.configFile ?? defaultConfigFile;
   const read = await entrance.loadReceivers(config);
-  const telling = { ...read, problems: [...read.problems, ...findUnwritableCertificateFiles(config.certificates, read.host)] };
-  return findReceiverProblems(isUsual ? { ...telling, receivers: [] } : telling, config, file);
+  const checked = { ...read, problems: [...read.problems, ...findUnwritableCertificateFiles(config.certificates, read.host)] };
+  return findReceiverProblems(usesDefaultReceivers ? { ...checked, receivers: [] } : checked, config, file);
 }
 
-/** Nodes and guests of the cluster, read from its files on this node. @returns nothing on other machines, and without root */
+/** Reads the cluster's nodes and guests from `/etc/pve`. Returns `undefined` on other machines, or without root. */
 async function readClusterNames({ readText }: Pick<CliEnvironment, 'readText'>): Promise<KnownNodesAndGuests | undefined> {
-  const textOf = (file: string): Promise<string | undefined> => readText(file).catch(() => undefined);
-  const said = async <T>(query: Query<T>): Promise<T | undefined> => {
-    const stdout = await textOf(query.command.argv.at(-1) ?? '');
-    const reading = parseQueryResult(query, stdout === undefined ? undefined : { exitCode: 0, stdout, stderr: '', tookMs: 0 }, '');
-    return reading.known ? reading.value : undefined;
+  const tryRead = (file: string): Promise<string | undefined> => readText(file).catch(() => undefined);
+  const queryFile = async <T>(query: Query<T>): Promise<T | undefined> => {
+    const stdout = await tryRead(query.command.argv.at(-1) ?? '');
+    const result = parseQueryResult(query, stdout === undefined ? undefined : { exitCode: 0, stdout, stderr: '', tookMs: 0 }, '');
+    return result.known ? result.value : undefined;
   };
-  const [members, placements] = await Promise.all([said(clusterMembersQuery), said(guestLocationsQuery)]);
+  const [members, placements] = await Promise.all([queryFile(clusterMembersQuery), queryFile(guestLocationsQuery)]);
   if (members === undefined || placements === undefined) return undefined;
   // A node that has not reached its cluster since it started sees only itself.
-  if (members.kind === 'lone' && (await textOf('/etc/pve/corosync.conf')) !== undefined) return undefined;
+  if (members.kind === 'lone' && (await tryRead('/etc/pve/corosync.conf')) !== undefined) return undefined;
   const guests = placements.map(async ({ vmid, kind, node }) => {
-    const text = await textOf(`/etc/pve/nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`);
+    const text = await tryRead(`/etc/pve/nodes/${node}/${kind === 'lxc' ? 'lxc' : 'qemu-server'}/${vmid}.conf`);
     return [vmid, parseGuestNameAndTags(text ?? '')] as const;
   });
   const nodes = members.kind === 'lone' ? [members.ownNode] : members.nodes.map(({ name }) => name);

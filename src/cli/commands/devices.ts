@@ -11,7 +11,7 @@ export function addDevicesCommand(program: Command, session: CliSession): void {
     .argument('[name]', 'only this controller, by its name under machines')
     .option('--json', 'print it as JSON')
     .action(async (name: string | undefined, { json }: { json?: true }) => {
-      const controllers = listUnifiControllers(await session.config()).map(([one]) => one);
+      const controllers = listUnifiControllers(await session.config()).map(([controllerName]) => controllerName);
       if (controllers.length === 0 || (name !== undefined && !controllers.includes(name)))
         throw new CommandRefusedError(
           name === undefined
@@ -20,8 +20,8 @@ export function addDevicesCommand(program: Command, session: CliSession): void {
           controllers.length === 0 ? '' : `known: ${controllers.join(', ')}`,
           'add it first, such as machines: { network: { kind: unifi, host: 192.0.2.1, key: { file: /etc/proxroll/unifi } } }',
         );
-      const { devices, silent } = await (await session.connect()).devices(name);
-      if (json) session.printJson({ devices, silent });
-      else session.print(formatDeviceUpdateTable(devices, silent, session.textOptions()));
+      const { devices, silent: unreachable } = await (await session.connect()).devices(name);
+      if (json) session.printJson({ devices, silent: unreachable });
+      else session.print(formatDeviceUpdateTable(devices, unreachable, session.textOptions()));
     });
 }

@@ -16,23 +16,23 @@ export function addExplainCommand(program: Command, session: CliSession): void {
     .action((code: string | undefined) => {
       const all = getExplanationsByCode();
       const { width } = session.textOptions();
-      const plain = (text: string) => text.replaceAll('`', '');
+      const stripBackticks = (text: string) => text.replaceAll('`', '');
       const column = Math.max(...[...all.keys()].map(({ length }) => length)) + 2;
       if (code === undefined) {
-        for (const [name, { means }] of all) session.print(wrapWithIndent(name.padEnd(column), plain(means), width).join('\n'));
+        for (const [name, { means }] of all) session.print(wrapWithIndent(name.padEnd(column), stripBackticks(means), width).join('\n'));
         return;
       }
       const found = all.get(code);
       if (found === undefined) {
-        const meant = findClosestMatch(code, [...all.keys()]);
-        const next = meant === undefined ? 'see all codes with: proxroll explain' : `did you mean: proxroll explain ${meant}`;
+        const suggestion = findClosestMatch(code, [...all.keys()]);
+        const next = suggestion === undefined ? 'see all codes with: proxroll explain' : `did you mean: proxroll explain ${suggestion}`;
         throw new CommandRefusedError(`there is no code ${code}`, '', next);
       }
       const { means, fix, more = '' } = found;
       const parts = [
-        wrapText(plain(means), width),
-        fix === '' ? [] : wrapWithIndent('fix: ', plain(fix), width),
-        wrapText(plain(more), width),
+        wrapText(stripBackticks(means), width),
+        fix === '' ? [] : wrapWithIndent('fix: ', stripBackticks(fix), width),
+        wrapText(stripBackticks(more), width),
       ];
       session.print(
         parts
@@ -43,7 +43,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** By code: checks, pauses, then exit codes by number. */
+/** Returns the explanations of all checks, then of all pauses, then of the exit codes. */
 export function getExplanationsByCode(): ReadonlyMap<string, Explanation> {
   const exits = Object.entries(Exit).map(([name, code]) => [String(code), exitCodeExplanations[name as keyof typeof Exit]] as const);
   return new Map([...Object.entries(pveCheckExplanations), ...Object.entries(pauseExplanations), ...exits]);

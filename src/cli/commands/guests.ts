@@ -10,8 +10,8 @@ export function addGuestsCommand(program: Command, session: CliSession): void {
     .argument('[vmid...]', 'only these')
     .option('--json', 'print it as JSON')
     .action(async (vmids: readonly string[], { json }: { json?: true }) => {
-      const strange = vmids.find((vmid) => !/^[1-9]\d{2,8}$/.test(vmid));
-      if (strange !== undefined) throw new CommandRefusedError(`${strange} is not a VMID`, '', 'name a guest by its number, such as 101');
+      const invalid = vmids.find((vmid) => !/^[1-9]\d{2,8}$/.test(vmid));
+      if (invalid !== undefined) throw new CommandRefusedError(`${invalid} is not a VMID`, '', 'name a guest by its number, such as 101');
       const guests = await (await session.connect()).guests(vmids.map(Number));
       if (json) session.printJson(guests);
       else session.print(formatGuestUpdateTable(guests, session.textOptions()));

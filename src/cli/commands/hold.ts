@@ -24,7 +24,7 @@ interface HoldOptions {
   readonly json?: true;
 }
 
-/** A node, or all of the cluster when none is named. */
+/** A hold applies to one node, or to the whole cluster if `node` is missing. */
 interface HoldTarget {
   readonly node?: string;
   readonly title: string;
@@ -32,7 +32,7 @@ interface HoldTarget {
   readonly release: string;
 }
 
-/** `hold` and `unhold`: a word left on a machine that it is to be left alone. */
+/** Adds `hold` and `unhold`. A hold is a file on a node that tells runs to skip it. */
 export function addHoldCommands(program: Command, session: CliSession): void {
   program
     .command('hold')
@@ -54,7 +54,7 @@ export function addHoldCommands(program: Command, session: CliSession): void {
     .action((node: string | undefined, options: Omit<HoldOptions, 'reason'>) => unhold(session, parseHoldTarget(node, options), options));
 }
 
-/** @throws CommandRefusedError unless it is one of the two */
+/** @throws CommandRefusedError unless exactly one of a node name and `--cluster` is given. */
 function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions, 'cluster'>): HoldTarget {
   if ((node === undefined) !== (cluster === true))
     throw new CommandRefusedError(
@@ -78,15 +78,15 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
       `add ${path} to hold_paths, or write one of its files on ${node} by hand`,
     );
   const actions = await session.connect();
-  const before = (await actions.readHoldFiles(node)).find((file) => file.path === path);
-  if (!(await confirmHoldChange(session, title, before, options, 'Replace it?'))) return;
+  const existing = (await actions.readHoldFiles(node)).find((file) => file.path === path);
+  if (!(await confirmHoldChange(session, title, existing, options, 'Replace it?'))) return;
   await actions.hold(node, { reason, ...omitUndefined({ untilMs }) });
-  if (json) session.printJson({ ...toTargetJson(target), held: true, reason, ...omitUndefined({ untilMs, replaced: before?.text }) });
+  if (json) session.printJson({ ...toTargetJson(target), held: true, reason, ...omitUndefined({ untilMs, replaced: existing?.text }) });
   else {
     session.print(
       `${title} is on hold${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Take it away with: ${target.release}`,
     );
-    if (before !== undefined) session.print(`Replaced: ${summarizeHoldFile(before)}`);
+    if (existing !== undefined) session.print(`Replaced: ${summarizeHoldFile(existing)}`);
   }
 }
 
@@ -94,41 +94,46 @@ async function unhold(session: CliSession, target: HoldTarget, options: Omit<Hol
   const { node, title, path } = target;
   const actions = await session.connect();
   const files = await actions.readHoldFiles(node);
-  const before = files.find((file) => file.path === path);
-  if (!(await confirmHoldChange(session, title, before, options, 'Take it away?'))) return;
+  const existing = files.find((file) => file.path === path);
+  if (!(await confirmHoldChange(session, title, existing, options, 'Take it away?'))) return;
   await actions.unhold(node);
   const other = findActiveHold(
-    files.filter((file) => file !== before),
+    files.filter((file) => file !== existing),
     session.environment.clock.now(),
   );
-  if (options.json) session.printJson({ ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed: before?.text }) });
+  if (options.json) session.printJson({ ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed: existing?.text }) });
   else if (other !== 'none') session.print(formatHoldStatus({ ...omitUndefined({ node }), known: true, ...other }));
-  else if (before === undefined) session.print(`${title} was not on hold.`);
-  else session.print(`${title} is not on hold any more. Taken away: ${summarizeHoldFile(before)}`);
+  else if (existing === undefined) session.print(`${title} was not on hold.`);
+  else session.print(`${title} is not on hold any more. Taken away: ${summarizeHoldFile(existing)}`);
 }
 
 function toTargetJson({ node }: HoldTarget) {
   return node === undefined ? { cluster: true } : { node };
 }
 
-/** What a person wrote there is a person's to give up. @throws CommandRefusedError when nobody can be asked */
+/**
+ * Asks before a hold that somebody wrote by hand is replaced or removed.
+ *
+ * @throws CommandRefusedError if confirmation is needed but cannot be asked for.
+ */
 async function confirmHoldChange(
   session: CliSession,
   node: string,
-  before: HoldFacts | undefined,
+  existing: HoldFacts | undefined,
   { force, json }: Pick<HoldOptions, 'force' | 'json'>,
   question: string,
 ): Promise<boolean> {
   const { environment: entrance } = session;
-  if (force || before === undefined || isProxrollHoldFile(before.text) || !isHoldActive(before.text, entrance.clock.now())) return true;
+  if (force || existing === undefined || isProxrollHoldFile(existing.text) || !isHoldActive(existing.text, entrance.clock.now()))
+    return true;
   const what = `${node} has a hold that was written by hand`;
   if (json || !entrance.interactive)
     throw new CommandRefusedError(
       `${what}, and it was left as it is`,
-      `${before.path}: ${summarizeHoldFile(before)}`,
+      `${existing.path}: ${summarizeHoldFile(existing)}`,
       'if it may go: the same command with --force',
     );
-  if (await session.confirm(`${what} (${before.path}): ${summarizeHoldFile(before)}\n${question}`)) return true;
+  if (await session.confirm(`${what} (${existing.path}): ${summarizeHoldFile(existing)}\n${question}`)) return true;
   session.printNotice('It was left as it is.');
   return false;
 }
@@ -137,7 +142,7 @@ function summarizeHoldFile({ text }: HoldFacts): string {
   return toSingleLine(formatHoldSummary(text)) || 'an empty file';
 }
 
-/** @throws CommandRefusedError for what is no time, or is over */
+/** @throws CommandRefusedError if the text is not a valid time, or is in the past. */
 function parseHoldEnd(node: string, text: string, nowMs: number): number {
   const what = `${node} was not put on hold`;
   const now = `by the clock of this node it is ${formatDateTime(nowMs)}`;

@@ -41,40 +41,40 @@ export function addKeyAndTrustCommands(program: Command, session: CliSession): v
 interface PresentedKey {
   readonly type: string;
   readonly fingerprint: string;
-  /** How a person can check that it is the right one. */
+  /** These instructions tell the user how to verify the fingerprint. */
   readonly compare: string;
   accept(): Promise<void>;
 }
 
-/** A machine or a controller, with the keys that it shows now. */
+/** A target is a machine or a UniFi controller, together with the keys that it presents now. */
 interface TrustTarget {
   readonly id: string;
   readonly name: string;
   readonly address: string;
   readonly what: 'host key' | 'certificate';
   readonly shown: readonly PresentedKey[];
-  /** Fingerprints that were accepted before. */
+  /** These fingerprints were accepted earlier. */
   readonly trusted: readonly string[];
 }
 
-/** @throws CommandRefusedError if the key was not trusted */
+/** @throws CommandRefusedError if the fingerprint does not match, or if it needs a confirmation that cannot be asked for. */
 async function trust(session: CliSession, target: TrustTarget, { fingerprint, json }: TrustOptions): Promise<void> {
-  const { id, name, address, what, shown, trusted } = target;
-  // Browsers show that of a certificate in small letters, too.
+  const { id, name, address, what, shown: presented, trusted } = target;
+  // Some browsers show a certificate's fingerprint in lower case.
   const wanted = [fingerprint, fingerprint?.toUpperCase()];
-  const candidates = shown.filter((one) => fingerprint === undefined || wanted.includes(one.fingerprint));
-  const known = candidates.find((one) => trusted.includes(one.fingerprint));
-  // One is enough: the others were not compared.
+  const candidates = presented.filter((candidate) => fingerprint === undefined || wanted.includes(candidate.fingerprint));
+  const known = candidates.find((candidate) => trusted.includes(candidate.fingerprint));
+  // Only one key is trusted, because the user has compared only one fingerprint.
   const key = known ?? candidates[0];
   if (key === undefined)
     throw new CommandRefusedError(
       `${name} was not trusted: it does not show the ${what} ${fingerprint ?? ''}`,
-      `it shows ${shown.map((one) => one.fingerprint).join(', ')}`,
+      `it shows ${presented.map((candidate) => candidate.fingerprint).join(', ')}`,
       'another machine may answer at this address; compare the fingerprints on the machine itself',
     );
   if (known === undefined && fingerprint === undefined) {
-    const before = trusted.length === 0 ? '' : `, and not ${trusted.join(' or ')} as before`;
-    const seen = `${name} (${address}) shows the ${what} ${key.fingerprint}${before}`;
+    const previousKeys = trusted.length === 0 ? '' : `, and not ${trusted.join(' or ')} as before`;
+    const seen = `${name} (${address}) shows the ${what} ${key.fingerprint}${previousKeys}`;
     if (json === true || !session.environment.interactive)
       throw new CommandRefusedError(
         `${name} was not trusted: compare its ${what} first`,
@@ -89,56 +89,64 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
   else session.print(`${name} (${address}) is trusted with the ${what} ${key.fingerprint}.`);
 }
 
-/** @throws CommandRefusedError if it does not answer */
+/** @throws CommandRefusedError if the controller does not answer. */
 async function findControllerTarget(name: string, config: Config, keys: MachineKeys): Promise<TrustTarget | undefined> {
-  const [called, controller] = listUnifiControllers(config).find(([one, { host }]) => [one, host].includes(name)) ?? [];
-  if (called === undefined || controller === undefined) return undefined;
+  const [controllerName, controller] = listUnifiControllers(config).find(([candidate, { host }]) => [candidate, host].includes(name)) ?? [];
+  if (controllerName === undefined || controller === undefined) return undefined;
   const address = formatHttpsOrigin(controller);
-  const { shown, trusted } = await keys.scanCertificate(address).catch((error: Error) => {
+  const { shown: presented, trusted } = await keys.scanCertificate(address).catch((error: Error) => {
     throw new CommandRefusedError(
-      `${called} shows no certificate`,
+      `${controllerName} shows no certificate`,
       `${address}: ${error.message}`,
-      `check that it is on, and its port: UniFi OS Server uses 11443, a controller without a console 8443 (machines.${called}.port)`,
+      `check that it is on, and its port: UniFi OS Server uses 11443, a controller without a console 8443 (machines.${controllerName}.port)`,
     );
   });
   const compare = 'look at the SHA-256 fingerprint that your browser shows for this address';
-  const certificate = { type: 'certificate', fingerprint: shown, compare, accept: () => keys.trustCertificate(address, shown) };
-  return { id: called, name: called, address, what: 'certificate', shown: [certificate], trusted: trusted === undefined ? [] : [trusted] };
+  const certificate = { type: 'certificate', fingerprint: presented, compare, accept: () => keys.trustCertificate(address, presented) };
+  return {
+    id: controllerName,
+    name: controllerName,
+    address,
+    what: 'certificate',
+    shown: [certificate],
+    trusted: trusted === undefined ? [] : [trusted],
+  };
 }
 
-/** As `ssh` and `ssh-copy-id` take it. */
+/** Formats the destination as `ssh` and `ssh-copy-id` expect it. */
 function formatSshLogin({ user, address, port }: SshMachine): string {
   return `${port === undefined ? '' : `-p ${port} `}${user}@${address}`;
 }
 
-/** @throws CommandRefusedError if there is none, or several, or it does not answer */
+/** @throws CommandRefusedError if the name matches no machine or several, or if the machine does not answer. */
 async function getMachineTarget(name: string, config: Config, keys: MachineKeys): Promise<TrustTarget> {
-  // Only its controller knows the addresses of devices.
+  // Any IP address may be a UniFi device, because only the controller knows the addresses of its devices.
   const logins = isIP(name) === 0 ? [] : listUnifiControllers(config).flatMap(([, { ssh }]) => ssh ?? []);
   const all: readonly SshMachine[] = [
     ...listSshMachines(config),
     ...logins.slice(0, 1).map(({ user }) => ({ id: name, name, user, address: name })),
   ];
-  const { host: address = name, ...at } = parseHostAndPort(name) ?? {};
-  const exactly = all.filter(
-    (one) => [one.name, one.id].includes(name) || formatKnownHostsName(one) === formatKnownHostsName({ address, ...at }),
+  const { host: address = name, ...portOption } = parseHostAndPort(name) ?? {};
+  const exactMatches = all.filter(
+    (candidate) =>
+      [candidate.name, candidate.id].includes(name) || formatKnownHostsName(candidate) === formatKnownHostsName({ address, ...portOption }),
   );
-  const found = exactly.length > 0 ? exactly : all.filter((one) => one.address === name);
+  const found = exactMatches.length > 0 ? exactMatches : all.filter((candidate) => candidate.address === name);
   const [machine] = found;
   if (machine === undefined)
     throw new CommandRefusedError(
       `the configuration has no machine ${name} that is reached over ssh`,
-      all.length === 0 ? '' : `known: ${all.map((one) => one.name).join(', ')}`,
+      all.length === 0 ? '' : `known: ${all.map((candidate) => candidate.name).join(', ')}`,
       'add it first, such as machines: { nas: { kind: linux, host: 192.0.2.5 } }',
     );
-  const place = formatKnownHostsName(machine);
-  if (found.some((one) => formatKnownHostsName(one) !== place))
+  const sshAddress = formatKnownHostsName(machine);
+  if (found.some((candidate) => formatKnownHostsName(candidate) !== sshAddress))
     throw new CommandRefusedError(
       `${name} could be any of ${found.length} machines`,
       found.map(({ id }) => id).join(', '),
       'name one of these',
     );
-  const { shown, trusted } = await keys.scanHostKeys(place).catch((error: Error) => {
+  const { shown: presented, trusted } = await keys.scanHostKeys(sshAddress).catch((error: Error) => {
     throw new CommandRefusedError(
       `${machine.name} shows no host key`,
       error.message,
@@ -148,13 +156,13 @@ async function getMachineTarget(name: string, config: Config, keys: MachineKeys)
   return {
     id: machine.id,
     name: machine.name,
-    address: place,
+    address: sshAddress,
     what: 'host key',
-    shown: shown.map((key) => ({
+    shown: presented.map((key) => ({
       type: key.type,
       fingerprint: key.fingerprint,
       compare: `run this on the machine itself: ssh-keygen -lf /etc/ssh/ssh_host_${/ed25519|ecdsa|rsa/.exec(key.type)?.[0] ?? ''}_key.pub`,
-      accept: () => keys.trust(place, key),
+      accept: () => keys.trust(sshAddress, key),
     })),
     trusted,
   };

@@ -14,7 +14,6 @@ import { CommandRefusedError } from '../errors.ts';
 import type { CliSession } from '../session.ts';
 import { findBlockingRun } from '../unfinished-run.ts';
 
-/** How one receiver took the test message. */
 interface TestResult {
   readonly receiver: string;
   readonly kind: string;
@@ -38,34 +37,34 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     .action(async (names: readonly string[], { json }: { json?: true }) => {
       const config = await session.config();
       const known = Object.keys(config.receivers);
-      const strangers = names.filter((name) => !known.includes(name));
+      const unknownNames = names.filter((name) => !known.includes(name));
       if (known.length === 0)
         throw new CommandRefusedError(
           'the configuration has no receivers, so no message was sent',
           '',
           'name one under `receivers`; docs/notifications.md has the keys of each kind',
         );
-      if (strangers.length > 0)
+      if (unknownNames.length > 0)
         throw new CommandRefusedError(
-          `there is no receiver ${strangers.join(', ')}`,
+          `there is no receiver ${unknownNames.join(', ')}`,
           `known are ${known.join(', ')}`,
           'name one of these, or none to tell all of them',
         );
       const { environment: entrance } = session;
-      const telling = await entrance.loadReceivers(config);
-      const message = buildTestMessage(telling.host, entrance.clock.now());
+      const loaded = await entrance.loadReceivers(config);
+      const message = buildTestMessage(loaded.host, entrance.clock.now());
       const results = await Promise.all(
         known
           .filter((name) => names.length === 0 || names.includes(name))
           .map(async (name): Promise<TestResult> => {
-            const about = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
-            const receiver = telling.receivers.find((candidate) => candidate.name === name);
-            const wrong = telling.problems
+            const identity = { receiver: name, kind: config.receivers[name]?.kind ?? '' };
+            const receiver = loaded.receivers.find((candidate) => candidate.name === name);
+            const problems = loaded.problems
               .filter(({ path: [group, one] }) => group === 'receivers' && one === name)
               .map(({ what }) => what);
-            if (receiver === undefined) return { ...about, delivered: false, why: wrong.join('; ') };
-            const delivery = await telling.deliver(receiver, message);
-            return delivery.kind === 'delivered' ? { ...about, delivered: true } : { ...about, delivered: false, why: delivery.why };
+            if (receiver === undefined) return { ...identity, delivered: false, why: problems.join('; ') };
+            const delivery = await loaded.deliver(receiver, message);
+            return delivery.kind === 'delivered' ? { ...identity, delivered: true } : { ...identity, delivered: false, why: delivery.why };
           }),
       );
       if (json) session.printJson(results);
@@ -76,43 +75,44 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** Tells people the plan of the next run, a day before the timer starts it. @returns what was told, or why nothing was */
+/** Sends the plan of the next run if the timer starts it within a day. Returns a sentence that says what was done, and why. */
 async function announceNextRun(session: CliSession): Promise<string> {
   const config = await session.config();
   if (!config.announce_runs) return 'nothing is told before a run: announce_runs is false';
-  // Which window is open now says nothing about tomorrow.
+  // The windows are ignored here, because it does not matter whether one is open a day before the run.
   const actions = await session.environment.connect(session.globals, { ...config, windows: [] }, 'records');
   const next = await actions.getNextTimerStart();
   if (next === undefined) return 'the timer starts no run: proxroll.timer is off';
-  const { startsMs, isTold } = next;
-  const leftMs = startsMs - session.environment.clock.now();
+  const { startsMs, isTold: isAnnounced } = next;
+  const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
-  if (leftMs > advanceNoticeMs) return `${start}; its plan is told a day before`;
-  if (isTold) return `${start}; that was dealt with already`;
+  if (remainingMs > advanceNoticeMs) return `${start}; its plan is told a day before`;
+  if (isAnnounced) return `${start}; that was dealt with already`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
-  const standing = await findBlockingRun(actions);
-  if (standing?.exit === Exit.busy) return `${start}; its plan is told after the present run`;
-  // Otherwise the timer continues it, with the plan that it has.
-  const isNew = standing === undefined || standing.state === undefined || needsOperator(standing.state);
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun?.exit === Exit.busy) return `${start}; its plan is told after the present run`;
+  // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator.
+  const isNew = blockingRun === undefined || blockingRun.state === undefined || needsOperator(blockingRun.state);
   const { findings, plan, snapshot } = await actions.plan({
     nodes: [],
-    ...(standing === undefined ? { onRefresh: () => undefined } : {}),
+    ...(blockingRun === undefined ? { onRefresh: () => undefined } : {}),
   });
-  const passing = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
-  if (passing.length > 0 && leftMs > advanceNoticeMs / 2) return `${start}; its plan is told later, because now ${passing[0]?.what ?? ''}`;
+  const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
+  if (transientBlockers.length > 0 && remainingMs > advanceNoticeMs / 2)
+    return `${start}; its plan is told later, because now ${transientBlockers[0]?.what ?? ''}`;
   if (isEmptyPlan(plan)) {
     await actions.announceRun(startsMs);
     return `${start}; there is nothing to do`;
   }
   const closed = getConfiguredWindowStatus(config, startsMs).kind === 'closed';
-  const against = [
-    ...(isNew && standing !== undefined ? [standing.finding] : []),
+  const obstacles = [
+    ...(isNew && blockingRun !== undefined ? [blockingRun.finding] : []),
     ...(closed ? [noOpenWindowFinding] : []),
-    ...findings.filter((finding) => !passing.includes(finding)),
+    ...findings.filter((finding) => !transientBlockers.includes(finding)),
   ];
   const approval = isNew && requiresApproval({ kind: 'timer' }, config) ? { approval: await previewApproval(actions, config, plan) } : {};
-  const run = { startsMs, plan, findings: against, ...approval, earlier: await actions.readEarlierRuns('') };
+  const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
   await actions.announceRun(startsMs, { run, snapshot });
   await actions.flushListeners();
   return `${start}; its plan was told`;

@@ -23,12 +23,12 @@ export function addPageCommand(program: Command, session: CliSession): void {
     .description('turn the page on at this node, and print its address')
     .option('--json', 'print it as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
-      const { web_address: set } = await session.config();
-      const facts = await (await session.connect()).turnPageOn();
+      const { web_address: configuredUrl } = await session.config();
+      const status = await (await session.connect()).turnPageOn();
       if (hasJsonOption(command)) {
-        const { state, ...more } = facts;
-        session.printJson({ on: state === 'on', ...more });
-      } else session.print(formatPageOnMessage(facts, set === 'auto'));
+        const { state, ...details } = status;
+        session.printJson({ on: state === 'on', ...details });
+      } else session.print(formatPageOnMessage(status, configuredUrl === 'auto'));
     });
   page
     .command('off')
@@ -53,16 +53,16 @@ export function addPageCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** @param isGuessed whether the configuration does not say where people open Proxmox VE */
-function formatPageOnMessage({ address, silence, rule }: PageStatus, isGuessed: boolean): string {
-  const toSet = 'set web_address in /etc/proxroll/config.yaml to the address at which you open Proxmox VE on this node';
+/** @param isGuessed True if `web_address` is not configured, so that the host name in the address is a guess. */
+function formatPageOnMessage({ address, silence: failure, rule }: PageStatus, isGuessed: boolean): string {
+  const advice = 'set web_address in /etc/proxroll/config.yaml to the address at which you open Proxmox VE on this node';
   return [
     `The page is on: ${address}`,
     'Browsers send the login of Proxmox VE only to the host name at which you have opened that.',
-    ...(silence !== undefined
-      ? [`This node does not reach the page there (${silence}): ${toSet}.`]
+    ...(failure !== undefined
+      ? [`This node does not reach the page there (${failure}): ${advice}.`]
       : isGuessed
-        ? [`If that is another one, ${toSet}. Links of messages have it then, too.`]
+        ? [`If that is another one, ${advice}. Links of messages have it then, too.`]
         : []),
     ...(rule === undefined
       ? []

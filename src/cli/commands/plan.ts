@@ -42,22 +42,23 @@ interface PlanOptions extends RunScopeOptions {
 async function showPlan(session: CliSession, { node = [], changes, json, ...scope }: PlanOptions): Promise<void> {
   session.setRunScope(scope);
   const actions = await session.connect();
-  const standing = await findBlockingRun(actions);
-  // A run that is not over refreshes them itself.
-  const fresh = standing === undefined ? { onRefresh: (machines: number) => session.printNotice(formatRefreshNotice(machines)) } : {};
-  const { findings: seen, plan } = await actions.plan({ nodes: node, ...fresh });
-  const listed = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
-  const findings = [...(standing === undefined ? [] : [standing.finding]), ...seen];
+  const blockingRun = await findBlockingRun(actions);
+  // Package lists are not refreshed while a run is unfinished, because that run refreshes them itself.
+  const refreshOption =
+    blockingRun === undefined ? { onRefresh: (machines: number) => session.printNotice(formatRefreshNotice(machines)) } : {};
+  const { findings: checkFindings, plan } = await actions.plan({ nodes: node, ...refreshOption });
+  const changelogs = changes === undefined ? undefined : await actions.fetchChangelogs(plan);
+  const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...checkFindings];
   const blocked = findings.some(isBlockingFinding);
   const digest = computePlanDigest(plan);
-  if (json) session.printJson({ digest, blocked, findings: sortBySeverity(findings), plan, ...omitUndefined({ changes: listed }) });
+  if (json) session.printJson({ digest, blocked, findings: sortBySeverity(findings), plan, ...omitUndefined({ changes: changelogs }) });
   else {
-    if (listed !== undefined) session.print(formatPackageChangelogs(listed, session.textOptions()));
+    if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
     if (!blocked && !isEmptyPlan(plan))
       session.print(`To do exactly this: ${formatProxrollCommand('run', { ...session.buildRunRequest(node), plan: digest })}`);
   }
-  session.exit = standing?.exit ?? (blocked ? Exit.blocked : Exit.ok);
+  session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
 }
 
 async function showPlanDiff(session: CliSession, first: string, second: string, json: boolean): Promise<void> {
@@ -66,7 +67,7 @@ async function showPlanDiff(session: CliSession, first: string, second: string, 
   else session.print(formatPlanDifferences(differences, session.textOptions()));
 }
 
-/** @throws CommandRefusedError when there is no such plan, or the file holds something else */
+/** @throws CommandRefusedError if there is no such plan, or if the file does not contain one. */
 async function loadPlanArgument(session: CliSession, name: string): Promise<Plan> {
   if (name === 'now') return (await (await session.connect()).plan({ nodes: [] })).plan;
   if (/^[0-9a-f]{12}$/.test(name)) {
@@ -82,7 +83,7 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
   return plan;
 }
 
-/** A plan as `--json` wrote it, perhaps on another machine and by another release: only what is compared is looked at. */
+/** The file may come from another machine or another release, so only the fields that are compared are validated. */
 const stringList = z.array(z.string());
 const comparablePlanSchema = z.looseObject({
   tracks: z.array(
@@ -102,7 +103,7 @@ const comparablePlanSchema = z.looseObject({
   left: z.array(z.object({ subject: z.string(), why: z.string() })),
 });
 
-/** @returns nothing when it is no such document */
+/** Returns `undefined` if the text is not the output of `proxroll plan --json`. */
 function parsePlanFile(text: string): Plan | undefined {
   let document: unknown;
   try {

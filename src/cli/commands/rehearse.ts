@@ -44,7 +44,7 @@ export function addRehearseCommand(program: Command, session: CliSession): void 
     });
 }
 
-/** Asked before the work: only what was saved by another rehearsal is written over. @throws CommandRefusedError */
+/** Only a file that an earlier rehearsal saved may be overwritten. This is checked first, because a rehearsal can take long. */
 async function assertSafeToOverwrite(session: CliSession, file: string): Promise<void> {
   let text: string;
   try {
@@ -59,22 +59,22 @@ async function assertSafeToOverwrite(session: CliSession, file: string): Promise
     throw new CommandRefusedError(`${file} is there already, and no rehearsal`, '', 'give --save another name');
 }
 
-/** Parsing YAML takes many times its size in memory. The twin of a cluster with thousands of guests is well below this. */
+/** Parsing YAML needs many times the file's size in memory. Even a cluster with thousands of guests stays well below this limit. */
 const maxScenarioLength = 8 * 1024 ** 2;
 
-/** @throws CommandRefusedError */
+/** @throws CommandRefusedError if the file cannot be read or is too large. */
 async function readScenario(session: CliSession, file: string): Promise<string> {
-  const wanted = 'a file that --save has written';
-  const text = await readFileArgument(session.environment, file, wanted);
+  const expected = 'a file that --save has written';
+  const text = await readFileArgument(session.environment, file, expected);
   if (text.length > maxScenarioLength)
-    throw new CommandRefusedError(`${file} could not be read`, 'it is larger than 8 MiB', `name ${wanted}`);
+    throw new CommandRefusedError(`${file} could not be read`, 'it is larger than 8 MiB', `name ${expected}`);
   return text;
 }
 
-/** As the first comment of every saved rehearsal begins. */
+/** Every scenario file that `--save` writes begins with this text. */
 const savedScenarioPrefix = '# The twin of ';
 
-/** @throws CommandRefusedError for what cannot be rehearsed */
+/** @throws CommandRefusedError if a fault or the scenario file is invalid. */
 export async function runRehearseCommand(
   session: CliSession,
   { fail = [], everySingleFault, seed, save, scenario }: RehearseOptions,
@@ -87,16 +87,16 @@ export async function runRehearseCommand(
     ]);
   if (save !== undefined) await assertSafeToOverwrite(session, save);
   try {
-    const stand =
+    const setup =
       scenario === undefined
         ? await prepareClusterRehearsal(await (await session.connect()).observe(), await session.config(), seed ?? 0)
         : await prepareScenarioRehearsal(await readScenario(session, scenario), scenario, seed);
-    const { nodes, guests = {} } = stand.scenario.world;
+    const { nodes, guests = {} } = setup.scenario.world;
     if (Object.keys(guests).length > largeClusterGuestCount)
       session.printNotice(`Rehearsing ${Object.keys(nodes).length} nodes with ${Object.keys(guests).length} guests.`);
     const progress = new RehearsalProgressPrinter(session.environment.err, session.environment.clock);
     try {
-      return await runRehearsal(stand, {
+      return await runRehearsal(setup, {
         version: session.environment.version,
         fail,
         everySingleFault: everySingleFault === true,
@@ -119,23 +119,23 @@ export async function runRehearseCommand(
   }
 }
 
-/** So many take longer than a person expects an answer to take. */
+/** With more guests than this a rehearsal takes noticeably long, so its size is announced first. */
 const largeClusterGuestCount = 300;
 
-/** A file of another kind is wrong in every line, and nobody reads them all. */
-function summarizeProblems(problems: readonly string[], most = 3): string {
-  const more = problems.length - most;
-  return `${problems.slice(0, most).join('; ')}${more > 0 ? `; and ${more} more` : ''}`;
+/** Only the first few problems are shown, because a file of the wrong kind has one in every line. */
+function summarizeProblems(problems: readonly string[], maxCount = 3): string {
+  const omittedCount = problems.length - maxCount;
+  return `${problems.slice(0, maxCount).join('; ')}${omittedCount > 0 ? `; and ${omittedCount} more` : ''}`;
 }
 
 function getRehearsalExitCode({ rehearsed: { end, broken, unstruck }, problems, singleFaults }: RehearsalReport): ExitCode {
-  const lost = singleFaults?.outcomes.some((outcome) => outcome.broken.length > 0 || outcome.end.kind === 'stuck') === true;
-  if (broken.length > 0 || problems.length > 0 || lost) return Exit.bug;
+  const hasFailedSingleFault = singleFaults?.outcomes.some((outcome) => outcome.broken.length > 0 || outcome.end.kind === 'stuck') === true;
+  if (broken.length > 0 || problems.length > 0 || hasFailedSingleFault) return Exit.bug;
   switch (end.kind) {
     case 'finished':
     case 'goes-on':
     case 'nothing-to-do':
-      // A run that was not struck says nothing about the fault.
+      // If a requested fault never occurred, the rehearsal proves nothing about it.
       return unstruck.length === 0 ? Exit.ok : Exit.bug;
     case 'blocked':
       return Exit.blocked;
@@ -153,20 +153,20 @@ function getRehearsalExitCode({ rehearsed: { end, broken, unstruck }, problems, 
   }
 }
 
-/** Shorter waits are not announced. */
+/** Progress is shown only once a rehearsal has taken this long. */
 const progressDelayMs = 2000;
-/** A screen shows one line, always the newest; a file or a journal keeps each of them. */
-const [onScreenMs, inFileMs] = [1000, 15_000];
+/** A terminal overwrites the progress line, but a log keeps every line, so a log is updated less often. */
+const [terminalIntervalMs, logIntervalMs] = [1000, 15_000];
 
-/** From less nothing can be reckoned. */
+/** The remaining time cannot be estimated from less progress than this. */
 const minShareForEstimate = 0.005;
 
-/** How far a rehearsal is and how long it will still take, for a person who waits: on stderr, and only when it takes long. */
+/** Prints the progress of a slow rehearsal and its estimated remaining time to stderr. */
 export class RehearsalProgressPrinter {
   readonly #err: Terminal;
   readonly #clock: Clock;
   readonly #beganMs: number;
-  /** Where this part got under way: nodes and single faults take their own time, and planning a large cluster says nothing of either. */
+  /** The estimate starts again with each phase, because planning, nodes and single faults advance at unrelated speeds. */
   #from: { readonly of: RehearsalProgress['of']; readonly share: number; readonly atMs: number } | undefined;
   #toldMs = Number.NEGATIVE_INFINITY;
 
@@ -180,22 +180,26 @@ export class RehearsalProgressPrinter {
     const nowMs = this.#clock.elapsed();
     if (this.#from?.of !== part.of || this.#from.share === 0) this.#from = { of: part.of, share: part.share, atMs: nowMs };
     const gained = part.share - this.#from.share;
-    const everyMs = this.#err.isTerminal ? onScreenMs : inFileMs;
-    if (gained < minShareForEstimate || nowMs - this.#beganMs < progressDelayMs || nowMs - this.#toldMs < everyMs) return;
+    const intervalMs = this.#err.isTerminal ? terminalIntervalMs : logIntervalMs;
+    if (gained < minShareForEstimate || nowMs - this.#beganMs < progressDelayMs || nowMs - this.#toldMs < intervalMs) return;
     this.#toldMs = nowMs;
     const text = formatRehearsalProgress(part, ((nowMs - this.#from.atMs) * part.share) / gained);
     this.#err.write(this.#err.isTerminal ? `\r${text}\x1b[K` : `${text}\n`);
   }
 
-  /** Leaves nothing on a screen: the answer comes next. */
+  /** Clears the progress line on a terminal, because the result is printed next. */
   end(): void {
     if (this.#err.isTerminal && this.#toldMs > 0) this.#err.write('\r\x1b[K');
   }
 }
 
-/** `12 of 32 nodes rehearsed, about 40 s left`. @param tookMs what the share that is done takes */
+/**
+ * Formats a line such as `12 of 32 nodes rehearsed, about 40 s left`.
+ *
+ * @param tookMs The time that the completed share has taken.
+ */
 export function formatRehearsalProgress({ of, done, all, share }: RehearsalProgress, tookMs: number): string {
   const what = of === 'nodes' ? 'nodes rehearsed' : 'single faults tried';
-  const leftMs = Math.ceil((tookMs * (1 - share)) / share / 1000) * 1000;
-  return `${done} of ${all} ${what}${leftMs === 0 ? '' : `, about ${formatDuration(leftMs)} left`}`;
+  const remainingMs = Math.ceil((tookMs * (1 - share)) / share / 1000) * 1000;
+  return `${done} of ${all} ${what}${remainingMs === 0 ? '' : `, about ${formatDuration(remainingMs)} left`}`;
 }

@@ -25,7 +25,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
       const last = run === undefined ? (await actions.readRuns()).at(-1) : undefined;
       const name = run ?? (last?.kind === 'damaged' ? last.run : last?.state.run);
       if (name === undefined) {
-        if (json) await put(`${JSON.stringify({ phase: 'none' }, null, 2)}\n`);
+        if (json) await emit(`${JSON.stringify({ phase: 'none' }, null, 2)}\n`);
         else if (html || output !== undefined)
           throw new CommandRefusedError(
             'there has been no run on this node yet, so there is nothing to write',
@@ -36,9 +36,9 @@ export function addReportCommand(program: Command, session: CliSession): void {
         return;
       }
       const { state, entries } = await actions.readRun(name);
-      await put(rendered(buildRunReport(entries, await actions.readEarlierRuns(state.run))));
+      await emit(render(buildRunReport(entries, await actions.readEarlierRuns(state.run))));
 
-      async function put(text: string): Promise<void> {
+      async function emit(text: string): Promise<void> {
         if (output === undefined) {
           session.print(text);
           return;
@@ -47,7 +47,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
         session.printNotice(`Written: ${output}`);
       }
 
-      function rendered(report: RunReport): string {
+      function render(report: RunReport): string {
         if (json) return `${JSON.stringify(report, null, 2)}\n`;
         if (html) return renderHtmlReport(report);
         return formatRunReport(report, output === undefined ? session.textOptions() : { width: 110, colour: false });

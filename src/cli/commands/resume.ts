@@ -26,13 +26,13 @@ export function addResumeCommand(program: Command, session: CliSession): void {
     });
 }
 
-/** For the rest of the run nothing pauses for these any more. */
+/** Lists the problems that resuming accepts. The run does not pause for them again. */
 export function describeWhatResumeAccepts({ phase, paused, guests }: RunState): readonly string[] {
   if (phase !== 'paused' || paused === undefined) return [];
-  const titleOf = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;
+  const getTitle = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;
   const { kernelErrors = [], guestsDown = [] } = paused;
   return [
     ...kernelErrors.map((error) => `This accepts the kernel error: ${error}`),
-    ...(guestsDown.length === 0 ? [] : [`This accepts that they stay down: ${formatList(guestsDown.map(titleOf))}`]),
+    ...(guestsDown.length === 0 ? [] : [`This accepts that they stay down: ${formatList(guestsDown.map(getTitle))}`]),
   ];
 }

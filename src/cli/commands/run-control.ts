@@ -6,7 +6,6 @@ import { watchRun } from '../watch-run.ts';
 import type { CliSession } from '../session.ts';
 import { findNewestUnfinishedRun } from '../unfinished-run.ts';
 
-/** `pause` and `stop`: a person's word to the run that goes on. */
 export function addPauseAndStopCommands(program: Command, session: CliSession): void {
   program
     .command('pause')
@@ -15,8 +14,8 @@ export function addPauseAndStopCommands(program: Command, session: CliSession): 
     .option('--json', 'print whether the run was told as JSON')
     .action(({ afterNode, json }: { afterNode?: true; json?: true }) => {
       const when = afterNode === true ? 'once the present machine is finished' : 'after the current step';
-      const heard = `The run pauses ${when}. Continue later with: proxroll resume`;
-      return requestPauseOrStop(session, afterNode === true ? 'pause-between' : 'pause', heard, json === true);
+      const confirmation = `The run pauses ${when}. Continue later with: proxroll resume`;
+      return requestPauseOrStop(session, afterNode === true ? 'pause-between' : 'pause', confirmation, json === true);
     });
   program
     .command('stop')
@@ -27,19 +26,24 @@ export function addPauseAndStopCommands(program: Command, session: CliSession): 
     );
 }
 
-async function requestPauseOrStop(session: CliSession, wish: ControlRequest, heard: string, json: boolean): Promise<void> {
+async function requestPauseOrStop(session: CliSession, request: ControlRequest, confirmation: string, json: boolean): Promise<void> {
   const actions = await session.connectForControl();
-  const answer = await actions.sendControlRequest(wish);
+  const answer = await actions.sendControlRequest(request);
   if (answer !== 'idle') {
-    if (json) session.printJson({ wish, told: answer === 'told' });
+    if (json) session.printJson({ wish: request, told: answer === 'told' });
     else
       session.print(
-        answer === 'told' ? heard : 'The run is being cancelled, and does not pause any more. Watch it: proxroll status --follow',
+        answer === 'told' ? confirmation : 'The run is being cancelled, and does not pause any more. Watch it: proxroll status --follow',
       );
     return;
   }
   const state = await findNewestUnfinishedRun(actions);
-  if (json) session.printJson({ wish, told: false, ...(state === undefined ? { phase: 'none' } : { phase: state.phase, run: state.run }) });
+  if (json)
+    session.printJson({
+      wish: request,
+      told: false,
+      ...(state === undefined ? { phase: 'none' } : { phase: state.phase, run: state.run }),
+    });
   if (state === undefined) session.printNotice('No run is going on.');
   else {
     session.printNotice(
@@ -67,23 +71,23 @@ export function addCancelCommands(program: Command, session: CliSession): void {
     .option('--json', 'print what is left as JSON')
     .action(async ({ json }: CancelOptions) => {
       const actions = await session.connectForRecords();
-      const isGoingOn = (await actions.isServiceActive()) && (await findNewestUnfinishedRun(actions))?.cancelling === undefined;
-      if (!isGoingOn) return cancel(session, omitUndefined({ json }));
+      const isRunning = (await actions.isServiceActive()) && (await findNewestUnfinishedRun(actions))?.cancelling === undefined;
+      if (!isRunning) return cancel(session, omitUndefined({ json }));
       if (json) session.printJson({ outcome: 'busy', holder: 'proxroll.service' });
       session.printNotice('proxroll: the run is going on; to end it: proxroll cancel');
       session.exit = Exit.busy;
     });
 }
 
-/** The service does it, so it neither ends with this session nor has a limit of time. */
-async function cancel(session: CliSession, { follow: isWatched = true, json }: CancelOptions): Promise<void> {
+/** The service does the cancelling, so that it survives the end of this terminal session and has no time limit. */
+async function cancel(session: CliSession, { follow: shouldFollow = true, json }: CancelOptions): Promise<void> {
   const actions = await session.connectForRecords();
   if ((await actions.cancel()) === 'nothing') {
     if (json) session.printJson({ phase: 'none' });
     session.printNotice('There is no unfinished run.');
     return;
   }
-  if (isWatched) {
+  if (shouldFollow) {
     session.exit = await watchRun(session, actions, session.environment.err, json === true);
   } else if (json) session.printJson({ cancelling: true });
   else session.print('The run is being cancelled. Watch it: proxroll status --follow');

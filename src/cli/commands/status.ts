@@ -15,36 +15,42 @@ export function addStatusCommand(program: Command, session: CliSession): void {
     .description('show the current run, or the result of the last one')
     .option('-f, --follow', 'watch the run until it ends; ^C ends the watching, not the run')
     .option('--json', 'print it as JSON')
-    .action(async ({ follow: following, json }: { follow?: true; json?: true }) => {
+    .action(async ({ follow: shouldFollow, json }: { follow?: true; json?: true }) => {
       const { out, clock } = session.environment;
       const actions = await session.connectForRecords();
-      const carried = await actions.isServiceActive();
-      if (following && carried) {
+      const isServiceActive = await actions.isServiceActive();
+      if (shouldFollow && isServiceActive) {
         session.exit = await watchRun(session, actions, json ? session.environment.err : out, json === true);
         return;
       }
       const [newest, holds] = await Promise.all([findCurrentOrLatestRun(actions), actions.holds()]);
       const stored = await actions.readLastStart();
-      const lastStart = stored?.state === 'waiting' && !carried ? { ...stored, state: 'interrupted' as const } : stored;
+      const lastStart = stored?.state === 'waiting' && !isServiceActive ? { ...stored, state: 'interrupted' as const } : stored;
       const notes = [
         ...(lastStart === undefined ? [] : [formatLastStartAttempt(lastStart, session.textOptions())]),
         ...holds.map(formatHoldStatus),
       ];
-      // Nobody does so while the service stands still.
-      const state = newest === undefined || carried ? newest : { ...newest, cancelling: undefined };
+      // A pending cancel request is not shown while the service is inactive, because nothing is acting on it.
+      const state = newest === undefined || isServiceActive ? newest : { ...newest, cancelling: undefined };
       if (state === undefined) {
         if (json) return session.printJson({ phase: 'none', holds, ...omitUndefined({ lastStart }) });
         session.print('There has been no run on this node yet. What one would do: proxroll plan');
         return notes.forEach((note) => session.print(note));
       }
-      const lost = state.phase === 'running' && !carried;
+      const isInterrupted = state.phase === 'running' && !isServiceActive;
       const earlier = state.phase === 'running' ? await actions.readEarlierRuns(state.run) : [];
-      if (json) session.printJson({ ...buildRunStatusJson(state, clock.now(), earlier), carried, holds, ...omitUndefined({ lastStart }) });
+      if (json)
+        session.printJson({
+          ...buildRunStatusJson(state, clock.now(), earlier),
+          carried: isServiceActive,
+          holds,
+          ...omitUndefined({ lastStart }),
+        });
       else {
-        session.print(formatRunStatus(state, clock.now(), session.textOptions(), lost ? 'lost' : earlier));
+        session.print(formatRunStatus(state, clock.now(), session.textOptions(), isInterrupted ? 'lost' : earlier));
         notes.forEach((note) => session.print(note));
       }
-      if (lost) session.printNotice('proxroll: this run was interrupted and does not run now; continue it: proxroll resume');
-      session.exit = state.phase === 'paused' || lost ? Exit.paused : getFinishedRunExitCode(state);
+      if (isInterrupted) session.printNotice('proxroll: this run was interrupted and does not run now; continue it: proxroll resume');
+      session.exit = state.phase === 'paused' || isInterrupted ? Exit.paused : getFinishedRunExitCode(state);
     });
 }

@@ -10,17 +10,17 @@ export function addWhyNotCommand(program: Command, session: CliSession): void {
     .description('explain why a node or guest is skipped, and how to fix it')
     .argument('[on]', 'a node, a vmid or the name of a guest; everything unless one is named')
     .option('--json', 'print the reasons as JSON')
-    .action(async (what: string | undefined, { json }: { json?: true }) => {
+    .action(async (subject: string | undefined, { json }: { json?: true }) => {
       const { explainWhyNot: whyNot } = await import('../../stages/pve/plan/why-not.ts');
       const config = await session.config();
       const actions = await session.connect();
       const planned = await actions.plan({ nodes: [] });
-      const standing = await findBlockingRun(actions);
-      const findings = [...(standing === undefined ? [] : [standing.finding]), ...planned.findings];
-      const reasons = whyNot(what, { ...planned, findings }, config);
+      const blockingRun = await findBlockingRun(actions);
+      const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...planned.findings];
+      const reasons = whyNot(subject, { ...planned, findings }, config);
       if (reasons === undefined)
-        throw new CommandRefusedError(`there is no node and no guest ${what ?? ''}`, '', 'name a node, a vmid or a guest by its name');
+        throw new CommandRefusedError(`there is no node and no guest ${subject ?? ''}`, '', 'name a node, a vmid or a guest by its name');
       if (json) session.printJson({ reasons });
-      else session.print(formatSkipReasons(reasons, what, session.textOptions()));
+      else session.print(formatSkipReasons(reasons, subject, session.textOptions()));
     });
 }

@@ -1,4 +1,7 @@
-/** Accepts values that can mean only one thing: one entry instead of a list, `yes` for true, `Always`, `1h`, `OpenMediaVault`. */
+/**
+ * Converts unambiguous values to the form that the schema expects, such as a single entry for a list, `yes` for true, or `1h`
+ * for 60 minutes.
+ */
 import type { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
@@ -8,10 +11,10 @@ import { inlineSecretMessage } from '../sections/receivers.ts';
 import { configSchema } from '../schema.ts';
 import { parseVmidReference } from '../sections/value-schemas.ts';
 
-/** Problems in an entry only show once its kind is understood. */
+/** Several rounds are needed, because the problems inside an entry only appear once its `kind` is valid. */
 const maxRounds = 5;
 
-/** @param value the whole configuration as it was read @returns the same with values that fit the schema, and mistakes as they are */
+/** Returns the raw configuration with its values converted to fit the schema. Real mistakes are left for the schema to report. */
 export function coerceConfigValues(value: unknown): unknown {
   let config = splitHostUrls(value);
   for (let round = 0; round < maxRounds; round++) {
@@ -23,30 +26,30 @@ export function coerceConfigValues(value: unknown): unknown {
   return config;
 }
 
-/** A new value, or changes below it. */
+/** Each node holds either a replacement value or the changes to its children. */
 interface ChangeTree {
   replacement?: { readonly value: unknown };
   readonly below: Map<string, ChangeTree>;
 }
 
 function collectChanges(issues: readonly z.core.$ZodIssue[], config: unknown): ChangeTree {
-  const all: ChangeTree = { below: new Map() };
-  for (const issue of issues.flatMap((one) => flattenUnionIssue(one))) {
-    const given = getValueAtPath(config, issue.path);
-    const value = coerceValue(issue, given);
-    if (value === given) continue;
-    let at = all;
+  const root: ChangeTree = { below: new Map() };
+  for (const issue of issues.flatMap((convertEntry) => flattenUnionIssue(convertEntry))) {
+    const rawValue = getValueAtPath(config, issue.path);
+    const value = coerceValue(issue, rawValue);
+    if (value === rawValue) continue;
+    let node = root;
     for (const part of issue.path.map(String)) {
-      const below = at.below.get(part) ?? { below: new Map<string, ChangeTree>() };
-      at.below.set(part, below);
-      at = below;
+      const below = node.below.get(part) ?? { below: new Map<string, ChangeTree>() };
+      node.below.set(part, below);
+      node = below;
     }
-    at.replacement ??= { value };
+    node.replacement ??= { value };
   }
-  return all;
+  return root;
 }
 
-/** If several forms are possible, each has its own issues. */
+/** A failed union has separate issues for each of its members. */
 function flattenUnionIssue(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   if (issue.code !== 'invalid_union' || issue.errors.length === 0) return [issue];
   return issue.errors.flat().flatMap((inner) => flattenUnionIssue({ ...inner, path: [...issue.path, ...inner.path] }));
@@ -55,42 +58,44 @@ function flattenUnionIssue(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[]
 function applyChanges(value: unknown, { replacement: instead, below }: ChangeTree): unknown {
   if (instead !== undefined) return instead.value;
   if (below.size === 0) return value;
-  const one = (entry: unknown, key: string): unknown => {
+  const convertEntry = (entry: unknown, key: string): unknown => {
     const change = below.get(key);
     return change === undefined ? entry : applyChanges(entry, change);
   };
-  if (Array.isArray(value)) return value.map((entry: unknown, index) => one(entry, `${index}`));
-  return isMapping(value) ? Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, one(entry, key)])) : value;
+  if (Array.isArray(value)) return value.map((entry: unknown, index) => convertEntry(entry, `${index}`));
+  return isMapping(value) ? Object.fromEntries(Object.entries(value).map(([key, entry]) => [key, convertEntry(entry, key)])) : value;
 }
 
-function coerceValue(issue: z.core.$ZodIssue, given: unknown): unknown {
-  // `drain: [always]`
-  if (issue.code !== 'custom' && expectsScalar(issue) && Array.isArray(given) && given.length === 1 && !isMapping(given[0]))
-    return given[0];
-  if (issue.code === 'invalid_value') return matchChoice(issue.values.map(String), given) ?? given;
+function coerceValue(issue: z.core.$ZodIssue, rawValue: unknown): unknown {
+  // A list with one item stands for that item, as in `drain: [always]`.
+  if (issue.code !== 'custom' && expectsScalar(issue) && Array.isArray(rawValue) && rawValue.length === 1 && !isMapping(rawValue[0]))
+    return rawValue[0];
+  if (issue.code === 'invalid_value') return matchChoice(issue.values.map(String), rawValue) ?? rawValue;
   if (issue.code === 'invalid_union')
-    return matchChoice(((issue as { readonly options?: readonly unknown[] }).options ?? []).map(String), given) ?? given;
-  if (issue.code !== 'invalid_type') return given;
+    return matchChoice(((issue as { readonly options?: readonly unknown[] }).options ?? []).map(String), rawValue) ?? rawValue;
+  if (issue.code !== 'invalid_type') return rawValue;
   const { expected } = issue;
-  if (expected === 'array' && meansEmpty(given, issue.path, true)) return [];
-  if ((expected === 'object' || expected === 'record') && meansEmpty(given, issue.path, expected === 'record')) return {};
-  // `guests: shutdown`
-  if (expected === 'object' && issue.path.join('.') === 'guests' && typeof given === 'string') return { default: given };
-  // `windows: { sun: 03:00-07:00 }`
-  if (expected === 'array' && issue.path[0] === 'windows' && isMapping(given)) return Object.entries(given).map((entry) => entry.join(' '));
-  // `node: [nas, pve1]`
-  if (expected === 'object' && issue.path.length === 2 && issue.path[0] === 'exporters' && !isMapping(given) && given !== null)
-    return { on: given };
-  if (issue.message === inlineSecretMessage && typeof given === 'string' && secretFilePattern.test(given)) return { file: given };
-  if (expected === 'array' && typeof given === 'number') return [given];
-  if (expected === 'array' && typeof given === 'string')
-    return keysWithCommasPattern.test(issue.path.join('.')) ? [given] : splitEntries(given);
-  if ((expected === 'record' || expected === 'object') && Array.isArray(given)) return convertListToMapping(given, issue.path) ?? given;
-  if (expected === 'boolean') return parseBoolean(given) ?? given;
-  if (expected === 'string' && typeof given === 'number') return String(given);
-  return typeof given === 'string' && (expected === 'number' || expected === 'int')
-    ? (parseNumber(given.trim(), issue.path) ?? given)
-    : given;
+  if (expected === 'array' && meansEmpty(rawValue, issue.path, true)) return [];
+  if ((expected === 'object' || expected === 'record') && meansEmpty(rawValue, issue.path, expected === 'record')) return {};
+  // `guests: shutdown` sets the default policy.
+  if (expected === 'object' && issue.path.join('.') === 'guests' && typeof rawValue === 'string') return { default: rawValue };
+  // Windows may be written as a mapping, as in `windows: { sun: 03:00-07:00 }`.
+  if (expected === 'array' && issue.path[0] === 'windows' && isMapping(rawValue))
+    return Object.entries(rawValue).map((entry) => entry.join(' '));
+  // An exporter may list its machines directly, as in `node: [nas, pve1]`.
+  if (expected === 'object' && issue.path.length === 2 && issue.path[0] === 'exporters' && !isMapping(rawValue) && rawValue !== null)
+    return { on: rawValue };
+  if (issue.message === inlineSecretMessage && typeof rawValue === 'string' && secretFilePattern.test(rawValue)) return { file: rawValue };
+  if (expected === 'array' && typeof rawValue === 'number') return [rawValue];
+  if (expected === 'array' && typeof rawValue === 'string')
+    return keysWithCommasPattern.test(issue.path.join('.')) ? [rawValue] : splitEntries(rawValue);
+  if ((expected === 'record' || expected === 'object') && Array.isArray(rawValue))
+    return convertListToMapping(rawValue, issue.path) ?? rawValue;
+  if (expected === 'boolean') return parseBoolean(rawValue) ?? rawValue;
+  if (expected === 'string' && typeof rawValue === 'number') return String(rawValue);
+  return typeof rawValue === 'string' && (expected === 'number' || expected === 'int')
+    ? (parseNumber(rawValue.trim(), issue.path) ?? rawValue)
+    : rawValue;
 }
 
 function expectsScalar(issue: z.core.$ZodIssue): boolean {
@@ -98,47 +103,47 @@ function expectsScalar(issue: z.core.$ZodIssue): boolean {
   return issue.code === 'invalid_value';
 }
 
-/** Other texts that begin with a slash may be the secret itself. */
+/** Only paths in well-known folders count as files, because another text that starts with a slash could be the secret itself. */
 const secretFilePattern = /^\/(etc|home|mnt|opt|root|run|srv|usr|var)\/[\w.+/-]*[\w]$/;
 
 function parseNumber(text: string, path: readonly PropertyKey[]): number | undefined {
   if (path[path.length - 1] === 'vmid') return parseVmidReference(text);
-  // Three digits behind a point may be thousands.
-  const plain = /^\+?(\d+(\.\d{1,2})?(e\+?\d+)?|0x[\da-f]+|0o[0-7]+)$/i.test(text) ? Number(text) : Number.NaN;
-  if (Number.isSafeInteger(plain)) return plain;
+  // Three digits after a point are not accepted, because the point could be a thousands separator.
+  const parsed = /^\+?(\d+(\.\d{1,2})?(e\+?\d+)?|0x[\da-f]+|0o[0-7]+)$/i.test(text) ? Number(text) : Number.NaN;
+  if (Number.isSafeInteger(parsed)) return parsed;
   const unit = getConfigKeyUnit(path.map(String));
   return unit === undefined ? undefined : parseQuantity(text, unit);
 }
 
-/** Their defaults are not empty, so that no value could mean either. */
+/** For these keys, a missing value could mean either "none" or "the default", so it is not converted. */
 const keysWithNonEmptyDefault: ReadonlySet<PropertyKey | undefined> = new Set(['receivers', 'hold_paths', 'prometheus']);
 
-function meansEmpty(given: unknown, path: readonly PropertyKey[], isList: boolean): boolean {
+function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boolean): boolean {
   const [group, key] = path;
   if (path.length > 2 || (key !== undefined && group !== 'guests')) return false;
-  // All lines below it are commented out.
-  if (given === null) return !keysWithNonEmptyDefault.has(group);
-  // No windows could mean any time or never.
-  return isList && group !== 'windows' && typeof given === 'string' && /^\s*(none|no|off|nobody|nothing)\s*$/i.test(given);
+  // A key has the value null when all lines below it are commented out.
+  if (rawValue === null) return !keysWithNonEmptyDefault.has(group);
+  // `windows: none` is not converted, because it could mean "at any time" or "never".
+  return isList && group !== 'windows' && typeof rawValue === 'string' && /^\s*(none|no|off|nobody|nothing)\s*$/i.test(rawValue);
 }
 
-/** Their entries may have commas. */
+/** A text under these keys is not split at commas, because a single entry can contain one. */
 const keysWithCommasPattern = /^windows$|\.checks$/;
 
-/** `"Some, Body" <me@example.org>, you@example.org` are two. */
+/** Splits at commas and semicolons outside quotes, so `"Some, Body" <me@example.org>, you@example.org` has two entries. */
 function splitEntries(text: string): readonly string[] {
   const entries = (text.match(/(?:"[^"]*"|[^",;])+/g) ?? []).map((entry) => entry.trim()).filter((entry) => entry !== '');
   return entries.length === 0 ? [text] : entries;
 }
 
-function parseBoolean(given: unknown): boolean | undefined {
-  if (given === 1 || given === 0) return given === 1;
+function parseBoolean(rawValue: unknown): boolean | undefined {
+  if (rawValue === 1 || rawValue === 0) return rawValue === 1;
   const [, on, off] =
-    (typeof given === 'string' && /^\s*(?:(y|yes|on|true|1|enabled?)|(n|no|off|false|0|disabled?))\s*$/i.exec(given)) || [];
+    (typeof rawValue === 'string' && /^\s*(?:(y|yes|on|true|1|enabled?)|(n|no|off|false|0|disabled?))\s*$/i.exec(rawValue)) || [];
   return on === undefined && off === undefined ? undefined : on !== undefined;
 }
 
-/** A list of `110: dns1`, or of `name: nas` with its settings. */
+/** Converts a list whose items look like `110: dns1`, or like `name: nas` with further settings. */
 function convertListToMapping(list: readonly unknown[], path: readonly PropertyKey[]): unknown {
   const entries = list.flatMap((entry): readonly (readonly [string, unknown])[] => {
     if (!isMapping(entry)) return [];
@@ -146,11 +151,11 @@ function convertListToMapping(list: readonly unknown[], path: readonly PropertyK
     if (first !== undefined && more.length === 0) return [first];
     const { [path[1] === 'patch' ? 'vmid' : 'name']: name, ...others } = entry;
     if (typeof name !== 'string' && typeof name !== 'number') return [];
-    // The name of a guest is also one of its settings.
+    // For a guest, `name` is also a setting, so it stays in the entry.
     return [[String(name), others['vmid'] === undefined ? others : entry]];
   });
-  const isWhole = entries.length === list.length && new Set(entries.map(([key]) => key)).size === entries.length;
-  return isWhole ? Object.fromEntries(entries) : undefined;
+  const isLossless = entries.length === list.length && new Set(entries.map(([key]) => key)).size === entries.length;
+  return isLossless ? Object.fromEntries(entries) : undefined;
 }
 
 const choiceSynonyms: Readonly<Record<string, readonly string[]>> = {
@@ -165,10 +170,10 @@ const choiceSynonyms: Readonly<Record<string, readonly string[]>> = {
   error: ['errors'],
 };
 
-function matchChoice(allowed: readonly string[], given: unknown): string | undefined {
-  if (parseBoolean(given) === false) return allowed.find((word) => word === 'never' || word === 'none');
-  if (typeof given !== 'string') return undefined;
-  const word = normalizeWord(given);
+function matchChoice(allowed: readonly string[], rawValue: unknown): string | undefined {
+  if (parseBoolean(rawValue) === false) return allowed.find((word) => word === 'never' || word === 'none');
+  if (typeof rawValue !== 'string') return undefined;
+  const word = normalizeWord(rawValue);
   return allowed.find((choice) => normalizeWord(choice) === word || choiceSynonyms[choice]?.includes(word));
 }
 
@@ -176,7 +181,7 @@ function normalizeWord(word: string): string {
   return word.toLowerCase().replaceAll(/[\s_.-]+/g, '');
 }
 
-/** `host: https://admin@192.0.2.6:2222/page` becomes `host`, `user` and `port`. */
+/** Splits a value such as `host: ssh://admin@192.0.2.6:2222` into the settings `host`, `user` and `port`. */
 function splitHostUrls(config: unknown): unknown {
   if (!isMapping(config)) return config;
   const groups: readonly (readonly [group: string, key: string | undefined, usual: HostProtocol])[] = [
@@ -184,15 +189,17 @@ function splitHostUrls(config: unknown): unknown {
     ['certificates', 'npm', 'web'],
     ['receivers', 'smtp', 'mail'],
   ];
-  const changed = groups.flatMap(([group, key, usual]) => {
+  const convertedGroups = groups.flatMap(([group, key, defaultProtocol]) => {
     const entries = config[group];
-    const one = (entry: unknown): unknown => {
-      if (key === undefined) return splitHostUrl(entry, usual);
-      return isMapping(entry) && entry[key] !== undefined ? { ...entry, [key]: splitHostUrl(entry[key], usual) } : entry;
+    const convertEntry = (entry: unknown): unknown => {
+      if (key === undefined) return splitHostUrl(entry, defaultProtocol);
+      return isMapping(entry) && entry[key] !== undefined ? { ...entry, [key]: splitHostUrl(entry[key], defaultProtocol) } : entry;
     };
-    return isMapping(entries) ? [[group, Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, one(entry)]))]] : [];
+    return isMapping(entries)
+      ? [[group, Object.fromEntries(Object.entries(entries).map(([name, entry]) => [name, convertEntry(entry)]))]]
+      : [];
   });
-  return { ...config, ...Object.fromEntries(changed) };
+  return { ...config, ...Object.fromEntries(convertedGroups) };
 }
 
 type HostProtocol = 'ssh' | 'web' | 'mail';
@@ -205,24 +212,24 @@ const schemes: Readonly<Record<string, { readonly way: HostProtocol; readonly po
   'smtps:': { way: 'mail', port: 465 },
 };
 
-function splitHostUrl(given: unknown, usual: HostProtocol): unknown {
-  const entry = usual === 'mail' && typeof given === 'string' ? { host: given } : given;
+function splitHostUrl(rawValue: unknown, defaultProtocol: HostProtocol): unknown {
+  const entry = defaultProtocol === 'mail' && typeof rawValue === 'string' ? { host: rawValue } : rawValue;
   if (!isMapping(entry) || entry['vmid'] !== undefined) return entry;
-  const way = /unifi|ubiquiti/i.test(String(entry['kind'])) ? 'web' : usual;
+  const protocol = /unifi|ubiquiti/i.test(String(entry['kind'])) ? 'web' : defaultProtocol;
   const { ssh, ...others } = entry;
-  const written = entry['host'] ?? (way === 'ssh' ? ssh : undefined);
-  // A number behind a slash would be that of a network.
-  const form = /^(?:([a-z]+:)\/\/)?(?:([a-z_][a-z0-9_-]*)@)?([^@/]+)(?:\/(?!\d+$).*)?$/i;
-  const [, before = '', user, address = ''] = typeof written === 'string' ? (form.exec(written.trim()) ?? []) : [];
-  const scheme = schemes[before.toLowerCase()];
+  const hostText = entry['host'] ?? (protocol === 'ssh' ? ssh : undefined);
+  // A path after the host is dropped, but a number after the slash is not, because that would be a network prefix.
+  const urlPattern = /^(?:([a-z]+:)\/\/)?(?:([a-z_][a-z0-9_-]*)@)?([^@/]+)(?:\/(?!\d+$).*)?$/i;
+  const [, schemeText = '', user, address = ''] = typeof hostText === 'string' ? (urlPattern.exec(hostText.trim()) ?? []) : [];
+  const scheme = schemes[schemeText.toLowerCase()];
   const found = parseHostAndPort(address);
-  if (found === undefined || (scheme === undefined && before !== '') || (user !== undefined && way !== 'ssh')) return entry;
-  // The port of a web page is not that of ssh.
-  const port = scheme !== undefined && scheme.way !== way ? undefined : (found.port ?? scheme?.port);
-  const said = { ...omitUndefined({ user, port }) };
-  // Port 465 is TLS from the start.
-  const encrypted = way === 'mail' && Number(port ?? entry['port']) === 465 && entry['tls'] === undefined ? { tls: 'implicit' } : {};
-  // If two differ, it is unclear which is right.
-  const isAgreed = Object.entries(said).every(([key, value]) => [undefined, value, `${value}`].includes(entry[key] as typeof value));
-  return isAgreed ? { ...(entry['host'] === undefined ? others : entry), host: found.host, ...said, ...encrypted } : entry;
+  if (found === undefined || (scheme === undefined && schemeText !== '') || (user !== undefined && protocol !== 'ssh')) return entry;
+  // The port of a URL is ignored if its scheme is for another protocol, such as `https:` for an SSH host.
+  const port = scheme !== undefined && scheme.way !== protocol ? undefined : (found.port ?? scheme?.port);
+  const fromUrl = { ...omitUndefined({ user, port }) };
+  // Port 465 uses implicit TLS.
+  const encrypted = protocol === 'mail' && Number(port ?? entry['port']) === 465 && entry['tls'] === undefined ? { tls: 'implicit' } : {};
+  // If the URL contradicts a separate `user` or `port` setting, the entry is left unchanged so that the schema reports it.
+  const isConsistent = Object.entries(fromUrl).every(([key, value]) => [undefined, value, `${value}`].includes(entry[key] as typeof value));
+  return isConsistent ? { ...(entry['host'] === undefined ? others : entry), host: found.host, ...fromUrl, ...encrypted } : entry;
 }

@@ -1,4 +1,4 @@
-/** Numbers with a unit: `1h`, `90 min`, `1h30m`, `95%`, `2 GiB`. */
+/** Parses numbers with a unit, such as `1h`, `90 min`, `1h30m`, `95%` and `2 GiB`. */
 
 export type QuantityUnit = 'minutes' | 'milliseconds' | 'MiB' | 'GiB' | 'percent' | 'days';
 
@@ -12,7 +12,7 @@ const timeUnits: readonly (readonly [words: RegExp, ms: number])[] = [
   [/^(y|yrs?|years?)$/, 365 * 86_400_000],
 ];
 
-/** Proxmox VE counts disks and memory in powers of 1024, whatever it calls them. */
+/** Sizes are always powers of 1024, because Proxmox VE counts that way whether it writes GB or GiB. */
 const sizeUnits: readonly (readonly [words: RegExp, mib: number])[] = [
   [/^k(i?b)?$/, 1 / 1024],
   [/^m(i?b)?$/, 1],
@@ -31,16 +31,16 @@ const conversions: Readonly<Record<QuantityUnit, readonly [units: typeof sizeUni
   percent: [percentUnits, 1],
 };
 
-/** @returns a whole number in this unit, if the text is one */
+/** Converts the text to `unit`. Returns `undefined` if the text is invalid or the result is not a whole number. */
 export function parseQuantity(text: string, unit: QuantityUnit): number | undefined {
-  const [units, each] = conversions[unit];
+  const [units, unitSize] = conversions[unit];
   const parts = [...text.toLowerCase().matchAll(/(\d+(?:[.,]\d{1,2})?)\s*([a-z%]+(?: cent)?)(?:\s*(?:,|and)?\s*)/g)];
   if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== text.toLowerCase().trim()) return undefined;
   // The sum is kept in hundredths, because a fraction such as 1.1 has no exact binary form.
-  const hundredths = parts.reduce((before, [, figure = '', word = '']) => {
-    const size = units.find(([words]) => words.test(word))?.[1] ?? Number.NaN;
-    return before + Math.round(Number(figure.replace(',', '.')) * 100) * size;
+  const hundredths = parts.reduce((sum, [, amount = '', unitName = '']) => {
+    const size = units.find(([pattern]) => pattern.test(unitName))?.[1] ?? Number.NaN;
+    return sum + Math.round(Number(amount.replace(',', '.')) * 100) * size;
   }, 0);
-  const count = hundredths / (100 * each);
+  const count = hundredths / (100 * unitSize);
   return Number.isSafeInteger(count) ? count : undefined;
 }

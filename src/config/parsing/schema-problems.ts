@@ -1,4 +1,4 @@
-/** What zod found wrong, in plain words and with what to write instead. */
+/** Turns zod's validation issues into plain messages that say what to write instead. */
 import type { z } from 'zod';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
 import { parseMaintenanceWindow } from '../../model/time/maintenance-window.ts';
@@ -8,31 +8,36 @@ import { parseMacAddress } from '../sections/value-schemas.ts';
 
 export interface SchemaProblem {
   readonly path: readonly string[];
-  /** Whether the key is wrong or its value. */
+  /** Says whether the problem is in the key or in its value. */
   readonly at: 'key' | 'value';
   readonly what: string;
-  /** The key that a mistyped one was most likely meant to be. */
+  /** For a mistyped key, this is the path of the key that was most likely intended. */
   readonly meant?: readonly string[];
-  /** A key that is missing, or the group in which one is. */
+  /** This is the path of a missing key, or of the group that lacks one. */
   readonly missing?: readonly string[];
 }
 
-/** More are not listed: one mistake causes them all. */
+/** Further problems are not listed, because so many usually have a single cause. */
 export const maxListedProblems = 100;
 
-/** @param value the whole configuration, as far as it was understood @param given the same as it was written, for quotes */
+/**
+ * @param value The whole configuration after its values were converted.
+ * @param rawValue The configuration as it was written. Messages quote from it.
+ */
 export function describeSchemaIssues(
   issues: readonly z.core.$ZodIssue[],
   value: unknown,
-  given: unknown = value,
+  rawValue: unknown = value,
 ): readonly SchemaProblem[] {
-  const all = issues.flatMap((issue) => describeIssue(issue, value, given));
-  // A key that is only mistyped is not missing as well.
-  const mistyped = new Set(all.flatMap(({ meant }) => (meant === undefined ? [] : [meant, meant.slice(0, -1)])).map(String));
+  const all = issues.flatMap((issue) => describeIssue(issue, value, rawValue));
+  // A mistyped key must not also be reported as missing.
+  const mistyped = new Set(
+    all.flatMap(({ meant: suggestion }) => (suggestion === undefined ? [] : [suggestion, suggestion.slice(0, -1)])).map(String),
+  );
   return all.filter(({ missing }) => missing === undefined || !mistyped.has(String(missing)));
 }
 
-function describeIssue(issue: z.core.$ZodIssue, value: unknown, given: unknown): readonly SchemaProblem[] {
+function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknown): readonly SchemaProblem[] {
   const path = issue.path.map(String);
   const found = getValueAtPath(value, path);
   if (issue.code === 'unrecognized_keys')
@@ -44,17 +49,17 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, given: unknown):
     return [{ path, at: 'key', what: `${path.join('.')}: the key ${why}${formatSwappedKeyHint(path, found)}` }];
   }
   const [group = '', entry] = path;
-  // `receivers: { kind: mail }`, without a name.
+  // This catches an entry that has no name, as in `receivers: { kind: mail }`.
   if (path.length === 2 && /^(machines|receivers)$/.test(group) && typeof getValueAtPath(value, [group, 'kind']) === 'string')
     return entry === 'kind' ? [{ path, at: 'key', what: `${group}: each needs a name: write ${findExample([group])}` }] : [];
-  // Settings in a place where a text would do as well: the problem is in one of them.
+  // If a mapping was given where a text or a mapping is allowed, only the problems inside the mapping are reported.
   const branch =
     issue.code === 'invalid_union' && isMapping(found)
       ? issue.errors.find((all) => all.length > 0 && !all.some(isAboutWholeValue))
       : undefined;
   if (branch !== undefined)
-    return branch.flatMap((inner) => describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, value, given));
-  // Without the positions in lists.
+    return branch.flatMap((inner) => describeIssue({ ...inner, path: [...issue.path, ...inner.path] }, value, rawValue));
+  // List indexes are left out of the key's name.
   const name = path.filter((_, at) => !Array.isArray(getValueAtPath(value, path.slice(0, at)))).join('.') || 'the configuration';
   if (path.length > 0 && found === undefined && (issue.code === 'invalid_type' || issue.code === 'invalid_union'))
     return [
@@ -65,24 +70,24 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, given: unknown):
         missing: path,
       },
     ];
-  const what = `${name} ${describeWrongValue(issue, path, getValueAtPath(given, path) ?? found, value)}`;
+  const what = `${name} ${describeWrongValue(issue, path, getValueAtPath(rawValue, path) ?? found, value)}`;
   const within = isMapping(found) ? path : issue.message.startsWith('needs ') ? path.slice(0, -1) : undefined;
   return [{ path, at: 'value', what, ...(issue.code !== 'custom' || within === undefined ? {} : { missing: within }) }];
 }
 
-/** Another form is wanted altogether. */
+/** Checks whether the issue rejects the type of the whole value, not something inside it. */
 function isAboutWholeValue({ code, path }: z.core.$ZodIssue): boolean {
   return path.length === 0 && ['invalid_type', 'invalid_value', 'invalid_union'].includes(code);
 }
 
-/** `type: omv`: without a kind the other keys are not checked, so that this one is named here. */
+/** Points out `type: omv` for `kind: omv`. Without a `kind`, the schema does not report unknown keys itself. */
 function formatMisnamedKindHint(path: readonly string[], value: unknown): string {
-  const beside = path.at(-1) === 'kind' ? Object.keys(getValueAtPath(value, path.slice(0, -1)) ?? {}) : [];
-  const called = beside.find((key) => key === 'type' || findClosestMatch(key, ['kind']) !== undefined);
-  return called === undefined ? '' : `; the key is called kind, not ${called}`;
+  const siblingKeys = path.at(-1) === 'kind' ? Object.keys(getValueAtPath(value, path.slice(0, -1)) ?? {}) : [];
+  const intendedKey = siblingKeys.find((key) => key === 'type' || findClosestMatch(key, ['kind']) !== undefined);
+  return intendedKey === undefined ? '' : `; the key is called kind, not ${intendedKey}`;
 }
 
-/** `dns1: 110` instead of `110: dns1`. */
+/** Suggests swapping key and value if the user wrote `dns1: 110` instead of `110: dns1`. */
 function formatSwappedKeyHint(path: readonly string[], value: unknown): string {
   const mac = path[2] === 'devices' && typeof value === 'string' ? parseMacAddress(value) : undefined;
   if (mac !== undefined) return `: write '${mac}': ${path[3]}`;
@@ -93,21 +98,21 @@ function isVmid(value: unknown): boolean {
   return /^[1-9]\d{2,8}$/.test(String(value));
 }
 
-/** `patch: [110, 120]`. */
+/** Suggests a mapping if the user wrote a plain list of VMIDs, such as `patch: [110, 120]`. */
 function formatVmidListHint(path: readonly string[], value: unknown): string | undefined {
-  const behind = new Map([
+  const placeholder = new Map([
     ['guests.patch', 'NAME'],
     ['guests.by_vmid', 'shutdown'],
   ]).get(path.join('.'));
   const vmids = Array.isArray(value) ? value : String(value).split(/[\s,]+/);
-  if (behind === undefined || vmids.length === 0 || !vmids.every(isVmid)) return undefined;
-  const lines = `write { ${vmids.map((vmid) => `${vmid}: ${behind}`).join(', ')} }`;
-  return behind === 'NAME'
+  if (placeholder === undefined || vmids.length === 0 || !vmids.every(isVmid)) return undefined;
+  const lines = `write { ${vmids.map((vmid) => `${vmid}: ${placeholder}`).join(', ')} }`;
+  return placeholder === 'NAME'
     ? `needs the name of each guest: ${lines}, as \`proxroll guests\` prints it`
     : `needs a value for each guest: ${lines}`;
 }
 
-/** Keys of receivers in which nobody puts a secret by mistake. */
+/** The values of these receiver keys may be quoted in messages, because nobody puts a secret there by mistake. */
 const nonSecretReceiverKeyPattern = /^receivers\.[^.]+\.(kind|severity|about|method|(smtp\.)?(port|tls))(\.|$)/;
 
 function mayBeSecret(path: readonly string[]): boolean {
@@ -119,18 +124,18 @@ function describeWrongValue(issue: z.core.$ZodIssue, path: readonly string[], va
   if (issue.code === 'custom' && issue.params?.['together'] === true) return issue.message;
   const vmids = issue.code === 'invalid_type' ? formatVmidListHint(path, value) : undefined;
   if (vmids !== undefined) return vmids;
-  const must = describeRequirement(issue);
-  const form = findExample(path);
-  if (value === null && form !== undefined) return `has no value: write ${form}, or remove the line`;
+  const requirement = describeRequirement(issue);
+  const example = findExample(path);
+  if (value === null && example !== undefined) return `has no value: write ${example}, or remove the line`;
   if (value === null)
-    return `has no value: ${/^must be (one of|the|a program|an address) /.test(must) ? `it ${must}` : 'add one, or remove the line'}`;
-  if (issue.code === 'too_small' && issue.origin === 'array') return must;
-  // What to write instead comes last.
-  const [wanted = '', ...right] = must.split(/(?=: write )/);
-  return `${wanted}${mayBeSecret(path) ? '' : `, not ${quoteValue(value)}`}${right.join('')}${formatAdvice(issue, path, value, config)}`;
+    return `has no value: ${/^must be (one of|the|a program|an address) /.test(requirement) ? `it ${requirement}` : 'add one, or remove the line'}`;
+  if (issue.code === 'too_small' && issue.origin === 'array') return requirement;
+  // The suggestion that starts with ": write" stays at the end of the message.
+  const [requirementText = '', ...correction] = requirement.split(/(?=: write )/);
+  return `${requirementText}${mayBeSecret(path) ? '' : `, not ${quoteValue(value)}`}${correction.join('')}${formatAdvice(issue, path, value, config)}`;
 }
 
-/** Messages of the schema itself begin with "must" as well. */
+/** The result usually starts with "must", like the messages that the schema defines itself. */
 function describeRequirement(issue: z.core.$ZodIssue): string {
   const path = issue.path.map(String);
   const unit = getConfigKeyUnit(path);
@@ -142,8 +147,8 @@ function describeRequirement(issue: z.core.$ZodIssue): string {
   if (issue.code === 'too_small') return `must be ${String(issue.minimum)} or more${inUnit}`;
   if (issue.code === 'too_big') return `must be ${String(issue.maximum)} or less${inUnit}`;
   if (issue.code !== 'invalid_type' || issue.message.startsWith('must ')) return issue.message;
-  const form = findExample(path);
-  return `must be ${typeNames[issue.expected] ?? issue.expected}${form === undefined ? inUnit : ` such as ${form}`}`;
+  const example = findExample(path);
+  return `must be ${typeNames[issue.expected] ?? issue.expected}${example === undefined ? inUnit : ` such as ${example}`}`;
 }
 
 function listChoices(issue: z.core.$ZodIssue): readonly string[] | undefined {
@@ -153,20 +158,20 @@ function listChoices(issue: z.core.$ZodIssue): readonly string[] | undefined {
 
 function formatAdvice(issue: z.core.$ZodIssue, path: readonly string[], value: unknown, config: unknown): string {
   if (typeof value !== 'string') return '';
-  const meant = findClosestMatch(value, listChoices(issue) ?? []);
-  if (meant !== undefined) return `: did you mean ${meant}?`;
+  const suggestion = findClosestMatch(value, listChoices(issue) ?? []);
+  if (suggestion !== undefined) return `: did you mean ${suggestion}?`;
   if (path[0] === 'windows') return formatWindowHint(value);
   if (value.startsWith('~/') && issue.message.includes(' path')) return `: write /root${value.slice(1)}`;
   return Array.isArray(getValueAtPath(config, path.slice(0, -1))) ? formatListHint(value) : '';
 }
 
-/** `[sat,sun 04:00-08:00]` without quotes is two entries to YAML, and the first has no time. */
+/** Without quotes, YAML reads `[sat,sun 04:00-08:00]` as two entries, and the first one has no time. */
 function formatWindowHint(text: string): string {
   if (parseMaintenanceWindow(`daily ${text}`) !== undefined) return `: for every day write: daily ${text}`;
   return parseMaintenanceWindow(`${text} 00:00-24:00`) === undefined ? '' : `: put the whole window in quotes: ['sat,sun 04:00-08:00']`;
 }
 
-/** `pve1 pve2` in one text. */
+/** Suggests a list if one text contains several words, such as `pve1 pve2`. */
 function formatListHint(text: string): string {
   const words = text.split(/[\s,;]+/).filter((word) => word !== '');
   return words.length > 1 && words.every((word) => /^[\w.*+/-]+$/.test(word)) ? `: write a list: [${words.join(', ')}]` : '';
@@ -188,12 +193,12 @@ function quoteValue(value: unknown): string {
   if (typeof value === 'object') return 'settings in { }';
   if (typeof value === 'number' || typeof value === 'boolean') return String(value);
   if (typeof value !== 'string') return 'something else';
-  // `admin:PASSWORD@192.0.2.5`
+  // The password in a value such as `admin:PASSWORD@192.0.2.5` is hidden as well.
   const text = redactLikelySecrets(value).replace(/(?<=^[^\s:/@]+:)[^\s/@]+(?=@)/, '[secret]');
   return JSON.stringify(text.length > 40 ? `${text.slice(0, 40)}…` : text);
 }
 
-/** Examples for keys that want a list or settings. They can be pasted as they are. `*` stands for a name that people choose. */
+/** Error messages show these examples, which must be valid when pasted. In a key, `*` stands for a name that the user chooses. */
 export const configValueExamples: Readonly<Record<string, string>> = {
   guests: '{ default: shutdown }',
   'guests.by_tag': '{ web: shutdown }',
@@ -236,7 +241,7 @@ function findExample(path: readonly string[]): string | undefined {
   return found?.[1];
 }
 
-/** Names of keys in other programs. */
+/** Other programs use these names for our keys. */
 const keySynonyms: Readonly<Record<string, readonly string[]>> = {
   host: ['ip', 'ipaddress', 'ipaddr', 'address', 'addr', 'hostname', 'server'],
   vmid: ['id', 'ctid', 'vm', 'ct', 'guest'],
@@ -252,25 +257,30 @@ const keySynonyms: Readonly<Record<string, readonly string[]>> = {
   url: ['webhook', 'address'],
 };
 
-/** What to write instead. @param config as far as it was understood @returns also the key that was most likely meant */
+/**
+ * Returns the message for an unknown key, and the key that was most likely intended.
+ *
+ * @param config The configuration as parsed so far.
+ */
 function describeUnknownKey(path: readonly string[], config: unknown): { readonly what: string; readonly meant?: readonly string[] } {
   const group = path.slice(0, -1);
   const key = path[path.length - 1] ?? '';
-  const here = listAllowedConfigKeys(group, config);
+  const allowedKeys = listAllowedConfigKeys(group, config);
   const word = key.toLowerCase().replaceAll(/[\s_-]/g, '');
-  const called = findClosestMatch(key, here) ?? here.find((known) => keySynonyms[known]?.includes(word));
+  const intendedKey = findClosestMatch(key, allowedKeys) ?? allowedKeys.find((known) => keySynonyms[known]?.includes(word));
   const what = `unknown key ${path.join('.')}`;
-  if (called === undefined) return { what: `${what}: ${suggestOtherLocation(group, key, here) ?? `known are ${here.join(', ')}`}` };
-  const meant = [...group, called];
-  return { what: `${what}: did you mean ${meant.join('.')}?`, meant };
+  if (intendedKey === undefined)
+    return { what: `${what}: ${suggestOtherLocation(group, key, allowedKeys) ?? `known are ${allowedKeys.join(', ')}`}` };
+  const suggestion = [...group, intendedKey];
+  return { what: `${what}: did you mean ${suggestion.join('.')}?`, meant: suggestion };
 }
 
-function suggestOtherLocation(group: readonly string[], key: string, here: readonly string[]): string | undefined {
+function suggestOtherLocation(group: readonly string[], key: string, allowedKeys: readonly string[]): string | undefined {
   if (group.join('.') === 'guests' && /^\d+$/.test(key)) return `write \`by_vmid: { ${key}: … }\``;
-  if (key === 'password' && here.includes('ssh')) return 'proxroll logs in with its ssh key, see: proxroll key';
+  if (key === 'password' && allowedKeys.includes('ssh')) return 'proxroll logs in with its ssh key, see: proxroll key';
   const keys = listConfigKeys();
-  const below = keys.find(({ path }) => path.length > 1 && path.join('.') === key);
-  if (below !== undefined) return `write \`${below.path.join(': { ')}: …${' }'.repeat(below.path.length - 1)}\``;
+  const nestedKey = keys.find(({ path }) => path.length > 1 && path.join('.') === key);
+  if (nestedKey !== undefined) return `write \`${nestedKey.path.join(': { ')}: …${' }'.repeat(nestedKey.path.length - 1)}\``;
   const other = keys.find(({ path }) => path[path.length - 1] === key);
   return other === undefined ? undefined : `it is called ${other.path.join('.')}`;
 }

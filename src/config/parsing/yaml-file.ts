@@ -1,4 +1,4 @@
-/** Reads YAML that people write: its value, and where in the text a key or a problem is. */
+/** Parses hand-written YAML, and keeps track of where each key and each problem is in the text. */
 import {
   isMap,
   isNode,
@@ -27,26 +27,30 @@ import {
   type YamlProblemAtOffset,
 } from './yaml-mistakes.ts';
 
-/** Both count from 1. */
+/** Lines and columns are counted from 1. */
 export interface TextPosition {
   readonly line: number;
   readonly column: number;
 }
 
-/** Without a place it is about the whole file. */
+/** A problem without a position is about the whole file. */
 export interface YamlProblem extends Partial<TextPosition> {
   readonly what: string;
 }
 
 export interface ParsedYaml {
   readonly value: unknown;
-  /** What is wrong in a file that can be read all the same. */
+  /** These problems did not keep the file from being parsed. */
   readonly problems: readonly YamlProblem[];
-  /** Of the key or value at this path, or the nearest one above it that is in the file. */
+  /** Returns the position of the key or value at this path, or of its closest ancestor that is in the file. */
   findPosition(path: readonly PropertyKey[], at: 'key' | 'value'): TextPosition;
 }
 
-/** @param adjust changes the tree before it becomes values @returns problems alone for a text that is not YAML */
+/**
+ * Returns only `problems` if the text is not valid YAML.
+ *
+ * @param adjust May change the syntax tree before it is converted to values.
+ */
 export function parseYamlWithPositions(
   text: string,
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
@@ -54,13 +58,13 @@ export function parseYamlWithPositions(
   const problem = text.includes('\0') ? { what: findEncodingProblem(text) ?? '' } : findMarkdownFence(text);
   if (problem !== undefined) return { problems: [problem] };
   const rows = text.split('\n');
-  const explained = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendTypingHint(what, rows[line - 1]) });
+  const addHint = ({ line = 0, what, ...column }: YamlProblem) => ({ line, ...column, what: appendTypingHint(what, rows[line - 1]) });
   try {
     const found = parseTree(text, adjust);
-    return { ...found, problems: found.problems.map(explained) };
+    return { ...found, problems: found.problems.map(addHint) };
   } catch (error) {
     if (error instanceof RangeError) return { problems: [{ ...findExcessiveNesting(text), what: 'is nested too deeply here to be read' }] };
-    // Aliases that would fill the memory.
+    // The library throws this if expanding the aliases would use too much memory.
     if (error instanceof ReferenceError) return { problems: [{ what: `is not usable YAML: ${stripSourceFromYamlError(error.message)}` }] };
     throw error;
   }
@@ -71,30 +75,33 @@ function parseTree(
   adjust: (document: Document) => readonly YamlProblemAtOffset[],
 ): ParsedYaml | { readonly problems: readonly YamlProblem[] } {
   const lines = new LineCounter();
-  // To find repeated keys, the library compares each with all others.
+  // The library's check for duplicate keys takes quadratic time, so `findDuplicateYamlKeys` does that instead.
   const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false });
-  const place = (offset: number): TextPosition => {
+  const toPosition = (offset: number): TextPosition => {
     const { line, col } = lines.linePos(offset);
     return { line, column: col };
   };
   if (document.errors.some(({ message }) => message.includes('call stack'))) throw new RangeError('too deep');
   const mistakes = listYamlSyntaxProblems(text, document, lines);
   if (document.errors.length > 0) return { problems: mistakes };
-  const strange = findCollectionKeys(document.contents);
-  if (strange.length > 0)
+  const collectionKeys = findCollectionKeys(document.contents);
+  if (collectionKeys.length > 0)
     return {
-      problems: strange.map((key) => ({ ...place(getStartOffset(key) ?? 0), what: 'a key must be a plain word, not a list or { }' })),
+      problems: collectionKeys.map((key) => ({
+        ...toPosition(getStartOffset(key) ?? 0),
+        what: 'a key must be a plain word, not a list or { }',
+      })),
     };
   convertUnknownAliasesToText(document);
   const found = [...adjust(document), ...findGarbledYamlScalars(document), ...findDuplicateYamlKeys(document, lines)];
   return {
     value: document.toJS({ maxAliasCount: 100 }) as unknown,
-    problems: [...mistakes, ...found.map(({ at, what }) => ({ ...place(at), what }))],
-    findPosition: (path, at) => place(findOffset(document, path.map(String), at)),
+    problems: [...mistakes, ...found.map(({ at, what }) => ({ ...toPosition(at), what }))],
+    findPosition: (path, at) => toPosition(findOffset(document, path.map(String), at)),
   };
 }
 
-/** `*.home.arpa` is a reference in YAML. If it refers to nothing, it is the text itself. */
+/** YAML reads `*.home.arpa` as an alias. If no such anchor exists, it is treated as plain text. */
 function convertUnknownAliasesToText(document: Document): void {
   const anchors = new Set<string>();
   visit(document, { Value: (_key, { anchor }) => void (anchor !== undefined && anchors.add(anchor)) });
@@ -108,7 +115,7 @@ function convertUnknownAliasesToText(document: Document): void {
   });
 }
 
-/** `? [a, b]`, for which the library would print a warning of its own. */
+/** Finds keys such as `? [a, b]`, for which the library would print a warning of its own. */
 function findCollectionKeys(node: unknown): readonly unknown[] {
   if (!isMap(node)) return isSeq(node) ? node.items.flatMap(findCollectionKeys) : [];
   return node.items.flatMap(({ key, value }) => [...(isMap(key) || isSeq(key) ? [key] : []), ...findCollectionKeys(value)]);
@@ -121,8 +128,8 @@ function findOffset(document: Document, path: readonly string[], at: 'key' | 'va
     const child = findChild(node, part);
     if (child === undefined) return offset;
     const [key, value] = isPair(child) ? [child.key, child.value] : [child, child];
-    const wanted = at === 'key' && depth === path.length - 1 ? key : value;
-    offset = getStartOffset(wanted) ?? getStartOffset(key) ?? offset;
+    const target = at === 'key' && depth === path.length - 1 ? key : value;
+    offset = getStartOffset(target) ?? getStartOffset(key) ?? offset;
     node = value;
   }
   return offset;
@@ -138,10 +145,10 @@ function getPairsByKey(map: YAMLMap): ReadonlyMap<string, Pair> {
   return found;
 }
 
-/** `ct 101` becomes 101. */
-function listKeySpellings(written: unknown): readonly string[] {
-  const vmid = parseVmidReference(String(written));
-  return vmid === undefined ? [String(written)] : [String(written), String(vmid)];
+/** A key such as `ct 101` can also be looked up as `101`. */
+function listKeySpellings(writtenKey: unknown): readonly string[] {
+  const vmid = parseVmidReference(String(writtenKey));
+  return vmid === undefined ? [String(writtenKey)] : [String(writtenKey), String(vmid)];
 }
 
 function findChild(node: unknown, part: string): Pair | Node | undefined {
@@ -149,14 +156,14 @@ function findChild(node: unknown, part: string): Pair | Node | undefined {
   const items = isSeq(node) ? node.items : [];
   const item = items[Number(part)];
   if (isNode(item)) return item;
-  // A list of `110: dns1` or `name: nas` becomes a mapping (`coerce-values.ts`).
-  const entries = items.filter((one) => isMap(one));
-  const isCalled = (one: YAMLMap): boolean => ['name', 'vmid'].some((key) => String(one.get(key)) === part);
-  return entries.flatMap((one) => getPairsByKey(one).get(part) ?? [])[0] ?? entries.find(isCalled);
+  // `coerce-values.ts` converts a list of items such as `110: dns1` or `name: nas` to a mapping, so the path may use those keys.
+  const entries = items.filter((candidate) => isMap(candidate));
+  const hasName = (candidate: YAMLMap): boolean => ['name', 'vmid'].some((key) => String(candidate.get(key)) === part);
+  return entries.flatMap((candidate) => getPairsByKey(candidate).get(part) ?? [])[0] ?? entries.find(hasName);
 }
 
 function getStartOffset(node: unknown): number | undefined {
   if (!isNode(node) || !node.range) return undefined;
-  // The empty value of `limits:` is behind its key, and people look for the key.
+  // An empty value, as in `limits:`, has no position that is useful to the user, so the caller falls back to the key.
   return isScalar(node) && node.value === null && node.range[0] === node.range[1] ? undefined : node.range[0];
 }

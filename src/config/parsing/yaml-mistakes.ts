@@ -1,4 +1,4 @@
-/** What keeps a text from being YAML, and what YAML reads in another way than it was meant: the mistakes, without their consequences. */
+/** Finds YAML syntax errors, and text that YAML reads differently than its author intended. Follow-on errors are left out. */
 import { isMap, isPair, isScalar, Lexer, Parser, Scalar, visit, type Document, type LineCounter, type YAMLError } from 'yaml';
 import { findEncodingProblem } from '../../model/text/encoding.ts';
 import { normalizeExporterName } from '../sections/exporters.ts';
@@ -11,22 +11,22 @@ interface SyntaxProblem {
 }
 
 export interface YamlProblemAtOffset {
-  /** Offset in the text. */
+  /** This is the character offset in the text. */
   readonly at: number;
   readonly what: string;
 }
 
-/** Errors that an earlier mistake causes. */
+/** These parser errors are usually caused by an earlier mistake. */
 const followOnErrorCodes: ReadonlySet<string> = new Set(['UNEXPECTED_TOKEN', 'MULTILINE_IMPLICIT_KEY', 'MISSING_CHAR']);
 
-/** Copied from a web page or a chat. */
+/** Finds a Markdown code fence, which users copy along with an example from a web page or a chat. */
 export function findMarkdownFence(text: string): SyntaxProblem | undefined {
   const line = text.split('\n').findIndex((candidate) => /^ {0,3}```/.test(candidate));
   const what = 'a Markdown fence (```) is not part of the file: remove this line, and the one at the other end';
   return line < 0 ? undefined : { line: line + 1, column: 1, what };
 }
 
-/** Where a text is nested deeper than any configuration. */
+/** Returns the position at which the text is nested deeper than any real configuration. */
 export function findExcessiveNesting(text: string): { readonly line?: number; readonly column?: number } {
   const parser = new Parser();
   for (const lexeme of new Lexer().lex(text)) {
@@ -50,8 +50,8 @@ export function listYamlSyntaxProblems(text: string, document: Document, lines: 
     return { line, column: isTab ? 1 : column, code, isTab, what };
   });
   const tab = found.find(({ isTab }) => isTab);
-  const uneven = tab === undefined ? findIndentationProblem(errors[0], rows, lines) : undefined;
-  if (uneven !== undefined) return [uneven];
+  const indentationProblem = tab === undefined ? findIndentationProblem(errors[0], rows, lines) : undefined;
+  if (indentationProblem !== undefined) return [indentationProblem];
   return found.filter((mistake, index) =>
     tab !== undefined && mistake.line >= tab.line
       ? mistake.isTab && found.findIndex(({ line }) => line === mistake.line) === index
@@ -71,7 +71,7 @@ function findIndentationProblem(error: YAMLError | undefined, rows: readonly str
     : undefined;
 }
 
-/** The rest of the file is the text of a quote that is not closed. */
+/** An unclosed quote extends to the end of the file, so it is always the last quoted value. */
 function findLastQuoteOffset(document: Document): number | undefined {
   let found: number | undefined;
   visit(document, { Scalar: (_key, { type, range }) => void (type?.startsWith('QUOTE') === true && (found = range?.[0])) });
@@ -97,25 +97,25 @@ function describeParserError(code: string, message: string, row: string, before:
     : `a value that begins with ${mark} must be in quotes`;
 }
 
-/** What the parser says, without quoting the file: that may be a secret in the wrong place. */
+/** Removes the part of a parser message that quotes the file, because it could be a misplaced secret. */
 export function stripSourceFromYamlError(message: string): string {
   return (message.split('\n')[0] ?? '').replace(/(token in YAML stream|before the alias\)|Unresolved tag|extra characters): .*$/, '$1');
 }
 
-/** Also if the second is written in another way. Only the last one would count. */
+/** Finds keys that appear twice, even in different spellings. YAML would silently use only the last one. */
 export function findDuplicateYamlKeys(document: Document, lines: LineCounter): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
-    Map: (_key, { items }, above) => {
-      const group = above.filter(isPair).at(-1)?.key;
+    Map: (_key, { items }, ancestors) => {
+      const group = ancestors.filter(isPair).at(-1)?.key;
       const isExporter = isScalar(group) && group.value === 'exporters';
       const seen = new Map<string, (typeof items)[number]>();
       for (const pair of items) {
         if (!isScalar(pair.key)) continue;
         const name = String(pair.key.value).normalize('NFC');
-        const meant = isExporter ? normalizeExporterName(name) : `${parseVmidReference(name) ?? name}`;
-        const first = seen.get(meant);
-        seen.set(meant, first ?? pair);
+        const canonicalKey = isExporter ? normalizeExporterName(name) : `${parseVmidReference(name) ?? name}`;
+        const first = seen.get(canonicalKey);
+        seen.set(canonicalKey, first ?? pair);
         if (first === undefined) continue;
         const [from = 0, at = 0] = [first.key, pair.key].map((key) => (key as Scalar).range?.[0]);
         const what = isMap(first.value) && isMap(pair.value) ? 'join them' : 'remove one of them';
@@ -126,7 +126,10 @@ export function findDuplicateYamlKeys(document: Document, lines: LineCounter): r
   return found;
 }
 
-/** `{ to: one, two }` has a key `two`, and `{ 110:dns1 }` a key without a value. They are taken out, so that they are reported only once. */
+/**
+ * Reports keys that appear by accident: `two` in `{ to: one, two }`, or `110:dns1` in `{ 110:dns1 }`. They are removed from the
+ * document, so that the schema does not report them again.
+ */
 export function removeStrayYamlKeys(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
@@ -151,7 +154,7 @@ export function removeStrayYamlKeys(document: Document): readonly YamlProblemAtO
   return found;
 }
 
-/** `1.000` is one in YAML and a thousand in half of Europe. */
+/** `1.000` means one in YAML, but a thousand in much of Europe. */
 export function findAmbiguousNumbers(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {
@@ -163,14 +166,18 @@ export function findAmbiguousNumbers(document: Document): readonly YamlProblemAt
   return found;
 }
 
-/** @param row the line of the problem @returns the problem, with what is easily overlooked in that line */
+/**
+ * Appends a hint if the line has a typo that is easy to overlook.
+ *
+ * @param row The line of the file that the problem is in.
+ */
 export function appendTypingHint(what: string, row = ''): string {
   const isWithoutSpace = /^[ -]*([A-Za-z_]\w*|[1-9]\d{2,8}):[^\s/:]+( |$)(?!.*: )/.test(row);
   const hint = describeLookalikeCharacter(row) ?? (isWithoutSpace ? 'put a space after the colon' : undefined);
   return hint === undefined ? what : `${what}; ${hint}`;
 }
 
-/** Looks like a plain sign, or like nothing at all, and is a letter to YAML. */
+/** Finds a character that looks like ordinary punctuation or a space, but that YAML treats as a letter. */
 function describeLookalikeCharacter(row: string): string | undefined {
   if (/^[^'"#]*\uff1a/.test(row)) return 'this line has a full-width colon (U+FF1A): type a plain one and a space instead';
   if (/^([^'"#]*[\s:,[{])?[\u2018-\u201e]/.test(row)) return 'this line has curly quotes: type " or \' instead';
@@ -179,7 +186,7 @@ function describeLookalikeCharacter(row: string): string | undefined {
   return code === undefined ? undefined : `this line has a special space (U+${code}): type a plain one instead`;
 }
 
-/** Keys and values with letters that could not be read. In a comment they do no harm. */
+/** Finds keys and values with characters that could not be decoded. Such characters are harmless in comments. */
 export function findGarbledYamlScalars(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {

@@ -1,4 +1,4 @@
-/** The keys of a certificate that is renewed. */
+/** Defines the settings of one entry under `certificates`. */
 import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { z } from 'zod';
@@ -13,10 +13,10 @@ import {
   vmidSchema,
 } from './value-schemas.ts';
 
-/** Files there have no permissions of their own. */
+/** Files in `/etc/pve` cannot have permissions of their own. */
 const notInEtcPveMessage = 'must not be in /etc/pve; for the web interface of a node see docs/certificates.md';
 const filePathSchema = z.string().regex(/^\/[^\u0000-\u001f\u007f]*[^\u0000-\u001f\u007f/]$/, 'must be the absolute path of a file');
-/** A file of the CA may be in the home folder of its user. */
+/** This path may be relative, because the CA's files may be in the home folder of its user. */
 const caFilePathSchema = z.string().regex(/^[^-\u0000-\u001f\u007f][^\u0000-\u001f\u007f]*$/, 'must be the path of a file');
 const daysSchema = z.int().min(1).max(3650);
 const hostNamePattern = /^(\*\.)?([A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?\.)*[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
@@ -25,8 +25,8 @@ const certificateNameSchema = z
   .overwrite((text) => (/^[^\x00-\x7f]+$/.test(text.replaceAll(/[\x00-\x7f]/g, '')) ? domainToASCII(text) || text : text))
   .refine((text) => isIP(text) !== 0 || hostNamePattern.test(text), {
     error: ({ input }) => {
-      const [, inAddress = ''] = /^(?:https?:\/\/)?([^/:]+)[/:]/i.exec(String(input)) ?? [];
-      return `must be a host name, one with *. before it, or an address${hostNamePattern.test(inAddress) ? `: write ${inAddress}` : ''}`;
+      const [, hostInUrl = ''] = /^(?:https?:\/\/)?([^/:]+)[/:]/i.exec(String(input)) ?? [];
+      return `must be a host name, one with *. before it, or an address${hostNamePattern.test(hostInUrl) ? `: write ${hostInUrl}` : ''}`;
     },
   })
   .toLowerCase();
@@ -90,8 +90,8 @@ export const certificateSchema = z
       .refine(({ vmid, host: address }) => (vmid === undefined) !== (address === undefined), {
         error: 'needs either the vmid of its guest, or its host',
       })
-      // Port 81 has no TLS, unlike its web interface behind a proxy host.
-      .transform((said) => ({ ...said, https: said.https ?? said.port === 443 }))
+      // Nginx Proxy Manager has no TLS on port 81, but it does when its web interface is behind a proxy host on port 443.
+      .transform((settings) => ({ ...settings, https: settings.https ?? settings.port === 443 }))
       .optional(),
     files: z
       .strictObject({
@@ -118,17 +118,17 @@ export type NginxProxyManagerConfig = NonNullable<CertificateConfig['npm']>;
 export type CertificateFilesConfig = NonNullable<CertificateConfig['files']>;
 export type MachineReference = z.infer<typeof machineReferenceSchema>;
 
-/** `ReadWritePaths` of `proxroll.service`. */
+/** This pattern matches the `ReadWritePaths` of `proxroll.service`. */
 const writablePathPattern = /^\/(etc|var|run)\//;
 
-/** @returns why the service cannot replace this file of its own node */
+/** Returns why the service cannot write this file on its own node, or `undefined` if it can. */
 export function explainUnwritablePath(path: string): string | undefined {
   return writablePathPattern.test(path)
     ? undefined
     : `${path} is on the node that proxroll runs on, where its service can only write in /etc, /var and /run`;
 }
 
-/** @param ownNode the node that proxroll runs on */
+/** @param ownNode The node that proxroll runs on. */
 export function findUnwritableCertificateFiles(
   certificates: Readonly<Record<string, Pick<CertificateConfig, 'files'>>>,
   ownNode: string,
@@ -136,9 +136,9 @@ export function findUnwritableCertificateFiles(
   return Object.entries(certificates).flatMap(([name, { files }]) =>
     files?.on !== ownNode
       ? []
-      : (['certificate', 'key'] as const).flatMap((which) => {
-          const what = explainUnwritablePath(files[which]);
-          return what === undefined ? [] : [{ path: ['certificates', name, 'files', which], what }];
+      : (['certificate', 'key'] as const).flatMap((key) => {
+          const what = explainUnwritablePath(files[key]);
+          return what === undefined ? [] : [{ path: ['certificates', name, 'files', key], what }];
         }),
   );
 }

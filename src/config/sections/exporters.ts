@@ -1,4 +1,4 @@
-/** The keys `exporters` and `prometheus`. */
+/** Defines the `exporters` and `prometheus` settings. */
 import { z } from 'zod';
 import { exporterNames } from '../../model/packages/exporter.ts';
 import { parseListenAddress } from '../../model/network/listen-address.ts';
@@ -7,19 +7,19 @@ import { caFileSchema, isHttpUrlWithoutLogin, secretSourceSchema } from './recei
 import { machineReferenceSchema } from './value-schemas.ts';
 
 function formatUnknownExporter(word: string): string {
-  const meant = findClosestMatch(word, exporterNames);
+  const suggestion = findClosestMatch(word, exporterNames);
   const known = `must be one of ${exporterNames.join(', ')}`;
   if (/^smart(ctl|mon|d)?$/.test(word)) return `${known}: Debian has no package for an exporter of smartctl`;
-  return `${known}${meant === undefined ? ': others need settings of their own, so install them yourself' : `: did you mean ${meant}?`}`;
+  return `${known}${suggestion === undefined ? ': others need settings of their own, so install them yourself' : `: did you mean ${suggestion}?`}`;
 }
 
-/** `prometheus-node-exporter`, as its package is called, is `node`. */
+/** Turns a package name such as `prometheus-node-exporter` into the exporter's short name, `node`. */
 export function normalizeExporterName(word: string): string {
-  const plain = word
+  const shortName = word
     .toLowerCase()
     .replace(/^prometheus[-_]/, '')
     .replace(/[-_]exporter$/, '');
-  return exporterNames.find((name) => name === plain) ?? word;
+  return exporterNames.find((name) => name === shortName) ?? word;
 }
 
 const exporterKeys = {
@@ -45,11 +45,11 @@ export const exportersSchema = z
     `Exporters that provide metrics to Prometheus (${exporterNames.map((name) => `\`${name}\``).join(', ')}), installed at the end of a run and kept up to date like other packages. \`node: {on: [nas, 110, pve1], listen: 192.0.2.0/24}\` lists entries of \`machines\`, VMIDs of guests that are patched, and nodes. \`listen\` is the address to listen on, or a network in which each machine uses its own address; by default an exporter listens on all addresses. \`docs/notifications.md\` has more.`,
   );
 
-/** Pages of the web interface of Prometheus. */
+/** This pattern matches the pages of the Prometheus web interface, which users often copy along with the address. */
 const prometheusUiPathPattern =
   /\/(graph|query|alerts|targets|rules|config|flags|status|tsdb-status|service-discovery|classic|metrics|api|-)(\/.*)?$/;
 
-/** `http://192.0.2.9:9090/graph` as copied from a browser, and `192.0.2.9:9090`, are `http://192.0.2.9:9090`. */
+/** Turns both `http://192.0.2.9:9090/graph` and `192.0.2.9:9090` into `http://192.0.2.9:9090`. */
 function normalizePrometheusUrl(text: string): string {
   const address = /^[^/]+:\d+(\/.*)?$/.test(text) ? `http://${text}` : text;
   if (!URL.canParse(address)) return address;

@@ -1,15 +1,15 @@
-/** The keys of a receiver of notifications. Secrets are never in the configuration itself, only where to read them. */
+/** Defines the settings of a notification receiver. The configuration only says where to read a secret, and never contains one. */
 import { z } from 'zod';
 import { notificationKinds, notificationSeverities, findUnknownPlaceholders } from '../../model/notifications/message.ts';
 import { absolutePathSchema, hostSchema, portSchema, commandArgvSchema } from './value-schemas.ts';
 
-/** Also `Name <me@example.org>` and `mailto:me@example.org`. */
+/** The forms `Name <me@example.org>` and `mailto:me@example.org` are accepted as well. */
 const mailAddressSchema = z
   .string()
   .regex(/^((mailto:)?[^\s@<>":]+(@[^\s@<>":]+)?|[^<>\r\n]*<[^\s@<>":]+@[^\s@<>":]+>)$/, 'must be a mail address')
   .transform((text) => /<(.+)>$/.exec(text)?.[1] ?? text.replace(/^mailto:/, ''));
 
-/** Where a secret is read. Exactly one of these. */
+/** Says where to read a secret. Exactly one of the keys must be set. */
 export const secretSourceSchema = z
   .strictObject(
     {
@@ -26,7 +26,7 @@ export const secretSourceSchema = z
     },
     { error: ({ code }) => (code === 'invalid_type' ? inlineSecretMessage : undefined) },
   )
-  .refine((where) => Object.values(where).filter((value) => value !== undefined).length === 1, {
+  .refine((source) => Object.values(source).filter((value) => value !== undefined).length === 1, {
     error: 'must have exactly one of credential, file, env, command',
   });
 
@@ -124,14 +124,17 @@ export const receiverSchema = z.discriminatedUnion(
 
 export type ReceiverConfig = z.infer<typeof receiverSchema>;
 
-/** The default: whatever went wrong, the plan a day before the timer, and the summary before a reboot. Proxmox VE forwards mail for root to its notification targets. */
+/**
+ * By default, root gets a mail about every problem, a day before a timer run, and before each reboot. Proxmox VE forwards
+ * root's mail to its own notification targets.
+ */
 export const defaultReceivers: Readonly<Record<string, ReceiverConfig>> = {
   root: { kind: 'mail', severity: 'warning', about: ['paused', 'failed', 'blocked', 'finished', 'not-back'], to: ['root'] },
   'root-reboots': { kind: 'mail', severity: 'info', about: ['planned', 'reboot'], to: ['root'] },
 };
 export type SecretSource = z.infer<typeof secretSourceSchema>;
 
-/** Without a login: it would be a secret in the configuration. */
+/** A URL with a login is rejected, because that would put a secret into the configuration. */
 export function isHttpUrlWithoutLogin(text: string): boolean {
   try {
     const { protocol, username, password } = new URL(text);

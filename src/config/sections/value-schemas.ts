@@ -1,15 +1,15 @@
-/** Types of values that several keys have. */
+/** Defines the value types that several configuration keys share. */
 import { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
 
-/** For a message that is complete without the value. */
+/** These issue parameters mark a message as complete, so that the wrong value is not appended to it. */
 export const completeMessageParams = { together: true };
 
 export const absolutePathSchema = z.string().startsWith('/', 'must be an absolute path');
 
-/** @param key or the path to it @param what is said as it is, without the value */
-export function addSchemaIssue({ addIssue }: z.core.$RefinementCtx, key: string | readonly string[], what: string): void {
-  addIssue({ code: 'custom', path: [key].flat(), message: what, params: completeMessageParams });
+/** Reports a problem at a key, or at a path. The message is shown as it is, without the value. */
+export function addSchemaIssue({ addIssue }: z.core.$RefinementCtx, key: string | readonly string[], message: string): void {
+  addIssue({ code: 'custom', path: [key].flat(), message: message, params: completeMessageParams });
 }
 
 export const vmidSchema = z.int().min(100).max(999_999_999);
@@ -21,7 +21,7 @@ export const userNameSchema = z.string().regex(/^[a-z_][a-z0-9_-]*$/, {
   },
 });
 
-/** @returns the vmid in `113`, `ct 113`, `vm:113` or `lxc/113` */
+/** Extracts the VMID from a text such as `113`, `ct 113`, `vm:113` or `lxc/113`. */
 export function parseVmidReference(text: string): number | undefined {
   const [, digits] = /^\s*(?:(?:vm|ct|lxc|qemu|guest|vmid)\s*[\s:/#]\s*)?#?0*([1-9]\d{2,8})\s*$/i.exec(text) ?? [];
   return digits === undefined ? undefined : Number(digits);
@@ -38,7 +38,6 @@ export const vmidKeySchema = z
   })
   .overwrite((text) => String(parseVmidReference(text) ?? text));
 
-/** A guest by its vmid, a machine by its name under `machines`, or a node. */
 const machineReferenceMessage = 'must be the VMID of a guest, a name under machines, or the name of a node';
 export const machineReferenceSchema = z
   .union(
@@ -51,13 +50,13 @@ export const machineReferenceSchema = z
     ],
     { error: machineReferenceMessage },
   )
-  .transform((said) => (typeof said === 'number' ? said : (parseVmidReference(said) ?? said.normalize('NFC').trim())));
+  .transform((value) => (typeof value === 'number' ? value : (parseVmidReference(value) ?? value.normalize('NFC').trim())));
 
 export const hostSchema = z.string().transform((text, { addIssue }) => {
   const [address = '', user] = text.split('@').reverse();
   const found = parseHostAndPort(address);
   if (found !== undefined && found.port === undefined && user === undefined) return found.host;
-  // `coerce-values.ts` has moved them to their own keys, unless those say something else.
+  // `coerce-values.ts` has already moved a user or port to its own key, unless that key has a different value.
   const key = user === undefined ? 'port' : 'user';
   addIssue(
     found === undefined || user?.includes(':') === true
@@ -67,7 +66,7 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
   return z.NEVER;
 });
 
-/** Root if there is no user. */
+/** Accepts `[USER@]ADDRESS[:PORT]`. The user defaults to root. */
 export const sshLoginSchema = z
   .string()
   .refine((text) => normalizeSshLogin(text) !== undefined, 'must be USER@ADDRESS, or USER@ADDRESS:PORT')
@@ -78,10 +77,10 @@ function normalizeSshLogin(text: string): string | undefined {
   return parseHostAndPort(address) === undefined ? undefined : `${user}@${address}`;
 }
 
-/** A word without anything that is special to a shell. */
+/** This pattern matches one word, quoted or not, in which a shell would expand nothing. */
 const shellWordPattern = /(?:'([^']*)'|"([^"$`\\]*)"|([\w@%+=:,./-]+))(?=\s|$)\s*/y;
 
-/** @returns nothing for a text that needs a shell */
+/** Returns `undefined` if the command line needs a shell. */
 function splitCommandLine(text: string): readonly string[] | undefined {
   const words: string[] = [];
   shellWordPattern.lastIndex = 0;
@@ -93,34 +92,34 @@ function splitCommandLine(text: string): readonly string[] | undefined {
   return words;
 }
 
-/** A blank behind the last slash separates words; one before it may be part of a folder. */
+/** A space after the last slash separates words, but a space before it may be part of a folder name. */
 const severalWordsPattern = /^[^/]*\s|\s[-/]|\s[^/]*$/;
 
-/** `/opt/my app/reload now`. */
+/** In a text such as `/opt/my app/reload now`, it is unclear where the path ends. */
 const ambiguousPathPattern = /^\/\S+\s+[^\s/-][^\s/]*\/.*\s/;
 
-/** A list of words, or one text with all of them that needs no shell. */
+/** Accepts a list of arguments, or a single command line that needs no shell. */
 export const commandArgvSchema = z
   .union([z.string(), z.array(z.string())], { error: 'must be a program and its arguments, such as [systemctl, reload, nginx]' })
-  .transform((said, { addIssue }): readonly string[] => {
-    const given = typeof said === 'string' ? [said] : said;
-    const [first = ''] = given;
-    // A path with a blank is complete if its arguments are in the list.
-    const isText = severalWordsPattern.test(first) && (given.length === 1 || !/^\/(?!.*\s-)/.test(first));
-    const words = isText && given.length === 1 ? splitCommandLine(first.trim()) : given;
-    const wrong = (message: string) => addIssue({ code: 'custom', message, params: completeMessageParams });
-    const isForShell = /^~\/|\$/.test(words?.[0] ?? '') || given.some((word) => word === '&&' || word === '||');
-    if (words === undefined || isForShell) wrong(formatShellCommandHint(given.join(' ')));
+  .transform((value, { addIssue }): readonly string[] => {
+    const items = typeof value === 'string' ? [value] : value;
+    const [first = ''] = items;
+    // If arguments follow in the list, a first item that starts with a slash is one path, even if it contains a space.
+    const isText = severalWordsPattern.test(first) && (items.length === 1 || !/^\/(?!.*\s-)/.test(first));
+    const words = isText && items.length === 1 ? splitCommandLine(first.trim()) : items;
+    const reject = (message: string) => addIssue({ code: 'custom', message, params: completeMessageParams });
+    const needsShell = /^~\/|\$/.test(words?.[0] ?? '') || items.some((word) => word === '&&' || word === '||');
+    if (words === undefined || needsShell) reject(formatShellCommandHint(items.join(' ')));
     else if (words.length === 1 && /^(no|none|nothing|never|off)$/i.test(first))
-      wrong(`must be a program and its arguments; to run nothing, write ['true']`);
-    else if (isText && given.length === 1 && ambiguousPathPattern.test(first))
-      wrong(`must be a list of words, because of the blanks: [${words.join(', ')}]`);
-    else if (isText && given.length > 1) {
-      const all = given.map((text) => splitCommandLine(text.trim()) ?? []);
-      const isOne = all.slice(1).every(({ length }) => length === 1);
-      wrong(isOne ? `must be a list of words: [${all.flat().join(', ')}]` : formatShellCommandHint(given.join(' && ')));
+      reject(`must be a program and its arguments; to run nothing, write ['true']`);
+    else if (isText && items.length === 1 && ambiguousPathPattern.test(first))
+      reject(`must be a list of words, because of the blanks: [${words.join(', ')}]`);
+    else if (isText && items.length > 1) {
+      const all = items.map((text) => splitCommandLine(text.trim()) ?? []);
+      const isSingleCommand = all.slice(1).every(({ length }) => length === 1);
+      reject(isSingleCommand ? `must be a list of words: [${all.flat().join(', ')}]` : formatShellCommandHint(items.join(' && ')));
     } else if (words.length === 0 || words.includes(''))
-      wrong('must be a program and its arguments, none of them empty: [systemctl, reload, nginx]');
+      reject('must be a program and its arguments, none of them empty: [systemctl, reload, nginx]');
     return words ?? [];
   });
 
@@ -135,7 +134,7 @@ const macGroupings: readonly (readonly [groups: number, digits: RegExp])[] = [
   [1, /^[0-9a-f]{12}$/],
 ];
 
-/** @returns `74:ac:b9:00:00:01`, however it is written */
+/** Returns the address in the form `74:ac:b9:00:00:01`, or `undefined` if the text is not a MAC address. */
 export function parseMacAddress(text: string): string | undefined {
   const groups = text
     .trim()
@@ -151,11 +150,11 @@ export const macAddressSchema = z
   .refine((text) => parseMacAddress(text) !== undefined, 'must be a MAC address, such as 74:ac:b9:00:00:01')
   .transform((text) => parseMacAddress(text) ?? text);
 
-/** No slashes, quotes or invisible characters: names are part of ids and logs. */
+/** Names cannot contain slashes, double quotes or invisible characters, because they become part of ids and log lines. */
 const nameCharacters = String.raw`\p{L}\p{M}\p{N} ()&+.,_'\u2019-`;
 const namePattern = new RegExp(String.raw`^[\p{L}\p{N}]([${nameCharacters}]{0,62}[\p{L}\p{M}\p{N})_-])?$`, 'u');
 
-/** @returns the nearest name that is allowed, or nothing */
+/** Returns the closest valid name, or an empty string if there is none. */
 export function suggestValidName(text: string): string {
   return text
     .normalize('NFC')
@@ -167,8 +166,8 @@ export function suggestValidName(text: string): string {
 }
 
 function formatInvalidName({ input }: { readonly input?: unknown }): string {
-  const better = suggestValidName(String(input));
-  return `must be a name of letters, digits, blanks and ( ) & + . , _ ' -, at most 64${better === '' ? '' : `: write ${better}`}`;
+  const suggestion = suggestValidName(String(input));
+  return `must be a name of letters, digits, blanks and ( ) & + . , _ ' -, at most 64${suggestion === '' ? '' : `: write ${suggestion}`}`;
 }
 
 export const userChosenNameSchema = z.string().normalize('NFC').regex(namePattern, { error: formatInvalidName });
