@@ -2,7 +2,7 @@
 import { isMap, isScalar, Pair, Scalar, visit, YAMLMap, type Document } from 'yaml';
 import { getValueAtPath } from './schema-keys.ts';
 import { coerceConfigValues } from './parsing/coerce-values.ts';
-import { defaultConfigFile, rememberSource } from './source.ts';
+import { configSourceKey, defaultConfigFile } from './source.ts';
 import { maxListedProblems, describeSchemaIssues } from './parsing/schema-problems.ts';
 import { resolveMachineReferences } from './references.ts';
 import { configSchema, type Config } from './schema.ts';
@@ -59,18 +59,20 @@ export function loadConfig(text: string, file: string): LoadedConfig {
   if (text.trim() === '') return { problems: [{ file, what: 'is empty: remove it to run with the defaults, or write at least one key' }] };
   const yaml = parseYamlWithPositions(text.replaceAll(unicodeSpacePattern, ' '), normalizeDocument);
   if (!('value' in yaml)) return { problems: sortAndLimitProblems(yaml.problems, file) };
-  const { value: rawValue, findPosition: placeOf } = yaml;
+  const { value: rawValue, findPosition } = yaml;
   // A file that contains only comments has no value.
   const value = coerceConfigValues(rawValue ?? {});
   const parsed = configSchema.safeParse(value);
   if (parsed.success && yaml.problems.length === 0) {
-    const config = resolveMachineReferences(parsed.data);
-    const isWritten = (path: readonly string[]) => getValueAtPath(rawValue, path) !== undefined;
-    rememberSource(config, { file, placeOf: (path) => placeOf(path, 'key'), isWritten });
-    return { config };
+    const source = {
+      file,
+      findKeyPosition: (path: readonly string[]) => findPosition(path, 'key'),
+      hasKey: (path: readonly string[]) => getValueAtPath(rawValue, path) !== undefined,
+    };
+    return { config: { ...resolveMachineReferences(parsed.data), [configSourceKey]: source } };
   }
   const schemaProblems = describeSchemaIssues(parsed.error?.issues ?? [], value, rawValue).map(({ path, at, what }) => ({
-    ...placeOf(path, at),
+    ...findPosition(path, at),
     what,
   }));
   const isReported = ({ line, column }: YamlProblem): boolean =>

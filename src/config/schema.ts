@@ -5,7 +5,9 @@ import { guestPolicies } from '../model/guests/evacuation-method.ts';
 import { parseMaintenanceWindow } from '../model/time/maintenance-window.ts';
 import { certificateSchema, isPublicCaName } from './sections/certificates.ts';
 import { exportersSchema, prometheusSchema } from './sections/exporters.ts';
-import { guestPatchSchema, holdPathsSchema, findDuplicateMachines, machineSchema } from './machine-settings.ts';
+import { findDuplicateMachines } from './duplicate-machines.ts';
+import { guestPatchSchema, holdPathsSchema, machineSchema } from './sections/machines.ts';
+import type { WithConfigSource } from './source.ts';
 import { parseQuantity } from './parsing/quantity.ts';
 import { receiverSchema, defaultReceivers, httpUrlSchema } from './sections/receivers.ts';
 import { listNodeAndGuestReferences, explainInvalidMachineName, resolveMachineReferences } from './references.ts';
@@ -395,5 +397,5 @@ function findTimeZoneByCity(city: string): string | undefined {
   return Intl.supportedValuesOf('timeZone').find((zone) => zone.toLowerCase().endsWith(`/${word}`));
 }
 
-export type Config = z.infer<typeof configSchema>;
+export type Config = z.infer<typeof configSchema> & WithConfigSource;
 export type { GuestPolicy } from '../model/guests/evacuation-method.ts';

@@ -1,35 +1,35 @@
-/** The configuration file, and where in it settings are. Nothing here needs the schema, which takes megabytes. */
-import type { Config } from './schema.ts';
+/** Tracks where in the configuration file each setting is. This file does not load the schema, which takes megabytes of memory. */
 import type { TextPosition } from './parsing/yaml-file.ts';
 
 export const defaultConfigFile = '/etc/proxroll/config.yaml';
 
 interface ConfigSource {
   readonly file: string;
-  /** Of the key at this path, or of the nearest one above it that is in the file. */
-  readonly placeOf: (path: readonly string[]) => TextPosition;
-  readonly isWritten: (path: readonly string[]) => boolean;
+  /** Returns the position of the key at this path, or of its closest ancestor that is in the file. */
+  readonly findKeyPosition: (path: readonly string[]) => TextPosition;
+  readonly hasKey: (path: readonly string[]) => boolean;
 }
 
-// Kept apart: the configuration itself is plain data that is compared and saved.
-const sources = new WeakMap<Config, ConfigSource>();
+/** The field's key is a symbol, so that `{ ...config }` copies it but JSON and `Object.keys` see only the settings. */
+export const configSourceKey = Symbol('configuration source');
 
-export function rememberSource(config: Config, source: ConfigSource): void {
-  sources.set(config, source);
+export type WithConfigSource = {
+  /** The source is missing if the configuration was not read from a file. */
+  readonly [configSourceKey]?: ConfigSource;
+};
+
+/** Returns an empty object if the configuration was not read from a file. */
+export function findConfigKeyPosition(config: WithConfigSource, path: readonly string[]): Partial<TextPosition> {
+  return config[configSourceKey]?.findKeyPosition(path) ?? {};
 }
 
-/** @returns nothing for a configuration that was not read from a file */
-export function findConfigKeyPosition(config: Config, path: readonly string[]): Partial<TextPosition> {
-  return sources.get(config)?.placeOf(path) ?? {};
+/** Returns `KEY (FILE:LINE)`, or only the key if the configuration was not read from a file. */
+export function formatConfigKeyWithLocation(config: WithConfigSource, path: readonly string[]): string {
+  const source = config[configSourceKey];
+  return source === undefined ? path.join('.') : `${path.join('.')} (${source.file}:${source.findKeyPosition(path).line})`;
 }
 
-/** @returns `KEY (FILE:LINE)`, or the key alone for a configuration that was not read from a file */
-export function formatConfigKeyWithLocation(config: Config, path: readonly string[]): string {
-  const source = sources.get(config);
-  return source === undefined ? path.join('.') : `${path.join('.')} (${source.file}:${source.placeOf(path).line})`;
-}
-
-/** Whether the file has this key, even with its default. */
-export function isSetInConfigFile(config: Config, path: readonly string[]): boolean {
-  return sources.get(config)?.isWritten(path) === true;
+/** A key also counts as set if the file gives it its default value. */
+export function isSetInConfigFile(config: WithConfigSource, path: readonly string[]): boolean {
+  return config[configSourceKey]?.hasKey(path) === true;
 }

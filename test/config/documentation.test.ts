@@ -7,6 +7,7 @@ import { loadConfig } from '../../src/config/load.ts';
 import { receiverSchema } from '../../src/config/sections/receivers.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import { notificationKinds, webhookPlaceholders } from '../../src/model/notifications/message.ts';
+import { omitLoadedConfigSource } from './without-source.ts';
 
 for (const [path, make] of Object.entries(docGenerators))
   test(`${path} must be what the program says (run: node --import tsx docs/generate.ts)`, async () =>
@@ -22,12 +23,14 @@ test('every key must be described', () => {
 });
 
 test('the shipped example must be accepted as it is, and mean the defaults', () => {
-  assert.deepEqual(loadConfig(readRepositoryFile('etc/config.yaml'), 'etc/config.yaml'), { config: configSchema.parse({}) });
+  assert.deepEqual(omitLoadedConfigSource(loadConfig(readRepositoryFile('etc/config.yaml'), 'etc/config.yaml')), {
+    config: configSchema.parse({}),
+  });
 });
 
 test('the shipped example with every key switched on must mean the defaults too', () => {
   const keys = readRepositoryFile('etc/config.yaml').replaceAll(/^#( {2})?([a-z_]+:)/gm, '$1$2');
-  assert.deepEqual(loadConfig(keys, 'etc/config.yaml'), { config: configSchema.parse({}) });
+  assert.deepEqual(omitLoadedConfigSource(loadConfig(keys, 'etc/config.yaml')), { config: configSchema.parse({}) });
   assert.equal(keys.match(/^ *[a-z_]+:/gm)?.length, listConfigKeys().length);
 });
 

@@ -6,10 +6,13 @@ import { configValueNotations } from '../../docs/value-notations.ts';
 import { configValueExamples } from '../../src/config/parsing/schema-problems.ts';
 import { formatConfigProblem, loadConfig } from '../../src/config/load.ts';
 import { configSchema } from '../../src/config/schema.ts';
+import { omitConfigSource } from './without-source.ts';
 
 function meaning(text: string): unknown {
   const loaded = loadConfig(text, 'c');
-  return 'config' in loaded ? loaded.config : assert.fail(`${text}\n${loaded.problems.map(formatConfigProblem).join('\n')}`);
+  return 'config' in loaded
+    ? omitConfigSource(loaded.config)
+    : assert.fail(`${text}\n${loaded.problems.map(formatConfigProblem).join('\n')}`);
 }
 
 for (const { what, at, plain, also } of configValueNotations)

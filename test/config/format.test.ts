@@ -4,6 +4,7 @@ import { loadConfig } from '../../src/config/load.ts';
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import { listChangedSettings, formatConfigAsYaml, summarizeConfig } from '../../src/config/format.ts';
 import { formatChangedSettings } from '../../src/report/status/results.ts';
+import { omitConfigSource } from './without-source.ts';
 
 const cases: readonly (readonly [obligation: string, config: object, settings: readonly string[]])[] = [
   ['nothing must be named where all have their defaults', {}, []],
@@ -40,7 +41,7 @@ test('a long config must stay a few lines, and say where the rest is', () => {
 
 function configOf(text: string): Config {
   const loaded = loadConfig(text, '/c.yaml');
-  return 'config' in loaded ? loaded.config : assert.fail(JSON.stringify(loaded.problems));
+  return 'config' in loaded ? omitConfigSource(loaded.config) : assert.fail(JSON.stringify(loaded.problems));
 }
 
 const household = `windows: [Sunday 3am-7am]

@@ -7,6 +7,7 @@ import { gib } from '../../src/model/text/format.ts';
 import { knownValue } from '../../src/model/query-result.ts';
 import { runPreflightChecks } from '../../src/stages/pve/checks/preflight.ts';
 import { config, guest, snapshot } from '../builders.ts';
+import { omitLoadedConfigSource } from './without-source.ts';
 
 function problems(text: string): readonly string[] {
   const loaded = loadConfig(text, '/c.yaml');
@@ -327,7 +328,7 @@ const accepted: readonly [obligation: string, text: string, wanted: object][] = 
 ];
 for (const [what, text, wanted] of accepted)
   test(`${what} must be accepted`, () =>
-    assert.deepEqual(loadConfig(text, '/c.yaml'), { config: { ...configSchema.parse({}), ...wanted } }));
+    assert.deepEqual(omitLoadedConfigSource(loadConfig(text, '/c.yaml')), { config: { ...configSchema.parse({}), ...wanted } }));
 
 function failing(code: string): () => Promise<string> {
   return () => Promise.reject(Object.assign(new Error(`${code}: something`), { code }));

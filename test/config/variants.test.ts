@@ -6,13 +6,14 @@ import { isScalar, LineCounter, parse, parseDocument, stringify, visit } from 'y
 import { SeededRandom, type RandomStream } from '../../sim/runtime/random.ts';
 import { formatConfigProblem, loadConfig } from '../../src/config/load.ts';
 import { decodeTextFile } from '../../src/model/text/encoding.ts';
+import { omitConfigSource } from './without-source.ts';
 
 const household = readFileSync(new URL('../../etc/household.yaml', import.meta.url), 'utf8');
 const seeds = Array.from({ length: 25 }, (_, index) => index + 1);
 
 function meaning(text: string): unknown {
   const loaded = loadConfig(text, 'c');
-  return 'config' in loaded ? loaded.config : loaded.problems.map(formatConfigProblem);
+  return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
 /** As editors, spreadsheets and programs save it. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
+import { omitConfigSource } from '../without-source.ts';
 
 const household = `windows: ['sun 03:00-07:00']
 time_zone: Europe/Berlin
@@ -126,7 +127,7 @@ const sameMeaning: readonly (readonly [text: string, ...others: readonly string[
 
 function meaning(text: string): unknown {
   const loaded = loadConfig(text, 'c');
-  return 'config' in loaded ? loaded.config : loaded.problems.map(formatConfigProblem);
+  return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
 test('the household itself must be taken', () => assert.ok('config' in loadConfig(household, 'c')));

@@ -3,10 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
 import { listSshMachines } from '../../../src/config/machine-settings.ts';
+import { omitConfigSource } from '../without-source.ts';
 
 function meaning(text: string): unknown {
   const loaded = loadConfig(text, '/c.yaml');
-  return 'config' in loaded ? loaded.config : loaded.problems.map(formatConfigProblem);
+  return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
 /** Each pair means the same. */

@@ -1,0 +1,94 @@
+/** Defines the settings of the entries under `guests.patch` and `machines`. */
+import { z } from 'zod';
+import { parseServiceCheck } from '../../model/network/service-check.ts';
+import { secretSourceSchema } from './receivers.ts';
+import {
+  absolutePathSchema,
+  addSchemaIssue,
+  hostSchema,
+  macAddressSchema,
+  portSchema,
+  sshLoginSchema,
+  userChosenNameSchema,
+  userNameSchema,
+  vmidSchema,
+} from './value-schemas.ts';
+
+export const holdPathsSchema = z.array(absolutePathSchema).min(1);
+const serviceCheckSchema = z
+  .string()
+  .refine(
+    (text) => parseServiceCheck(text) !== undefined,
+    'must be an address such as http://:3000/api/health, tcp://:5432 or dns:///example.org',
+  );
+const commonKeys = {
+  checks: z.array(serviceCheckSchema).default([]),
+  snapshot: z.union([z.boolean(), z.literal('keep')], { error: 'must be true, false or keep' }).default(false),
+  upgrade: z.enum(['full', 'security']).optional(),
+  reboot: z.enum(['when-needed', 'never']).optional(),
+  hold_paths: holdPathsSchema.optional(),
+};
+
+export const guestPatchSchema = z.union(
+  [
+    z.string().min(1),
+    z.strictObject({ name: z.string('must be the name of the guest').min(1), ssh: sshLoginSchema.optional(), ...commonKeys }),
+  ],
+  { error: 'must be the name of the guest, or {name: NAME, snapshot: true}' },
+);
+
+const unifiControllerSchema = z
+  .strictObject({
+    kind: z.literal('unifi'),
+    host: hostSchema,
+    port: portSchema.default(443),
+    site: z
+      .string()
+      .regex(/^[A-Za-z0-9_-]+$/, 'must be the short name of a site, as in the address of its pages')
+      .default('default'),
+    key: secretSourceSchema.optional(),
+    login: z.strictObject({ user: z.string().min(1), password: secretSourceSchema }).optional(),
+    ssh: z.strictObject({ user: z.string().min(1), password: secretSourceSchema.optional() }).optional(),
+    action: z.enum(['upgrade', 'restart', 'both']).default('upgrade'),
+    devices: z.record(macAddressSchema, userChosenNameSchema).default({}),
+  })
+  .superRefine(({ key, login }, context) => {
+    if ((key === undefined) === (login === undefined))
+      addSchemaIssue(
+        context,
+        'kind',
+        'needs either `key: {file: PATH}` with an API key, or `login: {user: NAME, password: {file: PATH}}` of a local account',
+      );
+  });
+
+const linuxMachineSchema = z
+  .strictObject({
+    kind: z.enum(['pbs', 'omv', 'linux']),
+    vmid: vmidSchema.optional(),
+    name: z.string().min(1).optional(),
+    ssh: sshLoginSchema.optional(),
+    host: hostSchema.optional(),
+    port: portSchema.optional(),
+    user: userNameSchema.optional(),
+    wave: z.int().min(0).max(99).optional(),
+    ...commonKeys,
+  })
+  .superRefine((machine, context) => {
+    const addIssue = (key: keyof typeof machine, what: string) => addSchemaIssue(context, key, what);
+    const isGuest = machine.vmid !== undefined;
+    if (!isGuest && machine.host === undefined) addIssue('kind', 'needs `host: ADDRESS`, or `vmid: 101, name: NAME` for a guest');
+    else if (isGuest && machine.host !== undefined) addIssue('host', 'is not for a guest: remove it, or write `ssh: USER@ADDRESS`');
+    else if (isGuest) {
+      if (machine.name === undefined) addIssue('vmid', 'needs the name of the guest as well, because VMIDs get reused: `name: NAME`');
+      if (machine.port !== undefined) addIssue('port', 'is not for a guest: write `ssh: USER@ADDRESS:PORT`');
+      if (machine.user !== undefined) addIssue('user', 'is not for a guest: write `ssh: USER@ADDRESS`');
+    } else {
+      if (machine.ssh !== undefined) addIssue('ssh', `is only for a guest: write \`user: ${machine.ssh.split('@')[0]}\``);
+      if (machine.name !== undefined) addIssue('name', 'is only for a guest: remove it');
+      if (machine.snapshot !== false) addIssue('snapshot', 'is only for a guest: remove it');
+    }
+  });
+
+export const machineSchema = z.discriminatedUnion('kind', [linuxMachineSchema, unifiControllerSchema], {
+  error: ({ code }) => (String(code) === 'invalid_type' ? undefined : 'must be one of pbs, omv, linux, unifi'),
+});
