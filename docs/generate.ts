@@ -68,8 +68,8 @@ Names that you choose may contain letters of any language, digits, spaces and \`
 
 function renderKeyTable(title: string, names: readonly string[]): string {
   const cell = (description: string) => description.replaceAll('|', '\\|').replaceAll(/`docs\/([\w-]+\.md)`/g, '[$1]($1)');
-  const row = ({ path, description, defaultValue: instead, group }: ConfigKeyInfo) =>
-    `| \`${path.join('.')}\` | ${group ? '' : `\`${formatInlineYaml(instead)}\``} | ${cell(description)} |`;
+  const row = ({ path, description, defaultValue, group }: ConfigKeyInfo) =>
+    `| \`${path.join('.')}\` | ${group ? '' : `\`${formatInlineYaml(defaultValue)}\``} | ${cell(description)} |`;
   const rows = names.flatMap((name) => listConfigKeys().filter(({ path }) => path[0] === name)).map(row);
   return `## ${title}\n\n| key | default | |\n| --- | --- | --- |\n${rows.join('\n')}\n`;
 }
@@ -83,7 +83,7 @@ function renderExampleConfig(): string {
 ${listConfigKeys().map(renderKeyExample).join('\n')}`;
 }
 
-function renderKeyExample({ path, description, type, defaultValue: instead, group }: ConfigKeyInfo): string {
+function renderKeyExample({ path, description, type, defaultValue, group }: ConfigKeyInfo): string {
   const indent = '  '.repeat(path.length - 1);
   const key = path[path.length - 1] ?? '';
   const about = wrapText(description, 110 - indent.length).map((line) => `#${indent} ${line}`);
@@ -91,7 +91,7 @@ function renderKeyExample({ path, description, type, defaultValue: instead, grou
   return [
     ...about,
     ...wrapText(`(${type})`, 110 - indent.length).map((line) => `#${indent} ${line}`),
-    `#${indent}${key}: ${formatInlineYaml(instead)}`,
+    `#${indent}${key}: ${formatInlineYaml(defaultValue)}`,
     '',
   ].join('\n');
 }

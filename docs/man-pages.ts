@@ -113,7 +113,7 @@ ${listConfigKeys().map(renderKey).join('\n')}
 `;
 }
 
-function renderKey({ path, description, type, defaultValue: instead, group }: ConfigKeyInfo): string {
-  const facts = group ? [] : ['.br', escapeRoff(`Type: ${type}. Default: ${formatInlineYaml(instead)}.`)];
+function renderKey({ path, description, type, defaultValue, group }: ConfigKeyInfo): string {
+  const facts = group ? [] : ['.br', escapeRoff(`Type: ${type}. Default: ${formatInlineYaml(defaultValue)}.`)];
   return ['.TP', `.B ${escapeRoff(path.join('.'))}`, escapeRoff(description), ...facts].join('\n');
 }

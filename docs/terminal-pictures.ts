@@ -1,11 +1,11 @@
-/** Pictures of the terminal, as SVG that can be read on light and dark pages. */
+/** Renders terminal output as SVG pictures that are readable on both light and dark pages. */
 import { runDemo } from '../sim/rehearsal/demo.ts';
 import { homeLabWorld } from '../sim/world/presets.ts';
 import { LiveView } from '../src/cli/live-view.ts';
 import { keepFileIfOnlyNumbersDiffer } from './existing-files.ts';
 import { SimulatedProgram } from '../test/cli/simulated-program.ts';
 
-/** Colours that our live view uses, by the SGR code that sets them, and what they are on a light and a dark page. */
+/** Maps each SGR colour code of the live view to a class name and its colours on light and dark pages. */
 const colours: Readonly<Record<number, readonly [name: string, light: string, dark: string]>> = {
   31: ['red', '#b3261e', '#ff7b72'],
   32: ['green', '#116329', '#56d364'],
@@ -17,7 +17,7 @@ const textColours = ['#1f2328', '#e6edf3'] as const;
 const dimColours = ['#59636e', '#9ba4ae'] as const;
 const borderColours = ['#d1d9e0', '#3d444d'] as const;
 
-/** In pixels: one character, and what is left free around the text. */
+/** The size of a character cell and the margin around the text are in pixels. */
 const cell = { width: 8.4, height: 20, font: 14 };
 const margin = 16;
 
@@ -28,7 +28,7 @@ interface TextStyle {
 }
 
 interface TextSpan {
-  /** From 0. */
+  /** Columns are counted from 0. */
   readonly column: number;
   readonly text: string;
   readonly style: TextStyle;
@@ -36,7 +36,7 @@ interface TextSpan {
 
 const plainStyle: TextStyle = { bold: false, dim: false };
 
-/** `docs/img/demo.svg`: the live view in the middle of `proxroll demo`. The third node reboots, two are done. */
+/** Renders the live view of `proxroll demo` at the moment when two nodes are done and the third is rebooting. */
 export async function renderDemoSvg(): Promise<string> {
   process.env['TZ'] = 'UTC';
   let frame = '';
@@ -71,12 +71,12 @@ export async function renderDemoSvg(): Promise<string> {
   return keepFileIfOnlyNumbersDiffer('docs/img/demo.svg', renderTerminalSvg(`$ proxroll demo\n${lines}`, title));
 }
 
-/** `docs/img/first-run.svg`: the first run on a home cluster without a configuration, with two answers. */
+/** Renders the first run on a home cluster without a configuration, in which the user answers two prompts. */
 export async function renderFirstRunSvg(): Promise<string> {
   const service = await SimulatedProgram.make({ world: homeLabWorld, ownNode: 'pve1', config: '# nothing yet\n' });
-  let seen = '$ proxroll run\n';
+  let output = '$ proxroll run\n';
   const screen = {
-    write: (text: string) => void (seen += text),
+    write: (text: string) => void (output += text),
     isTerminal: true,
     hasAlternateScreen: true,
     colour: true,
@@ -89,18 +89,18 @@ export async function renderFirstRunSvg(): Promise<string> {
     return Promise.resolve('y');
   };
   await service.calls(['run'], { out: screen, err: screen, prompt: ask, onInterrupt: () => () => undefined });
-  // The live view is on a screen of its own.
-  const left = seen.replaceAll(/\u001b\[\?1049h[^]*?\u001b\[\?1049l/g, '');
+  // The live view is removed, because it uses the terminal's alternate screen and is gone when the run ends.
+  const mainScreen = output.replaceAll(/\u001b\[\?1049h[^]*?\u001b\[\?1049l/g, '');
   return renderTerminalSvg(
-    left,
+    mainScreen,
     'The first run on three nodes with guests on local disks: proxroll offers to shut them down, shows the plan and asks',
   );
 }
 
 /**
- * @param captured text with SGR sequences, which last over line ends
- * @param title for those who cannot see the picture
- * @throws Error at an escape sequence that sets no colour
+ * @param captured Terminal output. An SGR sequence stays in effect across line ends.
+ * @param title The description for screen readers.
+ * @throws Error if the output contains an escape sequence other than SGR.
  */
 function renderTerminalSvg(captured: string, title: string): string {
   const lines = parseLines(captured.replace(/\s+$/, ''));
@@ -119,14 +119,14 @@ function renderTerminalSvg(captured: string, title: string): string {
 }
 
 function parseLines(captured: string): TextSpan[][] {
-  let look = plainStyle;
+  let textStyle = plainStyle;
   return captured.split('\n').map((line) => {
     const pieces: TextSpan[] = [];
     let column = 0;
     for (const part of line.split(/(\u001b\[[\d;]*[A-Za-z])/)) {
-      if (part.startsWith('\u001b')) look = applyEscapeSequence(look, part);
+      if (part.startsWith('\u001b')) textStyle = applyEscapeSequence(textStyle, part);
       else {
-        pieces.push(...splitIntoSpans(part, column, look));
+        pieces.push(...splitIntoSpans(part, column, textStyle));
         column += part.length;
       }
     }
@@ -134,32 +134,34 @@ function parseLines(captured: string): TextSpan[][] {
   });
 }
 
-/** Columns of a table are placed one by one, so that they stay in line with any font. */
-function splitIntoSpans(text: string, column: number, look: TextStyle): TextSpan[] {
-  return [...text.matchAll(/\S+(?: \S+)*/g)].map((match) => ({ column: column + match.index, text: match[0], style: look }));
+/** Each table column becomes its own span, so that the columns line up in any font. */
+function splitIntoSpans(text: string, column: number, textStyle: TextStyle): TextSpan[] {
+  return [...text.matchAll(/\S+(?: \S+)*/g)].map((match) => ({ column: column + match.index, text: match[0], style: textStyle }));
 }
 
-function applyEscapeSequence(look: TextStyle, sequence: string): TextStyle {
+function applyEscapeSequence(textStyle: TextStyle, sequence: string): TextStyle {
   const codes = /^\u001b\[([\d;]*)m$/.exec(sequence)?.[1];
   if (codes === undefined) throw new Error(`${JSON.stringify(sequence)} is no colour`);
-  return codes.split(';').map(Number).reduce(applySgrCode, look);
+  return codes.split(';').map(Number).reduce(applySgrCode, textStyle);
 }
 
-function applySgrCode(look: TextStyle, code: number): TextStyle {
-  const { colour: _, ...uncoloured } = look;
+function applySgrCode(textStyle: TextStyle, code: number): TextStyle {
+  const { colour: _, ...uncoloured } = textStyle;
   if (code === 0) return plainStyle;
-  if (code === 1) return { ...look, bold: true };
-  if (code === 2) return { ...look, dim: true };
-  if (code === 22) return { ...look, bold: false, dim: false };
+  if (code === 1) return { ...textStyle, bold: true };
+  if (code === 2) return { ...textStyle, dim: true };
+  if (code === 22) return { ...textStyle, bold: false, dim: false };
   if (code === 39) return uncoloured;
-  if (code === 49) return look;
+  if (code === 49) return textStyle;
   const hue = colours[code]?.[0];
   if (hue === undefined) throw new Error(`our live view does not use colour ${code}`);
-  return { ...look, colour: hue };
+  return { ...textStyle, colour: hue };
 }
 
-function renderSpan({ column, text, style: look }: TextSpan, row: number): string {
-  const names = [look.colour, look.bold ? 'bold' : undefined, look.dim ? 'dim' : undefined].filter((name) => name !== undefined);
+function renderSpan({ column, text, style: textStyle }: TextSpan, row: number): string {
+  const names = [textStyle.colour, textStyle.bold ? 'bold' : undefined, textStyle.dim ? 'dim' : undefined].filter(
+    (name) => name !== undefined,
+  );
   const x = (margin + column * cell.width).toFixed(1);
   const y = (margin + row * cell.height + cell.font).toFixed(1);
   const length = (text.length * cell.width).toFixed(1);
@@ -167,7 +169,7 @@ function renderSpan({ column, text, style: look }: TextSpan, row: number): strin
   return `<text x="${x}" y="${y}" textLength="${length}"${kind}>${escapeXml(text)}</text>`;
 }
 
-/** Light unless the reader prefers dark. */
+/** The picture uses the light colours unless the reader prefers a dark colour scheme. */
 function renderStylesheet(): string {
   const sheet = (at: 0 | 1) =>
     [

@@ -1,4 +1,4 @@
-/** Everything real, wired together. Loaded only when a command works on the cluster. */
+/** Wires the real adapters together. This file is loaded only when a command works on the cluster. */
 import { existsSync } from 'node:fs';
 import { createClusterShell } from './adapters/shell/cluster-shell.ts';
 import { createFileStore } from './adapters/files/file-store.ts';
@@ -40,12 +40,12 @@ interface ConnectOptions extends Pick<CliActionDependencies, 'caller'> {
   readonly keyFolder: string;
 }
 
-/** @throws CommandRefusedError */
+/** @throws CommandRefusedError if this machine is not a supported Proxmox VE node. */
 export async function connect(
   globals: GlobalOptions,
   config: Config,
-  need: ConnectionScope,
-  telling: LoadedReceivers,
+  scope: ConnectionScope,
+  loaded: LoadedReceivers,
   { version, clock, caller, stateFolder, keyFolder }: ConnectOptions,
 ): Promise<CliActions> {
   const log = createLogger({
@@ -53,7 +53,7 @@ export async function connect(
     level: globals.debug ? 'debug' : 'info',
     journal: isConnectedToJournal(process.env['JOURNAL_STREAM'], process.stderr.fd),
     write: (line) => void process.stderr.write(line),
-    redact: telling.redact,
+    redact: loaded.redact,
   });
   const random = createSystemRandom();
   const local = createLocalShell({ clock });
@@ -64,92 +64,94 @@ export async function connect(
     ssh,
     machineSsh: createMachineSshShell(
       { clock, random, keyFiles: [getPrivateKeyPath(keyFolder), ...keyFiles], hostKeyFiles: getMachineHostKeyFiles(keyFolder) },
-      telling.logins,
+      loaded.logins,
     ),
     guests: createGuestShell((node, command) => (node.own ? local : ssh).run(node, command), random, clock),
     clock,
     onCommand: createCommandLogger(log),
   });
-  // A node that has records of runs is one of Proxmox VE, also if its tools fail in the middle of an upgrade.
-  if (need === 'cluster' || !existsSync(`${stateFolder}/runs`))
+  // A machine with saved runs is a Proxmox VE node, even if its tools are broken in the middle of an upgrade.
+  if (scope === 'cluster' || !existsSync(`${stateFolder}/runs`))
     await assertSupportedProxmox({ shell, host: { name: 'this node', own: true } });
   const stop = new AbortController();
-  let isHeeded = false;
-  // 143: as a shell reports a program that SIGTERM ended.
-  process.once('SIGTERM', () => (isHeeded ? stop.abort() : process.exit(143)));
+  let hasGracefulStop = false;
+  // A shell reports exit code 143 for a program that SIGTERM ended.
+  process.once('SIGTERM', () => (hasGracefulStop ? stop.abort() : process.exit(143)));
   const systemd = { socket: process.env['NOTIFY_SOCKET'], onFailure: (err: Error) => log.warn({ err }, 'systemd-notify failed') };
   const notifyStatus = createSystemdStatusReporter(systemd);
-  // Children of the service have the same environment, and are not watched.
+  // Child processes inherit the service's environment, but the watchdog only monitors the main process.
   if (process.env['WATCHDOG_PID'] === `${process.pid}`) startWatchdogPings(systemd, Number(process.env['WATCHDOG_USEC']) / 1000);
   const store = createFileStore(stateFolder, (name) => log.error({ lock: name }, 'the lock on the state folder was lost'));
   const http = createHttpClient((origin) => readTrustedCertFingerprint(keyFolder, origin));
-  const site: Runtime = {
+  const runtime: Runtime = {
     ports: { shell, http, net: createNetworkClient(random), clock, random, store },
     config,
-    logins: telling.logins,
+    logins: loaded.logins,
     ...(globals.renew === true ? { renew: true } : {}),
     version,
     stages: allStages,
     onBug: createBugLogger(log),
-    ...(telling.receivers.length === 0
+    ...(loaded.receivers.length === 0
       ? {}
-      : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownCurlConfig(telling.receivers, state, peer, waitedMs) }),
+      : { buildRebootAlert: (state, peer, waitedMs) => buildNodeDownCurlConfig(loaded.receivers, state, peer, waitedMs) }),
   };
-  return createCliActions(site, {
+  return createCliActions(runtime, {
     globals,
     ...omitUndefined({ caller }),
-    listener: await createRunListener(site, telling, log),
-    redact: telling.redact,
+    listener: await createRunListener(runtime, loaded, log),
+    redact: loaded.redact,
     writeTextfile: (text) => writeMetricsTextfile(config.metrics.textfile_folder, text),
     serveMetrics,
     getStopSignal: () => {
-      isHeeded = true;
+      hasGracefulStop = true;
       return stop.signal;
     },
-    setServiceStatus: (text) => notifyStatus(telling.redact(text)),
+    setServiceStatus: (text) => notifyStatus(loaded.redact(text)),
   });
 }
 
-/** Where a run reports what happens; each part is loaded only if it is used. */
-async function createRunListener(site: Runtime, telling: LoadedReceivers, log: Logger): Promise<RunListener> {
-  const { clock, store } = site.ports;
-  const parts: RunListener[] = [];
-  const { textfile_folder } = site.config.metrics;
+/** Creates the listeners for metrics and notifications. Each is imported only if it is in use. */
+async function createRunListener(runtime: Runtime, loaded: LoadedReceivers, log: Logger): Promise<RunListener> {
+  const { clock, store } = runtime.ports;
+  const listeners: RunListener[] = [];
+  const { textfile_folder } = runtime.config.metrics;
   if (existsSync(textfile_folder)) {
-    const { createMetricsListener: figuresOutward } = await import('./metrics/export.ts');
+    const { createMetricsListener } = await import('./metrics/export.ts');
     const write = async (text: string) => (await writeMetricsTextfile(textfile_folder, text)) !== undefined;
-    parts.push(figuresOutward(site, { write, onError: (err) => log.warn({ err }, 'the figures for monitoring could not be written') }));
+    listeners.push(
+      createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the figures for monitoring could not be written') }),
+    );
   }
-  for (const problem of telling.problems) log.warn(formatSecretProblem(problem));
-  if (telling.receivers.length > 0) {
+  for (const problem of loaded.problems) log.warn(formatSecretProblem(problem));
+  if (loaded.receivers.length > 0) {
     const [{ createNotifier }, { formatNotificationSubject }, { tryRenderHtmlReport }] = await Promise.all([
       import('./notifications/notifier.ts'),
       import('./model/notifications/message.ts'),
       import('./cli/actions/report-files.ts'),
     ]);
-    const notifies = createNotifier({
-      receivers: telling.receivers,
+    const sender = createNotifier({
+      receivers: loaded.receivers,
       clock,
-      deliver: (receiver, message) => telling.deliver(receiver, message, (run) => tryRenderHtmlReport(store, run, telling.redact)),
+      deliver: (receiver, message) => loaded.deliver(receiver, message, (run) => tryRenderHtmlReport(store, run, loaded.redact)),
       onUndelivered: ({ receiver, message, attempts, why }) =>
         log.warn(
-          { receiver: receiver.name, attempts, why: telling.redact(why), message: formatNotificationSubject(message) },
+          { receiver: receiver.name, attempts, why: loaded.redact(why), message: formatNotificationSubject(message) },
           'a receiver was not told; try: proxroll notify test',
         ),
     });
-    parts.push(createNotificationListener(notifies, clock, telling.host, site.config.web_address, existsSync(webUiEnabledSymlink)));
+    listeners.push(createNotificationListener(sender, clock, loaded.host, runtime.config.web_address, existsSync(webUiEnabledSymlink)));
   }
-  return combineRunListeners(parts);
+  return combineRunListeners(listeners);
 }
 
-/** @throws CommandRefusedError */
-async function assertSupportedProxmox(own: HostShell): Promise<void> {
-  const versionOrWhy = await runQuery(own, pveVersionQuery).catch((error: unknown) => error as Error);
-  if (versionOrWhy instanceof Error) {
-    // 127: there is no such program.
-    if (versionOrWhy instanceof CommandFailedError && versionOrWhy.answer.exitCode === 127)
-      throw createNotProxmoxError(versionOrWhy.message);
-    throw new CommandRefusedError('pveversion does not work on this node', versionOrWhy.message, 'fix what it reports, then try again');
+/** @throws CommandRefusedError if Proxmox VE is missing, broken or older than version 8. */
+async function assertSupportedProxmox(localShell: HostShell): Promise<void> {
+  const versionOrError = await runQuery(localShell, pveVersionQuery).catch((error: unknown) => error as Error);
+  if (versionOrError instanceof Error) {
+    // Exit code 127 means that the program was not found.
+    if (versionOrError instanceof CommandFailedError && versionOrError.answer.exitCode === 127)
+      throw createNotProxmoxError(versionOrError.message);
+    throw new CommandRefusedError('pveversion does not work on this node', versionOrError.message, 'fix what it reports, then try again');
   }
-  if (Number.parseInt(versionOrWhy, 10) < 8) throw createProxmoxTooOldError('this node', versionOrWhy);
+  if (Number.parseInt(versionOrError, 10) < 8) throw createProxmoxTooOldError('this node', versionOrError);
 }

@@ -59,11 +59,11 @@ const environment: CliEnvironment = {
     redactSecrets = createRedactor('config' in loaded ? findInlineSecrets(loaded.config) : []);
     return loaded;
   },
-  loadReceivers: loadReceivers,
+  loadReceivers,
   machineKeys: async () => {
     assertRoot();
-    const { createMachineKeyStore: machineKeys } = await import('./adapters/ssh/machine-keys.ts');
-    return machineKeys(keyFolder);
+    const { createMachineKeyStore } = await import('./adapters/ssh/machine-keys.ts');
+    return createMachineKeyStore(keyFolder);
   },
   connect: async (globals, config, scope) => {
     assertRoot();
@@ -88,8 +88,8 @@ const environment: CliEnvironment = {
     login: (ticket, from, listResources) => verifyLogin({ http: createHttpClient(), clock }, ticket, from, listResources),
   },
   demo: async (options, watcher) => {
-    const { runDemo: demo } = await import('../sim/rehearsal/demo.ts');
-    return demo({ ...options, version }, watcher);
+    const { runDemo } = await import('../sim/rehearsal/demo.ts');
+    return runDemo({ ...options, version }, watcher);
   },
 };
 
@@ -114,14 +114,14 @@ async function readTextFile(file: string, maxBytes = maxConfigBytes): Promise<st
 
 /** Reads the receivers' secrets. The mail library is loaded only when the first mail is sent. */
 async function loadReceivers(config: Config): Promise<LoadedReceivers> {
-  const { createMailClient: nodeMail } = await import('./adapters/network/mail-client.ts');
+  const { createMailClient } = await import('./adapters/network/mail-client.ts');
   const secrets = await readSecrets(config, {
     env: (name) => process.env[name],
     credentialsFolder: process.env['CREDENTIALS_DIRECTORY'],
     read: async (file) => ({ text: await readTextFile(file), mode: (await stat(file)).mode }),
     run: runSecretCommand,
   });
-  const loaded = buildLoadedReceivers(secrets, { http: createHttpClient(), mail: nodeMail() }, hostname().split('.')[0] ?? '');
+  const loaded = buildLoadedReceivers(secrets, { http: createHttpClient(), mail: createMailClient() }, hostname().split('.')[0] ?? '');
   redactSecrets = loaded.redact;
   return loaded;
 }

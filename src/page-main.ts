@@ -1,6 +1,6 @@
 /**
- * The page's process: what faces the network is a program of its own, small and without the code that acts. It has no root: everything it cannot
- * read, it asks for.
+ * This is the entry point of the web server. Because it faces the network, it is a small, separate program that runs without
+ * root. It asks a root process over a socket for every action, and for anything that it cannot read itself.
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -13,19 +13,22 @@ import { createSystemClock } from './adapters/process/system-clock.ts';
 import { createPageHandler } from './web/routes.ts';
 import { parsePageActionResult } from './web/page-actions.ts';
 
-/** Handed over by systemd (sd_listen_fds(3)). */
+/** systemd passes the listening socket as this file descriptor (see sd_listen_fds(3)). */
 const listenFd = 3;
-/** A tab that is open keeps it alive. */
+/** The server exits after this long without a request. An open browser tab keeps it alive. */
 const idleTimeoutMs = 5 * 60_000;
-/** Then the next browser starts it anew, with the certificate and the release of that time. Those who watch notice a second without it. */
+/**
+ * The server exits after this time, so that the next request starts it with the current certificate and release. Open tabs lose
+ * their connection for about a second.
+ */
 const maxLifetimeMs = 12 * 60 * 60_000;
-/** There as long as the service works; with version 1 of cgroups in the second place. Unlike a question to systemd it costs nothing. */
+/** The cgroup exists while the service is active, and checking it is cheaper than asking systemd. The second path is for cgroup v1. */
 const serviceCgroupPaths = ['', 'systemd/'].map((kind) => `/sys/fs/cgroup/${kind}system.slice/proxroll.service`);
 
 const stateFolder = '/var/lib/proxroll';
-/** With `key.pem` and `cert.pem`, which its unit copies there. */
+/** The systemd unit copies `key.pem` and `cert.pem` into this folder. */
 const certificateFolder = process.env['RUNTIME_DIRECTORY'] ?? '/run/proxroll-page';
-/** Of the part that acts. */
+/** The root process that performs page actions listens on this socket. */
 const actionSocketPath = '/run/proxroll-page-act.sock';
 
 const clock = createSystemClock();
@@ -42,7 +45,7 @@ const requestHandler = createPageHandler({
       seen: error.message,
       next: 'on this node: proxroll page on',
     })),
-  isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((place) => existsSync(place))),
+  isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((path) => existsSync(path))),
 });
 const server = await startWebServer({ fd: listenFd }, { key, cert }, requestHandler, (error) => process.stderr.write(`${String(error)}\n`));
 await Promise.race([server.idle(idleTimeoutMs), clock.sleep(maxLifetimeMs)]);

@@ -1,4 +1,4 @@
-/** What commands need of the world. `main.ts` fills it with the real thing, tests with a few lines. */
+/** Declares what the commands need from the outside world. `main.ts` supplies the real implementations, and tests supply fakes. */
 import type { LoadedConfig } from '../config/load.ts';
 import type { Config } from '../config/schema.ts';
 import type { ClusterResources } from '../model/cluster/cluster-resources.ts';
@@ -28,121 +28,151 @@ import type { UnifiDeviceList } from '../stages/unifi/list-devices.ts';
 import type { LoadedReceivers } from './actions/loaded-receivers.ts';
 import type { ReportWriteResult } from './actions/report-files.ts';
 
-/** Options that stand before or behind any command. */
+/** These options apply to the whole invocation, whichever command is run. */
 export interface GlobalOptions extends Omit<RunRequest, 'nodes' | 'plan'> {
   readonly debug: boolean;
-  /** Who asks, if it is not the person that has called this process. */
+  /** Names the user on whose behalf this process acts, if that is not the user who started it. */
   readonly caller?: string;
 }
 
-/** All that the program is given. Nothing here touches the cluster; `connect` gives what does. */
+/** Everything that the CLI gets from its process. Only the object that `connect` returns touches the cluster. */
 export interface CliEnvironment {
   readonly version: string;
   readonly out: Terminal;
   readonly err: Terminal;
-  /** A person at stdin and stdout who can be asked. Without one nothing ever prompts. */
+  /** True if both stdin and stdout are terminals. The CLI never prompts otherwise. */
   readonly interactive: boolean;
-  /** Started by a timer and not by a person: then a run that waits for a person goes on waiting. */
+  /** True if a systemd timer started this process. The timer never resumes a run that is waiting for the operator. */
   readonly startedByTimer: boolean;
   readonly clock: Clock;
-  /** @returns the line typed, or `undefined` at the end of input */
+  /** Prints a question and returns the line that the user types, or `undefined` at the end of input. */
   prompt(question: string): Promise<string | undefined>;
-  /** Called on ^C instead of ending the process, until taken away. @returns takes the listener away again */
+  /**
+   * Calls `listener` on Ctrl-C instead of ending the process.
+   *
+   * @returns A function that removes the listener.
+   */
   onInterrupt(listener: () => void): () => void;
-  /** Reads the config and nothing else. Never rejects because of what is in it. */
+  /** Reads the configuration file. Invalid content is returned as a list of problems, not thrown. */
   readConfig(globals: GlobalOptions): Promise<LoadedConfig>;
-  /** The receivers of the config with their secrets read; works anywhere, not only on a node. */
+  /** Reads the secrets of the configured receivers. This also works on a machine that is not a Proxmox VE node. */
   loadReceivers(config: Config): Promise<LoadedReceivers>;
-  /** @throws CommandRefusedError when not root */
+  /**
+   * Opens the store of SSH keys and trusted certificates.
+   *
+   * @throws CommandRefusedError if the user is not root.
+   */
   machineKeys(): Promise<MachineKeys>;
-  /** Gets ready to work on this node. @throws CommandRefusedError when not root, not on a Proxmox VE node, or when it is too old */
-  connect(globals: GlobalOptions, config: Config, need: ConnectionScope): Promise<CliActions>;
-  /** @throws a Node.js system error when it cannot be read */
+  /**
+   * Connects to the local node.
+   *
+   * @throws CommandRefusedError if the user is not root, or if Proxmox VE is missing or too old.
+   */
+  connect(globals: GlobalOptions, config: Config, scope: ConnectionScope): Promise<CliActions>;
+  /** Reads a text file, and rejects with a Node.js system error if that fails. */
   readText(file: string): Promise<string>;
-  /** Writes it anew, whatever was there. @throws a Node.js system error when it cannot be written */
+  /** Creates or overwrites a text file, and rejects with a Node.js system error if that fails. */
   writeText(file: string, text: string): Promise<void>;
-  /** Adds it at the end of a file, which need not be there, and touches nothing else in it. @throws a Node.js system error when it cannot be written */
+  /** Appends to a text file, creating it if necessary. Rejects with a Node.js system error if that fails. */
   appendText(file: string, text: string): Promise<void>;
-  /** The same as `writeText` for what is no text; nobody but us may read it. @throws a Node.js system error when it cannot be written */
+  /** Writes a binary file that only its owner can read. Rejects with a Node.js system error if that fails. */
   writeBytes(file: string, bytes: Uint8Array): Promise<void>;
-  /** For the two processes behind the page in the browser. */
+  /** The two processes behind the web page use these hooks. */
   readonly page: PageProcessHooks;
-  /** A whole run on the simulated cluster, told to `watcher` at a pace that can be watched. */
+  /** Performs a whole run on the simulated cluster, and shows it on `watcher` slowly enough to be followed. */
   demo(options: DemoOptions, watcher: RunView): Promise<RunCommandOutcome>;
 }
 
 export interface PageProcessHooks {
-  /** Answers browsers until nobody looks any more. */
+  /** Serves the web page until no browser has used it for a while. */
   serve(): Promise<void>;
-  /** The first line at stdin. */
+  /** Reads the first line of stdin. */
   readLine(): Promise<string>;
   /** Asks Proxmox VE who owns the ticket, and what that account may do. */
   login(ticket: string, clientAddress: string, listResources: ResourceSource): Promise<LoginResult>;
 }
 
-/** `records`: what lies on this node about its runs. That can be told although Proxmox VE's own tools do not work, which is when it is asked for. */
+/**
+ * Says what a command needs. `cluster` needs working Proxmox VE tools. `records` only needs the files that runs have saved on
+ * this node, so such a command still works when a failed upgrade has broken those tools.
+ */
 export type ConnectionScope = 'cluster' | 'records';
 
 export interface DemoOptions {
   readonly seed: number;
-  /** How many times faster than real time; 0 is as fast as it goes. */
+  /** The simulation runs this many times faster than real time. With 0 it runs as fast as possible. */
   readonly speed: number;
 }
 
 export interface CliActions {
-  /** Its plan is of the nodes alone, from the package lists that are there. */
+  /** Runs the preflight checks. The returned plan covers only the nodes, and uses the existing package lists. */
   check(): Promise<PlanResult>;
   /**
-   * The plan is kept to compare with when it is approved.
-   * @param options.nodes only these; empty means all
-   * @param options.onRefresh where it is given, package lists are refreshed before the plan is made, unless no run can start anyway
-   * @throws CommandRefusedError for a name that no node has
+   * Builds a plan and saves it, so that it can be approved and compared later.
+   *
+   * @param options.nodes Limits the plan to these nodes. An empty list means all nodes.
+   * @param options.onRefresh If given, package lists are refreshed first, unless a finding already blocks the run.
+   * @throws CommandRefusedError if a node does not exist.
    */
   plan(options: { readonly nodes: readonly string[]; readonly onRefresh?: (machines: number) => void }): Promise<PlanResult>;
-  /** Every package of the plan with what is written about it, fetched within a minute; what cannot be had says why. */
+  /** Fetches the changelog of every package in the plan, for at most a minute. An entry without a changelog gives the reason. */
   fetchChangelogs(plan: Plan): Promise<readonly PackageChangeWithChangelog[]>;
-  /** How this plan differs from the one with that digest, in one line. */
+  /** Describes in one line how `plan` differs from the saved plan with this digest. */
   describePlanDifference(digest: string, plan: Plan): Promise<string>;
-  /** The plan with that digest, if it was made on this node and is not forgotten. */
+  /** Returns the plan with this digest, if it was made on this node and is still saved. */
   readSavedPlan(digest: string): Promise<Plan | undefined>;
-  /** The plan that a person has approved for the timer. */
+  /** Returns the stored approval of a plan for the timer, if there is one. */
   readApproval(): Promise<PlanApproval | undefined>;
-  /** @param digest without one no plan is approved any more */
+  /** Approves the plan with this digest for the timer. Passing `undefined` withdraws the approval. */
   approve(digest: string | undefined): Promise<void>;
-  /** When the timer starts the next run, and whether its plan was told ahead; nothing if the timer is off. */
-  getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isTold: boolean } | undefined>;
-  /** Tells people what the timer is about to do, unless there is nothing to tell. This start is not told again. */
-  announceRun(startsMs: number, coming?: { readonly run: UpcomingRun; readonly snapshot: ClusterState }): Promise<void>;
-  /** The whole look of `plan`, through a shell that refuses every change. */
+  /** Returns when the timer starts the next run and whether that run was announced, or `undefined` if the timer is off. */
+  getNextTimerStart(): Promise<{ readonly startsMs: number; readonly isAnnounced: boolean } | undefined>;
+  /** Sends the plan of the upcoming run, if one is given, and records that this start needs no further announcement. */
+  announceRun(startsMs: number, upcoming?: { readonly run: UpcomingRun; readonly snapshot: ClusterState }): Promise<void>;
+  /** Discovers the cluster and builds a plan like `plan` does, but through a read-only shell. */
   observe(): Promise<PlanResult>;
-  /** Begins a run or takes up the one that is not over, here and now: what the unit does. With `performDryRun` every change is refused. */
+  /** Starts a run in this process, or resumes the unfinished one. The systemd service calls this, and so does a dry run. */
   startOrResume(options: StartRunOptions): Promise<RunCommandOutcome>;
-  /** The start that waits or was refused, unless a run has begun or resumed since. */
+  /** Returns the last start attempt that is still waiting or was refused, unless a run has started or resumed since. */
   readLastStart(): Promise<LastStartAttempt | undefined>;
   /**
-   * Starts the systemd unit that conducts, and returns once systemd has accepted it. The config file, `--debug` and the nodes
-   * asked for reach the unit. @throws CommandRefusedError when systemd does not accept it
+   * Starts `proxroll.service` and returns once systemd has accepted the job. The configuration file, `--debug` and the selected
+   * nodes are passed on to the service.
+   *
+   * @throws CommandRefusedError if systemd rejects the start.
    */
   startService(request: { readonly nodes: readonly string[]; readonly plan?: string }): Promise<void>;
-  /** Whether the service works now: a run whose journal says "running" may have lost whoever carried it. */
+  /** Checks whether `proxroll.service` is active. A journal can still say "running" after the process has died. */
   isServiceActive(): Promise<boolean>;
-  /** Those that are not over or cannot be read, and the newest; oldest first. */
+  /** Returns the newest run and every unfinished or damaged one, oldest first. */
   readRuns(): Promise<readonly StoredRun[]>;
-  /** What is taken of every run that is kept, oldest first. Only one of them is in memory at a time. */
-  mapRuns<T>(take: (run: StoredRun) => T): Promise<readonly T[]>;
-  /** The whole id of the run that is named by it, by its beginning or end, or as `latest`. @throws CommandRefusedError when that is none, or several */
+  /** Applies `take` to every saved run, oldest first. Only one run is in memory at a time. */
+  mapRuns<T>(transform: (run: StoredRun) => T): Promise<readonly T[]>;
+  /**
+   * Resolves a run id, its prefix or suffix, or `latest` to the full id.
+   *
+   * @throws CommandRefusedError if no run or several runs match.
+   */
   findRun(name: string): Promise<string>;
-  /** @param run as for `findRun` @throws CommandRefusedError when there is no such run, JournalDamagedError when it cannot be read */
+  /**
+   * Reads the journal of a run, which is named as for `findRun`.
+   *
+   * @throws if the run does not exist, or if its journal is damaged.
+   */
   readRun(run: string): Promise<{ readonly state: RunState; readonly entries: readonly JournalEntry[] }>;
-  /** Every file in the folder of the run by its name. @param run as for `findRun` @throws CommandRefusedError when there is no such run */
+  /**
+   * Returns the content of every file in a run's folder, by file name.
+   *
+   * @throws CommandRefusedError if the run does not exist.
+   */
   readRunFiles(run: string): Promise<Readonly<Record<string, string>>>;
-  /** Takes every secret that is known out of a text. */
+  /** Removes every known secret from a text. */
   redact(text: string): string;
-  /** The newest runs before this one, oldest first, as far as they can be read: they tell what is usual. */
+  /** Returns the latest readable runs before this one, oldest first. Time estimates are based on them. */
   readEarlierRuns(run: string): Promise<readonly RunState[]>;
   /**
-   * Follows the run that the service carries, from its first entry, by reading its journal. A service that has just been
-   * started may not have begun its journal: it waits for that as long as the service works.
+   * Follows the service's run from its first entry by reading the journal. A service that has just started may have no journal
+   * yet, so this waits for one as long as the service is active.
    */
   followRun(
     onEntry: (entry: JournalEntry, state: RunState) => void,
@@ -150,59 +180,85 @@ export interface CliActions {
     onDoing?: (doing: ProgressByStep) => void,
   ): Promise<FollowResult>;
   /**
-   * Has the service end the unfinished run and undo its temporary changes, and returns once that is accepted: a run that goes on ends at its next
-   * safe point. Asked again, it changes nothing. @throws CommandRefusedError when systemd does not accept it
+   * Asks the service to end the unfinished run and revert its temporary changes, and returns once the request is accepted. An
+   * active run ends at its next safe point. Repeating the request has no further effect.
+   *
+   * @throws CommandRefusedError if systemd rejects the start of the service.
    */
   cancel(): Promise<'accepted' | 'nothing'>;
-  /** Whether the service still has to cancel the run that has just paused. */
+  /** Checks whether a cancel request is pending for the run that has just paused. */
   isCancelled(): Promise<boolean>;
-  /** What the run was asked for last, if it has not been resumed since. */
+  /** Returns the last pause or cancel request, unless the run has been resumed since. */
   readControlRequest(): Promise<{ readonly wish: 'pause' | 'cancel'; readonly by?: string } | undefined>;
-  /** Asks the run that goes on to pause or stop; heard at its next step. @returns `idle` when nobody would hear it, `cancelled` when it ends anyway */
+  /**
+   * Asks the active run to pause or stop. The run reads the request before its next step.
+   *
+   * @returns `idle` if the service is not active, and `cancelled` if the run is already being cancelled.
+   */
   sendControlRequest(wish: ControlRequest): Promise<'told' | 'idle' | 'cancelled'>;
-  /** Leaves a word on a machine that it is to be left alone. @param node without one it is the whole cluster @throws CommandRefusedError for a name that no node has */
+  /**
+   * Writes the hold file of a node, or of the whole cluster if `node` is undefined.
+   *
+   * @throws CommandRefusedError if the node does not exist.
+   */
   hold(node: string | undefined, wish: HoldRequest): Promise<void>;
-  /** What lies on that node in the files of `hold_paths`, over or not. @throws CommandRefusedError for a name that no node has */
+  /**
+   * Reads the hold files of a node or of the cluster, including expired ones.
+   *
+   * @throws CommandRefusedError if the node does not exist.
+   */
   readHoldFiles(node: string | undefined): Promise<readonly HoldFacts[]>;
-  /** Takes that word away. @throws CommandRefusedError for a name that no node has */
+  /**
+   * Removes the hold file that `hold` writes.
+   *
+   * @throws CommandRefusedError if the node does not exist.
+   */
   unhold(node: string | undefined): Promise<void>;
-  /** What is found in guests, through a shell that refuses every change. @param vmids only these; empty means all */
+  /** Inspects guests through a read-only shell. An empty list of VMIDs means all guests. */
   guests(vmids: readonly number[]): Promise<readonly ListedGuest[]>;
-  /** The devices of networks, through a shell that refuses every change. @param controller only those of this one */
+  /** Lists the UniFi devices of one controller, or of all controllers, without changing anything. */
   devices(controller?: string): Promise<UnifiDeviceList>;
-  /** Whether a file keeps the timer from starting anything. @param atMs now if missing */
+  /** Returns the cluster-wide hold that keeps the timer from starting a run at `atMs`, which defaults to now. */
   readClusterHold(atMs?: number): Promise<ClusterHold | undefined>;
-  /** The same, and which nodes are on hold now; a node that does not say so within a few seconds is told as unknown. Never throws for a silent node. */
+  /** Lists the current holds of the cluster and its nodes. A node that does not answer within seconds is reported as unknown. */
   holds(): Promise<readonly HoldStatus[]>;
-  /** The other nodes that are in the cluster now, as this one knows them. */
+  /** Lists the other cluster members that this node sees as online. */
   listOtherNodes(): Promise<readonly { readonly name: string; readonly address: string }[]>;
   /** Lists every node and guest, without contacting another node. */
   listResources(): Promise<ClusterResources>;
-  /** Lets what is still to be told go out; the last thing a process that carried a run does. */
+  /** Waits for pending notifications and metrics to be sent. The service calls this just before it exits. */
   flushListeners(): Promise<void>;
-  /** Looks at the nodes. @returns figures in Prometheus' text format */
+  /** Inspects the nodes and returns metrics in the Prometheus text format. */
   metrics(): Promise<string>;
-  /** The same for the textfile collector. @returns the file, or nothing where nobody wants it */
+  /** Writes the metrics for the textfile collector. Returns the file's path, or `undefined` if its folder does not exist. */
   writeMetrics(): Promise<string | undefined>;
-  /** Answers scrapes until this process is asked to stop. @throws CommandRefusedError when it cannot listen there */
+  /**
+   * Serves metrics until this process is asked to stop.
+   *
+   * @throws CommandRefusedError if it cannot listen on the address.
+   */
   listen(address: string, onReady: (address: string) => void): Promise<void>;
-  /** Whether the page in the browser is on here. */
+  /** Reports whether the web page is turned on at this node. */
   page(): Promise<PageStatus>;
-  /** Idempotent. @throws CommandRefusedError when it does not answer then */
+  /**
+   * Turns the web page on. Calling this again is harmless.
+   *
+   * @throws CommandRefusedError if the page does not answer afterwards.
+   */
   turnPageOn(): Promise<PageStatus>;
   turnPageOff(): Promise<void>;
-  /** For `systemctl status`; nothing happens outside a service. */
+  /** Sets the text that `systemctl status` shows. Outside a service this does nothing. */
   setServiceStatus(text: string): void;
 }
 
 export interface PageStatus {
-  /** `broken`: it is meant to be on, and nothing listens. */
+  /** The state is `broken` if the page is turned on but nothing listens on its port. */
   readonly state: 'on' | 'off' | 'broken';
-  /** Where people open it. */
+  /** This is the URL that users open. */
   readonly address: string;
-  /** Why it does not answer there, although it does on the node itself. */
+  /** Explains why the page does not answer at `address` although it answers on localhost. */
   readonly silence?: string;
-  /** What lets it through the firewall of Proxmox VE, if that is on. */
+  /** If the Proxmox VE firewall is on, this command opens it for the page. */
   readonly rule?: string;
 }
 
@@ -218,30 +274,30 @@ export interface StartRunOptions {
   readonly dryRun: boolean;
   /** Called when the timer begins to wait for blockers to pass, and when they change. */
   readonly onWait?: (findings: readonly Finding[], remainingMs: number) => void;
-  /** The first look, told before a run exists; not called when a run is taken up. */
+  /** Called with the preflight findings before a new run is created. It is not called when a run is resumed. */
   readonly onFindings: (findings: readonly Finding[]) => void;
   readonly onEvent: (entry: JournalEntry, state: RunState) => void;
-  /** The report was written into the run's folder, or could not be; not called where there was no run, or it goes on after a reboot. */
+  /** Called after the attempt to write the report. It is not called if there was no run, or if the run continues after a reboot. */
   readonly onReport?: (written: ReportWriteResult) => void;
 }
 
-/** How a run ended for the process that carried it, or why there was none. */
+/** Says how a run ended for the process that executed it, or why no run took place. */
 export type RunCommandOutcome =
   | Conducted
   | { readonly kind: 'nothing-to-do'; readonly findings: readonly Finding[]; readonly plan: Plan }
-  /** @property refused the first change that was not made: command and host */
+  /** In a dry run, `refused` lists the steps that each machine would have gone through. */
   | { readonly kind: 'dry-run'; readonly findings: readonly Finding[]; readonly plan: Plan; readonly refused: string };
 
 export type StoredRun =
   | { readonly kind: 'read'; readonly state: RunState }
-  /** `before`: what its lines before the damage add up to. */
+  /** For a damaged journal, `before` is the state that its intact entries add up to. */
   | { readonly kind: 'damaged'; readonly run: string; readonly detail: string; readonly before?: RunState };
 
 export type FollowResult =
-  /** The service has ended; the state is the last one. `running` means that it ended without a word. */
+  /** The service has ended. If the state is still `running`, the service died without recording why. */
   | { readonly kind: 'ended'; readonly state: RunState }
-  /** The service ended before it began a run: nothing to do, blocked, busy. @property log its last lines @property exit its own exit code */
+  /** The service exited before it started a run. `log` holds its last lines, and `exit` its exit code. */
   | { readonly kind: 'no-run'; readonly log: readonly string[]; readonly exit: number }
-  /** Nothing is being carried. */
+  /** The service is not active. */
   | { readonly kind: 'idle' }
   | { readonly kind: 'interrupted' };

@@ -38,14 +38,14 @@ const exitCodes = Object.entries(Exit)
  *
  * @param argv The arguments without the paths of node and the script.
  */
-export async function runCli(argv: readonly string[], entrance: CliEnvironment): Promise<ExitCode> {
-  const session = new CliSession(entrance);
+export async function runCli(argv: readonly string[], environment: CliEnvironment): Promise<ExitCode> {
+  const session = new CliSession(environment);
   try {
     await buildCliProgram(session).parseAsync([...argv], { from: 'user' });
     return session.exit;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? Exit.ok : Exit.usage;
-    const text = formatCliError(error, { width: Math.max(40, entrance.err.columns()), debug: session.globals.debug });
+    const text = formatCliError(error, { width: Math.max(40, environment.err.columns()), debug: session.globals.debug });
     session.printNotice(session.inService ? text.replaceAll(/^(?=.)/gm, '<3>') : text);
     return explainError(error).exit;
   }

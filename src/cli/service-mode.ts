@@ -1,4 +1,4 @@
-/** The service: runs in this process and writes a line with a priority for each event. */
+/** Implements `run --service`, which executes the run in this process and logs each event with a journald priority. */
 import { pluralize } from '../model/text/format.ts';
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { isBlockingFinding } from '../model/run/finding.ts';
@@ -37,31 +37,31 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
         ? write('info', `report written: /var/lib/proxroll/${written.path}; as text: proxroll report`)
         : write('warning', `the report could not be written (${written.why}); make it again with: proxroll report`),
   });
-  const last = buildFinalLogMessage(outcome);
-  last.text.split('\n').forEach((line) => (line.trim() === '' ? undefined : write(last.level, line)));
+  const finalMessage = buildFinalLogMessage(outcome);
+  finalMessage.text.split('\n').forEach((line) => (line.trim() === '' ? undefined : write(finalMessage.level, line)));
   actions.setServiceStatus(
-    'state' in outcome && outcome.kind !== 'leaving' ? formatSystemdStatusLine(outcome.state) : (last.text.split('\n')[0] ?? ''),
+    'state' in outcome && outcome.kind !== 'leaving' ? formatSystemdStatusLine(outcome.state) : (finalMessage.text.split('\n')[0] ?? ''),
   );
   await actions.flushListeners();
-  // Somebody has asked for that while the pause was being told.
+  // Somebody cancelled the run while the pause notification was being sent, so the service goes on to cancel it.
   if (outcome.kind === 'paused' && (await actions.isCancelled())) return runAsSystemdService(session, nodes, plan);
-  // A pause that a person has asked for is no failure of the unit.
+  // A pause that the operator requested must not mark the unit as failed.
   const exit = outcome.kind === 'paused' && outcome.state.paused?.code === 'asked' ? Exit.ok : getOutcomeExitCode(outcome);
   if (exit !== Exit.ok) write('info', formatExitCodeNote(exit));
   return exit;
 }
 
-/** The next line in the journal is systemd's, with words of its own for these numbers: `status=4/NOPERMISSION`. */
+/** systemd logs its own misleading name for the exit code next, such as `status=4/NOPERMISSION`. */
 function formatExitCodeNote(exit: ExitCode): string {
-  const word = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
-  return `exit code ${exit} means ${word} here, whatever systemd calls it`;
+  const codeName = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
+  return `exit code ${exit} means ${codeName} here, whatever systemd calls it`;
 }
 
 function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: RunLogLevel; readonly text: string } {
   switch (outcome.kind) {
     case 'finished':
     case 'paused':
-      // Why it is paused was told as an error already; the summary is for reading on.
+      // The reason for a pause has already been logged as an error, so the summary is only informational.
       return { level: 'info', text: formatRunSummary(outcome.state) };
     case 'abandoned':
       return { level: outcome.state.loans.length === 0 ? 'info' : 'err', text: formatRunSummary(outcome.state) };
@@ -94,9 +94,11 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
   }
 }
 
-function formatSkippedMachines({ left }: Plan): string {
-  const others = left.filter(({ why }) => !isUpToDate(why));
-  return others.length === 0 ? 'no node has anything pending' : others.map(({ subject, why }) => `${subject}: ${why}`).join('; ');
+function formatSkippedMachines({ left: skipped }: Plan): string {
+  const withPendingWork = skipped.filter(({ why }) => !isUpToDate(why));
+  return withPendingWork.length === 0
+    ? 'no node has anything pending'
+    : withPendingWork.map(({ subject, why }) => `${subject}: ${why}`).join('; ');
 }
 
 function formatRunSummary(state: RunState): string {

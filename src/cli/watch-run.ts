@@ -1,4 +1,4 @@
-/** Watching a run of the service: ^C ends the watching, not the run. */
+/** Shows the service's run in the terminal. Ctrl-C stops watching but does not stop the run. */
 import type { Clock } from '../ports/clock.ts';
 import { withAlternateScreen, createRunView, type RunView } from './live-view.ts';
 import { buildRunStatusJson, formatRunStatus } from '../report/status/status.ts';
@@ -9,17 +9,16 @@ import { Exit, type ExitCode } from './exit-codes.ts';
 import { getFinishedRunExitCode, formatLocalRebootNotice, isLocalNodeRebooting } from './run-outcome.ts';
 import type { CliSession } from './session.ts';
 
-/** How often the elapsed times on the screen move on. */
 const redrawIntervalMs = 1000;
 
-/** @param on where the view goes; the answer goes to stdout */
-export async function watchRun(session: CliSession, actions: CliActions, on: Terminal, json: boolean): Promise<ExitCode> {
-  const view = withAlternateScreen(on, createRunView(on, session.globals.debug));
+/** Shows the run's progress on `terminal` until it ends, then prints the result to stdout. */
+export async function watchRun(session: CliSession, actions: CliActions, terminal: Terminal, json: boolean): Promise<ExitCode> {
+  const view = withAlternateScreen(terminal, createRunView(terminal, session.globals.debug));
   const interrupted = new AbortController();
-  const over = new AbortController();
+  const finished = new AbortController();
   const removeListener = session.environment.onInterrupt(() => interrupted.abort());
-  const ticking = redrawUntilAborted(view, session.environment.clock, over.signal);
-  let learning: Promise<void> | undefined;
+  const redrawing = redrawUntilAborted(view, session.environment.clock, finished.signal);
+  let loadingEstimates: Promise<void> | undefined;
   let followed: FollowResult;
   let last: RunState | undefined;
   try {
@@ -27,16 +26,16 @@ export async function watchRun(session: CliSession, actions: CliActions, on: Ter
       (entry, state) => {
         last = state;
         view.showEntry(entry, state);
-        learning ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
+        loadingEstimates ??= actions.readEarlierRuns(state.run).then((earlier) => view.setEarlierRuns?.(earlier));
       },
       interrupted.signal,
-      (doing) => view.setStepProgress?.(doing),
+      (progress) => view.setStepProgress?.(progress),
     );
-    await learning;
+    await loadingEstimates;
   } finally {
     removeListener();
-    over.abort();
-    await ticking;
+    finished.abort();
+    await redrawing;
     view.end();
   }
   return printFollowResult(session, followed, last, json);
@@ -50,7 +49,7 @@ async function redrawUntilAborted(view: RunView, clock: Clock, signal: AbortSign
   }
 }
 
-/** @param last where the run was when it was last heard of */
+/** @param last The last state that was seen while following the run. */
 function printFollowResult(session: CliSession, followed: FollowResult, last: RunState | undefined, json: boolean): ExitCode {
   switch (followed.kind) {
     case 'ended':
@@ -58,7 +57,7 @@ function printFollowResult(session: CliSession, followed: FollowResult, last: Ru
     case 'no-run':
       if (json) session.printJson({ phase: 'none', exit: followed.exit, log: followed.log });
       session.printNotice(followed.log.join('\n'));
-      // An exit code of another kind, such as that of a signal, counts as a bug.
+      // An exit code that proxroll does not define, such as that of a signal, counts as a bug.
       return Object.values(Exit).find((code) => code === followed.exit) ?? Exit.bug;
     case 'idle':
       if (json) session.printJson({ phase: 'none' });
@@ -78,16 +77,16 @@ function printFollowResult(session: CliSession, followed: FollowResult, last: Ru
 }
 
 function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitCode {
-  const isLeaving = state.phase === 'running' && isLocalNodeRebooting(state);
+  const isRebootingLocally = state.phase === 'running' && isLocalNodeRebooting(state);
   if (json) session.printJson(buildRunStatusJson(state));
-  else if (!isLeaving) session.print(`\n${formatRunStatus(state, state.lastAtMs, session.textOptions())}`);
+  else if (!isRebootingLocally) session.print(`\n${formatRunStatus(state, state.lastAtMs, session.textOptions())}`);
   if (state.phase === 'paused' || (state.phase === 'abandoned' && state.loans.length > 0)) return Exit.paused;
   if (state.refused !== undefined) {
     session.printNotice(`proxroll: the run was refused: ${state.refused}; what to do: proxroll status`);
     return Exit.blocked;
   }
   if (state.phase !== 'running') return getFinishedRunExitCode(state);
-  if (isLeaving) {
+  if (isRebootingLocally) {
     session.printNotice(`\n${formatLocalRebootNotice(state)}`);
     return Exit.ok;
   }

@@ -1,4 +1,4 @@
-/** The settings in force: all of them, those that are not the defaults, or what they mean in a few lines. */
+/** Formats the effective configuration: as YAML, as a list of changed settings, or as a short summary. */
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { pluralize } from '../model/text/format.ts';
@@ -11,32 +11,32 @@ import { formatTruncatedList } from '../model/text/truncated-list.ts';
 interface Setting {
   readonly path: readonly string[];
   readonly value: unknown;
-  readonly usual: unknown;
+  readonly defaultValue: unknown;
   readonly isChanged: boolean;
 }
 
 function listSettings(config: Config): readonly Setting[] {
-  return listConfigKeys().flatMap(({ path, group, defaultValue: usual }) => {
+  return listConfigKeys().flatMap(({ path, group, defaultValue }) => {
     const value = getValueAtPath(config, path);
-    return group ? [] : [{ path, value, usual, isChanged: !isDeepStrictEqual(value, usual) }];
+    return group ? [] : [{ path, value, defaultValue, isChanged: !isDeepStrictEqual(value, defaultValue) }];
   });
 }
 
-/** @returns YAML that can be read back. Each setting says whether it has its default, or what the default is. */
+/** Returns valid YAML. A comment on each setting gives its default, or says that it has the default. */
 export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): string {
   const all = listSettings(config);
   const shown = all.filter(({ isChanged }) => isChanged || which === 'all');
-  const lines = shown.flatMap(({ path, value, usual, isChanged }, at) => {
+  const lines = shown.flatMap(({ path, value, defaultValue, isChanged }, at) => {
     const [key = '', group] = [...path].reverse();
     const indent = group === undefined ? '' : '  ';
     const isFirst = group !== undefined && group !== shown[at - 1]?.path.at(-2);
-    const remark = `  # ${isChanged ? `default: ${formatInlineYaml(usual)}` : 'default'}`;
-    // Machines, receivers and the like: a line for each.
+    const comment = `  # ${isChanged ? `default: ${formatInlineYaml(defaultValue)}` : 'default'}`;
+    // Mappings such as `machines` and `receivers` get one line for each entry.
     const entries = isMapping(value)
       ? Object.entries(value).map(([name, entry]) => `${indent}  ${formatInlineYaml({ [name]: entry }).slice(1, -1)}`)
       : [];
     const setting =
-      entries.length === 0 ? [`${indent}${key}: ${formatInlineYaml(value)}${remark}`] : [`${indent}${key}:${remark}`, ...entries];
+      entries.length === 0 ? [`${indent}${key}: ${formatInlineYaml(value)}${comment}`] : [`${indent}${key}:${comment}`, ...entries];
     return [...(isFirst ? [`${group}:`] : []), ...setting];
   });
   const others = all.length - shown.length;
@@ -44,14 +44,13 @@ export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): st
   return [...lines, ...(others === 0 ? [] : [`${rest} To see them: proxroll config show --all`])].join('\n');
 }
 
-/** A value in one line of YAML. */
 export function formatInlineYaml(value: unknown): string {
   return stringify(value, { collectionStyle: 'flow', lineWidth: 0, flowCollectionPadding: false }).trimEnd();
 }
 
 const maxValueLength = 80;
 
-/** @returns a few words for each, such as `reboot: always`. Of receivers only names and kinds: the rest may be secret. */
+/** Returns one short text for each, such as `reboot: always`. Receivers show only name and kind, because the rest may be secret. */
 export function listChangedSettings(config: Config): readonly string[] {
   return listSettings(config)
     .filter(({ isChanged }) => isChanged)
@@ -66,15 +65,18 @@ function formatReceivers(receivers: Config['receivers']): string {
   return texts.length === 0 ? 'none' : texts.join(', ');
 }
 
-/** So that a misread setting is seen by `config check`, and not at night. @returns a line for each subject; none where every setting has its default */
+/**
+ * Describes the configuration in a few lines, so that `config check` reveals a misread setting before a run does. Returns no
+ * lines if every setting has its default.
+ */
 export function summarizeConfig(config: Config): readonly string[] {
   const { windows, time_zone, excluded_nodes, guests, certificates, exporters, receivers } = config;
-  const usual = configSchema.parse({});
+  const defaults = configSchema.parse({});
   const others = listChangedSettings({
     ...config,
-    ...{ windows: [], time_zone: usual.time_zone, excluded_nodes: [], machines: {}, certificates: {}, exporters: {} },
-    guests: { ...usual.guests, never_patch_tags: guests.never_patch_tags },
-    receivers: usual.receivers,
+    ...{ windows: [], time_zone: defaults.time_zone, excluded_nodes: [], machines: {}, certificates: {}, exporters: {} },
+    guests: { ...defaults.guests, never_patch_tags: guests.never_patch_tags },
+    receivers: defaults.receivers,
   });
   if (listChangedSettings(config).length === 0) return [];
   const patched = Object.keys(guests.patch).map((vmid) => `${vmid} (${findGuestConfigByVmid(config, Number(vmid))?.name ?? ''})`);
@@ -101,8 +103,8 @@ function listPolicyOverrides({ by_tag, by_vmid }: Config['guests']): readonly st
   );
 }
 
-function formatCountedList(what: string, isDone: string, areDone: string, names: readonly string[]): readonly string[] {
+function formatCountedList(noun: string, singularVerb: string, pluralVerb: string, names: readonly string[]): readonly string[] {
   return names.length === 0
     ? []
-    : [`${pluralize(names.length, what)} ${names.length === 1 ? isDone : areDone}: ${formatTruncatedList(names)}`];
+    : [`${pluralize(names.length, noun)} ${names.length === 1 ? singularVerb : pluralVerb}: ${formatTruncatedList(names)}`];
 }

@@ -49,8 +49,7 @@ function listKeysBelow(path: readonly string[], schema: JsonSchema, defaults: Re
     const current = [...path, name];
     const description = child.description ?? '';
     const defaultValue = defaults[name];
-    if (child.properties === undefined)
-      return [{ path: current, description, type: describeType(child), defaultValue: defaultValue, group: false }];
+    if (child.properties === undefined) return [{ path: current, description, type: describeType(child), defaultValue, group: false }];
     return [
       { path: current, description, type: '', group: true },
       ...listKeysBelow(current, child, defaultValue as Readonly<Record<string, unknown>>),

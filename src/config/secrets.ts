@@ -58,8 +58,8 @@ export async function readSecrets(config: ConfigWithSecrets, access: SecretSourc
   const [receivers, logins] = await Promise.all([Promise.all(receiverReads), Promise.all(loginReads)]);
   const all = [...receivers, ...logins];
   return {
-    receivers: receivers.flatMap(({ read: value }) => value ?? []),
-    logins: Object.fromEntries(logins.flatMap(({ place, read: value }) => (value === undefined ? [] : [[place, value]]))),
+    receivers: receivers.flatMap(({ value }) => value ?? []),
+    logins: Object.fromEntries(logins.flatMap(({ key, value }) => (value === undefined ? [] : [[key, value]]))),
     secrets: [...all.flatMap(({ secrets }) => secrets), ...findInlineSecrets(config)],
     problems: all.flatMap(({ problems }) => problems),
   };
@@ -69,25 +69,25 @@ export async function readSecrets(config: ConfigWithSecrets, access: SecretSourc
 class SecretReader {
   readonly secrets: string[] = [];
   readonly #problems: SecretProblem[] = [];
-  #missing = false;
+  #isIncomplete = false;
 
   constructor(
     private readonly path: readonly string[],
-    private readonly places: SecretSourceAccess,
+    private readonly access: SecretSourceAccess,
   ) {}
 
   /** @param value The value that was built from the secrets. It is dropped if one of them is missing. */
   result<T>(value: T | undefined) {
-    return { place: this.path.join('.'), read: this.#missing ? undefined : value, secrets: this.secrets, problems: this.#problems };
+    return { key: this.path.join('.'), value: this.#isIncomplete ? undefined : value, secrets: this.secrets, problems: this.#problems };
   }
 
-  #problem(key: readonly string[], what: string): void {
+  #addProblem(key: readonly string[], what: string): void {
     this.#problems.push({ path: [...this.path, ...key], what });
   }
 
-  #unusable(key: readonly string[], what: string): void {
-    this.#missing = true;
-    this.#problem(key, what);
+  #markUnusable(key: readonly string[], what: string): void {
+    this.#isIncomplete = true;
+    this.#addProblem(key, what);
   }
 
   /**
@@ -98,22 +98,22 @@ class SecretReader {
   async trust(key: readonly string[], file: string | undefined, url?: string): Promise<{ readonly trusts?: string }> {
     if (file === undefined) return {};
     if (url !== undefined && /^http:/i.test(url)) {
-      this.#unusable(key, 'is only for https, and the address begins with http:');
+      this.#markUnusable(key, 'is only for https, and the address begins with http:');
       return {};
     }
-    const found = await readFile(file, this.places);
+    const found = await readFile(file, this.access);
     if ('text' in found && found.text.includes('-----BEGIN CERTIFICATE-----')) return { trusts: found.text };
-    this.#unusable(key, 'text' in found ? `${file} has no certificate in PEM form` : found.missing);
+    this.#markUnusable(key, 'text' in found ? `${file} has no certificate in PEM form` : found.missing);
     return {};
   }
 
   async secret(key: readonly string[], source: SecretSource): Promise<string> {
-    const found = await findSecret(source, this.places);
+    const found = await findSecret(source, this.access);
     if ('missing' in found) {
-      this.#unusable(key, found.missing);
+      this.#markUnusable(key, found.missing);
       return '';
     }
-    if (found.remark !== undefined) this.#problem(key, found.remark);
+    if (found.warning !== undefined) this.#addProblem(key, found.warning);
     // The trimmed form is included, because a server may trim the secret before echoing it.
     this.secrets.push(...new Set([found.value, found.value.trim()].flatMap(listSecretVariants)));
     return found.value;
@@ -125,7 +125,7 @@ class SecretReader {
 
   async address(key: readonly string[], value: string | SecretSource): Promise<string> {
     const url = await this.text(key, value);
-    if (typeof value !== 'string' && url !== '' && !/^https?:\/\/[^/\s]+/.test(url)) this.#unusable(key, 'is not an address');
+    if (typeof value !== 'string' && url !== '' && !/^https?:\/\/[^/\s]+/.test(url)) this.#markUnusable(key, 'is not an address');
     return url;
   }
 }
@@ -245,7 +245,7 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
   }
 }
 
-type SecretLookup = { readonly value: string; readonly remark?: string } | { readonly missing: string };
+type SecretLookup = { readonly value: string; readonly warning?: string } | { readonly missing: string };
 
 async function findSecret(source: SecretSource, access: SecretSourceAccess): Promise<SecretLookup> {
   if (source.env !== undefined) {
@@ -289,7 +289,7 @@ async function readSecretFile(file: string, access: SecretSourceAccess): Promise
   if ('missing' in value || !isWorldReadable) return value;
   const mode = (found.mode & 0o777).toString(8).padStart(4, '0');
   const permissionWarning = `${file} can be read by everybody (mode ${mode}): chmod 600 ${file}`;
-  return { ...value, remark: value.remark === undefined ? permissionWarning : `${permissionWarning}; ${value.remark}` };
+  return { ...value, warning: value.warning === undefined ? permissionWarning : `${permissionWarning}; ${value.warning}` };
 }
 
 async function readFile(
@@ -311,7 +311,7 @@ function validateSecret(text: string, source: string): SecretLookup {
   const encodingProblem = findEncodingProblem(value);
   if (encodingProblem !== undefined) return { missing: `${source} ${encodingProblem}` };
   if (/[\u0000-\u001f\u007f]/.test(value)) return { missing: `${source} has more than one line or a control character` };
-  return value === value.trim() ? { value } : { value, remark: `${source} begins or ends with a space, which is part of the secret` };
+  return value === value.trim() ? { value } : { value, warning: `${source} begins or ends with a space, which is part of the secret` };
 }
 
 /** Returns the secret, its base64 form and the long parts of a URL, because an error message may echo any of them. */

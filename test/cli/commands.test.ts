@@ -185,14 +185,14 @@ test('plan diff must name by node what is only in one of two plans, kept, in a f
   const file = JSON.stringify({ digest, plan });
   const same = await runFakeCli(['plan', 'diff', digest, '/tmp/plan.json'], {
     actions: { readSavedPlan: () => Promise.resolve(plan) },
-    entrance: { readText: () => Promise.resolve(file) },
+    environment: { readText: () => Promise.resolve(file) },
   });
   assert.equal(same.out, 'Both plans do the same.\n');
 });
 
 test('plan diff must refuse what is no plan', async () => {
   const { exit, err } = await runFakeCli(['plan', 'diff', 'a.json', 'b.json'], {
-    entrance: { readText: () => Promise.resolve('{"plan": 1}') },
+    environment: { readText: () => Promise.resolve('{"plan": 1}') },
   });
   assert.equal(exit, 2);
   assert.match(err, /a\.json holds no plan/);
@@ -257,13 +257,13 @@ for (const [argv, actions, exit, json] of silentBefore)
 test('a run must be able to be paused although the configuration is broken', async () => {
   const { exit, out } = await runFakeCli(['pause'], {
     actions: { sendControlRequest: () => Promise.resolve('told') },
-    entrance: { readConfig: () => Promise.resolve({ problems: [problem] }) },
+    environment: { readConfig: () => Promise.resolve({ problems: [problem] }) },
   });
   assert.deepEqual([exit, out], [0, 'The run pauses after the current step. Continue later with: proxroll resume\n']);
 });
 
 const nowhere = (code: string) => () => Promise.reject(Object.assign(new Error(`${code}: no such thing, open 'x'`), { code, path: 'x' }));
-const namedFiles: readonly [argv: string, entrance: Partial<CliEnvironment>, err: RegExp][] = [
+const namedFiles: readonly [argv: string, environment: Partial<CliEnvironment>, err: RegExp][] = [
   ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: name now, the digest of a plan/],
   ['plan diff x now', { readText: nowhere('EISDIR') }, /^proxroll: x is a folder, not a file\n/],
   ['report -o x', { writeText: nowhere('ENOENT') }, /^proxroll: x was not written: there is no such folder\n/],
@@ -272,7 +272,7 @@ const namedFiles: readonly [argv: string, entrance: Partial<CliEnvironment>, err
   ['report -o x', { writeText: nowhere('ENAMETOOLONG') }, /^proxroll: x could not be written\n {4}seen: ENAMETOOLONG/],
   ['bundle latest -o x', { writeBytes: nowhere('ENOTDIR') }, /^proxroll: x was not written: something in its path is a file/],
 ];
-for (const [argv, entrance, told] of namedFiles)
+for (const [argv, environment, told] of namedFiles)
   test(`a file that cannot be used must be no bug: ${argv}, ${told.source}`, async () => {
     const actions: Partial<CliActions> = {
       ...stored(finished),
@@ -281,7 +281,7 @@ for (const [argv, entrance, told] of namedFiles)
       readRunFiles: () => Promise.resolve({}),
       redact: (text) => text,
     };
-    const { exit, err } = await runFakeCli(argv.split(' '), { actions, entrance });
+    const { exit, err } = await runFakeCli(argv.split(' '), { actions, environment });
     assert.match(err, told);
     assert.equal(exit, 2);
   });
@@ -294,11 +294,11 @@ test('a report that is to be a file must not end well where there is no run to r
     ['report', '-o', 'x'],
     ['report', '--html'],
   ]) {
-    const { exit, out, err } = await runFakeCli(argv, { actions: stored(undefined), entrance: { writeText } });
+    const { exit, out, err } = await runFakeCli(argv, { actions: stored(undefined), environment: { writeText } });
     assert.match(err, /^proxroll: there has been no run on this node yet, so there is nothing to write\n/);
     assert.deepEqual([exit, out, written], [2, '', []]);
   }
-  assert.equal((await runFakeCli(['report', '--json', '-o', 'x'], { actions: stored(undefined), entrance: { writeText } })).exit, 0);
+  assert.equal((await runFakeCli(['report', '--json', '-o', 'x'], { actions: stored(undefined), environment: { writeText } })).exit, 0);
   assert.deepEqual(written, ['x', '{\n  "phase": "none"\n}\n']);
 });
 
@@ -565,7 +565,7 @@ test('following: when the own node reboots that must be said, and is no failure'
 
 test('^C while following must reach the follower, and only it', async () => {
   const called = await runFakeCli(['resume'], {
-    entrance: {
+    environment: {
       onInterrupt: (listener) => {
         listener();
         return () => undefined;
@@ -668,7 +668,7 @@ const problem = { file: '/c.yaml', line: 2, column: 1, what: 'unknown key foo' }
 
 test('config check must print every problem and exit 2', async () => {
   const { out, exit } = await runFakeCli(['config', 'check'], {
-    entrance: { readConfig: () => Promise.resolve({ problems: [problem, { ...problem, line: 3 }] }) },
+    environment: { readConfig: () => Promise.resolve({ problems: [problem, { ...problem, line: 3 }] }) },
   });
   assert.deepEqual({ out, exit }, { out: '/c.yaml:2:1: unknown key foo\n/c.yaml:3:1: unknown key foo\n', exit: 2 });
 });
@@ -695,7 +695,7 @@ for (const command of [
 ])
   test(`with a broken configuration nothing must be touched by: ${command}`, async () => {
     const { exit, err, asked } = await runFakeCli(command.split(' '), {
-      entrance: { readConfig: () => Promise.resolve({ problems: [problem] }) },
+      environment: { readConfig: () => Promise.resolve({ problems: [problem] }) },
     });
     assert.match(err, /the configuration has 1 problem, nothing was touched\n(<3>)? {2}\/c\.yaml:2:1: unknown key foo\n/);
     assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
@@ -708,7 +708,7 @@ test('config show must print the values in force', async () => {
 
 test('config sudoers must print one rule for the user of the configuration and say that it is as good as root, and none for root', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ ssh_user: 'patcher' }) });
-  const { out } = await runFakeCli(['config', 'sudoers'], { entrance: { readConfig } });
+  const { out } = await runFakeCli(['config', 'sudoers'], { environment: { readConfig } });
   assert.match(out, /^# This makes patcher as good as root on this node.*\n(#.*\n)*patcher ALL=\(root\) NOPASSWD: ALL\n$/);
   const { exit, err } = await runFakeCli(['config', 'sudoers']);
   assert.equal(exit, 2);
@@ -722,7 +722,7 @@ for (const argv of [
   test(`global options must count wherever they stand: ${argv.join(' ')}`, async () => {
     const seen: GlobalOptions[] = [];
     await runFakeCli(argv, {
-      entrance: {
+      environment: {
         readConfig: (globals) => {
           seen.push(globals);
           return Promise.resolve({ problems: [problem] });
@@ -734,7 +734,7 @@ for (const argv of [
 
 test('demo must run with its options, be watched, and end with its report', async () => {
   const { out, err, exit } = await runFakeCli(['demo', '--seed', '7', '--speed', '0'], {
-    entrance: {
+    environment: {
       demo: ({ seed, speed }, watcher) => {
         assert.deepEqual({ seed, speed }, { seed: 7, speed: 0 });
         let state: RunState | undefined;
@@ -752,7 +752,7 @@ test('demo must run with its options, be watched, and end with its report', asyn
 test('logs an error and exits 4 when the timer leaves a paused run alone', async () => {
   const { exit, out } = await runFakeCli(['run', '--service'], {
     actions: ending({ kind: 'needs-operator', state: paused }),
-    entrance: { startedByTimer: true },
+    environment: { startedByTimer: true },
   });
   assert.match(out, /^<3>nothing was started by the timer: run \S+ waits for you /m);
   assert.equal(exit, 4);
@@ -762,7 +762,7 @@ test('a timer must start nothing while the cluster is on hold, and that is no fa
   const path = '/etc/proxroll/maintenance';
   const { exit, out } = await runFakeCli(['run', '--service'], {
     actions: ending({ kind: 'held', hold: { known: true, path, text: 'new switches\nuntil: 2026-12-01' } }),
-    entrance: { startedByTimer: true },
+    environment: { startedByTimer: true },
   });
   assert.equal(
     out,
@@ -843,7 +843,7 @@ test('the time of a hold must be told, and left on the node, by the clock of thi
 
 test('what runs have left on this node must be told although Proxmox VE does not answer', async () => {
   const needs: string[] = [];
-  const entrance = (actions: Partial<CliActions>): Partial<CliEnvironment> => ({
+  const environment = (actions: Partial<CliActions>): Partial<CliEnvironment> => ({
     connect: (_globals, _config, need) => {
       needs.push(need);
       return Promise.resolve(actions as CliActions);
@@ -858,10 +858,10 @@ test('what runs have left on this node must be told although Proxmox VE does not
     cancel: () => Promise.resolve('nothing' as const),
   };
   for (const argv of ['status', 'loans', 'report', 'history', 'history show RUN', 'pause', 'stop', 'cancel', 'abandon'])
-    await runFakeCli(argv.split(' '), { entrance: entrance(actions) });
+    await runFakeCli(argv.split(' '), { environment: environment(actions) });
   assert.deepEqual([...new Set(needs)], ['records']);
   assert.ok(needs.length >= 8);
-  await runFakeCli(['check'], { entrance: entrance(checking()) });
+  await runFakeCli(['check'], { environment: environment(checking()) });
   assert.equal(needs.at(-1), 'cluster');
 });
 
@@ -930,7 +930,7 @@ for (const argv of [
 
 test('hold must refuse where no run would heed the file it writes', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ hold_paths: ['/srv/maintenance'] }) });
-  const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'x'], { entrance: { readConfig } });
+  const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'x'], { environment: { readConfig } });
   assert.match(err, /^proxroll: pve2 was not put on hold: no run would heed it\n/);
   assert.equal(exit, 2);
 });

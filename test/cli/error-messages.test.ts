@@ -162,8 +162,8 @@ test('an error that nobody expected must be called a bug and exit 1, and show it
     formatCliError(bug, options),
     /^proxroll: this is a bug in proxroll\n {4}seen: TypeError: x is undefined\n {4}next: .*report/,
   );
-  assert.doesNotMatch(formatCliError(bug, options), /errors\.test\.ts/);
-  assert.match(formatCliError(bug, { ...options, debug: true }), /errors\.test\.ts[^]*caused by:\nError: the cause/);
+  assert.doesNotMatch(formatCliError(bug, options), /error-messages\.test\.ts/);
+  assert.match(formatCliError(bug, { ...options, debug: true }), /error-messages\.test\.ts[^]*caused by:\nError: the cause/);
 });
 
 for (const thrown of [undefined, 'text', 42, { code: 'X' }])

@@ -16,7 +16,7 @@ export interface FakeCliResult {
 
 export interface FakeCliOptions {
   readonly actions?: Partial<CliActions>;
-  readonly entrance?: Partial<CliEnvironment>;
+  readonly environment?: Partial<CliEnvironment>;
   readonly interactive?: boolean;
   readonly answer?: string;
   readonly columns?: number;
@@ -28,7 +28,7 @@ export const unusedPageHooks: CliEnvironment['page'] = { serve: none, readLine: 
 /** Runs one command line. An action that the test did not give fails it: nothing may be touched beyond what is expected. */
 export async function runFakeCli(
   argv: readonly string[],
-  { actions = {}, entrance = {}, interactive = false, answer, columns = 80 }: FakeCliOptions = {},
+  { actions = {}, environment = {}, interactive = false, answer, columns = 80 }: FakeCliOptions = {},
 ): Promise<FakeCliResult> {
   const out = new FakeTerminal({ columns, isTerminal: false });
   const err = new FakeTerminal({ columns, isTerminal: false });
@@ -55,7 +55,7 @@ export async function runFakeCli(
     demo: () => Promise.reject(new Error('no demo in this test')),
     page: unusedPageHooks,
     connect: () => Promise.resolve(remembering(actions, asked)),
-    ...entrance,
+    ...environment,
   });
   return { exit, out: out.written, err: err.written, asked };
 }

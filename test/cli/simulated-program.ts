@@ -315,7 +315,7 @@ export class SimulatedProgram {
         serveMetrics: () => Promise.reject(new Error('nobody scrapes here')),
       });
     };
-    const entrance: CliEnvironment = {
+    const environment: CliEnvironment = {
       version: '0.1.0',
       clock,
       out: createTerminalOutput(
@@ -348,7 +348,7 @@ export class SimulatedProgram {
       demo: () => Promise.reject(new Error('no demo here')),
       ...person,
     };
-    return runCli(argv, entrance);
+    return runCli(argv, environment);
   }
 }
 

@@ -1,4 +1,4 @@
-/** The commands' work on a site: what `Actions` promises, over the ports. */
+/** Implements `CliActions` on top of a runtime and its ports. */
 import { once } from 'node:events';
 import { CommandFailedError, type HostShell } from '../../clients/core/command.ts';
 import { holdFilesQuery, removeHoldFile, writeHoldFile } from '../../clients/linux/host.ts';
@@ -56,19 +56,19 @@ import { writeReportFiles } from './report-files.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
 
 export interface CliActionDependencies {
-  /** Takes every secret that is known out of a text, before it lies where people read it. */
+  /** Removes every known secret from a text before it is saved in a report. */
   readonly redact: (text: string) => string;
   readonly globals: GlobalOptions;
   /**
-   * Aborted when systemd or a person asks this process to stop. Only work that ends by itself then asks for it: what merely reads is ended by the
-   * signal itself.
+   * Returns a signal that aborts on SIGTERM. Calling this turns off the immediate exit on SIGTERM, so only work that shuts down
+   * by itself may call it.
    */
   readonly getStopSignal: () => AbortSignal;
-  /** Who calls this process, or the timer; nothing for a service that a command has started. */
+  /** Names the user who started this process, or the timer. It is missing in a service that a command started. */
   readonly caller?: string;
   readonly setServiceStatus: (text: string) => void;
   readonly listener: RunListener;
-  /** @returns the file, or nothing where there is no folder for it */
+  /** Returns the path of the written file, or `undefined` if its folder does not exist. */
   readonly writeTextfile: (text: string) => Promise<string | undefined>;
   readonly serveMetrics: (
     address: string,
@@ -76,11 +76,11 @@ export interface CliActionDependencies {
   ) => Promise<{ readonly address: string; readonly close: () => Promise<void> }>;
 }
 
-/** How old the figures of a scrape may be: one every few seconds must not make the nodes busy. */
+/** Scrapes reuse the metrics for this long, so that frequent scrapes do not put load on the nodes. */
 const metricsCacheMs = 5 * 60_000;
 
 export function createCliActions(
-  given: Runtime,
+  fullRuntime: Runtime,
   {
     globals,
     getStopSignal: heedStop,
@@ -92,47 +92,50 @@ export function createCliActions(
     serveMetrics,
   }: CliActionDependencies,
 ): CliActions {
-  const site = globals.stages === undefined ? given : limitToNamedStages(given, globals.stages);
-  const { store, shell, clock } = site.ports;
-  const own: HostShell = { shell, host: { name: 'this node', own: true } };
-  /** The run that this process has asked to end: that may take less time than to look for it. */
-  let cancelled: string | undefined;
+  const runtime = globals.stages === undefined ? fullRuntime : limitToNamedStages(fullRuntime, globals.stages);
+  const { store, shell, clock } = runtime.ports;
+  const localShell: HostShell = { shell, host: { name: 'this node', own: true } };
+  /** The id of a run that this process cancelled is remembered, because the run may end before it can be looked up again. */
+  let cancelledRun: string | undefined;
   const actions: CliActions = {
     setServiceStatus: tellStatus,
     check: async () => {
-      const snapshot = await discoverCluster(site);
-      const { nodes } = site.stages;
+      const clusterState = await discoverCluster(runtime);
+      const { nodes } = runtime.stages;
       return {
-        snapshot,
-        findings: [...(await listClusterHoldFindings(site)), ...nodes.check(snapshot, site.config, await buildStartCheckScope(site, []))],
-        plan: nodes.plan(snapshot, site.config, []),
+        snapshot: clusterState,
+        findings: [
+          ...(await listClusterHoldFindings(runtime)),
+          ...nodes.check(clusterState, runtime.config, await buildStartCheckScope(runtime, [])),
+        ],
+        plan: nodes.plan(clusterState, runtime.config, []),
       };
     },
     plan: async ({ nodes, onRefresh }) => {
-      const planned = await discoverAndPlan(site, nodes, onRefresh);
-      const isOfEverything = nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
-      await savePlanByDigest(store, planned.plan, isOfEverything ? planned.findings : undefined);
+      const planned = await discoverAndPlan(runtime, nodes, onRefresh);
+      const isFullPlan = nodes.length === 0 && !globals.stages && !globals.rebootOnly && !globals.renew;
+      await savePlanByDigest(store, planned.plan, isFullPlan ? planned.findings : undefined);
       return planned;
     },
-    fetchChangelogs: (plan) => fetchPlanChangelogs(own, plan, clock),
+    fetchChangelogs: (plan) => fetchPlanChangelogs(localShell, plan, clock),
     describePlanDifference: (digest, plan) => describeChangesSinceApproval(store, digest, plan),
     readSavedPlan: (digest) => findPlanByDigest(store, digest),
     readApproval: () => readApproval(store),
     approve: (digest) =>
       digest === undefined ? deleteApproval(store) : saveApproval(store, { digest, atMs: clock.now(), ...omitUndefined({ by: caller }) }),
     getNextTimerStart: async () => {
-      const startsMs = await runQuery(own, nextTimerStartQuery);
-      return startsMs === undefined ? undefined : { startsMs, isTold: await wasAdvanceNoticeSent(store, startsMs) };
+      const startsMs = await runQuery(localShell, nextTimerStartQuery);
+      return startsMs === undefined ? undefined : { startsMs, isAnnounced: await wasAdvanceNoticeSent(store, startsMs) };
     },
-    announceRun: async (startsMs, coming) => {
+    announceRun: async (startsMs, upcoming) => {
       await markAdvanceNoticeSent(store, startsMs);
-      if (coming !== undefined) outward.onUpcomingRun(coming.run, coming.snapshot);
+      if (upcoming !== undefined) outward.onUpcomingRun(upcoming.run, upcoming.snapshot);
     },
-    observe: () => discoverAndPlan(toReadOnlyRuntime(site), []),
+    observe: () => discoverAndPlan(toReadOnlyRuntime(runtime), []),
     startOrResume: async (options) =>
       options.dryRun
-        ? performDryRun(site, options, await findBlockingRun(actions))
-        : executeRunInProcess(site, options, {
+        ? performDryRun(runtime, options, await findBlockingRun(actions))
+        : executeRunInProcess(runtime, options, {
             stop: heedStop(),
             listener: outward,
             redact,
@@ -140,16 +143,16 @@ export function createCliActions(
           }),
     readLastStart: () => readLastStartAttempt(store),
     flushListeners: () => outward.flush(heedStop().aborted),
-    metrics: async () => formatPrometheusMetrics(await collectCurrentMetrics(site, await isCarried())),
-    writeMetrics: async () => writeTextfile(await formatPrometheusMetrics(await collectCurrentMetrics(site, await isCarried()))),
+    metrics: async () => formatPrometheusMetrics(await collectCurrentMetrics(runtime, await isServiceActive())),
+    writeMetrics: async () => writeTextfile(await formatPrometheusMetrics(await collectCurrentMetrics(runtime, await isServiceActive()))),
     listen: async (address, onReady) => {
-      let looked: { readonly figures: ClusterMetrics; readonly atMs: number } | undefined;
-      const answer = async () => {
-        if (looked === undefined || clock.elapsed() - looked.atMs >= metricsCacheMs)
-          looked = { figures: await collectCurrentMetrics(site, await isCarried()), atMs: clock.elapsed() };
-        return formatPrometheusMetrics(await refreshRunMetrics(looked.figures, store, await isCarried()));
+      let cached: { readonly figures: ClusterMetrics; readonly atMs: number } | undefined;
+      const renderMetrics = async () => {
+        if (cached === undefined || clock.elapsed() - cached.atMs >= metricsCacheMs)
+          cached = { figures: await collectCurrentMetrics(runtime, await isServiceActive()), atMs: clock.elapsed() };
+        return formatPrometheusMetrics(await refreshRunMetrics(cached.figures, store, await isServiceActive()));
       };
-      const server = await serveMetrics(address, answer).catch((error: NodeJS.ErrnoException) => {
+      const server = await serveMetrics(address, renderMetrics).catch((error: NodeJS.ErrnoException) => {
         throw new CommandRefusedError(`cannot listen on ${address}`, error.message, 'name an address of this machine and a free port');
       });
       onReady(server.address);
@@ -158,8 +161,8 @@ export function createCliActions(
       await server.close();
     },
     startService: async ({ nodes, plan }) => {
-      const { caller: _caller, ...asked } = globals;
-      const { configFile } = asked;
+      const { caller: _caller, ...requestOptions } = globals;
+      const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
         throw new CommandRefusedError(
           `the service cannot be given the config file ${configFile}`,
@@ -167,24 +170,24 @@ export function createCliActions(
           'name it by its absolute path, without blanks and quotes',
         );
       await assertTimerIsNotWaiting();
-      await saveRunRequest(store, { nodes, ...asked, ...omitUndefined({ plan }) });
-      // What a run was asked for before its process died is over when somebody wants it to go on.
+      await saveRunRequest(store, { nodes, ...requestOptions, ...omitUndefined({ plan }) });
+      // Resuming discards any pause or stop request that was left when the previous process died.
       await clearControlRequest(store);
       await saveRequestingUser(store, caller);
       try {
         await startUnit();
       } catch (error) {
-        // The next start may be somebody else's.
+        // The caller is cleared, because the next start may come from somebody else.
         await saveRequestingUser(store, undefined);
         throw error;
       }
     },
-    isServiceActive: isCarried,
+    isServiceActive,
     readRuns: async () => (await readLatestAndUnfinishedRuns(store)).map(toStoredRun),
-    mapRuns: async (take) => {
-      const taken = [];
-      for (const run of await listRuns(store)) taken.push(take(toStoredRun(await readRun(store, run))));
-      return taken;
+    mapRuns: async (transform) => {
+      const results = [];
+      for (const run of await listRuns(store)) results.push(transform(toStoredRun(await readRun(store, run))));
+      return results;
     },
     findRun,
     readRun: async (name) => {
@@ -202,51 +205,54 @@ export function createCliActions(
     },
     redact,
     readEarlierRuns: (run) => readEarlierRuns(store, run),
-    followRun: (onEntry, signal, onDoing) => followRun(own, site.ports, site.version, onEntry, [signal, heedStop()], onDoing, cancelled),
+    followRun: (onEntry, signal, onProgress) =>
+      followRun(localShell, runtime.ports, runtime.version, onEntry, [signal, heedStop()], onProgress, cancelledRun),
     readControlRequest: () => readPendingPauseOrCancel(store),
-    sendControlRequest: async (wish) => {
-      if (!(await runQuery(own, proxrollServiceStateQuery)).active) return 'idle';
-      return (await sendControlRequest(store, wish, caller)) ? 'told' : 'cancelled';
+    sendControlRequest: async (request) => {
+      if (!(await runQuery(localShell, proxrollServiceStateQuery)).active) return 'idle';
+      return (await sendControlRequest(store, request, caller)) ? 'told' : 'cancelled';
     },
-    hold: async (node, wish) => {
-      const text = formatHoldFile({ ...wish, ...omitUndefined({ by: caller }) });
-      await (node === undefined ? writeHoldFile(own, clusterHoldPath, text) : writeHoldFile(await nodeNamed(node), nodeHoldPath, text));
+    hold: async (node, request) => {
+      const text = formatHoldFile({ ...request, ...omitUndefined({ by: caller }) });
+      await (node === undefined
+        ? writeHoldFile(localShell, clusterHoldPath, text)
+        : writeHoldFile(await getNodeShell(node), nodeHoldPath, text));
     },
     readHoldFiles: async (node) =>
       node === undefined
-        ? runQuery(own, holdFilesQuery([clusterHoldPath]))
-        : runQuery(await nodeNamed(node), holdFilesQuery(site.config.hold_paths)),
+        ? runQuery(localShell, holdFilesQuery([clusterHoldPath]))
+        : runQuery(await getNodeShell(node), holdFilesQuery(runtime.config.hold_paths)),
     unhold: async (node) =>
-      node === undefined ? removeHoldFile(own, clusterHoldPath) : removeHoldFile(await nodeNamed(node), nodeHoldPath),
-    readClusterHold: (atMs = clock.now()) => readClusterHold(own, { now: () => atMs }),
+      node === undefined ? removeHoldFile(localShell, clusterHoldPath) : removeHoldFile(await getNodeShell(node), nodeHoldPath),
+    readClusterHold: (atMs = clock.now()) => readClusterHold(localShell, { now: () => atMs }),
     guests: async (vmids) => {
-      const looking = toReadOnlyRuntime(site);
-      return listGuestsWithUpdates(looking, await discoverCluster(looking), vmids);
+      const readOnly = toReadOnlyRuntime(runtime);
+      return listGuestsWithUpdates(readOnly, await discoverCluster(readOnly), vmids);
     },
     devices: async (controller) => {
-      const looking = toReadOnlyRuntime(site);
-      return listUnifiDevices(looking, await discoverCluster(looking), controller);
+      const readOnly = toReadOnlyRuntime(runtime);
+      return listUnifiDevices(readOnly, await discoverCluster(readOnly), controller);
     },
-    holds: async () => readCurrentHolds(own, site),
+    holds: async () => readCurrentHolds(localShell, runtime),
     listOtherNodes: async () => {
-      const members = await tryQuery(own, clusterMembersQuery);
+      const members = await tryQuery(localShell, clusterMembersQuery);
       if (!members.known || members.value.kind !== 'cluster') return [];
       const { nodes, ownNode } = members.value;
       return nodes.flatMap(({ name, address, online }) => (name === ownNode || !online || address === undefined ? [] : { name, address }));
     },
-    listResources: () => listClusterResources(own),
-    page: () => readPageStatus(own, site.config.web_address),
-    turnPageOn: () => turnPageOn(own, site.ports.http, site.config.web_address),
-    turnPageOff: () => disableWebUi(own),
+    listResources: () => listClusterResources(localShell),
+    page: () => readPageStatus(localShell, runtime.config.web_address),
+    turnPageOn: () => turnPageOn(localShell, runtime.ports.http, runtime.config.web_address),
+    turnPageOff: () => disableWebUi(localShell),
     cancel: async () => {
-      const isGoingOn = await isCarried();
-      if (isGoingOn) await sendControlRequest(store, 'stop', caller);
+      const isRunning = await isServiceActive();
+      if (isRunning) await sendControlRequest(store, 'stop', caller);
       const unfinished = await findUnfinishedRun(store);
-      cancelled = unfinished?.run;
-      if (isGoingOn) return 'accepted';
+      cancelledRun = unfinished?.run;
+      if (isRunning) return 'accepted';
       if (unfinished === undefined) return 'nothing';
       await sendControlRequest(store, 'cancel', caller);
-      // From now on a reboot does not end it.
+      // The marker makes the service continue the cancellation after a reboot.
       await writeResumeMarker(store, unfinished.run);
       try {
         await startUnit();
@@ -262,15 +268,15 @@ export function createCliActions(
   return actions;
 
   async function findRun(name: string): Promise<string> {
-    const meant = matchRunId(await listRuns(store), name);
-    if (meant.kind === 'one') return meant.run;
-    throw meant.kind === 'none' ? createUnknownRunError(name) : createAmbiguousRunError(name, meant.runs);
+    const match = matchRunId(await listRuns(store), name);
+    if (match.kind === 'one') return match.run;
+    throw match.kind === 'none' ? createUnknownRunError(name) : createAmbiguousRunError(name, match.runs);
   }
 
   /** systemd would ignore the start of a service that is active, and the timer's run would be mistaken for the one that was asked for. */
   async function assertTimerIsNotWaiting(): Promise<void> {
     const start = await readLastStartAttempt(store);
-    if (start?.state !== 'waiting' || !(await isCarried())) return;
+    if (start?.state !== 'waiting' || !(await isServiceActive())) return;
     throw new CommandRefusedError(
       'nothing was started: the timer has started proxroll, which waits for something to pass',
       start.findings.map(({ what }) => what).join('; '),
@@ -279,10 +285,10 @@ export function createCliActions(
     );
   }
 
-  /** @throws CommandRefusedError when systemd does not accept it */
+  /** @throws CommandRefusedError if systemd rejects the start. */
   async function startUnit(): Promise<void> {
     try {
-      await startProxrollService(own);
+      await startProxrollService(localShell);
     } catch (error) {
       if (error instanceof CommandFailedError)
         throw new CommandRefusedError('systemd did not start proxroll.service', error.message, 'look at: systemctl status proxroll');
@@ -290,12 +296,12 @@ export function createCliActions(
     }
   }
 
-  async function isCarried(): Promise<boolean> {
-    return (await runQuery(own, proxrollServiceStateQuery)).active;
+  async function isServiceActive(): Promise<boolean> {
+    return (await runQuery(localShell, proxrollServiceStateQuery)).active;
   }
 
-  async function nodeNamed(name: string): Promise<HostShell> {
-    const members = await readClusterMembers(own);
+  async function getNodeShell(name: string): Promise<HostShell> {
+    const members = await readClusterMembers(localShell);
     const nodes = members.kind === 'lone' ? [{ name: members.ownNode, address: undefined }] : members.nodes;
     const node = nodes.find((candidate) => candidate.name === name);
     if (node === undefined)
@@ -312,16 +318,16 @@ function toStoredRun(read: StoredRunResult): StoredRun {
   return { kind: 'damaged', run: read.run, detail: read.why, ...omitUndefined({ before: read.before }) };
 }
 
-/** @throws CommandRefusedError for a stage that there is not */
-function limitToNamedStages(site: Runtime, names: readonly string[]): Runtime {
-  const known = listStageNames(site.stages);
-  const strange = names.find((name) => !known.includes(name));
-  if (strange !== undefined) throw new CommandRefusedError(`there is no stage ${strange}`, '', `give one of: ${known.join(', ')}`);
-  return restrictToStages(site, names);
+/** @throws CommandRefusedError if a stage does not exist. */
+function limitToNamedStages(runtime: Runtime, names: readonly string[]): Runtime {
+  const known = listStageNames(runtime.stages);
+  const unknownName = names.find((name) => !known.includes(name));
+  if (unknownName !== undefined) throw new CommandRefusedError(`there is no stage ${unknownName}`, '', `give one of: ${known.join(', ')}`);
+  return restrictToStages(runtime, names);
 }
 
 async function executeRunInProcess(
-  site: Runtime,
+  runtime: Runtime,
   options: StartRunOptions,
   {
     stop,
@@ -331,7 +337,7 @@ async function executeRunInProcess(
   }: Pick<CliActionDependencies, 'listener' | 'redact'> & { readonly stop: AbortSignal; readonly by?: string },
 ): Promise<RunCommandOutcome> {
   const outcome = await startOrResumeRun(
-    { ...site, flushNotifications: () => outward.waitForPending() },
+    { ...runtime, flushNotifications: () => outward.waitForPending() },
     {
       only: options.nodes,
       trigger: options.trigger,
@@ -341,11 +347,11 @@ async function executeRunInProcess(
         options.onEvent(entry, state);
         outward.onEvent(entry, state);
       },
-      onFindings: (findings, snapshot) => {
-        outward.onClusterState(snapshot);
+      onFindings: (findings, clusterState) => {
+        outward.onClusterState(clusterState);
         options.onFindings(findings);
       },
-      onClusterState: (snapshot) => outward.onClusterState(snapshot),
+      onClusterState: (clusterState) => outward.onClusterState(clusterState),
     },
   ).catch(async (error: unknown) => {
     outward.onError(error);
@@ -354,11 +360,11 @@ async function executeRunInProcess(
   });
   if (outcome.kind === 'needs-operator') outward.onOperatorNeeded(outcome.state);
   else outward.onEnd(outcome);
-  // The request belongs to a run that is not over, or may do so.
+  // The saved request is kept as long as its run is, or may be, unfinished.
   const keepsRequest = ['leaving', 'paused', 'busy', 'held', 'needs-operator'].includes(outcome.kind);
-  if (!keepsRequest) await deleteRunRequest(site.ports.store);
+  if (!keepsRequest) await deleteRunRequest(runtime.ports.store);
   if (outcome.kind === 'finished' || outcome.kind === 'paused' || outcome.kind === 'abandoned') {
-    const written = await writeReportFiles(site.ports.store, outcome.state.run, redact);
+    const written = await writeReportFiles(runtime.ports.store, outcome.state.run, redact);
     options.onReport?.(written);
   }
   if (outcome.kind === 'finished' && outcome.state.plan !== undefined && isEmptyPlan(outcome.state.plan))

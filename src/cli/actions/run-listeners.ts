@@ -1,4 +1,4 @@
-/** What goes out of a run beside its log: messages to people, figures for monitoring. None of it delays the run or fails it. */
+/** Listeners turn the events of a run into notifications and metrics. They never delay the run or make it fail. */
 import { resolveProxmoxWebUrl } from '../../model/network/address.ts';
 import type { JournalEntry } from '../../model/run/event.ts';
 import type { NotificationMessage } from '../../model/notifications/message.ts';
@@ -16,13 +16,17 @@ import type { Notifier } from '../../notifications/notifier.ts';
 import type { RunState } from '../../engine/journal/run-state.ts';
 import type { RunListener } from '../../notifications/run-listener.ts';
 
-/** How long the end of a run waits for messages. The run itself is over by then. */
+/** The process waits this long for pending notifications after the run has ended. */
 const flushTimeoutMs = 45_000;
 const urgentFlushTimeoutMs = 5_000;
-/** How long the message about a pause waits for temporary changes to be undone, so that it names only what is left. */
+/** The notification about a pause waits up to this long for temporary changes to be reverted, so that it lists only those that remain. */
 const pauseMessageDelayMs = 60_000;
 
-/** @param host this node, as long as nothing else is known of it @param webAddress as configured @param hasPage whether the page in the browser is on */
+/**
+ * @param host The local node's name, which is used until the cluster has been discovered.
+ * @param webAddress The `web_address` setting.
+ * @param hasPage True if the web page is turned on.
+ */
 export function createNotificationListener(
   { notify: send, ...notifier }: Notifier,
   clock: Clock,
@@ -30,59 +34,59 @@ export function createNotificationListener(
   webAddress: string,
   hasPage = false,
 ): RunListener {
-  let web = webAddress === 'auto' ? undefined : webAddress;
-  let place: { readonly cluster: string; readonly host: string; readonly run?: string } = { cluster: '', host };
-  let pause: { readonly entry: JournalEntry; state: RunState; readonly told: AbortController } | undefined;
-  const tell = (message: NotificationMessage | undefined) =>
-    message === undefined ? undefined : send(addMessageLinks(message, web, hasPage));
-  const tellPause = () => {
-    if (pause === undefined || pause.told.signal.aborted) return;
-    pause.told.abort();
-    tell(buildEventMessage(pause.entry, pause.state));
+  let baseUrl = webAddress === 'auto' ? undefined : webAddress;
+  let origin: { readonly cluster: string; readonly host: string; readonly run?: string } = { cluster: '', host };
+  let pause: { readonly entry: JournalEntry; state: RunState; readonly sent: AbortController } | undefined;
+  const notify = (message: NotificationMessage | undefined) =>
+    message === undefined ? undefined : send(addMessageLinks(message, baseUrl, hasPage));
+  const notifyPause = () => {
+    if (pause === undefined || pause.sent.signal.aborted) return;
+    pause.sent.abort();
+    notify(buildEventMessage(pause.entry, pause.state));
   };
-  const seen = (snapshot: ClusterState) => {
-    const { membership, ownNode } = snapshot;
-    web = resolveProxmoxWebUrl(webAddress, snapshot);
-    place = { ...place, cluster: membership.kind === 'cluster' ? membership.name : ownNode, host: ownNode };
+  const onClusterState = (clusterState: ClusterState) => {
+    const { membership, ownNode } = clusterState;
+    baseUrl = resolveProxmoxWebUrl(webAddress, clusterState);
+    origin = { ...origin, cluster: membership.kind === 'cluster' ? membership.name : ownNode, host: ownNode };
   };
   return {
-    onClusterState: seen,
+    onClusterState,
     onEvent: (entry, state) => {
-      place = { cluster: state.cluster, host: state.node, run: state.run };
+      origin = { cluster: state.cluster, host: state.node, run: state.run };
       if (pause !== undefined) pause.state = state;
-      if (entry.event.type !== 'run.paused') return tell(buildEventMessage(entry, state));
-      pause = { entry, state, told: new AbortController() };
-      void clock.sleep(pauseMessageDelayMs, pause.told.signal).then(tellPause);
+      if (entry.event.type !== 'run.paused') return notify(buildEventMessage(entry, state));
+      pause = { entry, state, sent: new AbortController() };
+      void clock.sleep(pauseMessageDelayMs, pause.sent.signal).then(notifyPause);
     },
     onEnd: (outcome) => {
-      tellPause();
-      if (outcome.kind === 'blocked') tell(buildRunBlockedMessage(place, clock.now(), outcome.findings));
-      if (outcome.kind === 'busy') tell(buildRunBlockedMessage(place, clock.now(), outcome.holder));
+      notifyPause();
+      if (outcome.kind === 'blocked') notify(buildRunBlockedMessage(origin, clock.now(), outcome.findings));
+      if (outcome.kind === 'busy') notify(buildRunBlockedMessage(origin, clock.now(), outcome.holder));
     },
-    onUpcomingRun: (run, snapshot) => {
-      seen(snapshot);
-      tell(buildUpcomingRunMessage(place, clock.now(), run));
+    onUpcomingRun: (run, clusterState) => {
+      onClusterState(clusterState);
+      notify(buildUpcomingRunMessage(origin, clock.now(), run));
     },
-    onOperatorNeeded: (state) => tell(buildStillPausedMessage(state, clock.now())),
+    onOperatorNeeded: (state) => notify(buildStillPausedMessage(state, clock.now())),
     onError: (error) => {
-      tellPause();
-      tell(buildRunFailedMessage(place, clock.now(), error instanceof Error ? error.message : String(error)));
+      notifyPause();
+      notify(buildRunFailedMessage(origin, clock.now(), error instanceof Error ? error.message : String(error)));
     },
     waitForPending: () => notifier.flush(flushTimeoutMs),
-    flush: (hurry) => notifier.close(hurry ? urgentFlushTimeoutMs : flushTimeoutMs),
+    flush: (isUrgent) => notifier.close(isUrgent ? urgentFlushTimeoutMs : flushTimeoutMs),
   };
 }
 
-/** Several as one. */
-export function combineRunListeners(parts: readonly RunListener[]): RunListener {
+/** Returns a listener that forwards every call to all of the given listeners. */
+export function combineRunListeners(listeners: readonly RunListener[]): RunListener {
   return {
-    onClusterState: (snapshot) => parts.forEach((part) => part.onClusterState(snapshot)),
-    onEvent: (entry, state) => parts.forEach((part) => part.onEvent(entry, state)),
-    onEnd: (outcome) => parts.forEach((part) => part.onEnd(outcome)),
-    onUpcomingRun: (run, snapshot) => parts.forEach((part) => part.onUpcomingRun(run, snapshot)),
-    onOperatorNeeded: (state) => parts.forEach((part) => part.onOperatorNeeded(state)),
-    onError: (error) => parts.forEach((part) => part.onError(error)),
-    waitForPending: async () => void (await Promise.all(parts.map((part) => part.waitForPending()))),
-    flush: async (hurry) => void (await Promise.all(parts.map((part) => part.flush(hurry)))),
+    onClusterState: (clusterState) => listeners.forEach((listener) => listener.onClusterState(clusterState)),
+    onEvent: (entry, state) => listeners.forEach((listener) => listener.onEvent(entry, state)),
+    onEnd: (outcome) => listeners.forEach((listener) => listener.onEnd(outcome)),
+    onUpcomingRun: (run, clusterState) => listeners.forEach((listener) => listener.onUpcomingRun(run, clusterState)),
+    onOperatorNeeded: (state) => listeners.forEach((listener) => listener.onOperatorNeeded(state)),
+    onError: (error) => listeners.forEach((listener) => listener.onError(error)),
+    waitForPending: async () => void (await Promise.all(listeners.map((listener) => listener.waitForPending()))),
+    flush: async (isUrgent) => void (await Promise.all(listeners.map((listener) => listener.flush(isUrgent)))),
   };
 }

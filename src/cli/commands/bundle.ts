@@ -12,18 +12,18 @@ export function addBundleCommand(program: Command, session: CliSession): void {
     .option('-o, --output <file>', 'write it to this file; proxroll-RUN.tar.gz here when missing')
     .action(async (name: string, { output }: { output?: string }) => {
       const { gzipSync } = await import('node:zlib');
-      const { environment: entrance } = session;
+      const { environment } = session;
       const actions = await session.connectForRecords();
       const run = await actions.findRun(name);
       const { files, taken } = buildSupportBundle({
         run,
         files: omitGeneratedReports(await actions.readRunFiles(run)),
         config: await session.config(),
-        version: entrance.version,
+        version: environment.version,
         redact: (text) => actions.redact(text),
       });
       const file = output ?? `proxroll-${run}.tar.gz`;
-      await writeFileArgument(file, () => entrance.writeBytes(file, gzipSync(createTarArchive(files, entrance.clock.now()))));
+      await writeFileArgument(file, () => environment.writeBytes(file, gzipSync(createTarArchive(files, environment.clock.now()))));
       session.print(`Written: ${file}, with ${files.map(({ path }) => path.slice(run.length + 1)).join(', ')}`);
       session.print(formatRedactionCounts(taken));
       session.printNotice(

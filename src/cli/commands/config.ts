@@ -85,13 +85,13 @@ interface ReferenceCheckResult {
 
 /** Compares what the configuration refers to with the files, servers and guests that exist. */
 async function checkReferences(session: CliSession, config: Config): Promise<ReferenceCheckResult> {
-  const { environment: entrance, globals } = session;
+  const { environment, globals } = session;
   const problems = await checkSecretsAndReceivers(session, config);
   const { guests } = config;
   const isTagged = [Object.keys(guests.by_tag), guests.patch_tags, guests.never_patch_tags].flat().length > 0;
   if (listNodeAndGuestReferences(config).length === 0 && !isTagged) return { problems, notes: [] };
   const file = globals.configFile ?? defaultConfigFile;
-  const clusterNames = await readClusterNames(entrance);
+  const clusterNames = await readClusterNames(environment);
   if (clusterNames === undefined)
     return { problems, notes: [{ file, what: 'names nodes, guests or tags: run this on a node, as root, to check that they exist' }] };
   const toConfigProblem = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
@@ -108,14 +108,14 @@ async function checkReferences(session: CliSession, config: Config): Promise<Ref
 }
 
 /** Checks that the secrets can be read and the receivers can be reached. It sends no notifications. */
-async function checkSecretsAndReceivers({ environment: entrance, globals }: CliSession, config: Config): Promise<readonly ConfigProblem[]> {
+async function checkSecretsAndReceivers({ environment, globals }: CliSession, config: Config): Promise<readonly ConfigProblem[]> {
   // The default receiver is not checked: a node may have no sendmail.
   const usesDefaultReceivers = Object.keys(config.receivers).length === 0 || isDeepStrictEqual(config.receivers, defaultReceivers);
   const needsSecrets =
     listUnifiControllers(config).length > 0 || Object.keys(config.certificates).length > 0 || getPrometheusConfig(config) !== undefined;
   if (usesDefaultReceivers && !needsSecrets) return [];
   const file = globals.configFile ?? defaultConfigFile;
-  const read = await entrance.loadReceivers(config);
+  const read = await environment.loadReceivers(config);
   const checked = { ...read, problems: [...read.problems, ...findUnwritableCertificateFiles(config.certificates, read.host)] };
   return findReceiverProblems(usesDefaultReceivers ? { ...checked, receivers: [] } : checked, config, file);
 }

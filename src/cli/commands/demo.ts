@@ -13,19 +13,19 @@ export function addDemoCommand(program: Command, session: CliSession): void {
     .option('--speed <factor>', 'times faster than real time; 0 is as fast as it goes', parseWholeNumberOption, 60)
     .option('--json', 'print how it ended as JSON')
     .action(async ({ seed, speed, json }: { seed: number; speed: number; json?: true }) => {
-      const { environment: entrance } = session;
-      const view = withAlternateScreen(entrance.err, createRunView(entrance.err, session.globals.debug));
+      const { environment } = session;
+      const view = withAlternateScreen(environment.err, createRunView(environment.err, session.globals.debug));
       const interrupted = new AbortController();
-      const removeListener = entrance.onInterrupt(() => interrupted.abort());
-      const left = new Promise<undefined>((resolve) => interrupted.signal.addEventListener('abort', () => resolve(undefined)));
-      const outcome = await Promise.race([entrance.demo({ seed, speed }, view), left]).finally(() => {
+      const removeListener = environment.onInterrupt(() => interrupted.abort());
+      const interruption = new Promise<undefined>((resolve) => interrupted.signal.addEventListener('abort', () => resolve(undefined)));
+      const outcome = await Promise.race([environment.demo({ seed, speed }, view), interruption]).finally(() => {
         removeListener();
         view.end();
       });
       if (outcome === undefined) return;
       if (!json) session.print('');
       session.exit = printRunOutcome(session, outcome, json === true);
-      const command = createColourizer(entrance.err.colour)('bold', 'proxroll check');
+      const command = createColourizer(environment.err.colour)('bold', 'proxroll check');
       if (!json) session.printNotice(`\nThat was a simulated cluster. Next, on a node of your own: ${command} (changes nothing)`);
     });
 }

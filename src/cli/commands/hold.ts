@@ -123,11 +123,11 @@ async function confirmHoldChange(
   { force, json }: Pick<HoldOptions, 'force' | 'json'>,
   question: string,
 ): Promise<boolean> {
-  const { environment: entrance } = session;
-  if (force || existing === undefined || isProxrollHoldFile(existing.text) || !isHoldActive(existing.text, entrance.clock.now()))
+  const { environment } = session;
+  if (force || existing === undefined || isProxrollHoldFile(existing.text) || !isHoldActive(existing.text, environment.clock.now()))
     return true;
   const what = `${node} has a hold that was written by hand`;
-  if (json || !entrance.interactive)
+  if (json || !environment.interactive)
     throw new CommandRefusedError(
       `${what}, and it was left as it is`,
       `${existing.path}: ${summarizeHoldFile(existing)}`,

@@ -52,14 +52,14 @@ interface TrustTarget {
   readonly name: string;
   readonly address: string;
   readonly what: 'host key' | 'certificate';
-  readonly shown: readonly PresentedKey[];
+  readonly presented: readonly PresentedKey[];
   /** These fingerprints were accepted earlier. */
   readonly trusted: readonly string[];
 }
 
 /** @throws CommandRefusedError if the fingerprint does not match, or if it needs a confirmation that cannot be asked for. */
 async function trust(session: CliSession, target: TrustTarget, { fingerprint, json }: TrustOptions): Promise<void> {
-  const { id, name, address, what, shown: presented, trusted } = target;
+  const { id, name, address, what, presented, trusted } = target;
   // Some browsers show a certificate's fingerprint in lower case.
   const wanted = [fingerprint, fingerprint?.toUpperCase()];
   const candidates = presented.filter((candidate) => fingerprint === undefined || wanted.includes(candidate.fingerprint));
@@ -108,7 +108,7 @@ async function findControllerTarget(name: string, config: Config, keys: MachineK
     name: controllerName,
     address,
     what: 'certificate',
-    shown: [certificate],
+    presented: [certificate],
     trusted: trusted === undefined ? [] : [trusted],
   };
 }
@@ -158,7 +158,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineKeys)
     name: machine.name,
     address: sshAddress,
     what: 'host key',
-    shown: presented.map((key) => ({
+    presented: presented.map((key) => ({
       type: key.type,
       fingerprint: key.fingerprint,
       compare: `run this on the machine itself: ssh-keygen -lf /etc/ssh/ssh_host_${/ed25519|ecdsa|rsa/.exec(key.type)?.[0] ?? ''}_key.pub`,

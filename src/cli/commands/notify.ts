@@ -50,9 +50,9 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
           `known are ${known.join(', ')}`,
           'name one of these, or none to tell all of them',
         );
-      const { environment: entrance } = session;
-      const loaded = await entrance.loadReceivers(config);
-      const message = buildTestMessage(loaded.host, entrance.clock.now());
+      const { environment } = session;
+      const loaded = await environment.loadReceivers(config);
+      const message = buildTestMessage(loaded.host, environment.clock.now());
       const results = await Promise.all(
         known
           .filter((name) => names.length === 0 || names.includes(name))
@@ -83,7 +83,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const actions = await session.environment.connect(session.globals, { ...config, windows: [] }, 'records');
   const next = await actions.getNextTimerStart();
   if (next === undefined) return 'the timer starts no run: proxroll.timer is off';
-  const { startsMs, isTold: isAnnounced } = next;
+  const { startsMs, isAnnounced } = next;
   const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
   if (remainingMs > advanceNoticeMs) return `${start}; its plan is told a day before`;

@@ -165,31 +165,32 @@ const minShareForEstimate = 0.005;
 export class RehearsalProgressPrinter {
   readonly #err: Terminal;
   readonly #clock: Clock;
-  readonly #beganMs: number;
+  readonly #startedMs: number;
   /** The estimate starts again with each phase, because planning, nodes and single faults advance at unrelated speeds. */
-  #from: { readonly of: RehearsalProgress['of']; readonly share: number; readonly atMs: number } | undefined;
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #phaseStart: { readonly of: RehearsalProgress['of']; readonly share: number; readonly atMs: number } | undefined;
+  #lastPrintedMs = Number.NEGATIVE_INFINITY;
 
   constructor(err: Terminal, clock: Clock) {
     this.#err = err;
     this.#clock = clock;
-    this.#beganMs = clock.elapsed();
+    this.#startedMs = clock.elapsed();
   }
 
   update(part: RehearsalProgress): void {
     const nowMs = this.#clock.elapsed();
-    if (this.#from?.of !== part.of || this.#from.share === 0) this.#from = { of: part.of, share: part.share, atMs: nowMs };
-    const gained = part.share - this.#from.share;
+    if (this.#phaseStart?.of !== part.of || this.#phaseStart.share === 0)
+      this.#phaseStart = { of: part.of, share: part.share, atMs: nowMs };
+    const gained = part.share - this.#phaseStart.share;
     const intervalMs = this.#err.isTerminal ? terminalIntervalMs : logIntervalMs;
-    if (gained < minShareForEstimate || nowMs - this.#beganMs < progressDelayMs || nowMs - this.#toldMs < intervalMs) return;
-    this.#toldMs = nowMs;
-    const text = formatRehearsalProgress(part, ((nowMs - this.#from.atMs) * part.share) / gained);
+    if (gained < minShareForEstimate || nowMs - this.#startedMs < progressDelayMs || nowMs - this.#lastPrintedMs < intervalMs) return;
+    this.#lastPrintedMs = nowMs;
+    const text = formatRehearsalProgress(part, ((nowMs - this.#phaseStart.atMs) * part.share) / gained);
     this.#err.write(this.#err.isTerminal ? `\r${text}\x1b[K` : `${text}\n`);
   }
 
   /** Clears the progress line on a terminal, because the result is printed next. */
   end(): void {
-    if (this.#err.isTerminal && this.#toldMs > 0) this.#err.write('\r\x1b[K');
+    if (this.#err.isTerminal && this.#lastPrintedMs > 0) this.#err.write('\r\x1b[K');
   }
 }
 

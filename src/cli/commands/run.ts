@@ -67,14 +67,14 @@ async function dryRun(session: CliSession, { node = [], plan: approved, json }: 
       throw await buildPlanChangedError(actions, preview.requested, outcome.plan, session.buildRunRequest(node), false);
   }
   session.exit = printRunOutcome(session, outcome, json === true);
-  // A run that stands in the way has exit codes of its own, as it has for whoever checks or plans.
+  // If an unfinished run is the blocker, the exit code says whether it is busy or paused, as in `check` and `plan`.
   if (outcome.kind === 'blocked') session.exit = (await findBlockingRun(actions))?.exit ?? session.exit;
 }
 
-async function startAndFollow(session: CliSession, { node = [], plan: approved, yes: notAsked, json }: RunOptions): Promise<void> {
-  const { environment: entrance } = session;
-  const yes = notAsked === true || approved !== undefined;
-  if (!yes && (json === true || !entrance.interactive)) {
+async function startAndFollow(session: CliSession, { node = [], plan: approved, yes: hasYesOption, json }: RunOptions): Promise<void> {
+  const { environment } = session;
+  const yes = hasYesOption === true || approved !== undefined;
+  if (!yes && (json === true || !environment.interactive)) {
     throw new CommandRefusedError(
       `not started: ${json === true ? 'with --json nothing is asked' : 'there is no terminal to confirm on'}`,
       '',
@@ -82,11 +82,11 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     );
   }
   const actions = await session.connect();
-  const standing = await findBlockingRun(actions);
-  if (standing !== undefined) {
-    if (json) session.printJson({ outcome: 'blocked', findings: [standing.finding] });
-    const { what, seen, next } = standing.finding;
-    throw new CommandRefusedError(`${what}, so nothing was started`, seen, next, standing.exit);
+  const blockingRun = await findBlockingRun(actions);
+  if (blockingRun !== undefined) {
+    if (json) session.printJson({ outcome: 'blocked', findings: [blockingRun.finding] });
+    const { what, seen, next } = blockingRun.finding;
+    throw new CommandRefusedError(`${what}, so nothing was started`, seen, next, blockingRun.exit);
   }
   const { findings, plan } = await actions.plan({
     nodes: node,
@@ -114,36 +114,38 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
     return;
   }
   await actions.startService({ nodes: node, ...omitUndefined({ plan: approved }) });
-  session.exit = await watchRun(session, actions, entrance.err, json === true);
+  session.exit = await watchRun(session, actions, environment.err, json === true);
 }
 
 /**
- * Guests that cannot move keep a first run from starting, or a single node from rebooting. A person at the terminal can let them be shut down.
- * @returns whether the configuration has changed, so that a run may start now
+ * Offers to set the `shutdown` policy for guests that cannot be migrated. Such guests often block the first run on a cluster,
+ * or keep a single node from rebooting.
+ *
+ * @returns True if the configuration was changed, so that the run should be planned again.
  */
 async function offerGuestShutdown(session: CliSession, findings: readonly Finding[], earlier: readonly RunState[]): Promise<boolean> {
-  const { environment: entrance, globals } = session;
+  const { environment, globals } = session;
   const blocking = findings.filter(isBlockingFinding);
-  const unmoved = blocking.length > 0 ? blocking : findings.filter(({ leavesReboot }) => leavesReboot === true);
-  const fixes = unmoved.flatMap(({ fixes = [] }) => fixes.find(({ shutsDown }) => shutsDown === true) ?? []);
+  const stuckGuestFindings = blocking.length > 0 ? blocking : findings.filter(({ leavesReboot }) => leavesReboot === true);
+  const fixes = stuckGuestFindings.flatMap(({ fixes = [] }) => fixes.find(({ shutsDown }) => shutsDown === true) ?? []);
   const lines = [...new Set(fixes.flatMap((fix: SuggestedFix) => fix.lines ?? []))];
-  if (fixes.length < unmoved.length || lines.length === 0) return false;
+  if (fixes.length < stuckGuestFindings.length || lines.length === 0) return false;
   const file = globals.configFile ?? defaultConfigFile;
-  const before = await entrance.readText(file).catch((error: NodeJS.ErrnoException) => {
+  const currentText = await environment.readText(file).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return '';
     throw error;
   });
-  const added = `${before === '' || before.endsWith('\n') ? '' : '\n'}# Guests that proxroll shuts down while their node reboots.\n${lines.join('\n')}\n`;
-  // A file may be written so that nothing can be added at its end.
-  if ('problems' in loadConfig(`${before}${added}`, file)) return false;
+  const added = `${currentText === '' || currentText.endsWith('\n') ? '' : '\n'}# Guests that proxroll shuts down while their node reboots.\n${lines.join('\n')}\n`;
+  // Appending can make the file invalid, for example if it already has the same key.
+  if ('problems' in loadConfig(`${currentText}${added}`, file)) return false;
   const { width } = session.textOptions();
-  const isOne = unmoved.length === 1 && unmoved[0]?.guests === undefined;
+  const isOne = stuckGuestFindings.length === 1 && stuckGuestFindings[0]?.guests === undefined;
   const them = isOne ? 'it' : 'them';
   const those = blocking.length === 0 ? 'their node reboots: each' : 'their own node reboots, one node after the other: each';
   const choice = `proxroll can shut ${them} down while ${isOne ? 'its node reboots: it' : those} is then down for ${formatExpectedDowntime(earlier)}.`;
   session.print(
     [
-      ...unmoved.flatMap(({ what, seen, leavesReboot }) =>
+      ...stuckGuestFindings.flatMap(({ what, seen, leavesReboot }) =>
         wrapText(leavesReboot === true ? `${capitalizeSentence(what)}: ${seen}.` : `${what}.`, width),
       ),
       '',
@@ -155,15 +157,16 @@ async function offerGuestShutdown(session: CliSession, findings: readonly Findin
     ].join('\n'),
   );
   if (!(await session.confirm(`Shut ${them} down for the reboot?`))) return false;
-  await entrance.appendText(file, added);
+  await environment.appendText(file, added);
   session.printNotice('');
   return true;
 }
 
-/** From the order to shut down until the node is back and starts them. */
+/** Estimates the time from shutting the guests down until their node is back and starts them again. */
 function formatExpectedDowntime(earlier: readonly RunState[]): string {
-  const usual = buildStepDurationStats(earlier);
-  const spreads = (['stop-guests', 'reboot'] as const).map((kind) => usual.estimate('', kind));
-  const minutes = (part: 'p50' | 'p95'): number => Math.ceil(spreads.reduce((sum, spread) => sum + (spread?.[part] ?? 0), 0) / 60_000);
-  return usual.isMeasured('reboot') ? `about ${minutes('p50')} min` : `some ${minutes('p50')} to ${minutes('p95')} min`;
+  const estimates = buildStepDurationStats(earlier);
+  const durations = (['stop-guests', 'reboot'] as const).map((kind) => estimates.estimate('', kind));
+  const minutes = (percentile: 'p50' | 'p95'): number =>
+    Math.ceil(durations.reduce((sum, duration) => sum + (duration?.[percentile] ?? 0), 0) / 60_000);
+  return estimates.isMeasured('reboot') ? `about ${minutes('p50')} min` : `some ${minutes('p50')} to ${minutes('p95')} min`;
 }

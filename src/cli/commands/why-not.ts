@@ -11,13 +11,13 @@ export function addWhyNotCommand(program: Command, session: CliSession): void {
     .argument('[on]', 'a node, a vmid or the name of a guest; everything unless one is named')
     .option('--json', 'print the reasons as JSON')
     .action(async (subject: string | undefined, { json }: { json?: true }) => {
-      const { explainWhyNot: whyNot } = await import('../../stages/pve/plan/why-not.ts');
+      const { explainWhyNot } = await import('../../stages/pve/plan/why-not.ts');
       const config = await session.config();
       const actions = await session.connect();
       const planned = await actions.plan({ nodes: [] });
       const blockingRun = await findBlockingRun(actions);
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...planned.findings];
-      const reasons = whyNot(subject, { ...planned, findings }, config);
+      const reasons = explainWhyNot(subject, { ...planned, findings }, config);
       if (reasons === undefined)
         throw new CommandRefusedError(`there is no node and no guest ${subject ?? ''}`, '', 'name a node, a vmid or a guest by its name');
       if (json) session.printJson({ reasons });

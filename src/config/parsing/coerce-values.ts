@@ -204,12 +204,12 @@ function splitHostUrls(config: unknown): unknown {
 
 type HostProtocol = 'ssh' | 'web' | 'mail';
 
-const schemes: Readonly<Record<string, { readonly way: HostProtocol; readonly port?: number }>> = {
-  'ssh:': { way: 'ssh' },
-  'http:': { way: 'web' },
-  'https:': { way: 'web', port: 443 },
-  'smtp:': { way: 'mail' },
-  'smtps:': { way: 'mail', port: 465 },
+const schemes: Readonly<Record<string, { readonly protocol: HostProtocol; readonly port?: number }>> = {
+  'ssh:': { protocol: 'ssh' },
+  'http:': { protocol: 'web' },
+  'https:': { protocol: 'web', port: 443 },
+  'smtp:': { protocol: 'mail' },
+  'smtps:': { protocol: 'mail', port: 465 },
 };
 
 function splitHostUrl(rawValue: unknown, defaultProtocol: HostProtocol): unknown {
@@ -225,7 +225,7 @@ function splitHostUrl(rawValue: unknown, defaultProtocol: HostProtocol): unknown
   const found = parseHostAndPort(address);
   if (found === undefined || (scheme === undefined && schemeText !== '') || (user !== undefined && protocol !== 'ssh')) return entry;
   // The port of a URL is ignored if its scheme is for another protocol, such as `https:` for an SSH host.
-  const port = scheme !== undefined && scheme.way !== protocol ? undefined : (found.port ?? scheme?.port);
+  const port = scheme !== undefined && scheme.protocol !== protocol ? undefined : (found.port ?? scheme?.port);
   const fromUrl = { ...omitUndefined({ user, port }) };
   // Port 465 uses implicit TLS.
   const encrypted = protocol === 'mail' && Number(port ?? entry['port']) === 465 && entry['tls'] === undefined ? { tls: 'implicit' } : {};

@@ -12,7 +12,7 @@ export interface SchemaProblem {
   readonly at: 'key' | 'value';
   readonly what: string;
   /** For a mistyped key, this is the path of the key that was most likely intended. */
-  readonly meant?: readonly string[];
+  readonly suggestion?: readonly string[];
   /** This is the path of a missing key, or of the group that lacks one. */
   readonly missing?: readonly string[];
 }
@@ -32,7 +32,7 @@ export function describeSchemaIssues(
   const all = issues.flatMap((issue) => describeIssue(issue, value, rawValue));
   // A mistyped key must not also be reported as missing.
   const mistyped = new Set(
-    all.flatMap(({ meant: suggestion }) => (suggestion === undefined ? [] : [suggestion, suggestion.slice(0, -1)])).map(String),
+    all.flatMap(({ suggestion }) => (suggestion === undefined ? [] : [suggestion, suggestion.slice(0, -1)])).map(String),
   );
   return all.filter(({ missing }) => missing === undefined || !mistyped.has(String(missing)));
 }
@@ -262,7 +262,7 @@ const keySynonyms: Readonly<Record<string, readonly string[]>> = {
  *
  * @param config The configuration as parsed so far.
  */
-function describeUnknownKey(path: readonly string[], config: unknown): { readonly what: string; readonly meant?: readonly string[] } {
+function describeUnknownKey(path: readonly string[], config: unknown): { readonly what: string; readonly suggestion?: readonly string[] } {
   const group = path.slice(0, -1);
   const key = path[path.length - 1] ?? '';
   const allowedKeys = listAllowedConfigKeys(group, config);
@@ -272,7 +272,7 @@ function describeUnknownKey(path: readonly string[], config: unknown): { readonl
   if (intendedKey === undefined)
     return { what: `${what}: ${suggestOtherLocation(group, key, allowedKeys) ?? `known are ${allowedKeys.join(', ')}`}` };
   const suggestion = [...group, intendedKey];
-  return { what: `${what}: did you mean ${suggestion.join('.')}?`, meant: suggestion };
+  return { what: `${what}: did you mean ${suggestion.join('.')}?`, suggestion };
 }
 
 function suggestOtherLocation(group: readonly string[], key: string, allowedKeys: readonly string[]): string | undefined {

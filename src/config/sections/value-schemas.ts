@@ -9,7 +9,7 @@ export const absolutePathSchema = z.string().startsWith('/', 'must be an absolut
 
 /** Reports a problem at a key, or at a path. The message is shown as it is, without the value. */
 export function addSchemaIssue({ addIssue }: z.core.$RefinementCtx, key: string | readonly string[], message: string): void {
-  addIssue({ code: 'custom', path: [key].flat(), message: message, params: completeMessageParams });
+  addIssue({ code: 'custom', path: [key].flat(), message, params: completeMessageParams });
 }
 
 export const vmidSchema = z.int().min(100).max(999_999_999);

@@ -48,7 +48,7 @@ for (const wish of all)
       const readLine = () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish }));
       // An action of any kind fails the call.
       const { out, exit } = await runFakeCli(['page', 'act'], {
-        entrance: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
+        environment: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
       });
       assert.equal(exit, 0);
       return JSON.parse(out) as PageActionResult;
@@ -138,7 +138,7 @@ test('a line that is no wish must be refused before anybody is asked', async () 
     ...unusedPageHooks,
     readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}'),
   };
-  assert.match((await runFakeCli(['page', 'act'], { entrance: { page } })).out, /nothing that the page can ask for/);
+  assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /nothing that the page can ask for/);
 });
 
 test('a plan must be looked at, started and carried out in the name of who pressed', async () => {

@@ -39,7 +39,7 @@ async function checked(text: string, files: Readonly<Record<string, string>>) {
   const all: Readonly<Record<string, string>> = { ...files, [configFile]: text };
   const nothing = { host: 'pve1', receivers: [], logins: {}, problems: [], redact: String };
   const { exit, out } = await runFakeCli(['config', 'check'], {
-    entrance: {
+    environment: {
       readConfig: () => Promise.resolve(loadConfig(text, configFile)),
       readText: (file) => (all[file] === undefined ? Promise.reject(new Error('ENOENT')) : Promise.resolve(all[file])),
       loadReceivers: () =>

@@ -70,8 +70,8 @@ after(async () => {
 test('the certificate of a controller must be accepted by a person, or by its fingerprint', async () => {
   const machines = { network: { kind: 'unifi', host: '127.0.0.1', port: server.port, key: { env: 'KEY' } } };
   const config = configSchema.parse({ machines });
-  const entrance = { readConfig: () => Promise.resolve({ config }), machineKeys: () => Promise.resolve(createMachineKeyStore(folder)) };
-  const trust = (argv: readonly string[], setting: FakeCliOptions = {}) => runFakeCli(['trust', ...argv], { ...setting, entrance });
+  const environment = { readConfig: () => Promise.resolve({ config }), machineKeys: () => Promise.resolve(createMachineKeyStore(folder)) };
+  const trust = (argv: readonly string[], setting: FakeCliOptions = {}) => runFakeCli(['trust', ...argv], { ...setting, environment });
   const unseen = await trust(['network']);
   assert.equal(unseen.exit, Exit.usage);
   const [fingerprint = ''] = /([0-9A-F]{2}:){31}[0-9A-F]{2}/.exec(unseen.err.replaceAll(/\s+/g, '')) ?? [];

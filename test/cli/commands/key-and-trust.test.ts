@@ -26,7 +26,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     const keys = createMachineKeyStore(sshd.path('keys'), { port: sshd.port, files });
     return runFakeCli(argv, {
       ...setting,
-      entrance: { readConfig: () => Promise.resolve({ config }), machineKeys: () => Promise.resolve(keys) },
+      environment: { readConfig: () => Promise.resolve({ config }), machineKeys: () => Promise.resolve(keys) },
     });
   };
   const logIn = async (port?: { readonly port: number }): Promise<string> => {

@@ -43,7 +43,7 @@ function setting(read: Partial<ResolvedSecrets>, answer: () => HttpResponse): Fa
   };
   const telling = buildLoadedReceivers({ receivers: [phone, own], secrets: [secret], logins: {}, problems: [], ...read }, post, 'pve1');
   return {
-    entrance: {
+    environment: {
       readConfig,
       loadReceivers: () => Promise.resolve(telling),
     },

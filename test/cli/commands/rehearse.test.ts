@@ -23,7 +23,7 @@ const finishing =
   'intent: A killed run must finish\nworld: three-nodes\ndo:\n  - { when: WHEN, kill: agent, restart-after: 10s }\nexpect: { run: finished }\n';
 
 function file(text: string): FakeCliOptions {
-  return { columns: 100, entrance: { readText: () => Promise.resolve(text) } };
+  return { columns: 100, environment: { readText: () => Promise.resolve(text) } };
 }
 
 test('a rehearsal must look at the cluster once, and end with how a run would end', async () => {
@@ -106,7 +106,9 @@ test('a file that is no scenario at all must be refused in a few lines', async (
 
 test('a scenario file that is not there must be refused by its name', async () => {
   const missing = Object.assign(new Error('ENOENT'), { code: 'ENOENT' });
-  const { err, exit } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], { entrance: { readText: () => Promise.reject(missing) } });
+  const { err, exit } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], {
+    environment: { readText: () => Promise.reject(missing) },
+  });
   assert.match(err, /^proxroll: x\.yaml does not exist\n/);
   assert.equal(exit, 2);
 });
@@ -115,7 +117,7 @@ test('a saved rehearsal must be a file that can be rehearsed again', async () =>
   const files = new Map<string, string>();
   const saving: FakeCliOptions = {
     ...cluster(threeNodeWorld),
-    entrance: {
+    environment: {
       readText: (name) => {
         const text = files.get(name);
         return text === undefined ? Promise.reject(Object.assign(new Error('no such file'), { code: 'ENOENT' })) : Promise.resolve(text);
@@ -139,7 +141,7 @@ test('a rehearsal that cannot be saved must have been told, and name the file', 
   const { actions = {} } = cluster(threeNodeWorld);
   const { out, err, exit } = await runFakeCli(['rehearse', '--save', '/no/y.yaml'], {
     actions,
-    entrance: { readText: () => Promise.reject(missing), writeText: () => Promise.reject(missing) },
+    environment: { readText: () => Promise.reject(missing), writeText: () => Promise.reject(missing) },
   });
   assert.match(out, /A run would finish after/);
   assert.match(err, /^proxroll: \/no\/y\.yaml was not written: there is no such folder\n/m);
@@ -166,7 +168,7 @@ test('whoever waits long must be told how far a rehearsal is and how long it wil
   const slowly = (stepMs: number): FakeCliOptions => {
     let elapsedMs = 0;
     const clock = { now: () => 1_770_000_000_000, elapsed: () => (elapsedMs += stepMs), sleep: () => Promise.resolve() };
-    return { ...cluster(threeNodeWorld), entrance: { clock } };
+    return { ...cluster(threeNodeWorld), environment: { clock } };
   };
   assert.equal((await runFakeCli(['rehearse'], slowly(1))).err, '');
   const { err } = await runFakeCli(['rehearse', '--every-single-fault'], slowly(1000));
