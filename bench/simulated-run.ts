@@ -64,8 +64,8 @@ function movesOfManager({ ha }: World, clock: VirtualClock): readonly Interval[]
   const moves: Interval[] = [];
   const since = new Map<string, number>();
   const { services } = ha;
-  const become = services.become.bind(services);
-  services.become = (service, state, target) => {
+  const become = services.setState.bind(services);
+  services.setState = (service, state, target) => {
     const fromMs = since.get(service.sid);
     const isMoving = state === 'migrate' || state === 'relocate';
     if (isMoving && fromMs === undefined) since.set(service.sid, clock.now());

@@ -28,7 +28,7 @@ export async function again(cluster: LabCluster, world: World, evidence: Evidenc
   const said = await cluster.ssh.run(first(cluster), 'journalctl -u proxroll --no-pager --output=cat --lines=20');
   const changes = await packageChanges(cluster);
   const boots = cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== evidence.boots.get(name)?.length);
-  const facts = world.log.entries.slice(factsBefore).filter(({ told }) => told);
+  const facts = world.log.entries.slice(factsBefore).filter(({ isPrinted }) => isPrinted);
   return [
     verdict('a second run says that there is nothing to do', /nothing to do/.test(said) ? [] : [said]),
     verdict('a second run touches nothing', [

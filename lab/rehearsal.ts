@@ -122,6 +122,6 @@ async function standOf(cluster: LabCluster, world: World): Promise<readonly stri
     ...onHosts.flat(),
     `packages changed: ${(await packageChanges(cluster)).length}`,
     `boots: ${cluster.nodes.map(({ name }) => cluster.record.boots(name).length).join(' ')}`,
-    `told by the cluster: ${world.log.entries.filter(({ told: isTold }) => isTold).length}`,
+    `told by the cluster: ${world.log.entries.filter(({ isPrinted }) => isPrinted).length}`,
   ];
 }

@@ -82,7 +82,11 @@ const quiet: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | '
   expect: { run: 'finished' },
 };
 
-async function wrongIn({ ending, setbacks, problems }: ScenarioResult, scenario: Scenario, main: AgentMain): Promise<readonly string[]> {
+async function wrongIn(
+  { ending, earlierEndings: setbacks, problems }: ScenarioResult,
+  scenario: Scenario,
+  main: AgentMain,
+): Promise<readonly string[]> {
   const broken = [...problems.filter((text) => text.startsWith('invariant')), ...[...setbacks, ending].flatMap(bugIn)];
   if (ending.kind === 'finished') return broken;
   // A run that may take an hour does not last until all is mended, and says so.

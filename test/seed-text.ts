@@ -3,7 +3,7 @@ import type { SeedResult } from './seed-runs.ts';
 import { endingText } from './swept.ts';
 
 export function seedText({ seed, drawn, rehearsal, wrong }: SeedResult): string {
-  const before = rehearsal.setbacks.map(endingText);
+  const before = rehearsal.earlierEndings.map(endingText);
   return [
     `seed ${seed}`,
     ...drawn.map((line) => `  ${line}`),

@@ -109,7 +109,11 @@ export async function sweepOne(scenario: Scenario, main: AgentMain, place: Sweep
     return is;
   };
   const expect = fault.harms === undefined ? scenario.expect : withoutHarm(scenario, fault.harms);
-  const rehearsal = await runScenario({ ...scenario, expect }, main, { hooks: [fault.at(isIt)], patience: patience(scenario), settleMs });
+  const rehearsal = await runScenario({ ...scenario, expect }, main, {
+    hooks: [fault.at(isIt)],
+    resumePolicy: patience(scenario),
+    settleMs,
+  });
   return { rehearsal, count, wrong: wrongIn(rehearsal, scenario, fault) };
 }
 
@@ -119,7 +123,7 @@ export async function sweepOne(scenario: Scenario, main: AgentMain, place: Sweep
  * nodes is cut, and with it guests stop that nobody starts again, or that the HA manager takes elsewhere.
  */
 function wrongIn(
-  { ending, problems, setbacks }: ScenarioResult,
+  { ending, problems, earlierEndings: setbacks }: ScenarioResult,
   { expect, world, do: deeds }: Scenario,
   { harms }: SweepFault,
 ): readonly string[] {
@@ -137,7 +141,7 @@ function wrongIn(
 
 /** A person who looks after ten minutes, does what the pause says, and resumes; and who loses patience after the longest that a scenario keeps a run waiting. */
 function patience({ config }: Scenario): ResumePolicy {
-  return { afterMs: 600_000, times: 8, mends: createSimOperator(config) };
+  return { afterMs: 600_000, times: 8, repair: createSimOperator(config) };
 }
 
 function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {

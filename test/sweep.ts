@@ -131,7 +131,7 @@ async function sweepAll(asked: Asked, tell: (part: Part) => unknown): Promise<vo
     let wrong = 0;
     for (const place of places) {
       const result = await strikeAt(place);
-      for (const text of result.rehearsal.setbacks.map(endingText)) setbacks[text] = (setbacks[text] ?? 0) + 1;
+      for (const text of result.rehearsal.earlierEndings.map(endingText)) setbacks[text] = (setbacks[text] ?? 0) + 1;
       if (asked.at !== undefined && places.length === 1) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
       if (result.wrong.length === 0) continue;
       wrong++;

@@ -108,7 +108,7 @@ export function sampleOf<T>(places: readonly T[], size: number, seed: number): r
 /** What went wrong at a place, with the command that repeats it. */
 export function failureText(struck: Struck, { rehearsal, count, wrong }: SweepResult): string {
   const place = { ...struck, count };
-  const before = rehearsal.setbacks.map(endingText);
+  const before = rehearsal.earlierEndings.map(endingText);
   return [
     `${place.name}: ${place.fault.title} at ${place.fault.counts === 'calls' ? 'call' : 'write'} ${place.count}`,
     ...wrong.map((text) => `  ${text}`),

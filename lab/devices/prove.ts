@@ -165,8 +165,8 @@ async function openDevices(controller: SimUnifiController): Promise<readonly Ser
         port: 22,
         user: 'ubnt',
         password: devicePassword,
-        uptime: () => controller.typed(address, ['cat', '/proc/uptime'])?.stdout ?? '',
-        reboot: () => void controller.typed(address, ['reboot']),
+        uptime: () => controller.runDeviceCommand(address, ['cat', '/proc/uptime'])?.stdout ?? '',
+        reboot: () => void controller.runDeviceCommand(address, ['reboot']),
       }),
     ),
   );

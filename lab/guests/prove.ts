@@ -41,7 +41,7 @@ export async function proveGuests(labRun: LabRun, deb: string, suite: Suite, rec
   const factsBefore = world.log.entries.length;
   const refusals = await refused(cluster);
   const began = await serviceRun(cluster);
-  const facts = world.log.entries.slice(factsBefore).filter(({ told }) => told);
+  const facts = world.log.entries.slice(factsBefore).filter(({ isPrinted }) => isPrinted);
   const verdicts: Verdict[] = [
     verdict('no run begins while guests keep their nodes up', began.phase === 'finished' ? ['it finished'] : []),
     verdict('and nothing is touched', [

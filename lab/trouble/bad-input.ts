@@ -176,7 +176,7 @@ async function touched(stage: Stage): Promise<readonly string[]> {
   return [
     ...(await packageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`),
     ...(await journalsOn(carrier)).map(({ run }) => `run ${run}`),
-    ...world.log.entries.flatMap((fact) => (fact.told ? [`${fact.subject} ${fact.text}`] : [])),
+    ...world.log.entries.flatMap((fact) => (fact.isPrinted ? [`${fact.subject} ${fact.text}`] : [])),
     ...lock.split('\n').filter((name) => name === 'proxroll'),
   ];
 }

@@ -61,7 +61,7 @@ async function atTheStart(stage: Stage): Promise<readonly Verdict[]> {
   const later = await lastWords(stage);
   const lock = await onCarrier(stage, 'ls /etc/pve/priv/lock');
   const changed = (await packageChanges(cluster)).slice(packages).map(({ host, name }) => `${name} on ${host}`);
-  const happened = world.log.entries.slice(facts).flatMap((fact) => (fact.told ? [`${fact.subject} ${fact.text}`] : []));
+  const happened = world.log.entries.slice(facts).flatMap((fact) => (fact.isPrinted ? [`${fact.subject} ${fact.text}`] : []));
   return [
     verdict('with a full disk a start is refused with exit code 4', said.exitCode === '4' ? [] : [`exit code ${said.exitCode}`]),
     verdict('it says that the disk is full and what to do', clear(said.log)),

@@ -1,11 +1,11 @@
-/** What vzdump leaves behind: archives on a storage, and on the node a log of the last backup of each guest and the list of tasks. */
+/** The traces of vzdump: archives on a storage and, on the node, the log of each guest's last backup and the task index. */
 import type { SimCluster } from './cluster.ts';
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 
 export const vzdumpLogFolder = '/var/log/vzdump';
 
-/** Every guest was backed up in the night before the world began. */
+/** By default, every guest was backed up in the night before the simulation starts. */
 const defaultBackupAgeMs = 8 * 3_600_000;
 
 interface LastBackup {
@@ -29,7 +29,7 @@ function listLastBackups({ guests, tasks, beganMs }: SimCluster): readonly LastB
   });
 }
 
-/** By the name of the file, with the time at which it was written last. */
+/** Returns the node's vzdump logs by file name, each with its modification time. */
 export function buildVzdumpLogs(node: SimNode, world: SimCluster): ReadonlyMap<string, { readonly atMs: number; readonly text: string }> {
   return new Map(
     listLastBackups(world).flatMap(({ vmid, kind, node: madeOn, atMs, failed }) => {
@@ -41,7 +41,10 @@ export function buildVzdumpLogs(node: SimNode, world: SimCluster): ReadonlyMap<s
   );
 }
 
-/** The rows of `pvesh get /nodes/NODE/storage/STORAGE/content --content backup`. Source: `list_volumes` of pve-storage's plugins. */
+/**
+ * Returns the rows of `pvesh get /nodes/NODE/storage/STORAGE/content --content backup`, following `list_volumes` in
+ * pve-storage's plugins.
+ */
 export function listStoredBackups(storage: string, node: SimNode, world: SimCluster): readonly object[] {
   const isServer = world.storages.all.some(({ id, type }) => id === storage && type === 'pbs');
   return listLastBackups(world)
@@ -74,7 +77,7 @@ function getBackupStorage({ vmid, node }: LastBackup, world: SimCluster): string
   return (usable.find(({ type }) => type === 'pbs') ?? usable.find(({ shared }) => shared) ?? usable[0])?.id;
 }
 
-/** `/var/log/pve/tasks/index` */
+/** Returns the content of `/var/log/pve/tasks/index`. */
 export function formatTaskIndex(
   { name, isPlain, spec: { backupJobFailedMs } }: SimNode,
   { beganMs, guests }: SimCluster,

@@ -1,15 +1,15 @@
-/** As much of Ceph as a rolling reboot meets: OSDs by host, health, and noout for one host at a time. */
+/** The parts of Ceph that matter to a rolling reboot: OSDs by host, cluster health, and the per-host noout flag. */
 import type { SimNode } from '../hosts/node.ts';
 import type { SimHosts } from '../world/environment.ts';
 
-/** Placement groups in all, and how long they take to be clean again after the last OSD is back, where a world does not say. */
+/** The total number of placement groups. By default they are clean again 20 seconds after the last OSD has returned. */
 const placementGroupCount = 128;
 export const defaultCephRecoveryMs = 20_000;
 
 export class SimCeph {
   readonly present: boolean;
   readonly nooutHosts: Set<string>;
-  /** Checks raised by hand, by code. */
+  /** Health checks that the scenario has raised, by code. */
   readonly checks: Map<string, { severity: string; message: string }>;
   readonly #world: SimHosts;
   readonly #spareHosts: number;
@@ -26,7 +26,7 @@ export class SimCeph {
     );
   }
 
-  /** `/etc/pve/ceph.conf`. Set up without a monitor, it names none. */
+  /** The content of `/etc/pve/ceph.conf`. It has no `mon_host` line if no monitor has been created. */
   get config(): string | undefined {
     if (!this.present) return undefined;
     const began = '[global]\n\tauth_client_required = cephx\n';
@@ -34,8 +34,11 @@ export class SimCeph {
     return monitors.length === 0 ? began : `${began}\tmon_host = ${monitors.map(({ address }) => address).join(' ')}\n`;
   }
 
-  /** Whether the node has a daemon of Ceph: only there `/etc/ceph/ceph.conf` leads to the cluster's file (setup_pve_symlinks in PVE::Ceph::Tools). */
-  takesPart(node: SimNode): boolean {
+  /**
+   * Returns whether the node runs a Ceph daemon. Only on such nodes does `/etc/ceph/ceph.conf` link to the cluster's file
+   * (setup_pve_symlinks in PVE::Ceph::Tools).
+   */
+  hasDaemons(node: SimNode): boolean {
     const { monitors, managers } = this.#world.spec.ceph ?? {};
     return node.osds.length > 0 || this.#daemons(monitors).includes(node) || this.#daemons(managers).includes(node);
   }
@@ -44,12 +47,12 @@ export class SimCeph {
     return this.#world.nodes.filter(({ osds }) => osds.length > 0);
   }
 
-  /** An OSD is up when its host is, and has been for long enough to have started. */
+  /** Returns whether the host's OSDs are up, which requires the host to be running and connected to the cluster. */
   up(host: SimNode): boolean {
     return host.alive && host.joined && !host.cut && !host.osdsDown;
   }
 
-  /** `ceph -s -f json`. */
+  /** Returns the output of `ceph -s -f json`. */
   status(): Record<string, unknown> {
     const hosts = this.hosts;
     const monitors = this.#daemons(this.#world.spec.ceph?.monitors);
@@ -57,11 +60,11 @@ export class SimCeph {
     const down = hosts.filter((host) => !this.up(host));
     const upOsds = hosts.filter((host) => this.up(host)).reduce((sum, { osds: own }) => sum + own.length, 0);
     const { healingMs = defaultCephRecoveryMs } = this.#world.spec.ceph ?? {};
-    const unsettled = down.length > 0 || hosts.some((host) => this.#world.timers.now() - host.metricsFromMs < healingMs);
-    const checks = this.#raised(down, osds - upOsds, unsettled);
+    const isDegraded = down.length > 0 || hosts.some((host) => this.#world.timers.now() - host.metricsFromMs < healingMs);
+    const checks = this.#buildHealthChecks(down, osds - upOsds, isDegraded);
     const severities = Object.values(checks).map(({ severity }) => severity);
     const status = severities.includes('HEALTH_ERR') ? 'HEALTH_ERR' : severities.length > 0 ? 'HEALTH_WARN' : 'HEALTH_OK';
-    const states = unsettled
+    const states = isDegraded
       ? [
           buildPgState('active+clean', placementGroupCount / 2),
           buildPgState(down.length > 0 ? 'active+undersized+degraded' : 'active+recovery_wait+degraded', placementGroupCount / 2),
@@ -77,7 +80,7 @@ export class SimCeph {
     };
   }
 
-  /** `ceph mgr dump -f json`: the first that is up is at work. */
+  /** Returns the output of `ceph mgr dump -f json`. The first manager that is up is the active one. */
   managers(): Record<string, unknown> {
     const [active, ...standbys] = this.#daemons(this.#world.spec.ceph?.managers).filter(isHostReachable);
     return {
@@ -92,7 +95,7 @@ export class SimCeph {
     return names === undefined ? this.hosts : names.map((name) => this.#world.node(name));
   }
 
-  /** `ceph osd tree -f json`. */
+  /** Returns the output of `ceph osd tree -f json`. */
   tree(): Record<string, unknown> {
     const hosts = this.hosts;
     const root = { id: -1, name: 'default', type: 'root', type_id: 11, children: hosts.map(({ id }) => -1 - id) };
@@ -111,7 +114,7 @@ export class SimCeph {
     return { nodes: [root, ...nodes], stray: [] };
   }
 
-  /** `ceph osd dump -f json`, of which flags are the interesting part. */
+  /** Returns the output of `ceph osd dump -f json`, which proxroll reads mainly for its flags. */
   dump(): Record<string, unknown> {
     const flags = Object.fromEntries([...this.nooutHosts].sort().map((host) => [host, ['noout']]));
     const osds = this.hosts.flatMap((host) => host.osds.map((osd) => ({ osd, up: this.up(host) ? 1 : 0, in: 1, state: ['exists', 'up'] })));
@@ -125,7 +128,7 @@ export class SimCeph {
     };
   }
 
-  /** `ceph osd ok-to-stop`: safe while not more hosts would be down than can be spared. */
+  /** Returns the output of `ceph osd ok-to-stop`. Stopping is safe if no more than `spareHosts` hosts would be down. */
   okToStop(ids: readonly number[]): Record<string, unknown> & { ok_to_stop: boolean } {
     const away = this.hosts.filter((host) => !this.up(host) || host.osds.some((osd) => ids.includes(osd)));
     const safe = away.length <= this.#spareHosts;
@@ -139,7 +142,11 @@ export class SimCeph {
     };
   }
 
-  /** @returns false when there is no such host in the CRUSH map */
+  /**
+   * Sets or clears noout for one host.
+   *
+   * @returns False if the CRUSH map has no such host.
+   */
   setNoout(host: string, on: boolean): boolean {
     if (!this.hosts.some(({ name }) => name === host)) return false;
     if (this.nooutHosts.has(host) === on) return true;
@@ -149,10 +156,10 @@ export class SimCeph {
     return true;
   }
 
-  #raised(
+  #buildHealthChecks(
     down: readonly SimNode[],
     downOsds: number,
-    unsettled: boolean,
+    isDegraded: boolean,
   ): Record<string, { severity: string; summary: { message: string; count: number }; muted: boolean }> {
     const raised = new Map(this.checks);
     const warn = (code: string, message: string): void => void raised.set(code, { severity: 'HEALTH_WARN', message });
@@ -165,7 +172,7 @@ export class SimCeph {
       warn('OSD_HOST_DOWN', `${down.length} host (${downOsds} osds) down`);
       warn('MON_DOWN', `${down.length}/${this.hosts.length} mons down`);
     }
-    if (unsettled) warn('PG_DEGRADED', 'Degraded data redundancy');
+    if (isDegraded) warn('PG_DEGRADED', 'Degraded data redundancy');
     return Object.fromEntries(
       [...raised].map(([code, { severity, message }]) => [code, { severity, summary: { message, count: 1 }, muted: false }]),
     );
@@ -176,7 +183,7 @@ function buildPgState(name: string, count: number): { state_name: string; count:
   return { state_name: name, count };
 }
 
-/** Monitors and managers need their node, and no OSD. */
+/** Monitors and managers need only their node, so the state of its OSDs does not matter. */
 function isHostReachable(host: SimNode): boolean {
   return host.alive && host.joined && !host.cut;
 }

@@ -1,4 +1,4 @@
-/** The whole cluster, as programs on its hosts find it. `world.ts` makes it. */
+/** The view of the cluster that simulated commands get. `World` implements it. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { BootSimulator } from '../hosts/boot.ts';
 import type { SimCeph } from './ceph.ts';
@@ -23,14 +23,18 @@ export interface SimCluster extends MigrationWorld {
   readonly boot: BootSimulator;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
-  /** The systems inside of guests, and machines outside of the cluster. */
+  /** The operating systems of all guests, and all machines outside the cluster. */
   readonly allMachines: readonly SimNode[];
-  /** @throws when there is no such guest */
+  /**
+   * Returns the guest with this VMID.
+   *
+   * @throws If there is no such guest.
+   */
   guest(vmid: number): SimGuest;
   setCrs(crs: string): void;
-  /** corosync restarts with its package: the node is away for a moment. */
+  /** Restarts corosync as its package upgrade does, so the node briefly leaves the cluster. */
   restartCorosync(node: SimNode): void;
   longTime(ms: number): string;
-  /** @returns never, when the host is or goes dark first */
+  /** Runs one command on a host. The promise never settles if the host is down or goes down first. */
   execute(node: SimNode, argv: Argv, stdin?: string, started?: (program: RunningProcess) => void): Promise<SimCommandResult>;
 }

@@ -1,4 +1,7 @@
-/** The files below `/etc/pve` that say where guests may go: HA rules and groups, resource mappings, replication jobs, SDN, datacenter.cfg. */
+/**
+ * The files under `/etc/pve` that determine where guests may run: HA rules and groups, resource mappings, replication jobs, SDN
+ * and datacenter.cfg.
+ */
 import type { SimGuests } from '../guests/lifecycle.ts';
 import { formatLrmStatusFile, formatHaManagerStatusFile, type HaStatusWorld } from './ha/status.ts';
 import type { HaRuleSpec } from '../world/spec.ts';
@@ -8,7 +11,11 @@ export interface ConfigFileWorld extends HaStatusWorld {
   readonly crs: string | undefined;
 }
 
-/** @param path below `/etc/pve` @returns nothing for a file that this cluster does not have */
+/**
+ * Returns the content of a file, or `undefined` if this cluster does not have it.
+ *
+ * @param path The path relative to `/etc/pve`.
+ */
 export function renderClusterFile(world: ConfigFileWorld, path: string): string | undefined {
   const lrm = /^nodes\/([^/]+)\/lrm_status$/.exec(path)?.[1];
   if (lrm !== undefined) return formatLrmStatusFile(world, lrm);
@@ -35,12 +42,12 @@ const fileRenderers: Readonly<Record<string, ((world: ConfigFileWorld) => string
     world.guests.all
       .flatMap((guest) =>
         [...guest.replicas].map(
-          ([target, { disabled }], at) =>
-            `local: ${guest.vmid}-${at}\n\tschedule */15\n\tsource ${guest.node}\n\ttarget ${target}\n${disabled === true ? '\tdisable 1\n' : ''}\n`,
+          ([target, { disabled }], index) =>
+            `local: ${guest.vmid}-${index}\n\tschedule */15\n\tsource ${guest.node}\n\ttarget ${target}\n${disabled === true ? '\tdisable 1\n' : ''}\n`,
         ),
       )
       .join(''),
-  // Rules are of Proxmox VE 9; groups become rules once all nodes run it.
+  // HA rules were introduced in Proxmox VE 9. Groups are converted to rules once all nodes run that version.
   'ha/rules.cfg': (world) => (isPve8(world) ? '' : formatHaRules(world)),
   'ha/groups.cfg': (world) => (isPve8(world) ? formatHaGroups(world) : ''),
   'ha/resources.cfg': (world) =>
@@ -78,21 +85,21 @@ function isPve8(world: ConfigFileWorld): boolean {
 
 function formatHaRules(world: ConfigFileWorld): string {
   return (world.spec.ha?.rules ?? [])
-    .map((rule, at) => {
+    .map((rule, index) => {
       const { services, strict, affinity } = rule;
-      const id = `rule-${at + 1}`;
+      const id = `rule-${index + 1}`;
       if (affinity !== undefined) return `resource-affinity: ${id}\n\taffinity ${affinity}\n\tresources ${services.join(',')}\n\n`;
       return `node-affinity: ${id}\n\tnodes ${formatRuleNodes(rule)}\n\tresources ${services.join(',')}\n${strict === true ? '\tstrict 1\n' : ''}\n`;
     })
     .join('');
 }
 
-/** `pve1:2,pve2`: the number is the priority. */
+/** Formats a node list such as `pve1:2,pve2`, where the number is the priority. */
 function formatRuleNodes({ nodes = [], priorities = {} }: Pick<HaRuleSpec, 'nodes' | 'priorities'>): string {
   return nodes.map((name) => (priorities[name] === undefined ? name : `${name}:${priorities[name]}`)).join(',');
 }
 
-/** On Proxmox VE 8 only a group can say that its services are not to fail back; this one has every node. */
+/** On Proxmox VE 8, failback can only be disabled for a group. This group contains every node and exists only for that purpose. */
 const noFailbackGroup = 'group-staying';
 
 function formatHaGroups(world: ConfigFileWorld): string {
@@ -100,9 +107,9 @@ function formatHaGroups(world: ConfigFileWorld): string {
   const text = (name: string, nodes: string, stays: boolean, strict: boolean) =>
     `group: ${name}\n\tnodes ${nodes}\n\tnofailback ${stays ? 1 : 0}\n\trestricted ${strict ? 1 : 0}\n\n`;
   const ruled = new Set((world.spec.ha?.rules ?? []).flatMap((rule) => (rule.nodes === undefined ? [] : rule.services)));
-  const named = (world.spec.ha?.rules ?? []).map((rule, at) => {
+  const named = (world.spec.ha?.rules ?? []).map((rule, index) => {
     const stays = services.some(({ sid, failback }) => !failback && rule.services.includes(sid));
-    return rule.nodes === undefined ? '' : text(`group-${at + 1}`, formatRuleNodes(rule), stays, rule.strict === true);
+    return rule.nodes === undefined ? '' : text(`group-${index + 1}`, formatRuleNodes(rule), stays, rule.strict === true);
   });
   const alone = services.some(({ sid, failback }) => !failback && !ruled.has(sid));
   const all = world.nodes.map(({ name }) => name).join(',');
@@ -111,7 +118,7 @@ function formatHaGroups(world: ConfigFileWorld): string {
 
 function formatResourceMapping(world: ConfigFileWorld, kind: 'pci' | 'usb' | 'dir'): string {
   return Object.entries(world.spec.mappings ?? {})
-    .filter(([, one]) => one.kind === kind)
+    .filter(([, item]) => item.kind === kind)
     .map(([id, { nodes, live }]) => {
       const maps = nodes.map(
         (node) => `\tmap ${kind === 'dir' ? '' : 'id=10de:1eb8,'}node=${node},path=${kind === 'dir' ? '/srv/share' : '0000:01:00.0'}\n`,

@@ -1,16 +1,16 @@
 /**
- * Membership and votes. One partition holds every node that is joined; a node cut off from it sees itself alone.
- * Changes take the time that corosync takes to notice them.
+ * Cluster membership and votes. All joined nodes form one partition, and a disconnected node sees only itself. Membership
+ * changes take as long as corosync needs to detect them.
  */
 import type { SimNode } from '../hosts/node.ts';
 import { getGuestIpAddress } from '../guests/guest.ts';
 import type { SimHosts } from '../world/environment.ts';
 
-/** What it needs of the cluster that it holds together. */
+/** The parts of the world that corosync depends on. */
 interface CorosyncWorld extends SimHosts {
   readonly clustered: boolean;
   readonly pmxcfs: { touchMembers(): void };
-  readonly ha: { kick(): void };
+  readonly ha: { scheduleRound(): void };
   readonly boot: { afterRejoin(node: SimNode): void };
 }
 
@@ -27,9 +27,9 @@ export class SimCorosync {
   readonly expected: number;
   readonly needed: number;
   readonly qdeviceVotes: number;
-  /** Whether the qdevice answers; only where there is one. */
+  /** True if the QDevice is reachable. It is ignored in a cluster without one. */
   qdeviceConnected: boolean;
-  /** Grows with every change of membership. */
+  /** The ring sequence number, which grows with every membership change. */
   ring = 13;
   readonly #world: CorosyncWorld;
   readonly #leaving = new Map<string, () => void>();
@@ -47,41 +47,41 @@ export class SimCorosync {
     this.needed = quorum?.twoNode === true ? 1 : Math.floor(this.expected / 2) + 1;
   }
 
-  /** @returns undefined where corosync does not run */
+  /** Returns the node's view of the cluster, or `undefined` if corosync is not running there. */
   view(node: SimNode): QuorumView | undefined {
-    if (!this.#views.has(node.name)) this.#views.set(node.name, this.#look(node));
+    if (!this.#views.has(node.name)) this.#views.set(node.name, this.#computeView(node));
     return this.#views.get(node.name);
   }
 
-  /** Whether `/etc/pve` can be written from there; a lone node always can. */
+  /** Returns whether the node can write to `/etc/pve`. A standalone node always can. */
   quorate(node: SimNode): boolean {
     return !this.#world.clustered || (this.view(node)?.quorate ?? false);
   }
 
-  /** Whether `node` is a member as `from` sees it. */
+  /** Returns whether `from` sees `node` as a member. */
   sees(from: SimNode, node: SimNode): boolean {
     if (!this.#world.clustered) return from === node;
     return this.view(from)?.members.includes(node) ?? false;
   }
 
-  /** The node comes (back) into the partition after `ms`, if it is then still there. */
+  /** Adds the node to the partition after `ms`, provided that it is still up and connected. */
   join(node: SimNode, ms: number): void {
     const { bootId } = node;
     this.#world.timers.after(ms, () => {
       if (node.joined || node.power === 'off' || node.cut || node.bootId !== bootId) return;
       node.joined = true;
-      node.heardOfCluster = true;
+      node.hasReachedCorosync = true;
       node.metricsFromMs = this.#world.timers.now() + this.#world.latencies.firstMetricsMs;
       node.lostAtMs = undefined;
       this.changed();
       this.#world.log.record({ type: 'node.rejoined', node: node.name });
-      this.#tellQuorum();
-      this.#world.ha.kick();
+      this.#logQuorumChange();
+      this.#world.ha.scheduleRound();
       this.#world.boot.afterRejoin(node);
     });
   }
 
-  /** The others notice after `ms` that the node is gone, unless it is back by then. */
+  /** Removes the node from the partition after `ms`, unless it has returned by then. */
   leave(node: SimNode, ms: number): void {
     if (!node.joined || this.#leaving.has(node.name)) return;
     node.lostAtMs = this.#world.timers.now();
@@ -90,14 +90,14 @@ export class SimCorosync {
       node.joined = false;
       this.changed();
       this.#world.log.record({ type: 'node.left', node: node.name });
-      this.#tellQuorum();
-      this.#world.ha.kick();
+      this.#logQuorumChange();
+      this.#world.ha.scheduleRound();
     });
     this.#leaving.set(node.name, cancel);
   }
 
-  /** The link came back before anybody noticed that it was gone. */
-  stay(node: SimNode): boolean {
+  /** Cancels a pending `leave`. Returns true if the node came back before the others noticed its absence. */
+  cancelLeave(node: SimNode): boolean {
     const cancel = this.#leaving.get(node.name);
     cancel?.();
     this.#leaving.delete(node.name);
@@ -107,17 +107,17 @@ export class SimCorosync {
   setQdevice(connected: boolean): void {
     this.qdeviceConnected = connected;
     this.changed();
-    this.#tellQuorum();
+    this.#logQuorumChange();
   }
 
-  /** Of the machine that casts its vote. */
+  /** The address of the machine that runs the QDevice. */
   get qdeviceAddress(): string {
     const vmid = this.#world.spec.quorum?.qdevice?.on;
     return vmid === undefined ? '10.99.0.250' : getGuestIpAddress(vmid);
   }
 
-  /** The vote comes and goes with the machine that casts it. */
-  followItsMachine(): void {
+  /** Connects and disconnects the QDevice whenever its machine starts or stops. */
+  trackQdeviceHost(): void {
     const { spec, log } = this.#world;
     if (this.qdeviceVotes === 0) return;
     const machine = spec.machines?.[this.qdeviceAddress]?.name;
@@ -128,16 +128,17 @@ export class SimCorosync {
     });
   }
 
-  /** Called after anything that a view depends on has changed. */
+  /** Invalidates the cached views. Call it after any change that affects membership. */
   changed(): void {
     const joined = this.#world.nodes.filter((node) => node.joined && node.power !== 'off');
-    if (joined.length === this.#world.nodes.length || joined.some(({ metAll }) => metAll)) for (const node of joined) node.metAll = true;
+    if (joined.length === this.#world.nodes.length || joined.some(({ hasSeenAllNodes: metAll }) => metAll))
+      for (const node of joined) node.hasSeenAllNodes = true;
     this.ring += 4;
     this.#views.clear();
     this.#world.pmxcfs.touchMembers();
   }
 
-  /** Votes of the partition, for the invariants. */
+  /** The votes of the main partition, which the invariants check. */
   get partition(): QuorumView {
     return this.#count(
       this.#world.nodes.filter((node) => node.joined),
@@ -145,7 +146,7 @@ export class SimCorosync {
     );
   }
 
-  #look(node: SimNode): QuorumView | undefined {
+  #computeView(node: SimNode): QuorumView | undefined {
     if (!this.#world.clustered || node.power === 'off' || node.sickUnits.get('corosync') !== undefined) return undefined;
     if (node.joined) return this.partition;
     return this.#count([node], false);
@@ -154,12 +155,12 @@ export class SimCorosync {
   #count(members: readonly SimNode[], withQdevice: boolean): QuorumView {
     const votes = members.reduce((sum, node) => sum + node.votes, 0);
     const total = votes + (withQdevice && this.qdeviceConnected ? this.qdeviceVotes : 0);
-    // Two nodes that need no majority do not begin alone after both were down.
-    const waits = this.#world.spec.quorum?.twoNode === true && !members.some(({ metAll }) => metAll);
+    // With `two_node`, a node does not become quorate on its own after both nodes were down.
+    const waits = this.#world.spec.quorum?.twoNode === true && !members.some(({ hasSeenAllNodes: metAll }) => metAll);
     return { members, expected: this.expected, total, needed: this.needed, quorate: total >= this.needed && !waits };
   }
 
-  #tellQuorum(): void {
+  #logQuorumChange(): void {
     const { quorate, total, needed } = this.partition;
     if (quorate === this.#quorate || !this.#world.clustered) return;
     this.#quorate = quorate;

@@ -1,6 +1,6 @@
 /**
- * The cluster file system below `/etc/pve`: what the world writes there itself, and the few files and folders that an agent
- * writes. Without quorum it can be read and not written; a lock folder belongs to the node that made it.
+ * The cluster file system under `/etc/pve`: files generated from the world's state, plus the few files and folders that
+ * proxroll creates. It is read-only without quorum, and a lock folder belongs to the node that created it.
  */
 import type { SimCeph } from './ceph.ts';
 import { renderClusterFile, listClusterFiles, type ConfigFileWorld } from './config-files.ts';
@@ -11,7 +11,7 @@ import { getStorageFolder } from '../hosts/paths.ts';
 import type { SimStorages } from './storages.ts';
 import type { SimTasks } from './tasks.ts';
 
-/** What stands in the files that every node has a copy of. */
+/** The parts of the world from which the files are generated. */
 interface PmxcfsWorld extends ConfigFileWorld {
   readonly name: string;
   readonly clustered: boolean;
@@ -20,7 +20,7 @@ interface PmxcfsWorld extends ConfigFileWorld {
   readonly tasks: SimTasks;
 }
 
-/** How a change ended, in the words of the C library. */
+/** The result of a file operation, worded as `strerror` words it. */
 export type ErrnoMessage =
   | 'ok'
   | 'Permission denied'
@@ -33,14 +33,17 @@ export type ErrnoMessage =
 interface PmxcfsEntry {
   readonly kind: 'dir' | 'file';
   text: string;
-  /** What whoever wrote it last said the time was. */
+  /** The modification time according to the clock of the last writer. */
   mtimeS: number;
-  /** When it was written last, by the world's clock: each node counts from then on whether a lock has expired. */
+  /** The simulated time of the last write. Every node measures the expiry of a lock from this time. */
   writtenAtMs: number;
   readonly owner: string;
 }
 
-/** Files whose changes pmxcfs counts: those that change in this world, and all others (recorded: `pmxcfs-version`). */
+/**
+ * pmxcfs counts the changes of these files, which can change in a simulation, and of `otherFiles`, which cannot (recording
+ * `pmxcfs-version`).
+ */
 const countedFiles = ['datacenter.cfg', 'ha/resources.cfg', 'ha/rules.cfg', 'ha/groups.cfg'];
 const otherFiles = [
   ...['corosync.conf', 'corosync.conf.new', 'storage.cfg', 'user.cfg', 'domains.cfg', 'notifications.cfg', 'priv/notifications.cfg'],
@@ -51,28 +54,32 @@ const otherFiles = [
   ...['virtual-guest/cpu-models.conf', 'virtual-guest/profiles.cfg', 'firewall/cluster.fw', 'mapping/directory.cfg'],
   ...['mapping/pci.cfg', 'mapping/usb.cfg'],
 ];
-/** What nodes tell of themselves besides their tasks. */
+/** The keys that nodes broadcast in addition to their task list. */
 const otherKeys = ['kv/static-info', 'kv/network', 'kv/version-info', 'kv/cpuflags-kvm', 'kv/cpuflags-tcg'];
-/** What is asked each second is not put together anew each time. */
+/** These lines are built once because `.version` is polled every second. */
 const otherCounts = otherFiles.map((path) => `"${path}": 1,\n`).join('');
 const otherKeyCounts = otherKeys.map((key) => `"${key}": 1,\n`).join('');
 
-/** Two messages through the cluster. */
+/** Removing an expired lock takes two cluster messages. */
 const unlockMs = 20;
 
-/** What the node's own clock says, as `touch` does. @param nowMs of the world */
+/**
+ * Returns the time in seconds by the node's own clock, which is what `touch` uses.
+ *
+ * @param nowMs The simulated time.
+ */
 export function getNodeClockSeconds(node: SimNode, nowMs: number): number {
   return Math.floor((nowMs + node.clockOffsetMs) / 1000);
 }
 
 export class SimPmxcfs {
-  /** Files and folders that were made there, by path below `/etc/pve`. */
+  /** The files and folders that commands have created, by path relative to `/etc/pve`. */
   readonly made = new Map<string, PmxcfsEntry>();
   readonly #world: PmxcfsWorld;
   #membersVersion = 9;
   #guestsVersion = 5;
   #vmlist: string | undefined;
-  /** What each file held when its changes were counted last. */
+  /** The content of each file at the time when its changes were last counted. */
   readonly #counted = new Map<string, { text: string; count: number }>();
   readonly #configs = new WeakMap<SimGuest, { text: string; count: number }>();
 
@@ -89,12 +96,16 @@ export class SimPmxcfs {
     this.#vmlist = undefined;
   }
 
-  /** Whether it is mounted on the node. */
+  /** Returns whether pmxcfs is mounted on the node. */
   mounted(node: SimNode): boolean {
     return node.sickUnits.get('pve-cluster') === undefined;
   }
 
-  /** A file as that node sees it. @param path below `/etc/pve` */
+  /**
+   * Returns a file's content as the node sees it.
+   *
+   * @param path The path relative to `/etc/pve`.
+   */
   read(node: SimNode, path: string): string | undefined {
     if (path === '.members') return this.#members(node);
     if (path === '.vmlist') return (this.#vmlist ??= this.#guestList());
@@ -111,12 +122,12 @@ export class SimPmxcfs {
     return guest?.configPath === path ? guest.config : undefined;
   }
 
-  /** Every guest's config by path below `/etc/pve`, in the order of nodes and ids. */
+  /** Returns every guest configuration by its path relative to `/etc/pve`, ordered by VMID. */
   configs(): ReadonlyMap<string, string> {
     return new Map(this.#world.guests.all.map((guest) => [guest.configPath, guest.config]));
   }
 
-  /** Everything there as that node sees it, for hosts that keep real files. */
+  /** Returns all files as the node sees them. The lab writes them to its real hosts. */
   files(node: SimNode): Map<string, string> {
     const files = new Map<string, string>();
     for (const path of [
@@ -161,8 +172,8 @@ export class SimPmxcfs {
   }
 
   /**
-   * Sets the time of what is there, and makes an empty file of what is not. A lock folder takes it only from the node that made it, and
-   * never an older one than it has; the time 0 asks for a lock to be taken away that was not refreshed for its lifetime.
+   * Sets the modification time of an entry, or creates an empty file. Only the owning node can refresh a lock folder, and never
+   * with an older time. The time 0 requests the removal of an expired lock.
    */
   touch(node: SimNode, path: string, mtimeS: number): ErrnoMessage {
     const entry = this.made.get(path);
@@ -176,7 +187,7 @@ export class SimPmxcfs {
     });
   }
 
-  /** The node that decides tells the others in a message of its own, so whoever asked has its answer before the folder is gone. */
+  /** The deciding node announces the removal in a separate message, so the caller gets its result before the folder disappears. */
   #dropExpired(path: string, entry: PmxcfsEntry): void {
     const { timers, latencies } = this.#world;
     const { writtenAtMs } = entry;
@@ -204,9 +215,10 @@ export class SimPmxcfs {
 
   #members(node: SimNode): string {
     const { corosync, nodes, name } = this.#world;
-    if (!this.#world.clustered || !node.heardOfCluster) return `{\n"nodename": "${node.name}",\n"version": ${this.#membersVersion}\n}\n`;
+    if (!this.#world.clustered || !node.hasReachedCorosync)
+      return `{\n"nodename": "${node.name}",\n"version": ${this.#membersVersion}\n}\n`;
     const lines = nodes.map((other) => {
-      // With its corosync stopped a node goes on showing everybody (recorded: corostop-pve2-own-cluster-status).
+      // A node whose corosync is stopped keeps listing every node as online (recording `corostop-pve2-own-cluster-status`).
       const online = corosync.view(node) === undefined || corosync.sees(node, other) ? 1 : 0;
       return `  "${other.name}": { "id": ${other.id}, "online": ${online}, "ip": "${other.address}"}`;
     });
@@ -215,7 +227,7 @@ export class SimPmxcfs {
     return `{\n"nodename": "${node.name}",\n"version": ${this.#membersVersion},\n${cluster},\n"nodelist": {\n${lines.join(',\n')}\n  }\n}\n`;
   }
 
-  /** Counted when somebody asks: what was changed and changed back in between is not missed by anybody. */
+  /** Returns `.version`. Changes are counted only when it is read, because a change that was reverted in between matters to no reader. */
   #versions(node: SimNode): string {
     const { guests, nodes, timers, latencies, tasks, beganMs, corosync } = this.#world;
     const vmlist = guests.all.map((guest) => `${guest.configPath} ${this.#configVersion(guest)}`);
@@ -230,8 +242,8 @@ export class SimPmxcfs {
       .filter((other) => other === node || corosync.sees(node, other) || other.lostAtMs !== undefined)
       .map((other) => {
         const own = tasks.all.filter((task) => task.node === other.name);
-        const told = Math.floor(((other.lostAtMs ?? timers.now()) - beganMs) / latencies.metricsMs);
-        const tasklist = own.length + own.filter(({ status }) => status !== undefined).length + told;
+        const broadcasts = Math.floor(((other.lostAtMs ?? timers.now()) - beganMs) / latencies.metricsMs);
+        const tasklist = own.length + own.filter(({ status }) => status !== undefined).length + broadcasts;
         return `"${other.name}": {\n${otherKeyCounts}"tasklist": ${tasklist}}\n`;
       });
     const lines = Object.entries(counts).map(([key, count]) => `"${key}": ${count},\n`);
@@ -247,7 +259,7 @@ export class SimPmxcfs {
     return count;
   }
 
-  /** The manager writes its file anew in each of its rounds, whether anything has changed but the time. */
+  /** The HA manager rewrites its status file in every round, even if only the timestamp has changed. */
   #managerWrites(): string {
     const { timers, beganMs, latencies } = this.#world;
     const text = renderClusterFile(this.#world, 'ha/manager_status')?.replace(/"timestamp":\d+/, '');
@@ -267,7 +279,7 @@ export class SimPmxcfs {
     return `{\n"version": ${this.#guestsVersion},\n"ids": {\n${lines.join(',\n')}}\n\n}\n`;
   }
 
-  /** The cluster's file, of which every node keeps a copy; a node without a cluster has none. */
+  /** Returns corosync.conf, or `undefined` for a standalone node. */
   corosyncConf(): string | undefined {
     if (!this.#world.clustered) return undefined;
     const nodes = this.#world.nodes.map(

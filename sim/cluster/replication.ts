@@ -1,11 +1,11 @@
-/** When replicas were synced last. Jobs run on the schedule that `config-files.ts` writes, while both nodes are up. */
+/** The last sync time of each replica. Jobs run on the schedule in replication.cfg while both nodes are up. */
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimHosts } from '../world/environment.ts';
 
-/** `schedule *\/15`, which is the default too. */
+/** The jobs run every 15 minutes, which is also the default of Proxmox VE. */
 const syncIntervalMs = 15 * 60_000;
 
-/** @returns on the world's clock; nothing when it never was synced */
+/** Returns the simulated time of the last sync, or `undefined` if the replica was never synced. */
 export function getLastReplicationMs(world: SimHosts, guest: SimGuest, target: string): number | undefined {
   const replica = guest.replicas.get(target);
   if (replica === undefined || replica.error !== undefined || replica.disabled === true) return replica?.syncedAtMs;
@@ -16,7 +16,7 @@ export function getLastReplicationMs(world: SimHosts, guest: SimGuest, target: s
   return dueMs > sinceMs && nodes.every((node) => node.alive) ? dueMs : replica.syncedAtMs;
 }
 
-/** What has been synced stays so when a node goes down, and is not synced again until it is back. Told before it does. */
+/** Stores the current sync times. Call it before a node goes down, because its replicas are not synced again until it returns. */
 export function saveReplicationTimes(world: SimHosts & { readonly guests: { readonly all: readonly SimGuest[] } }): void {
   for (const guest of world.guests.all.filter(({ replicas }) => replicas.size > 0))
     guest.replicas = new Map(

@@ -1,6 +1,7 @@
 /**
- * What pvestatd of each node broadcast last, up to 10 s old, or 300 s when the node is gone; and `/cluster/resources`, which is made of it and of
- * where guests are, which is current (recorded: `stale-`, `q-`, `pmxcfs-rrd-three-nodes`).
+ * The status that each node's pvestatd last broadcast, which is up to 10 s old, or 300 s if the node is down.
+ * `/cluster/resources` combines it with the current location of each guest (recordings `stale-`, `q-` and
+ * `pmxcfs-rrd-three-nodes`).
  */
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimGuests } from '../guests/lifecycle.ts';
@@ -9,7 +10,7 @@ import { getArcSizeBytes, getUsedMemoryBytes } from '../hosts/memory.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SimStorages } from './storages.ts';
 
-/** What nodes tell of. */
+/** The parts of the world that nodes report on. */
 interface StatusWorld extends HaStatusWorld {
   readonly guests: SimGuests;
   readonly storages: SimStorages;
@@ -17,34 +18,39 @@ interface StatusWorld extends HaStatusWorld {
 
 type Row = Record<string, unknown>;
 
-/** `/etc/pve/.rrd` as pmxcfs of `from` has it. A node on Proxmox VE 8 writes rows of its own form (`broadcast_rrd` in PVE::Service::pvestatd). */
+/**
+ * Returns `/etc/pve/.rrd` as the node `from` sees it. Nodes on Proxmox VE 8 use an older row format (`broadcast_rrd` in
+ * PVE::Service::pvestatd).
+ */
 export function formatRrdFile(world: StatusWorld, from: SimNode): string {
-  const told = world.nodes.filter((node) => hasBroadcast(world, from, node));
-  const timeOf = new Map(told.map((node) => [node.name, Math.floor((getLastBroadcastMs(world, node) + node.clockOffsetMs) / 1000)]));
+  const broadcast = world.nodes.filter((node) => hasBroadcast(world, from, node));
+  const timeByNode = new Map(
+    broadcast.map((node) => [node.name, Math.floor((getLastBroadcastMs(world, node) + node.clockOffsetMs) / 1000)]),
+  );
   const guests = world.guests.all.flatMap((guest) => {
     const node = world.node(guest.node);
-    const time = timeOf.get(node.name);
+    const time = timeByNode.get(node.name);
     if (time === undefined) return [];
     const { status, up, mem, uptime } = getGuestMetrics(world, guest, node);
     const used = up ? `0.02:${guest.memoryBytes}:${mem}` : `U:${guest.memoryBytes}:U`;
     const traffic = up ? '0:0:0:0' : 'U:U:U:U';
-    const ofNine = `:${up ? mem : 'U'}${(up ? ':0' : ':U').repeat(6)}`;
+    const pve9Columns = `:${up ? mem : 'U'}${(up ? ':0' : ':U').repeat(6)}`;
     const row = `${uptime}:${guest.name}:${status}:${guest.template ? 1 : 0}:${time}:${guest.cores}:${used}:${guest.disks[0]?.bytes ?? 0}:0:${traffic}`;
-    return node.pve === 9 ? `pve-vm-9.0/${guest.vmid}:${row}${ofNine}\n` : `pve2.3-vm/${guest.vmid}:${row}\n`;
+    return node.pve === 9 ? `pve-vm-9.0/${guest.vmid}:${row}${pve9Columns}\n` : `pve2.3-vm/${guest.vmid}:${row}\n`;
   });
-  const nodes = told.map((node) => {
+  const nodes = broadcast.map((node) => {
     const { mem, uptime } = getNodeMetrics(world, node);
-    const row = `${uptime}::${timeOf.get(node.name)}:0.5:${node.cpus}:0.05:0:${node.memoryBytes}:${mem}:0:0:${getRootFileSystem(node).totalBytes}:${getUsedRootBytes(node)}:0:0`;
+    const row = `${uptime}::${timeByNode.get(node.name)}:0.5:${node.cpus}:0.05:0:${node.memoryBytes}:${mem}:0:0:${getRootFileSystem(node).totalBytes}:${getUsedRootBytes(node)}:0:0`;
     const free = node.memoryBytes - mem;
     return node.pve === 9
       ? `pve-node-9.0/${node.name}:${row}:${free}:${getArcSizeBytes(world, node)}:0:0:0:0:0\n`
       : `pve2-node/${node.name}:${row}\n`;
   });
-  const storages = told.flatMap((node) =>
+  const storages = broadcast.flatMap((node) =>
     world.storages.allowedOn(node).flatMap(({ id }) => {
       if (!world.storages.availableOn(id, node)) return [];
-      const { totalBytes, usedBytes } = world.storages.roomOn(id, node);
-      return `${node.pve === 9 ? 'pve-storage-9.0' : 'pve2-storage'}/${node.name}/${id}:${timeOf.get(node.name)}:${totalBytes}:${usedBytes}\n`;
+      const { totalBytes, usedBytes } = world.storages.getUsage(id, node);
+      return `${node.pve === 9 ? 'pve-storage-9.0' : 'pve2-storage'}/${node.name}/${id}:${timeByNode.get(node.name)}:${totalBytes}:${usedBytes}\n`;
     }),
   );
   return [...guests, ...nodes, ...storages].join('');
@@ -60,7 +66,7 @@ export function listClusterResourceRows(world: StatusWorld, from: SimNode, type:
   return world.random.stream('order').shuffled(rows);
 }
 
-/** Whether anything that `node` broadcast is still held at `from`, and since when it is frozen. */
+/** Returns whether `from` still holds a broadcast of `node`. */
 function hasBroadcast(world: StatusWorld, from: SimNode, node: SimNode): boolean {
   const now = world.timers.now();
   if (now < from.metricsFromMs || !from.alive) return false;
@@ -68,17 +74,17 @@ function hasBroadcast(world: StatusWorld, from: SimNode, node: SimNode): boolean
   return now >= node.metricsFromMs && node.sickUnits.get('pvestatd') === undefined;
 }
 
-/** When the node broadcast last. */
+/** Returns the time of the node's last broadcast. */
 function getLastBroadcastMs(world: StatusWorld, node: SimNode): number {
   const everyMs = world.latencies.metricsMs;
-  // By the time since the world began: a replay at another time of day goes the same way.
+  // The phase is relative to the start of the simulation, so a replay at another time of day behaves identically.
   const phaseMs = world.beganMs + ((node.id * 1_700) % everyMs);
-  const inTurnMs =
+  const scheduledMs =
     Math.floor((Math.min(world.timers.now(), node.lostAtMs ?? Number.POSITIVE_INFINITY) - phaseMs) / everyMs) * everyMs + phaseMs;
-  return node.lostAtMs === undefined ? Math.max(inTurnMs, node.metricsFromMs) : inTurnMs;
+  return node.lostAtMs === undefined ? Math.max(scheduledMs, node.metricsFromMs) : scheduledMs;
 }
 
-/** What changed since its node's last broadcast is not known yet; and of a dead node's guests is shown what they were doing when it was lost. */
+/** Returns the guest's status as of its node's last broadcast. Guests of a dead node keep the status they had when it went down. */
 function getBroadcastStatus(world: StatusWorld, guest: SimGuest, node: SimNode): string {
   if (node.lostAtMs !== undefined && guest.changedAtMs >= node.lostAtMs) return guest.statusBefore;
   return guest.changedAtMs > getLastBroadcastMs(world, node) ? guest.statusBefore : guest.status;
@@ -90,7 +96,7 @@ function getGuestMetrics(world: StatusWorld, guest: SimGuest, node: SimNode) {
   return {
     status,
     up,
-    mem: up ? Math.min(guest.takesBytes, Math.round(guest.memoryBytes * 0.8)) : 0,
+    mem: up ? Math.min(guest.usedMemoryBytes, Math.round(guest.memoryBytes * 0.8)) : 0,
     uptime: up ? getBroadcastUptimeS(world, node, guest.startedAtMs) : 0,
   };
 }
@@ -102,7 +108,7 @@ function getNodeMetrics(world: StatusWorld, node: SimNode) {
   };
 }
 
-/** As it was when its node broadcast: until the next time the row stays as it is. */
+/** Returns the uptime as of the last broadcast, because a row does not change between broadcasts. */
 function getBroadcastUptimeS(world: StatusWorld, node: SimNode, sinceMs: number): number {
   return Math.max(0, Math.floor((getLastBroadcastMs(world, node) - sinceMs) / 1000));
 }
@@ -110,50 +116,50 @@ function getBroadcastUptimeS(world: StatusWorld, node: SimNode, sinceMs: number)
 function buildGuestRow(world: StatusWorld, from: SimNode, guest: SimGuest): Row {
   const node = world.node(guest.node);
   const state = getGuestHaState(world, guest.sid);
-  const told = hasBroadcast(world, from, node) ? getGuestMetrics(world, guest, node) : undefined;
+  const broadcast = hasBroadcast(world, from, node) ? getGuestMetrics(world, guest, node) : undefined;
   const row: Row = {};
-  if (told !== undefined) Object.assign(row, { cpu: told.up ? 0.02 : 0, disk: 0, diskread: 0, diskwrite: 0 });
+  if (broadcast !== undefined) Object.assign(row, { cpu: broadcast.up ? 0.02 : 0, disk: 0, diskread: 0, diskwrite: 0 });
   if (state !== undefined) row['hastate'] = state;
   row['id'] = `${guest.kind}/${guest.vmid}`;
   if (guest.lock !== undefined) row['lock'] = guest.lock;
-  if (told !== undefined) {
-    Object.assign(row, { maxcpu: guest.cores, maxdisk: guest.disks[0]?.bytes ?? 0, maxmem: guest.memoryBytes, mem: told.mem });
-    if (from.pve === 9 && node.pve === 9) row['memhost'] = told.mem;
+  if (broadcast !== undefined) {
+    Object.assign(row, { maxcpu: guest.cores, maxdisk: guest.disks[0]?.bytes ?? 0, maxmem: guest.memoryBytes, mem: broadcast.mem });
+    if (from.pve === 9 && node.pve === 9) row['memhost'] = broadcast.mem;
     Object.assign(row, { name: guest.name, netin: 0, netout: 0 });
   }
-  Object.assign(row, { node: guest.node, status: told?.status ?? 'unknown' });
+  Object.assign(row, { node: guest.node, status: broadcast?.status ?? 'unknown' });
   if (guest.tags.length > 0) row['tags'] = guest.tags.join(';');
   Object.assign(row, { template: guest.template ? 1 : 0, type: guest.kind });
-  if (told !== undefined) row['uptime'] = told.uptime;
+  if (broadcast !== undefined) row['uptime'] = broadcast.uptime;
   row['vmid'] = guest.vmid;
   return row;
 }
 
 function buildNodeRow(world: StatusWorld, from: SimNode, node: SimNode): Row {
   const member = world.corosync.view(from) === undefined || world.corosync.sees(from, node);
-  const isTold = hasBroadcast(world, from, node);
-  const told = member && isTold ? getNodeMetrics(world, node) : undefined;
+  const isKnown = hasBroadcast(world, from, node);
+  const broadcast = member && isKnown ? getNodeMetrics(world, node) : undefined;
   const ha = world.ha.node(node.name);
   const status = world.ha.used && ha.known ? ha.status : undefined;
   return {
     'cgroup-mode': 2,
-    ...(told === undefined ? {} : { cpu: 0.05, disk: getUsedRootBytes(node) }),
+    ...(broadcast === undefined ? {} : { cpu: 0.05, disk: getUsedRootBytes(node) }),
     ...(status === undefined ? {} : { hastate: status }),
     id: `node/${node.name}`,
     level: '',
-    ...(isTold ? { maxcpu: node.cpus, maxdisk: getRootFileSystem(node).totalBytes, maxmem: node.memoryBytes } : {}),
-    ...(told === undefined ? {} : { mem: told.mem }),
+    ...(isKnown ? { maxcpu: node.cpus, maxdisk: getRootFileSystem(node).totalBytes, maxmem: node.memoryBytes } : {}),
+    ...(broadcast === undefined ? {} : { mem: broadcast.mem }),
     node: node.name,
-    status: !member ? 'offline' : told === undefined ? 'unknown' : 'online',
+    status: !member ? 'offline' : broadcast === undefined ? 'unknown' : 'online',
     type: 'node',
-    ...(told === undefined ? {} : { uptime: told.uptime }),
+    ...(broadcast === undefined ? {} : { uptime: broadcast.uptime }),
   };
 }
 
 function buildStorageRow(world: StatusWorld, from: SimNode, node: SimNode, id: string): Row {
-  const storage = world.storages.all.find((one) => one.id === id);
+  const storage = world.storages.all.find((storage) => storage.id === id);
   const known = hasBroadcast(world, from, node) && world.storages.availableOn(id, node);
-  const { totalBytes, usedBytes } = world.storages.roomOn(id, node);
+  const { totalBytes, usedBytes } = world.storages.getUsage(id, node);
   return {
     content: storage?.content ?? '',
     ...(known ? { disk: usedBytes } : {}),

@@ -1,4 +1,4 @@
-/** The cluster's storages: which there are, who may use them, and whether a node sees them. */
+/** The cluster's storages: their definitions, their usage, and whether each node can reach them. */
 import { getGuestIpAddress } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { GiB } from '../world/spec.ts';
@@ -16,7 +16,7 @@ export interface SimStorage {
   readonly server: string | undefined;
 }
 
-/** Types that are shared by what they are. */
+/** Storages of these types are always shared. */
 export const sharedStorageTypes: ReadonlySet<string> = new Set([
   'iscsi',
   'nfs',
@@ -32,14 +32,14 @@ export const sharedStorageTypes: ReadonlySet<string> = new Set([
 export class SimStorages {
   readonly all: readonly SimStorage[];
   readonly #byId: ReadonlyMap<string, SimStorage>;
-  /** What was written since the world began less what was deleted, by `NODE/STORAGE`. */
+  /** The net bytes written during the simulation, by `NODE/STORAGE`. */
   readonly #written = new Map<string, number>();
-  /** Whether a guest runs; told by the world once it has guests. */
+  /** Returns whether a guest is running. The world sets this once its guests exist. */
   isUp: (vmid: number) => boolean = () => true;
 
   constructor(specs: Readonly<Record<string, StorageSpec>>) {
-    const withUsual: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...specs };
-    this.all = Object.entries(withUsual).map(([id, spec]) => withStorageDefaults(id, spec));
+    const withDefaults: Record<string, StorageSpec> = { local: { type: 'dir' }, shared: { type: 'nfs' }, ...specs };
+    this.all = Object.entries(withDefaults).map(([id, spec]) => withStorageDefaults(id, spec));
     this.#byId = new Map(this.all.map((storage) => [storage.id, storage]));
   }
 
@@ -47,37 +47,41 @@ export class SimStorages {
     return this.#byId.get(id)?.shared ?? false;
   }
 
-  /** Whether a node may and can use it. */
+  /** Returns whether the storage is both enabled for the node and reachable from it. */
   availableOn(id: string, node: SimNode): boolean {
     const storage = this.#byId.get(id);
     if (storage === undefined || node.missingStorages.has(id)) return false;
     return (storage.nodes?.includes(node.name) ?? true) && (storage.servedBy === undefined || this.isUp(storage.servedBy));
   }
 
-  /** How large it is there and how full: a local one is another on each node, and holds what was copied there. */
-  roomOn(id: string, node: SimNode): { readonly totalBytes: number; readonly usedBytes: number } {
+  /** Returns the size and usage of a storage on one node. A local storage is separate on each node and includes the disks copied there. */
+  getUsage(id: string, node: SimNode): { readonly totalBytes: number; readonly usedBytes: number } {
     const storage = this.#byId.get(id);
     const own = node.spec.storageRoom?.[id];
     const totalBytes = own?.totalBytes ?? storage?.totalBytes ?? 0;
-    const atFirst = own === undefined ? (storage?.usedBytes ?? 0) : own.totalBytes - own.freeBytes;
-    const usedBytes = atFirst + (this.#written.get(`${node.name}/${id}`) ?? 0);
+    const initiallyUsedBytes = own === undefined ? (storage?.usedBytes ?? 0) : own.totalBytes - own.freeBytes;
+    const usedBytes = initiallyUsedBytes + (this.#written.get(`${node.name}/${id}`) ?? 0);
     return { totalBytes, usedBytes: Math.min(totalBytes, Math.max(0, usedBytes)) };
   }
 
-  /** Takes room on a local storage, or gives it back where `bytes` is negative. @returns false when it is full now */
+  /**
+   * Allocates space on a local storage, or frees it if `bytes` is negative.
+   *
+   * @returns False if the storage is now full.
+   */
   write(id: string, node: SimNode, bytes: number): boolean {
     const key = `${node.name}/${id}`;
-    const { totalBytes, usedBytes } = this.roomOn(id, node);
+    const { totalBytes, usedBytes } = this.getUsage(id, node);
     this.#written.set(key, (this.#written.get(key) ?? 0) + bytes);
     return usedBytes + bytes <= totalBytes;
   }
 
-  /** Local storages of which more or less is used than at first. */
+  /** Returns the local storages whose usage has changed during the simulation. */
   changedOn(node: SimNode): readonly string[] {
     return this.all.filter(({ id }) => (this.#written.get(`${node.name}/${id}`) ?? 0) !== 0).map(({ id }) => id);
   }
 
-  /** Those that a node may use, seen or not. */
+  /** Returns the storages that are enabled for a node, whether or not they are reachable. */
   allowedOn(node: SimNode): readonly SimStorage[] {
     return this.all.filter(({ nodes }) => nodes?.includes(node.name) ?? true);
   }

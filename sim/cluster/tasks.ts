@@ -1,4 +1,4 @@
-/** PVE's tasks: what `/cluster/tasks` lists, with the ids it gives them. */
+/** Proxmox VE tasks and their UPIDs, as `/cluster/tasks` lists them. */
 import type { SimNode } from '../hosts/node.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 
@@ -12,13 +12,13 @@ export interface SimTask {
   readonly user: string;
   readonly startedAtS: number;
   endedAtS: number | undefined;
-  /** `OK`, or the error's free text; missing while it runs. */
+  /** `OK` or an error message. It is `undefined` while the task is running. */
   status: string | undefined;
-  /** What it wrote, line by line; its end is the last one. */
+  /** The lines of the task log. The last line of a finished task is its result. */
   readonly log: string[];
 }
 
-/** A node broadcasts its running tasks and so many of the ended ones. */
+/** A node broadcasts all its running tasks and this many finished ones. */
 const broadcastTasksPerNode = 25;
 
 export class SimTasks {
@@ -56,7 +56,7 @@ export class SimTasks {
     return task;
   }
 
-  /** Does something that begins a task, and tells of it before that task does anything. */
+  /** Calls `begin` and passes the task that it starts to `follower`, before that task does anything. */
   following<T>(follower: (task: SimTask) => void, begin: () => T): T {
     this.#follower = follower;
     try {
@@ -73,12 +73,12 @@ export class SimTasks {
     task.endedAtS = Math.floor(this.#timers.now() / 1000);
   }
 
-  /** What the node was doing ends without a verdict when its power goes. */
+  /** Ends the node's running tasks with `unexpected status`, as a power failure does. */
   nodeDown(node: string): void {
     for (const task of this.all) if (task.node === node) this.end(task, 'unexpected status');
   }
 
-  /** As the cluster is told, the newest first. */
+  /** Returns the tasks that the nodes broadcast to the cluster, newest first. */
   told(nodes: readonly string[]): SimTask[] {
     return nodes.flatMap((node) => {
       const own = this.all.filter((task) => task.node === node).reverse();

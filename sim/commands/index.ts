@@ -1,4 +1,4 @@
-/** The simulated commands, by program. One file for each of them or for a few that are twins. */
+/** The table of simulated commands, by program name. Each file implements one program or a few closely related ones. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { SimProgram } from '../hosts/process.ts';
 import type { SimCommandResult } from '../hosts/process-types.ts';
@@ -155,9 +155,10 @@ export const simulatedPrograms: Readonly<Record<string, SimProgram | undefined>>
 };
 
 /**
- * Runs one command on a host of the world, without the time it takes to get there and to start.
- * @param killed when it fires, the program gets the signal that ends it
- * @returns never, when the host is dark or goes dark before the command has ended
+ * Runs one command on a simulated host without connection or startup latency. The promise never settles if the host is down or
+ * goes down first.
+ *
+ * @param killed Kills the process when it aborts.
  */
 export function runSimulatedCommand(
   world: SimCluster,

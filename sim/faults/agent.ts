@@ -1,11 +1,11 @@
-/** What can befall the process that carries the run, its disk and its clock. */
+/** Faults that affect the proxroll process, its disk and its clock. */
 import { z } from 'zod';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { Fault } from './fault.ts';
 import { defineFaultSyntax } from './syntax.ts';
 
 export const agentFaults = {
-  /** Lab: `systemctl kill -s KILL`. */
+  /** The lab does this with `systemctl kill -s KILL`. */
   kill: (restartAfterMs?: number): Fault => ({
     title: 'agent killed',
     inject: ({ agent }) => {
@@ -13,7 +13,7 @@ export const agentFaults = {
       if (restartAfterMs !== undefined) agent.startAfter(restartAfterMs);
     },
   }),
-  /** SIGKILL in the middle of the next line it writes. */
+  /** Kills the agent in the middle of its next write. */
   killInWrite: (restartAfterMs?: number): Fault => ({
     title: 'agent killed in the middle of its next line',
     inject: ({ agent }) => {
@@ -27,10 +27,10 @@ export const agentFaults = {
       };
     },
   }),
-  /** Lab: a size-limited tmpfs. */
+  /** The lab does this with a size-limited tmpfs. */
   diskFull: (): Fault => ({ title: 'disk full', inject: ({ agent }) => (agent.disk.freeBytes = 0) }),
   diskRoomy: (): Fault => ({ title: 'disk has room again', inject: ({ agent }) => (agent.disk.freeBytes = Number.POSITIVE_INFINITY) }),
-  /** On all nodes, as their time server says. */
+  /** The clocks of all nodes jump together, as they would if their time server were wrong. */
   clockJumps: (ms: number): Fault => ({
     title: `clock jumps by ${ms / 1000} s`,
     inject: ({ world }) => {
@@ -40,8 +40,8 @@ export const agentFaults = {
 } as const;
 
 export const agentFaultSyntax = [
-  defineFaultSyntax({ kill: z.literal('agent'), torn: z.boolean().optional(), 'restart-after': timeSpanSchema.optional() }, (said) =>
-    (said.torn === true ? agentFaults.killInWrite : agentFaults.kill)(said['restart-after']),
+  defineFaultSyntax({ kill: z.literal('agent'), torn: z.boolean().optional(), 'restart-after': timeSpanSchema.optional() }, (fields) =>
+    (fields.torn === true ? agentFaults.killInWrite : agentFaults.kill)(fields['restart-after']),
   ),
   defineFaultSyntax({ disk: z.enum(['full', 'roomy']) }, ({ disk }) =>
     disk === 'full' ? agentFaults.diskFull() : agentFaults.diskRoomy(),

@@ -1,4 +1,4 @@
-/** What can befall the packages of a node and where they come from. */
+/** Faults that affect a node's packages and repositories. */
 import { z } from 'zod';
 import { applyPackageInstall, installPackageExternally, publishPackages, refreshPackageLists } from '../packages/apt.ts';
 import type { PackageSpec } from '../world/spec.ts';
@@ -7,7 +7,11 @@ import type { Fault } from './fault.ts';
 import { defineFaultSyntax } from './syntax.ts';
 
 export const aptFaults = {
-  /** @param name what whoever has the lock is at, and has installed when it is over; missing for one who only has it */
+  /**
+   * Makes another process hold dpkg's lock.
+   *
+   * @param name A package that this process is installing. It is installed when the lock is released.
+   */
   locked: (node: string, forMs?: number, name?: string): Fault => ({
     title: `apt is locked on ${node}${name === undefined ? '' : `, by somebody who is at ${name}`}`,
     inject: ({ world }) => {
@@ -21,7 +25,7 @@ export const aptFaults = {
       if (forMs !== undefined) world.timers.after(forMs, over);
     },
   }),
-  /** As when memory runs out. */
+  /** Kills dpkg as the out-of-memory killer would. */
   killed: (node: string): Fault => ({
     title: `dpkg is killed on ${node}`,
     inject: ({ world }) => {
@@ -32,7 +36,7 @@ export const aptFaults = {
       }
     },
   }),
-  /** Somebody else refreshes the lists: apt does not wait for that lock. */
+  /** Another process refreshes the package lists. apt does not wait for that lock. */
   listsLocked: (node: string, forMs?: number): Fault => ({
     title: `somebody else refreshes the package lists of ${node}`,
     inject: ({ world }) => {
@@ -41,7 +45,7 @@ export const aptFaults = {
       if (forMs !== undefined) world.timers.after(forMs, () => (apt.listsLockedBy = undefined));
     },
   }),
-  /** Somebody else downloads packages: apt does not wait for that lock either. */
+  /** Another process downloads packages. apt does not wait for that lock. */
   archivesLocked: (node: string, forMs?: number): Fault => ({
     title: `somebody else downloads packages on ${node}`,
     inject: ({ world }) => {
@@ -54,7 +58,7 @@ export const aptFaults = {
     title: `${name} is half configured on ${node}`,
     inject: ({ world }) => void world.node(node).apt.states.set(name, 'iF '),
   }),
-  /** apt unpacks packages that belong together before it sets up the first of them. */
+  /** apt unpacks related packages before it configures the first of them, so an interruption can leave this state. */
   unpacked: (node: string, name: string): Fault => ({
     title: `${name} is unpacked on ${node}, and waits for what it depends on`,
     inject: ({ world }) => {
@@ -91,13 +95,13 @@ export const aptFaults = {
     title: `a person on ${node}: apt-get update`,
     inject: ({ world }) => refreshPackageLists(world.node(node).apt),
   }),
-  /** A person ran `dpkg --configure -a` and it worked. */
+  /** An operator runs `dpkg --configure -a` successfully. */
   mended: (node: string): Fault => ({
     title: `dpkg is mended on ${node} by hand`,
     inject: ({ world }) => {
       const { apt } = world.node(node);
       apt.failing.clear();
-      apt.mend();
+      apt.repair();
     },
   }),
   upgraded: (node: string): Fault => ({
@@ -105,7 +109,7 @@ export const aptFaults = {
     inject: ({ world }) => {
       const { apt } = world.node(node);
       apt.failing.clear();
-      apt.mend();
+      apt.repair();
       for (const pending of apt.upgradable) applyPackageInstall(world, world.node(node), pending);
     },
   }),
@@ -120,19 +124,19 @@ export const aptFaults = {
 
 const nodeNameSchema = z.string();
 const definePackageFault = (apt: string, fault: (node: string, name: string) => Fault) =>
-  defineFaultSyntax({ apt: z.literal(apt), on: nodeNameSchema, package: z.string() }, (said) => fault(said.on, said.package));
+  defineFaultSyntax({ apt: z.literal(apt), on: nodeNameSchema, package: z.string() }, (fields) => fault(fields.on, fields.package));
 
 export const aptFaultSyntax = [
   defineFaultSyntax(
     { apt: z.literal('locked'), on: nodeNameSchema, for: timeSpanSchema.optional(), package: z.string().optional() },
-    (said) => aptFaults.locked(said.on, said.for, said.package),
+    (fields) => aptFaults.locked(fields.on, fields.for, fields.package),
   ),
-  defineFaultSyntax({ apt: z.literal('killed'), on: nodeNameSchema }, (said) => aptFaults.killed(said.on)),
-  defineFaultSyntax({ apt: z.literal('lists-locked'), on: nodeNameSchema, for: timeSpanSchema.optional() }, (said) =>
-    aptFaults.listsLocked(said.on, said.for),
+  defineFaultSyntax({ apt: z.literal('killed'), on: nodeNameSchema }, (fields) => aptFaults.killed(fields.on)),
+  defineFaultSyntax({ apt: z.literal('lists-locked'), on: nodeNameSchema, for: timeSpanSchema.optional() }, (fields) =>
+    aptFaults.listsLocked(fields.on, fields.for),
   ),
-  defineFaultSyntax({ apt: z.literal('archives-locked'), on: nodeNameSchema, for: timeSpanSchema.optional() }, (said) =>
-    aptFaults.archivesLocked(said.on, said.for),
+  defineFaultSyntax({ apt: z.literal('archives-locked'), on: nodeNameSchema, for: timeSpanSchema.optional() }, (fields) =>
+    aptFaults.archivesLocked(fields.on, fields.for),
   ),
   definePackageFault('half-configured', aptFaults.halfConfigured),
   definePackageFault('unpacked', aptFaults.unpacked),
@@ -140,11 +144,11 @@ export const aptFaultSyntax = [
   definePackageFault('asks-about-conffile', aptFaults.asksAboutConffile),
   definePackageFault('failing-postinst', aptFaults.failingPostinst),
   definePackageFault('wants-to-remove', aptFaults.wantsToRemove),
-  defineFaultSyntax({ apt: z.literal('repository-broken'), on: nodeNameSchema, uri: z.string(), says: z.string().optional() }, (said) =>
-    aptFaults.brokenRepository(said.on, said.uri, said.says),
+  defineFaultSyntax({ apt: z.literal('repository-broken'), on: nodeNameSchema, uri: z.string(), says: z.string().optional() }, (fields) =>
+    aptFaults.brokenRepository(fields.on, fields.uri, fields.says),
   ),
-  defineFaultSyntax({ apt: z.literal('repository-mended'), on: nodeNameSchema, uri: z.string() }, (said) =>
-    aptFaults.mendedRepository(said.on, said.uri),
+  defineFaultSyntax({ apt: z.literal('repository-mended'), on: nodeNameSchema, uri: z.string() }, (fields) =>
+    aptFaults.mendedRepository(fields.on, fields.uri),
   ),
   defineFaultSyntax(
     {
@@ -152,6 +156,6 @@ export const aptFaultSyntax = [
       on: z.array(z.string()),
       packages: z.array(z.strictObject({ name: z.string(), to: z.string() })),
     },
-    (said) => aptFaults.published(said.on, said.packages),
+    (fields) => aptFaults.published(fields.on, fields.packages),
   ),
 ];

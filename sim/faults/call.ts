@@ -1,4 +1,4 @@
-/** What can go wrong with one command on its way, in the words of a scenario (`call-faults.ts` strikes). */
+/** The scenario syntax for faults of a single command. `CallFaultInjector` injects them. */
 import { z } from 'zod';
 import type { CallFault } from '../runtime/call-faults.ts';
 import type { Fault } from './fault.ts';
@@ -14,8 +14,8 @@ function buildCallFault({ host, command, times }: CallSelector, how: string, doe
     ...(command === undefined ? {} : { command }),
     ...(times === undefined ? {} : { times }),
   };
-  const often = times === undefined || times === 1 ? '' : times > 1000 ? ', always' : `, ${times} times`;
-  const title = `${command ?? 'the next call'}${host === undefined ? '' : ` on ${host}`} ${how}${often}`;
+  const repeatText = times === undefined || times === 1 ? '' : times > 1000 ? ', always' : `, ${times} times`;
+  const title = `${command ?? 'the next call'}${host === undefined ? '' : ` on ${host}`} ${how}${repeatText}`;
   return { title, inject: ({ calls }) => calls.arm({ title, ...where, does }) };
 }
 
@@ -27,7 +27,7 @@ export const callFaultSyntax = [
       'too-late': z.boolean().optional(),
       ...callSelectorShape,
     },
-    (said) => buildCallFault(said, 'fails', { kind: 'fails', as: said.as, when: said['too-late'] === true ? 'after' : 'before' }),
+    (fields) => buildCallFault(fields, 'fails', { kind: 'fails', as: fields.as, when: fields['too-late'] === true ? 'after' : 'before' }),
   ),
   defineFaultSyntax(
     {
@@ -37,13 +37,16 @@ export const callFaultSyntax = [
       exit: z.number().int().optional(),
       ...callSelectorShape,
     },
-    (said) => buildCallFault(said, 'lies', { kind: 'exits', exitCode: said.exit ?? 0, stdout: said.says, stderr: said.complains ?? '' }),
+    (fields) =>
+      buildCallFault(fields, 'lies', { kind: 'exits', exitCode: fields.exit ?? 0, stdout: fields.says, stderr: fields.complains ?? '' }),
   ),
-  defineFaultSyntax({ call: z.literal('slow'), factor: z.number().min(1), ...callSelectorShape }, (said) =>
-    buildCallFault(said, 'is slow', { kind: 'slow', factor: said.factor }),
+  defineFaultSyntax({ call: z.literal('slow'), factor: z.number().min(1), ...callSelectorShape }, (fields) =>
+    buildCallFault(fields, 'is slow', { kind: 'slow', factor: fields.factor }),
   ),
-  defineFaultSyntax({ call: z.literal('never'), ...callSelectorShape }, (said) => buildCallFault(said, 'never answers', { kind: 'never' })),
-  defineFaultSyntax({ call: z.literal('repeats'), ...callSelectorShape }, (said) =>
-    buildCallFault(said, 'repeats its last answer', { kind: 'repeats' }),
+  defineFaultSyntax({ call: z.literal('never'), ...callSelectorShape }, (fields) =>
+    buildCallFault(fields, 'never answers', { kind: 'never' }),
+  ),
+  defineFaultSyntax({ call: z.literal('repeats'), ...callSelectorShape }, (fields) =>
+    buildCallFault(fields, 'repeats its last answer', { kind: 'repeats' }),
   ),
 ];

@@ -1,38 +1,38 @@
 /**
- * What every fault is. It is told to the log of the world, so that a golden log shows it; one with a twin in the lab
- * says which. They stand by what they strike: `agent.ts`, `node.ts`, `apt.ts`, `guest.ts`, `operator.ts`.
+ * The common type of all faults. Each injected fault is written to the world's log, so golden logs show it. The other files in
+ * this folder define the faults by target, and note how the lab reproduces them.
  */
 import type { SimAgent } from '../runtime/agent.ts';
 import type { CallFaultInjector } from '../runtime/call-faults.ts';
 import type { FaultEffect } from '../world/events.ts';
 import type { World } from '../world/world.ts';
 
-/** A fault in words, and what it does. */
+/** A fault's description for the log, and the function that injects it. */
 export interface Fault {
   readonly title: string;
-  /** The same for programs, where one asks for it. */
+  /** The effect as structured data, for invariants that need it. */
   readonly effect?: FaultEffect;
-  readonly inject: (scene: FaultContext) => void;
+  readonly inject: (context: FaultContext) => void;
 }
 
-/** What a person does to proxroll, in the words of its commands; `terminates` is `systemctl stop proxroll`. */
+/** An operator's action on proxroll itself. `terminates` stands for `systemctl stop proxroll`. */
 export type OperatorAction =
   | { readonly kind: 'pauses' | 'pauses-after-node' | 'stops' | 'resumes' | 'abandons' | 'terminates' }
-  /** proxroll reads it when it starts the next time. */
+  /** proxroll reads the new configuration at its next start. */
   | { readonly kind: 'edits-config'; readonly config: Readonly<Record<string, unknown>> }
-  /** A second proxroll, installed on another node. */
+  /** The operator starts a second proxroll on another node. */
   | { readonly kind: 'starts-another'; readonly node: string };
 
 export interface FaultContext {
   readonly world: World;
   readonly agent: SimAgent<unknown>;
   readonly calls: CallFaultInjector;
-  /** Lets a person act on proxroll. */
-  readonly person: (act: OperatorAction) => void;
+  /** Performs an operator's action on proxroll. */
+  readonly person: (action: OperatorAction) => void;
 }
 
-export function injectFault(scene: FaultContext, fault: Fault): void {
-  scene.world.beginning = undefined;
-  scene.world.log.record({ type: 'fault', text: fault.title, ...(fault.effect === undefined ? {} : { did: fault.effect }) });
-  fault.inject(scene);
+export function injectFault(context: FaultContext, fault: Fault): void {
+  context.world.replayer = undefined;
+  context.world.log.record({ type: 'fault', text: fault.title, ...(fault.effect === undefined ? {} : { effect: fault.effect }) });
+  fault.inject(context);
 }

@@ -1,4 +1,4 @@
-/** What can befall a guest, and what it refuses. */
+/** Faults that affect a guest. */
 import { z } from 'zod';
 import type { GuestSpec } from '../world/spec.ts';
 import type { World } from '../world/world.ts';
@@ -15,10 +15,10 @@ export const guestFaults = {
     title: `guest ${vmid} would migrate now`,
     inject: ({ world }) => (world.guest(vmid).refusal = undefined),
   }),
-  /** It is moved, and does not go on there. */
+  /** The guest is migrated, but does not resume on the target. */
   standsStill: (vmid: number): Fault => ({
     title: `guest ${vmid} will not go on once it is moved`,
-    inject: ({ world }) => (world.guest(vmid).standsStill = true),
+    inject: ({ world }) => (world.guest(vmid).stallsAfterMigration = true),
   }),
   goesOn: (vmid: number): Fault => ({
     title: `guest ${vmid} is resumed by hand`,
@@ -36,7 +36,7 @@ export const guestFaults = {
     title: `guest ${vmid} can start again`,
     inject: ({ world }) => (world.guest(vmid).failsToStart = false),
   }),
-  /** The HA manager gives up on it, as after a failed start. */
+  /** The HA manager puts the service into the error state, as it does after failed starts. */
   failsInHa: (vmid: number): Fault => ({
     title: `the HA service of guest ${vmid} is in error`,
     inject: ({ world }) => setHaState(world, vmid, 'error'),
@@ -45,7 +45,7 @@ export const guestFaults = {
     title: `the error of guest ${vmid} is cleared in HA`,
     inject: ({ world }) => setHaState(world, vmid, 'started'),
   }),
-  /** `ha-manager set SID --state started` for one that was `ignored`. */
+  /** This stands for `ha-manager set SID --state started` on an `ignored` service. */
   isManagedAgain: (vmid: number): Fault => ({
     title: `the HA manager is told to look after guest ${vmid} again`,
     inject: ({ world }) => {
@@ -75,7 +75,7 @@ export const guestFaults = {
     title: `guest ${vmid} is locked (${lock})`,
     inject: ({ world }) => (world.guest(vmid).lock = lock),
   }),
-  /** A replication of its disks is under way, and no migration begins meanwhile. */
+  /** A replication job is running, which blocks any migration. */
   replicates: (vmid: number, ms: number): Fault => ({
     title: `guest ${vmid} is being replicated`,
     inject: ({ world }) => (world.guest(vmid).replicatesUntilMs = world.timers.now() + ms),
@@ -84,10 +84,10 @@ export const guestFaults = {
     title: `guest ${vmid} is unlocked`,
     inject: ({ world }) => {
       world.guest(vmid).lock = undefined;
-      world.ha.kick();
+      world.ha.scheduleRound();
     },
   }),
-  /** Somebody moves it by hand while we work. */
+  /** An operator migrates the guest by hand during the run. */
   isMoved: (vmid: number, to: string): Fault => ({
     title: `guest ${vmid} is moved to ${to} by hand`,
     effect: { kind: 'moves-guest', vmid, node: to },
@@ -121,21 +121,25 @@ export const guestFaultSyntax = [
     'is-managed-again': guestFaults.isManagedAgain,
     'is-taken-out-of-ha': guestFaults.isTakenOutOfHa,
   }),
-  defineFaultSyntax({ guest: faultVmidSchema, 'is-moved-to': z.string() }, (said) => guestFaults.isMoved(said.guest, said['is-moved-to'])),
-  defineFaultSyntax({ guest: faultVmidSchema, 'fails-to-start-on': z.string() }, (said) =>
-    guestFaults.failsToStartOn(said.guest, said['fails-to-start-on']),
+  defineFaultSyntax({ guest: faultVmidSchema, 'is-moved-to': z.string() }, (fields) =>
+    guestFaults.isMoved(fields.guest, fields['is-moved-to']),
   ),
-  defineFaultSyntax({ guest: faultVmidSchema, 'is-locked': z.string() }, (said) => guestFaults.isLocked(said.guest, said['is-locked'])),
-  defineFaultSyntax({ guest: faultVmidSchema, 'replicates-for': timeSpanSchema }, (said) =>
-    guestFaults.replicates(said.guest, said['replicates-for']),
+  defineFaultSyntax({ guest: faultVmidSchema, 'fails-to-start-on': z.string() }, (fields) =>
+    guestFaults.failsToStartOn(fields.guest, fields['fails-to-start-on']),
+  ),
+  defineFaultSyntax({ guest: faultVmidSchema, 'is-locked': z.string() }, (fields) =>
+    guestFaults.isLocked(fields.guest, fields['is-locked']),
+  ),
+  defineFaultSyntax({ guest: faultVmidSchema, 'replicates-for': timeSpanSchema }, (fields) =>
+    guestFaults.replicates(fields.guest, fields['replicates-for']),
   ),
   defineFaultSyntax(
     { guest: faultVmidSchema, 'appears-on': z.string(), kind: z.enum(['qemu', 'lxc']).optional(), memory: byteSizeSchema.optional() },
-    (said) =>
-      guestFaults.appears(said.guest, {
-        on: said['appears-on'],
-        ...(said.kind === undefined ? {} : { kind: said.kind }),
-        ...(said.memory === undefined ? {} : { memoryBytes: said.memory }),
+    (fields) =>
+      guestFaults.appears(fields.guest, {
+        on: fields['appears-on'],
+        ...(fields.kind === undefined ? {} : { kind: fields.kind }),
+        ...(fields.memory === undefined ? {} : { memoryBytes: fields.memory }),
       }),
   ),
 ];
@@ -144,5 +148,5 @@ function setHaState(world: World, vmid: number, state: 'error' | 'started'): voi
   const service = world.ha.services.find(world.guest(vmid).sid);
   if (service === undefined) throw new Error(`guest ${vmid} is not in the HA manager's hands`);
   service.state = state;
-  world.ha.kick();
+  world.ha.scheduleRound();
 }

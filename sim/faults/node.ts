@@ -1,4 +1,4 @@
-/** What can befall a node: its power, its link, how it comes back from a boot, its disks, its ssh. */
+/** Faults that affect a node: its power, its network, its next boot, its disks and its SSH login. */
 import { z } from 'zod';
 import { getNewestKernel, type SimNode } from '../hosts/node.ts';
 import { GiB } from '../world/spec.ts';
@@ -8,7 +8,7 @@ import type { Fault } from './fault.ts';
 import { defineSimpleFaults, defineFaultSyntax } from './syntax.ts';
 
 export const nodeFaults = {
-  /** Lab: `cgroup.kill`. */
+  /** The lab does this with `cgroup.kill`. */
   goesDown: (node: string): Fault => ({
     title: `${node} loses power and stays off`,
     inject: ({ world }) => world.boot.cutPower(world.node(node), 'power', false),
@@ -18,7 +18,7 @@ export const nodeFaults = {
     inject: ({ world }) => world.boot.cutPower(world.node(node), 'power', true),
   }),
   isSwitchedOn: (node: string): Fault => ({ title: `${node} is switched on`, inject: ({ world }) => world.nodeCameUp(node) }),
-  /** Lab: `cgroup.freeze`. */
+  /** The lab does this with `cgroup.freeze`. */
   hangs: (node: string): Fault => ({
     title: `${node} hangs`,
     effect: { kind: 'hangs', node },
@@ -29,7 +29,7 @@ export const nodeFaults = {
     effect: { kind: 'goes-on', node },
     inject: ({ world }) => world.hang(node, false),
   }),
-  /** Lab: the switch side of its veth down. */
+  /** The lab does this by taking down the switch side of the node's veth pair. */
   losesLink: (node: string): Fault => ({
     title: `${node} is cut off`,
     effect: { kind: 'cuts-off', node },
@@ -40,7 +40,7 @@ export const nodeFaults = {
     title: `the link of ${node} flaps`,
     effect: { kind: 'flaps', node },
     inject: ({ world }) => {
-      for (let at = 0; at < 2 * times; at++) world.timers.after(at * everyMs, () => world.cut(node, at % 2 === 0));
+      for (let index = 0; index < 2 * times; index++) world.timers.after(index * everyMs, () => world.cut(node, index % 2 === 0));
     },
   }),
   returnsAfter: (node: string, ms: number): Fault => ({
@@ -82,21 +82,21 @@ export const nodeFaults = {
   bootsNewestByHand: (node: string): Fault => ({
     title: `${node} is booted by hand, with its newest kernel chosen from the menu`,
     inject: ({ world }) => {
-      const one = world.node(node);
-      one.badKernels.clear();
-      one.nextBoot = { ...one.nextBoot, fromMenu: getNewestKernel(one) };
-      world.boot.cutPower(one, 'power', true);
+      const host = world.node(node);
+      host.badKernels.clear();
+      host.nextBoot = { ...host.nextBoot, fromMenu: getNewestKernel(host) };
+      world.boot.cutPower(host, 'power', true);
     },
   }),
   bootsOldByHand: (node: string): Fault => ({
     title: `${node} is booted by hand, with the kernel before chosen from the menu and pinned`,
     inject: ({ world }) => {
-      const one = world.node(node);
-      one.nextBoot = { ...one.nextBoot, fromMenu: one.runningKernel };
-      one.pinnedKernel = one.runningKernel;
-      one.defaultKernel = one.runningKernel;
-      if (one.power === 'off') world.nodeCameUp(node);
-      else world.boot.cutPower(one, 'power', true);
+      const host = world.node(node);
+      host.nextBoot = { ...host.nextBoot, fromMenu: host.runningKernel };
+      host.pinnedKernel = host.runningKernel;
+      host.defaultKernel = host.runningKernel;
+      if (host.power === 'off') world.nodeCameUp(node);
+      else world.boot.cutPower(host, 'power', true);
     },
   }),
   returnsWithoutCluster: (node: string): Fault => ({
@@ -144,7 +144,7 @@ export const nodeFaults = {
     title: `${node} will return without its corosync link ${link}`,
     inject: ({ world }) => setNextBootFaults(world, node, { withoutCorosyncLink: link }),
   }),
-  /** It has no effect before the next boot. */
+  /** The missing disk has no effect until the next boot. */
   losesDisk: (node: string): Fault => ({
     title: `a disk that ${node} mounts when it boots is taken out`,
     effect: { kind: 'hinders-boot', node },
@@ -158,7 +158,7 @@ export const nodeFaults = {
       if (world.node(node).power === 'off') world.nodeCameUp(node);
     },
   }),
-  /** It has no effect before the next boot, either. */
+  /** The wrong entry in /etc/hosts has no effect until the next boot. */
   losesName: (node: string): Fault => ({
     title: `the name of ${node} leads to its loopback`,
     effect: { kind: 'hinders-boot', node },
@@ -186,7 +186,7 @@ export const nodeFaults = {
       world.corosync.join(world.node(node), 3_000);
     },
   }),
-  /** Lab: a file of that size on a size-limited tmpfs. */
+  /** The lab does this by filling a size-limited tmpfs. */
   runsFull: (node: string, path: string): Fault => ({
     title: `${path} runs full on ${node}`,
     inject: ({ world }) => fillFileSystem(world, node, path, 0),
@@ -237,40 +237,42 @@ export const nodeFaultSyntax = [
     'loses-its-name': nodeFaults.losesName,
     'finds-its-name': nodeFaults.findsName,
   }),
-  defineFaultSyntax({ node: nodeNameSchema, 'returns-after': timeSpanSchema }, (said) =>
-    nodeFaults.returnsAfter(said.node, said['returns-after']),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-after': timeSpanSchema }, (fields) =>
+    nodeFaults.returnsAfter(fields.node, fields['returns-after']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-storage': z.string() }, (said) =>
-    nodeFaults.returnsWithoutStorage(said.node, said['returns-without-storage']),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-storage': z.string() }, (fields) =>
+    nodeFaults.returnsWithoutStorage(fields.node, fields['returns-without-storage']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'returns-with-failed-unit': z.string() }, (said) =>
-    nodeFaults.returnsWithFailedUnit(said.node, said['returns-with-failed-unit']),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-with-failed-unit': z.string() }, (fields) =>
+    nodeFaults.returnsWithFailedUnit(fields.node, fields['returns-with-failed-unit']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-link': z.string() }, (said) =>
-    nodeFaults.returnsWithoutLink(said.node, said['returns-without-link']),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-link': z.string() }, (fields) =>
+    nodeFaults.returnsWithoutLink(fields.node, fields['returns-without-link']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'returns-with-kernel-error': z.string() }, (said) =>
-    nodeFaults.returnsWithKernelError(said.node, said['returns-with-kernel-error']),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-with-kernel-error': z.string() }, (fields) =>
+    nodeFaults.returnsWithKernelError(fields.node, fields['returns-with-kernel-error']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-corosync-link': z.number().int().min(0) }, (said) =>
-    nodeFaults.returnsWithoutCorosyncLink(said.node, said['returns-without-corosync-link']),
+  defineFaultSyntax({ node: nodeNameSchema, 'returns-without-corosync-link': z.number().int().min(0) }, (fields) =>
+    nodeFaults.returnsWithoutCorosyncLink(fields.node, fields['returns-without-corosync-link']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'loses-storage': z.string() }, (said) =>
-    nodeFaults.losesStorage(said.node, said['loses-storage']),
+  defineFaultSyntax({ node: nodeNameSchema, 'loses-storage': z.string() }, (fields) =>
+    nodeFaults.losesStorage(fields.node, fields['loses-storage']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'finds-storage': z.string() }, (said) =>
-    nodeFaults.findsStorage(said.node, said['finds-storage']),
+  defineFaultSyntax({ node: nodeNameSchema, 'finds-storage': z.string() }, (fields) =>
+    nodeFaults.findsStorage(fields.node, fields['finds-storage']),
   ),
-  defineFaultSyntax({ node: nodeNameSchema, 'runs-full': z.string() }, (said) => nodeFaults.runsFull(said.node, said['runs-full'])),
-  defineFaultSyntax({ node: nodeNameSchema, 'is-cleared': z.string() }, (said) => nodeFaults.isCleared(said.node, said['is-cleared'])),
-  defineFaultSyntax({ node: nodeNameSchema, link: z.enum(['cut', 'mended', 'flapping']) }, (said) => {
-    if (said.link === 'flapping') return nodeFaults.flaps(said.node, 15_000, 4);
-    return said.link === 'cut' ? nodeFaults.losesLink(said.node) : nodeFaults.getsLink(said.node);
+  defineFaultSyntax({ node: nodeNameSchema, 'runs-full': z.string() }, (fields) => nodeFaults.runsFull(fields.node, fields['runs-full'])),
+  defineFaultSyntax({ node: nodeNameSchema, 'is-cleared': z.string() }, (fields) =>
+    nodeFaults.isCleared(fields.node, fields['is-cleared']),
+  ),
+  defineFaultSyntax({ node: nodeNameSchema, link: z.enum(['cut', 'mended', 'flapping']) }, (fields) => {
+    if (fields.link === 'flapping') return nodeFaults.flaps(fields.node, 15_000, 4);
+    return fields.link === 'cut' ? nodeFaults.losesLink(fields.node) : nodeFaults.getsLink(fields.node);
   }),
   defineFaultSyntax({ qdevice: z.enum(['gone', 'back']) }, ({ qdevice }) => nodeFaults.qdevice(qdevice === 'back')),
 ];
 
-/** Somebody puts the file right. */
+/** Restores a file to its content at the start of the simulation. */
 export function restoreOriginalFile({ files, spec }: SimNode, path: string): void {
   const text = spec.files?.[path];
   if (text === undefined) files.delete(path);

@@ -1,4 +1,4 @@
-/** What a person does while proxroll works: to the cluster, and to proxroll itself. */
+/** Actions that an operator takes during a run, on the cluster or on proxroll itself. */
 import { z } from 'zod';
 import { timeSpanSchema } from '../scenario/yaml/parse-yaml.ts';
 import type { Fault, OperatorAction } from './fault.ts';
@@ -17,8 +17,8 @@ export const operatorFaults = {
       world.timers.after(takesMs, () => {
         world.tasks.end(task, 'OK');
         if (guest.lock === 'backup') guest.lock = undefined;
-        // The HA manager may have waited for that.
-        world.ha.kick();
+        // The HA manager may have been waiting for the lock.
+        world.ha.scheduleRound();
       });
     },
   }),
@@ -30,7 +30,7 @@ export const operatorFaults = {
       const task = { pid: node.nextPid(), startedAtS: Math.floor(world.timers.now() / 1000), type, id };
       node.backupTasks = [...node.backupTasks, task];
       world.timers.after(takesMs, () => {
-        node.backupTasks = node.backupTasks.filter((one) => one !== task);
+        node.backupTasks = node.backupTasks.filter((other) => other !== task);
       });
     },
   }),
@@ -59,7 +59,7 @@ export const operatorFaults = {
     title: `guest ${vmid} is started by hand`,
     inject: ({ world }) => {
       const guest = world.guest(vmid);
-      // On a node that is off nobody can.
+      // Nobody can start a guest on a node that is down.
       if (!world.node(guest.node).alive) return;
       guest.meantToRun = true;
       void world.guests.start(guest, world.node(guest.node));
@@ -78,17 +78,17 @@ export const operatorFaults = {
   putsIntoMaintenance: (node: string): Fault => ({
     title: `a person puts ${node} into HA maintenance`,
     effect: { kind: 'puts-into-maintenance', node },
-    inject: ({ world }) => world.ha.ask({ kind: 'maintenance', node, on: true, atMs: world.timers.now() }),
+    inject: ({ world }) => world.ha.queueCommand({ kind: 'maintenance', node, on: true, atMs: world.timers.now() }),
   }),
   setsCrs: (crs: string): Fault => ({
     title: `a person sets crs to ${crs}`,
     effect: { kind: 'sets-crs', crs },
     inject: ({ world }) => world.setCrs(crs),
   }),
-  acts: (act: OperatorAction): Fault => ({ title: describeOperatorAction(act), inject: ({ person }) => person(act) }),
+  acts: (action: OperatorAction): Fault => ({ title: describeOperatorAction(action), inject: ({ person }) => person(action) }),
 } as const;
 
-/** `qm stop` and `qm shutdown` tell the HA manager to leave the guest down. */
+/** `qm stop` and `qm shutdown` also tell the HA manager to keep the guest stopped. */
 function requestHaStop(guest: SimGuest, { ha }: World): void {
   const service = ha.manages(guest) ? ha.services.find(guest.sid) : undefined;
   if (service !== undefined) ha.services.request(service, 'stopped');
@@ -96,21 +96,21 @@ function requestHaStop(guest: SimGuest, { ha }: World): void {
 
 const nodeNameSchema = z.string();
 const defineNodeAction = (person: string, fault: (node: string) => Fault) =>
-  defineFaultSyntax({ person: z.literal(person), node: nodeNameSchema }, (said) => fault(said.node));
+  defineFaultSyntax({ person: z.literal(person), node: nodeNameSchema }, (fields) => fault(fields.node));
 
 export const operatorFaultSyntax = [
-  defineFaultSyntax({ person: z.literal('starts-backup'), guest: faultVmidSchema, takes: timeSpanSchema }, (said) =>
-    operatorFaults.startsBackup(said.guest, said.takes),
+  defineFaultSyntax({ person: z.literal('starts-backup'), guest: faultVmidSchema, takes: timeSpanSchema }, (fields) =>
+    operatorFaults.startsBackup(fields.guest, fields.takes),
   ),
-  defineFaultSyntax({ person: z.literal('starts-server-task'), node: nodeNameSchema, task: z.string(), takes: timeSpanSchema }, (said) =>
-    operatorFaults.startsServerTask(said.node, said.task, said.takes),
+  defineFaultSyntax({ person: z.literal('starts-server-task'), node: nodeNameSchema, task: z.string(), takes: timeSpanSchema }, (fields) =>
+    operatorFaults.startsServerTask(fields.node, fields.task, fields.takes),
   ),
   defineFaultSyntax({ person: z.literal('stops-guest'), guest: faultVmidSchema }, ({ guest }) => operatorFaults.stopsGuest(guest)),
   defineFaultSyntax({ person: z.literal('kills-guest'), guest: faultVmidSchema }, ({ guest }) => operatorFaults.killsGuest(guest)),
   defineFaultSyntax({ person: z.literal('starts-guest'), guest: faultVmidSchema }, ({ guest }) => operatorFaults.startsGuest(guest)),
   defineFaultSyntax({ person: z.literal('sets-crs'), to: z.string() }, ({ to }) => operatorFaults.setsCrs(to)),
-  defineFaultSyntax({ person: z.literal('holds'), node: nodeNameSchema, because: z.string() }, (said) =>
-    operatorFaults.holdsNode(said.node, said.because),
+  defineFaultSyntax({ person: z.literal('holds'), node: nodeNameSchema, because: z.string() }, (fields) =>
+    operatorFaults.holdsNode(fields.node, fields.because),
   ),
   defineNodeAction('stops-node', operatorFaults.stopsNode),
   defineNodeAction('lets-go', operatorFaults.releasesNode),
@@ -127,8 +127,8 @@ export const operatorFaultSyntax = [
   ),
 ];
 
-function describeOperatorAction(act: OperatorAction): string {
-  switch (act.kind) {
+function describeOperatorAction(action: OperatorAction): string {
+  switch (action.kind) {
     case 'pauses':
       return 'a person: proxroll pause';
     case 'pauses-after-node':
@@ -144,9 +144,9 @@ function describeOperatorAction(act: OperatorAction): string {
     case 'edits-config':
       return 'a person edits the config';
     case 'starts-another':
-      return `a person on ${act.node}: systemctl start proxroll`;
+      return `a person on ${action.node}: systemctl start proxroll`;
     default: {
-      const other: never = act;
+      const other: never = action;
       return other;
     }
   }

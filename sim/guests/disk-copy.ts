@@ -1,6 +1,6 @@
 /**
- * Local disks that go with a guest. Nobody asks for room beforehand: thin pools and sparse files take what is written until
- * they are full, and then every guest that uses them there gets I/O errors.
+ * The copy of a guest's local disks during a migration. Free space is not checked in advance: thin pools and sparse files
+ * accept writes until they are full, and then every guest on that storage gets I/O errors.
  */
 import type { SimGuestDisk } from './guest.ts';
 import type { MigrationRequest } from './migration-request.ts';
@@ -21,7 +21,7 @@ export class MigrationDiskCopy {
   constructor(world: DiskCopyWorld, move: MigrationRequest) {
     this.#world = world;
     this.#move = move;
-    // What a replica has already is not sent again.
+    // Disks that already have a replica on the target are not copied again.
     const replicated = move.guest.replicas.has(move.to.name);
     this.#disks = move.guest.disks.filter((disk) => !world.storages.isShared(disk.storage) && !(replicated && disk.replicated !== false));
   }
@@ -30,26 +30,30 @@ export class MigrationDiskCopy {
     return this.#disks.reduce((sum, disk) => sum + disk.bytes, 0);
   }
 
-  /** So much of it is written by now, from 0 to 1. @returns the storage that is full by that */
-  reach(share: number): string | undefined {
+  /**
+   * Advances the copy to `share`, from 0 to 1.
+   *
+   * @returns The storage that has filled up, if any.
+   */
+  advanceTo(share: number): string | undefined {
     const { to } = this.#move;
-    const more = share - this.#share;
+    const extra = share - this.#share;
     this.#share = share;
-    const full = this.#disks.filter(({ storage, bytes }) => !this.#world.storages.write(storage, to, bytes * more)).at(0)?.storage;
+    const full = this.#disks.filter(({ storage, bytes }) => !this.#world.storages.write(storage, to, bytes * extra)).at(0)?.storage;
     if (full !== undefined)
       for (const guest of this.#world.guests.upOn(to.name))
-        if (guest.disks.some(({ storage }) => storage === full)) this.#world.guests.lackSpace(guest, full);
+        if (guest.disks.some(({ storage }) => storage === full)) this.#world.guests.handleStorageFull(guest, full);
     return full;
   }
 
-  /** The guest lives on the copy now, and the source deletes its own. */
-  arrived(): void {
+  /** Completes the copy and frees the disks on the source node. */
+  complete(): void {
     for (const { storage, bytes } of this.#disks) this.#world.storages.write(storage, this.#move.from, -bytes);
     this.#share = 0;
   }
 
-  /** Cut short: the target deletes what it has. */
-  dropped(): void {
+  /** Aborts the copy and frees the partial disks on the target node. */
+  abort(): void {
     for (const { storage, bytes } of this.#disks) this.#world.storages.write(storage, this.#move.to, -bytes * this.#share);
     this.#share = 0;
   }

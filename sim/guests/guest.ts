@@ -1,9 +1,9 @@
-/** One simulated VM or container: where it lies, whether it runs, and the config file that says what it is. */
+/** One simulated VM or container: its location, its run state and its configuration file. */
 import type { SimNode } from '../hosts/node.ts';
 import { GiB, MiB } from '../world/spec.ts';
 import type { GuestSpec, HaResourceSpec } from '../world/spec.ts';
 
-/** `io-error`: QEMU holds it at a write that failed. */
+/** `io-error` means that QEMU has paused the VM because a write failed. */
 export type GuestRunState = 'running' | 'stopped' | 'paused' | 'io-error';
 
 export interface GuestInterruption {
@@ -16,12 +16,12 @@ export interface SimGuestDisk {
   readonly storage: string;
   readonly volume: string;
   readonly bytes: number;
-  /** Left out by replication (`replicate=0`). */
+  /** Set if the disk is excluded from replication (`replicate=0`). */
   readonly replicated?: false;
 }
 
 export interface SimReplica {
-  /** On the world's clock; missing when it never was synced. */
+  /** The simulated time of the last sync, or `undefined` if there was none. */
   readonly syncedAtMs?: number;
   readonly error?: string;
   readonly disabled?: boolean;
@@ -31,8 +31,8 @@ export class SimGuest {
   readonly kind: 'qemu' | 'lxc';
   readonly name: string;
   readonly memoryBytes: number;
-  /** Of its node's memory while it runs. */
-  readonly takesBytes: number;
+  /** The node memory that the guest uses while it runs. */
+  readonly usedMemoryBytes: number;
   readonly cores: number;
   readonly template: boolean;
   readonly tags: readonly string[];
@@ -41,65 +41,65 @@ export class SimGuest {
   readonly startMs: number | undefined;
   readonly ha: HaResourceSpec | undefined;
   shutdownMs: number | 'never' | undefined;
-  /** The node its config lies on. */
+  /** The node that owns the guest's configuration. */
   node: string;
-  /** Whether its config still exists. */
+  /** False once the guest has been deleted. */
   exists = true;
   status: GuestRunState;
-  /** What it was before its last change, which metrics still show until the next broadcast. */
+  /** The previous status, which the cluster keeps showing until the next broadcast. */
   statusBefore: GuestRunState;
   changedAtMs = 0;
   startedAtMs = 0;
   pid = 0;
-  /** Times it stopped running although nobody inside wanted it to. */
+  /** Every occasion on which the guest was stopped from outside. */
   readonly interruptions: GuestInterruption[] = [];
-  /** Set while it is on its way: where to. */
+  /** The target node while a migration is in progress. */
   movingTo: string | undefined;
-  /** Until when a replication of its disks runs. */
+  /** The time at which the current replication job ends. */
   replicatesUntilMs = 0;
-  /** Until when a tool holds the lock of its config while it waits for a shutdown: nobody else begins anything with it. */
+  /** A shutdown command holds the configuration lock until this time, which blocks other operations. */
   heldUntilMs = 0;
-  /** How often its system was started. */
+  /** The number of times the guest has been started. */
   starts = 0;
-  /** How a migration away ends at once, with this text; for guests that refuse. */
+  /** If set, every migration of this guest fails immediately with this message. */
   refusal: string | undefined;
-  /** Replicas of its volumes, by node; they change sides when it moves to one. */
+  /** The replicas of the guest's volumes, by node. Replication reverses direction when the guest moves to one of these nodes. */
   replicas: ReadonlyMap<string, SimReplica>;
   snapshots: readonly string[];
-  /** Those of them that were cut off as they were made or removed: nobody goes back to one. */
+  /** Snapshots whose creation or deletion was interrupted. They cannot be rolled back to. */
   readonly incomplete = new Set<string>();
-  /** The snapshot that it went back to last, as long as it has not run since. */
-  liesAt: string | undefined;
-  /** When each snapshot was taken. One that the world began with has no entry. */
+  /** The snapshot of the last rollback, until the guest runs again. */
+  rolledBackTo: string | undefined;
+  /** The creation time of each snapshot. Snapshots from before the simulation have no entry. */
   readonly snapshotTakenAtMs = new Map<string, number>();
-  /** What puts the system inside back to each of them. */
+  /** For each snapshot, a function that restores the guest's operating system to it. */
   readonly saved = new Map<string, () => void>();
-  /** Where the system in it is a real one: keeps it as it is. @returns what puts it back */
+  /** Saves the state of a real operating system, as the lab uses, and returns a function that restores it. */
   keepSystem: (() => () => void) | undefined;
-  /** Its disks lie where none can be made. */
+  /** True if the guest's storage does not support snapshots. */
   readonly withoutSnapshots: boolean;
-  /** Storages that Proxmox VE itself finds unavailable for it, by node, although they are broadcast as available. */
+  /** Storages that the migration check reports as unavailable, by node, although the node broadcasts them as available. */
   readonly unavailable: Readonly<Record<string, readonly string[]>>;
-  /** The system inside it, for whoever gets in. */
+  /** The guest's operating system, if commands can run in it. */
   inside: SimNode | undefined;
-  /** Services in it that do not come up with a start once something was installed. */
+  /** Services that fail to start when the guest restarts after an upgrade. */
   readonly losesServices: readonly string[];
   readonly hangsOnceUpgraded: boolean;
-  /** Its kernel hangs: nobody gets in, and it hears no shutdown. */
+  /** True if the guest's kernel hangs, so that it accepts no connections and ignores shutdown requests. */
   hangs = false;
-  /** Where it was when the world began. */
+  /** The node that the guest was on at the start of the simulation. */
   readonly home: string;
-  /** Whether it should run, for the end of a run to be judged: it did when the world began, or a person has started it since. */
+  /** True if the guest must be running after the run, because it ran initially or an operator has started it. */
   meantToRun: boolean;
-  /** A VM is not told to go on on the target, a container is not started there, and the migration ends with problems. */
-  standsStill = false;
-  /** It has what it needs on no node, and every attempt to start it ends with an error. */
+  /** If true, the next migration "finishes with problems": a VM is not resumed on the target, and a container is not started. */
+  stallsAfterMigration = false;
+  /** If true, the guest fails to start on every node. */
   failsToStart = false;
-  /** A node that lacks something it needs, such as a bridge or a device. */
+  /** A node on which the guest fails to start, for example because a bridge or device is missing. */
   failsToStartOn: string | undefined;
   #extra: Readonly<Record<string, string>>;
-  /** Settings that its next start uses. */
-  #next: Readonly<Record<string, string>> = {};
+  /** Pending configuration changes that take effect at the next start. */
+  #pendingConfig: Readonly<Record<string, string>> = {};
   readonly #damaged: boolean;
   #lock: string | undefined;
   #text: string | undefined;
@@ -114,7 +114,7 @@ export class SimGuest {
     this.hangsOnceUpgraded = spec.inside?.hangsOnceUpgraded === true;
     this.name = spec.name ?? `${this.kind === 'qemu' ? 'vm' : 'ct'}${vmid}`;
     this.memoryBytes = spec.memoryBytes ?? 2 * GiB;
-    this.takesBytes = spec.takesBytes ?? this.memoryBytes;
+    this.usedMemoryBytes = spec.takesBytes ?? this.memoryBytes;
     this.cores = spec.cores ?? 2;
     this.template = spec.template ?? false;
     this.tags = [...(spec.tags ?? [])].sort();
@@ -130,7 +130,7 @@ export class SimGuest {
     this.replicas = new Map(
       Object.entries(spec.replicas ?? {}).map(([target, { ageMs, ...rest }]) => [
         target,
-        // On the world's clock once it begins.
+        // `initializeTimes` adds the start time of the simulation later.
         { ...rest, ...(ageMs === undefined ? {} : { syncedAtMs: -ageMs }) },
       ]),
     );
@@ -143,8 +143,8 @@ export class SimGuest {
     this.disks = [...buildMainDisks(this.kind, vmid, spec), ...parseExtraDisks(this.#extra)];
   }
 
-  /** Ages become times. */
-  worldBegins(nowMs: number): void {
+  /** Converts the ages of replicas from the spec into simulated times. */
+  initializeTimes(nowMs: number): void {
     this.replicas = new Map(
       [...this.replicas].map(([node, { syncedAtMs, ...rest }]) => [
         node,
@@ -170,12 +170,12 @@ export class SimGuest {
     this.#text = undefined;
   }
 
-  /** Has a process, running or paused. */
+  /** True if the guest has a process, whether running or paused. */
   get up(): boolean {
     return this.status !== 'stopped';
   }
 
-  /** Keys of raw host devices, which pin a VM to its node. */
+  /** The configuration keys of raw host devices, which tie a VM to its node. */
   get localDevices(): readonly string[] {
     return Object.entries(this.#extra)
       .filter(
@@ -187,7 +187,7 @@ export class SimGuest {
       .map(([key]) => key);
   }
 
-  /** Resource mappings that it uses, by key. */
+  /** The resource mappings that the guest uses, by configuration key. */
   get mapped(): ReadonlyMap<string, string> {
     return new Map(
       Object.entries(this.#extra).flatMap(([key, value]) => {
@@ -198,12 +198,12 @@ export class SimGuest {
     );
   }
 
-  /** What a running VM cannot take along. */
-  get heldWhileRunning(): readonly string[] {
+  /** The configuration keys that prevent live migration. */
+  get liveMigrationBlockers(): readonly string[] {
     return Object.keys(this.#extra).filter((key) => key === 'amd-sev' || key === 'intel-tdx');
   }
 
-  /** Paths of the host that a container mounts and that nobody calls shared. */
+  /** The configuration keys of a container's bind mounts that are not marked as shared. */
   get bindMounts(): readonly string[] {
     if (this.kind !== 'lxc') return [];
     return Object.entries(this.#extra).flatMap(([key, value]) =>
@@ -211,33 +211,33 @@ export class SimGuest {
     );
   }
 
-  /** Path of its config below `/etc/pve`. */
+  /** The path of the configuration file, relative to `/etc/pve`. */
   get configPath(): string {
     if (this.#path?.node !== this.node)
       this.#path = { node: this.node, path: `nodes/${this.node}/${this.kind === 'qemu' ? 'qemu-server' : 'lxc'}/${this.vmid}.conf` };
     return this.#path.path;
   }
 
-  /** `qm set`: a running VM has to be shut down and started for it. */
+  /** Simulates `qm set`. A running VM applies the change only after a full stop and start. */
   set(key: string, value: string): void {
-    this.#next = { ...this.#next, [key]: value };
-    if (!this.up) this.applyNext();
+    this.#pendingConfig = { ...this.#pendingConfig, [key]: value };
+    if (!this.up) this.applyPendingConfig();
   }
 
-  applyNext(): void {
-    this.#extra = { ...this.#extra, ...this.#next };
-    this.#next = {};
+  applyPendingConfig(): void {
+    this.#extra = { ...this.#extra, ...this.#pendingConfig };
+    this.#pendingConfig = {};
     this.#text = undefined;
   }
 
-  /** As `qm config` prints it, with what is still to come. */
-  get configToCome(): string {
-    const changed = Object.entries(this.#next);
+  /** The configuration as `qm config` prints it, including pending changes. */
+  get configWithPending(): string {
+    const changed = Object.entries(this.#pendingConfig);
     const kept = this.config.split('\n').filter((line) => !changed.some(([key]) => line.startsWith(`${key}: `)));
     return [...changed.map(([key, value]) => `${key}: ${value}`), ...kept].join('\n');
   }
 
-  /** The config file. */
+  /** The content of the configuration file. */
   get config(): string {
     this.#text ??= (this.kind === 'qemu' ? secretLines : '').concat(
       ...Object.entries(this.configLines).map(([key, value]) => `${key}: ${value}\n`),
@@ -247,12 +247,12 @@ export class SimGuest {
     return this.#text;
   }
 
-  /** A line of the config that is there only where the world's description has it; `buildConfigLines` makes all of them. */
+  /** Returns a configuration value only if it was set explicitly. `configLines` also includes the generated ones. */
   given(key: string): string | undefined {
     return this.#extra[key];
   }
 
-  /** The config by key, in the order in which `qm config` prints it. */
+  /** All configuration values by key, in the order that `qm config` prints them. */
   get configLines(): Readonly<Record<string, string>> {
     const lines: Record<string, string> = { ...(this.kind === 'qemu' ? this.#qemuLines() : this.#lxcLines()) };
     if (this.onBoot) lines['onboot'] = '1';
@@ -290,7 +290,7 @@ export class SimGuest {
   }
 }
 
-/** What people keep in configs, where it must not leave them: the invariants look for these. */
+/** Every VM configuration contains these planted secrets, and an invariant checks that they never leak. */
 const secretLines = '#root password%3A planted-note-7f3a\ncipassword: planted-cipassword-5e1d\n';
 
 function buildMainDisks(kind: 'qemu' | 'lxc', vmid: number, spec: GuestSpec): SimGuestDisk[] {
@@ -302,7 +302,7 @@ function buildMainDisks(kind: 'qemu' | 'lxc', vmid: number, spec: GuestSpec): Si
   return [{ key, storage, volume: `${vmid}/vm-${vmid}-disk-0.raw`, bytes }];
 }
 
-/** Disks that the further config lines name. */
+/** Returns the disks defined in the additional configuration lines. */
 function parseExtraDisks(extra: Readonly<Record<string, string>>): SimGuestDisk[] {
   return Object.entries(extra).flatMap(([key, value]) => {
     if (!/^((scsi|sata|ide|virtio|efidisk|tpmstate|unused|mp)\d+|rootfs)$/.test(key)) return [];
@@ -319,7 +319,7 @@ export function getGuestMacAddress(vmid: number): string {
   return `BC:24:11:${hex.slice(0, 2)}:${hex.slice(2, 4)}:${hex.slice(4, 6)}`;
 }
 
-/** Guests have a network of their own. */
+/** Returns a guest's IP address. Guests have their own subnet. */
 export function getGuestIpAddress(vmid: number): string {
   return `10.98.${(vmid >> 8) & 255}.${vmid & 255}`;
 }

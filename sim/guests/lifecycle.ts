@@ -1,4 +1,4 @@
-/** Starting and stopping guests on their nodes. Each call is one of PVE's tasks and takes the time that takes. */
+/** Starts and stops guests on their nodes. Each operation is a Proxmox VE task with a realistic duration. */
 import type { SimGuest } from './guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { bootPlainHost } from '../hosts/machines.ts';
@@ -14,7 +14,7 @@ interface GuestWorld extends SimHosts {
   readonly pmxcfs: { touchGuests(): void };
 }
 
-/** How a task ended: `OK` or its error. */
+/** The result of a task: `OK` or an error message. */
 export type TaskExitStatus = string;
 
 export class SimGuests {
@@ -28,7 +28,7 @@ export class SimGuests {
     this.#byId = new Map(this.#all.map((guest) => [guest.vmid, guest]));
   }
 
-  /** All there are, by vmid. */
+  /** All existing guests, ordered by VMID. */
   get all(): readonly SimGuest[] {
     return this.#all;
   }
@@ -42,7 +42,7 @@ export class SimGuests {
     return this.#all.filter((guest) => guest.node === node);
   }
 
-  /** Those that have a process on the node. */
+  /** Returns the guests that are running or paused on the node. */
   upOn(node: string): SimGuest[] {
     return this.#all.filter((guest) => guest.node === node && guest.up);
   }
@@ -65,9 +65,9 @@ export class SimGuests {
     return new Promise((resolve) => {
       world.timers.after(world.around('guests', guest.startMs ?? world.latencies.guestStartMs), () => {
         if (task.status !== undefined) return resolve(task.status);
-        // A guest whose disk is not there does not start, and nobody tries again (that pve-guests does not is an inference).
+        // A guest whose disk is unavailable fails to start. That pve-guests does not retry is an assumption.
         const lacksDisk = guest.disks.some(({ key, storage }) => !key.startsWith('unused') && !world.storages.availableOn(storage, node));
-        // Once a node has its order to go down, systemd refuses the scope of a VM and the service of a container.
+        // On a node that is shutting down, systemd refuses to start a VM's scope or a container's service.
         const refused =
           !node.alive ||
           node.power === 'stopping' ||
@@ -76,34 +76,35 @@ export class SimGuests {
           lacksDisk ||
           guest.failsToStart ||
           guest.failsToStartOn === node.name;
-        const lack = refused ? 'start failed' : findGuestStartError(world, guest, node);
-        if (lack === undefined && !guest.up) this.run(guest, 'started');
-        world.tasks.end(task, lack ?? 'OK');
+        const startError = refused ? 'start failed' : findGuestStartError(world, guest, node);
+        if (startError === undefined && !guest.up) this.run(guest, 'started');
+        world.tasks.end(task, startError ?? 'OK');
         resolve(task.status ?? 'OK');
       });
     });
   }
 
   /**
-   * Asks it to shut down and waits for it.
-   * @param why what the guest's interruption is told as
-   * @param force stops it hard when the time is up
+   * Requests a shutdown and waits for it.
+   *
+   * @param why The reason that is logged for the interruption.
+   * @param force Stops the guest forcibly when the timeout expires.
    */
   shutdown(guest: SimGuest, node: SimNode, timeoutMs: number, why: string, force = false): Promise<TaskExitStatus> {
     const { world, task } = this.#task(node, guest, guest.kind === 'qemu' ? 'qmshutdown' : 'vzshutdown');
     const takesMs = guest.hangs ? 'never' : (guest.shutdownMs ?? world.latencies.guestShutdownMs);
-    const intimeMs = takesMs === 'never' ? Number.POSITIVE_INFINITY : world.around('guests', takesMs);
+    const durationMs = takesMs === 'never' ? Number.POSITIVE_INFINITY : world.around('guests', takesMs);
     if (guest.inside !== undefined && takesMs !== 'never') guest.inside.power = 'stopping';
-    guest.heldUntilMs = world.timers.now() + Math.min(intimeMs, timeoutMs);
+    guest.heldUntilMs = world.timers.now() + Math.min(durationMs, timeoutMs);
     return new Promise((resolve) => {
-      world.timers.after(Math.min(intimeMs, timeoutMs), () => {
+      world.timers.after(Math.min(durationMs, timeoutMs), () => {
         if (task.status !== undefined) return resolve(task.status);
-        const late = intimeMs > timeoutMs;
+        const late = durationMs > timeoutMs;
         if (guest.node === node.name && (!late || force)) this.halt(guest, why);
-        // The tool has given up; the guest goes on shutting down, also where it was moved meanwhile.
+        // The command has timed out, but the guest continues to shut down, even if it has been moved in the meantime.
         const { starts } = guest;
-        if (late && !force && Number.isFinite(intimeMs))
-          world.timers.after(intimeMs - timeoutMs, () => {
+        if (late && !force && Number.isFinite(durationMs))
+          world.timers.after(durationMs - timeoutMs, () => {
             if (guest.exists && guest.starts === starts) this.halt(guest, why);
           });
         world.tasks.end(task, late && !force ? 'VM quit/powerdown failed - got timeout' : 'OK');
@@ -112,21 +113,21 @@ export class SimGuests {
     });
   }
 
-  /** It runs from this moment. */
+  /** Marks the guest as running. */
   run(guest: SimGuest, how: 'started' | 'moved'): void {
     this.#change(guest, 'running');
     guest.startedAtMs = this.#world.timers.now();
     guest.pid = this.#world.node(guest.node).nextPid();
-    guest.liesAt = undefined;
+    guest.rolledBackTo = undefined;
     if (how === 'started') {
-      guest.applyNext();
+      guest.applyPendingConfig();
       guest.starts++;
       this.#bootInside(guest);
     }
     this.#world.log.record({ type: 'guest.runs', vmid: guest.vmid, title: guest.title, node: guest.node, how });
   }
 
-  /** The system in it starts anew, with what was installed meanwhile. */
+  /** Boots the guest's operating system with the packages installed since its last start. */
   #bootInside(guest: SimGuest): void {
     const { inside, kind, node, losesServices } = guest;
     if (inside === undefined) return;
@@ -136,7 +137,7 @@ export class SimGuests {
     guest.hangs = inside.apt.installedAtMs.size > 0 && kind === 'qemu' && guest.hangsOnceUpgraded;
   }
 
-  /** It stops in this moment. */
+  /** Stops the guest immediately. */
   halt(guest: SimGuest, why: string): void {
     if (!guest.up) return;
     guest.heldUntilMs = 0;
@@ -148,8 +149,8 @@ export class SimGuests {
     this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, why });
   }
 
-  /** A storage that it uses there is full: QEMU holds a VM at the write that fails, and a container goes on without its data. */
-  lackSpace(guest: SimGuest, storage: string): void {
+  /** Handles a full storage. QEMU pauses a VM at the failing write, while a container keeps running and loses data. */
+  handleStorageFull(guest: SimGuest, storage: string): void {
     if (!guest.up || guest.status === 'io-error') return;
     if (guest.kind === 'qemu') this.#change(guest, 'io-error');
     const why = `I/O errors, because ${storage} is full`;
@@ -157,21 +158,21 @@ export class SimGuests {
     this.#world.log.record({ type: 'guest.stopped', vmid: guest.vmid, title: guest.title, node: guest.node, why });
   }
 
-  /** Its config moves to another node, with its process when it has one. */
+  /** Moves the guest's configuration to another node, together with its process if it is running. */
   place(guest: SimGuest, node: string): void {
     const from = guest.node;
     guest.node = node;
     this.#world.pmxcfs.touchGuests();
     const { vmid, title } = guest;
     if (guest.up) {
-      // The process on the target is a new one, of the QEMU that is installed there.
+      // The process on the target is new and runs the QEMU version installed there.
       guest.startedAtMs = this.#world.timers.now();
       guest.pid = this.#world.node(node).nextPid();
       this.#world.log.record({ type: 'guest.runs', vmid, title, node, how: 'moved' });
     } else this.#world.log.record({ type: 'guest.moved', vmid, title, node, from });
   }
 
-  /** All that ran there is gone with the node's power. */
+  /** Stops all guests of a node that has gone down. */
   nodeDown(node: string, why: string): void {
     for (const guest of this.on(node)) this.halt(guest, why);
   }

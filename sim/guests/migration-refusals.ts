@@ -1,4 +1,4 @@
-/** What a migration finds against itself once it has begun, and the lines its task writes about it. */
+/** The checks that make a migration task fail after it has started, with the lines that the task logs. */
 import { filterAddressesInNetwork } from '../../src/model/network/address.ts';
 import type { SimGuestDisk, SimGuest } from './guest.ts';
 import type { MigrationRequest } from './migration-request.ts';
@@ -12,16 +12,16 @@ interface RefusalWorld {
   reaches(from: SimNode, to: SimNode): boolean;
 }
 
-/** Why it ends, and what its log says before. */
+/** The error of a failed migration and the log lines that precede it. */
 export interface MigrationRefusal {
   readonly why: string;
   readonly lines: readonly string[];
 }
 
-/** The checks of the task itself; those before it are the command's. */
+/** Runs the checks of the migration task. The command has already run its own checks. */
 export function findMigrationRefusal(world: RefusalWorld, move: MigrationRequest): MigrationRefusal | undefined {
   const { guest, from, to } = move;
-  const devices = guest.kind === 'lxc' ? [] : [...guest.localDevices, ...(guest.up ? guest.heldWhileRunning : [])];
+  const devices = guest.kind === 'lxc' ? [] : [...guest.localDevices, ...(guest.up ? guest.liveMigrationBlockers : [])];
   if (devices.length > 0) return { why: `can't migrate VM which uses local devices: ${devices.join(', ')}`, lines: [] };
   const [bindMount] = guest.bindMounts;
   if (bindMount !== undefined) return { why: `cannot migrate local bind mount point '${bindMount}'`, lines: [] };
@@ -54,14 +54,14 @@ export function findMigrationRefusal(world: RefusalWorld, move: MigrationRequest
   return undefined;
 }
 
-/** Told by the scan of its volumes, which for a container begins when it is down already (phase 1 of both migrations). */
+/** The volume scan reports this error, and for a container that scan runs only after the shutdown (phase 1 of both kinds of migration). */
 function buildLinkedCloneRefusal({ kind }: SimGuest, { storage, volume }: SimGuestDisk): MigrationRefusal {
   const [volid, base] = [`${storage}:${volume}`, /base(?:vol)?-\d+-[^/]+/.exec(volume)?.[0] ?? ''];
   if (kind === 'qemu') return { why: `can't migrate '${volid}' as it's a clone of '${base}'`, lines: [] };
   return { why: "can't migrate CT - check log", lines: [`can't migrate local volume '${volid}': clone of '${base}'`] };
 }
 
-/** The target is asked for its one address in the migration network. */
+/** The target must have exactly one address in the migration network. */
 function checkMigrationAddress({ spec }: RefusalWorld, to: SimNode): string | undefined {
   const network = spec.migrationNetwork;
   if (network === undefined || filterAddressesInNetwork(network, [to.address, ...(to.spec.addresses ?? [])])?.length === 1)
@@ -69,7 +69,10 @@ function checkMigrationAddress({ spec }: RefusalWorld, to: SimNode): string | un
   return `failed to get ip for node '${to.name}' in network '${network}'`;
 }
 
-/** Mapped devices: the target must have them, and a running VM takes only those along that may move live (recorded: qm-migrate-111-mapped). */
+/**
+ * The target must provide every mapped device, and a running VM may use only mappings that support live migration (recording
+ * `qm-migrate-111-mapped`).
+ */
 function checkMappedDevices(world: RefusalWorld, { guest, to }: MigrationRequest): string | undefined {
   const mappings = world.spec.mappings ?? {};
   const keys = [...guest.mapped];
@@ -79,7 +82,7 @@ function checkMappedDevices(world: RefusalWorld, { guest, to }: MigrationRequest
   return held.length > 0 ? `can't migrate running VM which uses following mapped devices: ${held.join(', ')}` : undefined;
 }
 
-/** A local disk of a running VM that stays where it is, and what the log says of it. */
+/** Returns the error for a VM with a local disk that cannot be migrated. */
 export function findLocalDiskRefusal(world: RefusalWorld, move: MigrationRequest): MigrationRefusal | undefined {
   const { guest, withLocalDisks } = move;
   const blocked = guest.kind === 'qemu' ? guest.disks.find((disk) => blocksMigration(world, move, disk)) : undefined;
@@ -109,7 +112,7 @@ function blocksMigration(
   { key, storage, volume }: SimGuestDisk,
 ): boolean {
   if (world.storages.isShared(storage) || /cloudinit/.test(volume)) return false;
-  // Copied without being asked for.
+  // These volumes are copied even without `--with-local-disks`.
   if (/^(tpmstate|unused)\d+$/.test(key)) return false;
   if (/^iso\//.test(volume)) return true;
   return guest.up && (!withLocalDisks || (guest.snapshots.length > 0 && guest.replicas.size === 0));

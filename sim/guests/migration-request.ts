@@ -1,4 +1,4 @@
-/** Which guest somebody wants to have where. */
+/** A request to migrate one guest to another node. */
 import type { SimGuest } from './guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 
@@ -7,9 +7,9 @@ export interface MigrationRequest {
   readonly from: SimNode;
   readonly to: SimNode;
   readonly withLocalDisks: boolean;
-  /** As the HA manager asks for it: a replicated VM goes to nodes without its replica too, and is copied. */
+  /** The HA manager sets this flag. It lets a replicated VM move to a node without a replica by copying its disks. */
   readonly force?: true;
-  /** Containers: stop, move, start. How long the stop may take. */
+  /** Requests a restart migration of a container (stop, move, start), with the timeout for the shutdown. */
   readonly restart?: { readonly timeoutMs: number };
   readonly out: (line: string) => void;
 }

@@ -1,6 +1,6 @@
 /**
- * Moving a guest, as `qm migrate` and `pct migrate` do it (recorded: `midmig-`, `killmig-`, `targetdies`). It goes on in
- * the world whoever asked for it; what ends it early is a signal to its program, or the power of one of the two nodes.
+ * A migration as `qm migrate` and `pct migrate` perform it (recordings `midmig-`, `killmig-` and `targetdies`). It continues
+ * even if its caller dies. Only a signal to its process or a power failure on either node ends it early.
  */
 import { MigrationDiskCopy } from './disk-copy.ts';
 import type { SimGuest } from './guest.ts';
@@ -20,11 +20,11 @@ export interface MigrationWorld extends SimHosts {
   readonly guests: SimGuests;
   readonly storages: SimStorages;
   readonly tasks: SimTasks;
-  /** Those that are under way. */
+  /** The migrations in progress. */
   readonly migrations: Set<SimMigration>;
-  /** Whether a program on `from` can open an ssh connection to `to`. */
+  /** Returns whether a program on `from` can open an SSH connection to `to`. */
   reaches(from: SimNode, to: SimNode): boolean;
-  /** How task logs are stamped. */
+  /** Formats a time as task logs do. */
   dateTime(ms: number): string;
 }
 
@@ -39,16 +39,19 @@ export class SimMigration {
   readonly #move: MigrationRequest;
   readonly #startedMs: number;
   readonly #copy: MigrationDiskCopy;
-  /** A container that was shut down for it: on an error it is started again where it was. */
+  /** True if a container was shut down for this migration. After an error it is restarted on the source node. */
   #shutDown = false;
-  #settle: (ending: MigrationResult) => void = () => undefined;
+  #settle: (result: MigrationResult) => void = () => undefined;
   #cancel: () => void = () => undefined;
-  /** What comes next; done again from its beginning when a cut link is mended. */
+  /** The pending phase. It restarts from its beginning when a broken link is restored. */
   #next: { readonly ms: number; readonly then: () => void } | undefined;
   #ended = false;
-  /** The target's power went while memory was on its way: nothing more happens until it is back. */
+  /** True if the target lost power during the memory transfer. The migration then hangs until the target returns. */
   #hanging = false;
-  /** All memory is there, and only the source still cleans up: the config has moved with its lock, and the VM runs on the target. */
+  /**
+   * True once all memory is transferred and only the source's cleanup remains. The configuration has moved with its lock, and
+   * the VM runs on the target.
+   */
   #cleansUp = false;
 
   constructor(world: MigrationWorld, move: MigrationRequest) {
@@ -70,7 +73,7 @@ export class SimMigration {
     return this.#move.to.name;
   }
 
-  /** The program that drives it was told to end, or died: the guest runs on where it was. */
+  /** Handles the death of the migration's process. The guest normally keeps running on the source node. */
   kill(by: KillCause): void {
     if (this.#ended) return;
     if (by === 'signal') this.#fail('migration problems', 'ERROR: migration finished with problems', true);
@@ -88,7 +91,7 @@ export class SimMigration {
     } else if (node === this.#move.from.name) this.kill('power');
   }
 
-  /** The connection to a target that came back breaks, and only then does the source notice. */
+  /** The source notices the failure only when the target returns and resets the connection. */
   nodeUp(node: string): void {
     if (!this.#ended && this.#hanging && node === this.#move.to.name) {
       this.#log('migration status error: failed - Unable to write to socket: Broken pipe');
@@ -98,7 +101,7 @@ export class SimMigration {
     }
   }
 
-  /** Memory stands still while either end is cut off; the connection itself outlives that (measured "Migration"). */
+  /** The transfer stalls while either node is disconnected, but the connection survives (measured on real hosts). */
   linkChanged(node: string): void {
     const { from, to } = this.#move;
     if (this.#ended || this.#hanging || (node !== from.name && node !== to.name)) return;
@@ -106,7 +109,7 @@ export class SimMigration {
     if (!from.cut && !to.cut && this.#next !== undefined) this.#after(this.#next.ms, this.#next.then);
   }
 
-  /** Replication, shutdown and migration share locks of the guest, for which each waits a moment. */
+  /** Replication, shutdown and migration use the same guest locks, and each waits briefly for them. */
   #waitForOthers(): void {
     const { vmid, kind, replicatesUntilMs, heldUntilMs } = this.#move.guest;
     const busyMs = Math.max(replicatesUntilMs, heldUntilMs) - this.#world.timers.now();
@@ -125,7 +128,7 @@ export class SimMigration {
       this.#fail('migration aborted', `ERROR: migration aborted (duration 00:00:00): ${refused.why}`, false);
       return;
     }
-    // A container is locked when it has stopped (phase 1 of its migration).
+    // A container is locked only after it has stopped (phase 1 of its migration).
     if (guest.kind === 'qemu') guest.lock = 'migrate';
     guest.movingTo = to.name;
     const { vmid, title } = guest;
@@ -147,15 +150,15 @@ export class SimMigration {
     }
     if (!guest.up) {
       this.#after(latencies.guestStartMs + this.#copyMs(), () => {
-        if (this.#wrote(1)) this.#arrive();
+        if (this.#advanceCopy(1)) this.#arrive();
       });
       return;
     }
     this.#log(`starting VM ${guest.vmid} on remote node '${to.name}'`);
     this.#after(latencies.migrationStartMs, () => {
-      const lack = findGuestStartError(this.#world, guest, to);
-      if (lack !== undefined) {
-        this.#log(`[${to.name}] ${lack}`);
+      const startError = findGuestStartError(this.#world, guest, to);
+      if (startError !== undefined) {
+        this.#log(`[${to.name}] ${startError}`);
         this.#log('ERROR: online migrate failure - remote command failed with exit code 255');
         this.#log('aborting phase 2 - cleanup resources');
         this.#fail('migration problems', 'ERROR: migration finished with problems', true);
@@ -164,10 +167,10 @@ export class SimMigration {
       this.#log(`start migrate command to unix:/run/qemu-server/${guest.vmid}.migrate`);
       const bytesMs = (guest.memoryBytes / latencies.migrationBytesPerS) * 1000 + this.#copyMs();
       this.#after(bytesMs / 2, () => {
-        if (!this.#wrote(0.5)) return;
-        this.#half();
+        if (!this.#advanceCopy(0.5)) return;
+        this.#logHalfway();
         this.#after(bytesMs / 2, () => {
-          if (!this.#wrote(1)) return;
+          if (!this.#advanceCopy(1)) return;
           this.#log(`migration completed, transferred ${(guest.memoryBytes / MiB).toFixed(1)} MiB VM-state`);
           this.#log('migration status: completed');
           this.#cleansUp = true;
@@ -186,8 +189,8 @@ export class SimMigration {
       for (const { storage, volume } of guest.disks)
         if (this.#world.storages.isShared(storage)) this.#log(`volume '${storage}:${volume}' is on shared storage '${storage}'`);
       this.#after(this.#world.latencies.guestStartMs + this.#copyMs(), () => {
-        if (!this.#wrote(1)) return;
-        this.#half();
+        if (!this.#advanceCopy(1)) return;
+        this.#logHalfway();
         this.#log('start final cleanup');
         this.#arrive(wasUp);
       });
@@ -197,9 +200,9 @@ export class SimMigration {
       return;
     }
     this.#log(`shutdown CT ${guest.vmid}`);
-    void this.#world.guests.shutdown(guest, from, restart.timeoutMs, 'restart migration').then((ending) => {
+    void this.#world.guests.shutdown(guest, from, restart.timeoutMs, 'restart migration').then((result) => {
       if (this.#ended) return;
-      if (ending === 'OK') {
+      if (result === 'OK') {
         this.#shutDown = true;
         move();
       } else this.#fail('migration aborted', 'ERROR: migration aborted: container did not stop', true);
@@ -211,34 +214,34 @@ export class SimMigration {
     guest.lock = undefined;
     guest.movingTo = undefined;
     this.#swapReplica();
-    this.#copy.arrived();
+    this.#copy.complete();
     this.#world.guests.place(guest, to.name);
     if (restart) {
       this.#log('start container on target node');
-      if (guest.standsStill) this.#standStill('ERROR: starting the container on the target node failed');
+      if (guest.stallsAfterMigration) this.#standStill('ERROR: starting the container on the target node failed');
       else void this.#world.guests.start(guest, to).then(() => this.#finish());
-    } else if (guest.standsStill && guest.up) {
+    } else if (guest.stallsAfterMigration && guest.up) {
       guest.status = 'paused';
       this.#standStill('ERROR: resuming the VM on the target node failed');
     } else this.#finish();
   }
 
-  /** Who would have unlocked it is gone (phase 3 of qemu-server's migration). */
+  /** The guest arrives but stays locked, because the process that would unlock it has died (phase 3 of qemu-server's migration). */
   #leftLocked(): void {
     const { guest, to } = this.#move;
-    if (guest.standsStill || !guest.up) return;
+    if (guest.stallsAfterMigration || !guest.up) return;
     this.#swapReplica();
-    this.#copy.arrived();
+    this.#copy.complete();
     this.#world.guests.place(guest, to.name);
   }
 
   #standStill(why: string): void {
-    this.#move.guest.standsStill = false;
+    this.#move.guest.stallsAfterMigration = false;
     this.#log(why);
     this.#fail('migration problems', 'ERROR: migration finished with problems', true);
   }
 
-  /** A replica takes the guest's place, and the guest's volumes become the replica. */
+  /** Reverses replication: the replica on the target becomes the guest's disk, and the source's volumes become the replica. */
   #swapReplica(): void {
     const { guest, from, to } = this.#move;
     if (!guest.replicas.has(to.name)) return;
@@ -269,34 +272,38 @@ export class SimMigration {
     void this.#world.guests.start(guest, from).then(() => this.#end({ ok: false, error }, unlock));
   }
 
-  #end(ending: MigrationResult, unlock: boolean): void {
+  #end(result: MigrationResult, unlock: boolean): void {
     if (this.#ended) return;
     this.#ended = true;
     this.#cancel();
-    this.#copy.dropped();
+    this.#copy.abort();
     const { guest } = this.#move;
     this.#world.migrations.delete(this);
     if (unlock && guest.lock === 'migrate') guest.lock = undefined;
     guest.movingTo = undefined;
-    this.#world.tasks.end(this.task, ending.ok ? 'OK' : ending.error);
-    if (!ending.ok) this.#world.log.record({ type: 'migration.failed', vmid: guest.vmid, title: guest.title, why: ending.error });
-    this.#settle(ending);
+    this.#world.tasks.end(this.task, result.ok ? 'OK' : result.error);
+    if (!result.ok) this.#world.log.record({ type: 'migration.failed', vmid: guest.vmid, title: guest.title, why: result.error });
+    this.#settle(result);
   }
 
-  #half(): void {
+  #logHalfway(): void {
     const { guest, to } = this.#move;
     this.#world.log.record({ type: 'migration.half', vmid: guest.vmid, title: guest.title, from: guest.node, to: to.name });
   }
 
-  /** Local disks are copied, shared ones are not; of a replica only what has changed. */
+  /** Returns the time to copy the local disks. For a replicated disk only the changes are sent. */
   #copyMs(): number {
     const changedMs = this.#move.guest.replicas.has(this.#move.to.name) ? 1000 : 0;
     return changedMs + (this.#copy.bytes / this.#world.latencies.diskCopyBytesPerS) * 1000;
   }
 
-  /** @returns false when that was too much for a storage of the target, and the migration is over */
-  #wrote(share: number): boolean {
-    const full = this.#copy.reach(share);
+  /**
+   * Advances the disk copy.
+   *
+   * @returns False if a storage on the target filled up, which fails the migration.
+   */
+  #advanceCopy(share: number): boolean {
+    const full = this.#copy.advanceTo(share);
     if (full === undefined) return true;
     this.#log(`ERROR: storage migration for '${full}' failed - No space left on device`);
     this.#fail('migration aborted', `ERROR: migration aborted: No space left on device`, true);
@@ -313,9 +320,9 @@ export class SimMigration {
   }
 
   #log(line: string): void {
-    const told = `${this.#world.dateTime(this.#world.timers.now())} ${line}`;
-    this.task.log.push(told);
-    this.#move.out(told);
+    const stampedLine = `${this.#world.dateTime(this.#world.timers.now())} ${line}`;
+    this.task.log.push(stampedLine);
+    this.#move.out(stampedLine);
   }
 }
 

@@ -1,4 +1,4 @@
-/** What a guest needs of the node that starts it besides its disks, and what the task says when it is not there. */
+/** What a guest needs from its node apart from disks, and the error of the start task if something is missing. */
 import type { SimGuest } from './guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { getFileMode, getSnippetPath } from '../hosts/paths.ts';
@@ -8,7 +8,7 @@ interface StorageWorld {
   readonly storages: SimStorages;
 }
 
-/** @returns the error of a start there; nothing when it starts */
+/** Returns the error that starting the guest on this node would produce, if any. */
 export function findGuestStartError(world: StorageWorld, guest: SimGuest, node: SimNode): string | undefined {
   const lines = guest.configLines;
   return (
@@ -17,7 +17,7 @@ export function findGuestStartError(world: StorageWorld, guest: SimGuest, node: 
   );
 }
 
-/** Those on shared storages are wherever these are. (PVE::GuestHelpers) */
+/** A hook script on shared storage is available on every node (PVE::GuestHelpers). */
 function checkHookScript(world: StorageWorld, { vmid }: SimGuest, node: SimNode, volume: string | undefined): string | undefined {
   const path = getSnippetPath(volume ?? '');
   if (path === undefined || world.storages.isShared(volume?.split(':')[0] ?? '')) return undefined;
@@ -26,13 +26,13 @@ function checkHookScript(world: StorageWorld, { vmid }: SimGuest, node: SimNode,
   return wrong === undefined ? undefined : `hookscript error for ${vmid} on pre-start: script '${volume ?? ''}' ${wrong}`;
 }
 
-/** config_to_command in PVE::QemuServer. */
+/** This check mirrors config_to_command in PVE::QemuServer. */
 function checkCpuCount(node: SimNode, lines: Readonly<Record<string, string>>): string | undefined {
   const wanted = Number(lines['sockets'] ?? 1) * Number(lines['cores'] ?? 1);
   return wanted > node.cpus ? `MAX ${node.cpus} vcpus allowed per VM on this node` : undefined;
 }
 
-/** PVE::LXC::Tools for what is passed; lxc itself for what is mounted, of which nobody hears more than that the start failed. */
+/** PVE::LXC::Tools names a missing passthrough device. A missing mount source fails in lxc itself, with only a generic error. */
 function checkHostPaths(node: SimNode, lines: Readonly<Record<string, string>>): string | undefined {
   for (const [key, value] of Object.entries(lines)) {
     const device = /^dev\d+$/.test(key) ? /^(?:path=)?([^,]+)/.exec(value)?.[1] : undefined;

@@ -1,23 +1,23 @@
-/** The boot loader of a simulated host: what it keeps between boots, and which kernel it takes. */
+/** The boot loader of a simulated host: its persistent state and its choice of kernel. */
 import { compareKernelsNaturally, type SimNode } from './node.ts';
 
-/** @returns the bytes of the variable as efivarfs shows them, its attributes first; nothing where there is none */
+/** Returns the bytes of an EFI variable as efivarfs shows them, attributes first, or `undefined` if it does not exist. */
 export function readEfiVariable(node: SimNode, name: string): readonly number[] | undefined {
   if (node.loader !== 'systemd-boot') return undefined;
-  // What systemd-boot 252 can do, among it an entry for one boot.
+  // These are the feature flags of systemd-boot 252, which include one-shot entries.
   if (name === 'LoaderFeatures') return [6, 0, 0, 0, 0x7f, 0, 0, 0, 0, 0, 0, 0];
   if (name === 'LoaderEntryOneShot' && node.onceEntry !== undefined) return [7, 0, 0, 0, ...Buffer.from(`${node.onceEntry}\0`, 'utf16le')];
   return undefined;
 }
 
-/** The kernel that the loader starts. It forgets an entry for one boot first, where it can write that down. */
+/** Returns the kernel that the loader starts. The loader clears a one-time entry first, if it can write to the device that stores it. */
 export function selectBootKernel(node: SimNode): string {
   const once = node.kernels.find((kernel) => getBootEntryName(node, kernel) === node.onceEntry);
   if (node.loader === 'systemd-boot' || /^\/dev\/(?:sd|nvme)/.test(node.grubOn)) node.onceEntry = undefined;
   return once ?? node.nextKernel;
 }
 
-/** How the loader calls the entry of a kernel. */
+/** Returns the name of a kernel's entry in the boot loader. */
 function getBootEntryName(node: SimNode, kernel: string): string {
   if (node.loader === 'systemd-boot') return `proxmox-${kernel}.conf`;
   return `gnulinux-advanced-${rootId}>gnulinux-${kernel}-advanced-${rootId}`;
@@ -25,7 +25,7 @@ function getBootEntryName(node: SimNode, kernel: string): string {
 
 const rootId = '5c9d0a4e-9d0b-4f7e-8a55-1f6f3c0f7a21';
 
-/** `/boot/grub/grub.cfg` as `update-grub` writes it, as far as anybody reads it here. */
+/** Returns the parts of `/boot/grub/grub.cfg` that proxroll reads, as `update-grub` writes them. */
 export function formatGrubConfig(node: SimNode): string | undefined {
   if (node.loader !== 'grub') return undefined;
   const title = 'Proxmox VE GNU/Linux';

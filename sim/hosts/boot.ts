@@ -1,4 +1,4 @@
-/** Power: asking a node to reboot, pulling its plug, and what happens until it is back. */
+/** Simulates reboots and power failures of a node, from the shutdown until it has started its guests again. */
 import { interruptDpkg } from '../packages/apt-state.ts';
 import { selectBootKernel } from './boot-loader.ts';
 import type { SimGuest } from '../guests/guest.ts';
@@ -17,7 +17,7 @@ interface BootWorld extends MigrationWorld {
   readonly onNodeUp: ReadonlySet<(node: string) => void>;
 }
 
-/** As `systemctl` calls them. */
+/** These are the verbs of `systemctl`. */
 type RebootVerb = 'reboot' | 'soft-reboot' | 'kexec';
 
 export class BootSimulator {
@@ -27,7 +27,7 @@ export class BootSimulator {
     this.#world = world;
   }
 
-  /** `systemctl reboot`: the node goes on answering while its guests shut down. */
+  /** Simulates `systemctl reboot`. The node keeps responding while its guests shut down. */
   reboot(node: SimNode, how: RebootVerb | 'poweroff' = 'reboot'): void {
     if (node.power !== 'up') return;
     node.power = 'stopping';
@@ -47,20 +47,20 @@ export class BootSimulator {
     void this.#shutDown(node, how);
   }
 
-  /** The plug is pulled, or the watchdog bites. `returns` boots it again. */
+  /** Simulates a power failure or a watchdog reset. The node boots again if `returns` is true. */
   cutPower(node: SimNode, how: 'power' | 'fenced', returns: boolean): void {
     if (node.power === 'off') return;
     this.wentDown(node, how);
     if (returns) this.#bootLater(node);
   }
 
-  /** It is dark from this moment: everything on it ends without a word. */
+  /** Marks the node as off. Its processes, tasks and guests end immediately. */
   wentDown(node: SimNode, how: 'reboot' | 'shutdown' | 'power' | 'fenced'): void {
     if (node.power === 'off') return;
     const world = this.#world;
     saveReplicationTimes(world);
     node.power = 'off';
-    node.metAll = false;
+    node.hasSeenAllNodes = false;
     world.log.record({ type: 'node.down', node: node.name, how });
     for (const process of node.processes) process.end('power');
     node.processes.clear();
@@ -78,21 +78,21 @@ export class BootSimulator {
     world.corosync.leave(node, how === 'reboot' || how === 'shutdown' ? world.latencies.leaveMs : world.latencies.silentMs);
     world.ha.nodeDown(node);
     world.corosync.changed();
-    for (const gone of [...world.onNodeDown]) gone(node.name);
+    for (const absent of [...world.onNodeDown]) absent(node.name);
   }
 
-  /** It answers again, with a new boot id, unless its kernel hangs or a disk is missing. */
+  /** Marks the node as up with a new boot ID, unless its kernel hangs or a disk is missing. */
   cameUp(node: SimNode, bootId = this.#world.random.stream('boot-ids').uuid(), how: RebootVerb = 'reboot'): void {
     const world = this.#world;
     const { nextBoot } = node;
     const soft = how === 'soft-reboot';
     const loaded = how === 'kexec' ? node.loadedKernel : undefined;
     const kernel = soft || nextBoot.oldKernel === true ? node.runningKernel : (loaded ?? nextBoot.fromMenu ?? selectBootKernel(node));
-    const gone = findMountWithoutDisk(node);
-    if (node.badKernels.has(kernel) || gone !== undefined) {
+    const absent = findMountWithoutDisk(node);
+    if (node.badKernels.has(kernel) || absent !== undefined) {
       const why = node.badKernels.has(kernel)
         ? `hangs as kernel ${kernel} boots`
-        : `stops in emergency mode: the disk of ${gone ?? ''} is gone`;
+        : `stops in emergency mode: the disk of ${absent ?? ''} is gone`;
       world.log.record({ type: 'node.hung', node: node.name, why });
       return;
     }
@@ -108,7 +108,7 @@ export class BootSimulator {
       node.loadedKernel = undefined;
       node.cameByKexec = loaded !== undefined;
     }
-    // `/run` outlives a soft reboot, and so does what the kernel has logged.
+    // `/run` and the kernel log both survive a soft reboot.
     if (!soft) node.rebootRequired = [];
     node.guestsIssuedAtMs = Number.POSITIVE_INFINITY;
     node.startsGuests = nextBoot.withoutGuests !== true;
@@ -120,7 +120,7 @@ export class BootSimulator {
     node.lrmSilentAtMs = nextBoot.silentLrm === true ? (node.lostAtMs ?? world.timers.now()) : undefined;
     if (nextBoot.degradedPool === true) node.zfs = 'degraded';
     if (nextBoot.unsynchronisedClock === true) {
-      // Boards whose battery is empty begin anywhere in the past.
+      // A board with a dead clock battery starts with a time in the past.
       node.clockSynchronised = false;
       node.clockOffsetMs -= 86_400_000;
     }
@@ -134,9 +134,9 @@ export class BootSimulator {
     for (const unit of nextBoot.failedUnits ?? []) node.sickUnits.set(unit, 'failed');
     if (nextBoot.withoutCluster === true) node.sickUnits.set('corosync', 'failed');
     if (isHostnameUnresolvable(node)) node.sickUnits.set('pve-cluster', 'failed');
-    world.corosync.stay(node);
+    world.corosync.cancelLeave(node);
     node.joined = !world.clustered;
-    node.heardOfCluster = nextBoot.withoutCluster !== true;
+    node.hasReachedCorosync = nextBoot.withoutCluster !== true;
     world.corosync.changed();
     world.log.record({
       type: 'node.up',
@@ -148,19 +148,19 @@ export class BootSimulator {
       ...(loaded === undefined ? {} : { quick: true }),
     });
     for (const migration of [...world.migrations]) migration.nodeUp(node.name);
-    if (!world.clustered) this.#standsAlone(node);
+    if (!world.clustered) this.#finishStandaloneBoot(node);
     else if (nextBoot.withoutCluster !== true) world.corosync.join(node, world.around('boots', world.latencies.rejoinMs));
     for (const up of [...world.onNodeUp]) up(node.name);
   }
 
-  /** pve-guests starts what is marked to start, once there is quorum; called again when that comes later. */
+  /** Starts the `onboot` guests as pve-guests does. It needs quorum, so it is called again if quorum comes later. */
   afterRejoin(node: SimNode): void {
     const world = this.#world;
     const { bootId } = node;
     world.ha.nodeBack(node);
-    // Once a boot: a node that was only cut off has nothing to start.
-    if (node.onBootDoneFor === bootId || !world.corosync.quorate(node)) return;
-    node.onBootDoneFor = bootId;
+    // This happens once per boot. A node that only lost its network has nothing to start.
+    if (node.onBootStartedInBootId === bootId || !world.corosync.quorate(node)) return;
+    node.onBootStartedInBootId = bootId;
     const all = world.guests.on(node.name).filter((guest) => guest.onBoot && !guest.up && !guest.template && !world.ha.manages(guest));
     const due = node.startsGuests ? all : [];
     let waitMs = 3_000;
@@ -170,7 +170,7 @@ export class BootSimulator {
         if (guest.lock === 'backup') guest.lock = undefined;
         if (guest.lock === undefined) void world.guests.start(guest, node);
       });
-      // `startup: up=` of its config is waited for before the next one.
+      // pve-guests waits for the guest's `startup: up=` delay before it starts the next guest.
       const up = /(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1];
       waitMs += up === undefined ? 3_000 : Number(up) * 1000;
     }
@@ -182,7 +182,7 @@ export class BootSimulator {
     const { bootId } = node;
     const stopAll = (guests: readonly SimGuest[]) =>
       Promise.all(guests.map((guest) => world.guests.shutdown(guest, node, 180_000, 'its node was rebooted', true)));
-    // pve-guests stops what HA does not manage; only then does the LRM see to its own, without limit.
+    // pve-guests first stops the guests that HA does not manage. The LRM then handles its own guests, without a timeout.
     await stopAll(world.guests.upOn(node.name).filter((guest) => !world.ha.manages(guest)));
     await world.ha.beforeShutdown(node);
     await stopAll(world.guests.upOn(node.name));
@@ -195,8 +195,8 @@ export class BootSimulator {
 
   #bootLater(node: SimNode, how: RebootVerb = 'reboot'): void {
     const { programsMs, kexecMs } = this.#world.latencies;
-    const usuallyMs = { reboot: node.bootMs, 'soft-reboot': programsMs, kexec: Math.min(kexecMs, node.bootMs) }[how];
-    const afterMs = node.nextBoot.afterMs ?? this.#world.around('boots', usuallyMs);
+    const nominalMs = { reboot: node.bootMs, 'soft-reboot': programsMs, kexec: Math.min(kexecMs, node.bootMs) }[how];
+    const afterMs = node.nextBoot.afterMs ?? this.#world.around('boots', nominalMs);
     if (afterMs === Number.POSITIVE_INFINITY) return;
     const { boots } = node;
     this.#world.timers.after(afterMs, () => {
@@ -205,7 +205,7 @@ export class BootSimulator {
     });
   }
 
-  #standsAlone(node: SimNode): void {
+  #finishStandaloneBoot(node: SimNode): void {
     this.#world.timers.after(this.#world.latencies.rejoinMs, () => {
       if (node.power === 'off') return;
       node.lostAtMs = undefined;

@@ -1,4 +1,4 @@
-/** Machines outside of the cluster, which are reached over the network and restart by themselves; and how the system of any plain machine starts anew. */
+/** Machines outside the cluster, which are reached over the network, and the boot sequence of any host without Proxmox VE. */
 import { isSwarmTask, getContainerServiceName } from '../../src/stages/os-patching/clients/autostart.ts';
 import { createPlainHost, type SimNode } from './node.ts';
 import { startClientWork, interruptClientWork } from '../services/client-work.ts';
@@ -34,7 +34,7 @@ export class SimMachines {
     return this.#byAddress.get(address);
   }
 
-  /** `systemctl reboot` on it. */
+  /** Simulates `systemctl reboot` on the machine. */
   restart(machine: SimNode): void {
     if (machine.power !== 'up') return;
     const { world } = this;
@@ -56,7 +56,11 @@ export class SimMachines {
   }
 }
 
-/** Its system starts with what was installed meanwhile. @param lost services that do not come up with a start once something was installed */
+/**
+ * Boots the system with the packages and kernels installed since its last boot.
+ *
+ * @param lost Services that fail to start if any package has been installed.
+ */
 export function bootPlainHost(world: SimEnvironment, machine: SimNode, bootId: string, lost: readonly string[]): void {
   machine.power = 'up';
   machine.units.clear();
@@ -75,7 +79,7 @@ export function bootPlainHost(world: SimEnvironment, machine: SimNode, bootId: s
   machine.failedUnits = [...new Set([...machine.failedUnits, ...lost])];
 }
 
-/** A Swarm calls what it starts by a name that was never there. */
+/** Docker Swarm gives every task that it starts a new random ID. */
 function generateSwarmTaskId(world: SimEnvironment): string {
   return world.random.stream('swarm-tasks').uuid().replaceAll('-', '').slice(0, 25);
 }

@@ -1,4 +1,4 @@
-/** Memory of a node: what its guests take, and what ZFS keeps of the rest. */
+/** The memory usage of a node: its guests, and the ZFS ARC in what remains. */
 import type { SimGuests } from '../guests/lifecycle.ts';
 import type { SimNode } from './node.ts';
 import { MiB } from '../world/spec.ts';
@@ -9,23 +9,26 @@ interface MemoryWorld {
   readonly timers: SimTimers;
 }
 
-/** Memory in use on a node: its own and that of its guests, without ZFS's cache. */
+/** Returns the memory used by the host and its guests, excluding the ZFS ARC. */
 export function getUsedMemoryBytes(world: MemoryWorld, node: SimNode): number {
-  const used = world.guests.upOn(node.name).reduce((sum, guest) => sum + guest.takesBytes, node.otherMemoryBytes);
+  const used = world.guests.upOn(node.name).reduce((sum, guest) => sum + guest.usedMemoryBytes, node.otherMemoryBytes);
   return Math.min(node.memoryBytes, used);
 }
 
-/** ZFS's cache never gives back so much of the node's memory, unless somebody has set `zfs_arc_min`. */
+/** Returns the size below which the ARC never shrinks, unless `zfs_arc_min` is set. */
 export function getMinArcBytes({ memoryBytes }: Pick<SimNode, 'memoryBytes'>): number {
   return Math.floor(memoryBytes / 32);
 }
 
-/** It leaves so much free for whoever comes. */
+/** The ARC leaves this share of the memory free. */
 const arcFreeShare = 1 / 64;
-/** How fast it fills after a boot. */
+/** The ARC grows at this rate after a boot. */
 const arcFillsBytesPerS = 20 * MiB;
 
-/** What ZFS's cache holds now: `MemAvailable` does not count it as available, nor does `mem` of what nodes broadcast (`read_meminfo` of PVE::ProcFSTools). */
+/**
+ * Returns the current size of the ARC. Neither `MemAvailable` nor the `mem` value that nodes broadcast counts it as free
+ * (`read_meminfo` in PVE::ProcFSTools).
+ */
 export function getArcSizeBytes(world: MemoryWorld, node: SimNode): number {
   const { arcBytes } = node.spec;
   if (arcBytes === undefined) return 0;

@@ -1,4 +1,4 @@
-/** One simulated host: its power, its kernels, its packages and what runs on it. The parts beside this file change it. */
+/** The state of one simulated host: power, kernels, packages and processes. Other modules change this state. */
 import { SimAptState } from '../packages/apt-state.ts';
 import { setUpExporterPackage } from '../services/exporters.ts';
 import { exporterNames, getExporterPackageName } from '../../src/model/packages/exporter.ts';
@@ -17,35 +17,35 @@ import type {
 } from '../world/spec.ts';
 import type { SimTlsServer } from '../services/tls/certificates.ts';
 
-/** `stopping`: asked to go down, still answering ssh while its guests shut down. */
+/** A host that is `stopping` has been told to shut down, but still accepts SSH while its guests stop. */
 export type PowerState = 'up' | 'stopping' | 'off';
 
-/** What a host takes without guests. */
+/** The memory that a host uses without any guests. */
 export const defaultHostMemoryBytes = 2 * GiB;
 
-/** Of every Debian. */
+/** These services run on every Debian system. */
 export const defaultDebianServices = ['cron.service', 'dbus.service', 'ssh.service'] as const;
 
 export class SimNode {
-  /** A Debian without Proxmox VE, inside a guest. */
+  /** True for a guest or standalone machine that does not run Proxmox VE. */
   isPlain = false;
-  /** What runs on it, inside a guest. */
+  /** The operating system. Nodes always run Debian. */
   system: OsName = 'debian';
-  /** Containers of Docker that run; missing where there is no Docker. */
+  /** The running Docker containers, or `undefined` if Docker is not installed. */
   containers: readonly string[] | undefined;
-  /** Those that their engine does not start again. */
+  /** The containers that Docker does not restart after a reboot. */
   startedByHand: readonly string[] = [];
-  /** Long work of ours where there is no systemd, by its folder. */
+  /** The state of the backup server or file server on this host. */
   readonly serving = new SimServerState();
-  /** Services that show certificates, and those that sign them. */
+  /** The TLS server on this host. `authority` is its certificate authority. */
   tls: SimTlsServer | undefined;
   authority: CertificateAuthoritySpec | undefined;
-  /** Names that its openssl puts into every request beside those that it is told. */
-  requestsAlso: readonly string[] = [];
+  /** Names that the host's openssl adds to every signing request. */
+  extraCsrNames: readonly string[] = [];
   readonly jobs = new Map<string, { log: string; exitCode?: number }>();
-  /** Its services that run, by unit. */
+  /** The unit names of the running services. */
   services: readonly string[] = defaultDebianServices;
-  /** Those that are started with it, whether they run or not. */
+  /** The services that start at boot, whether or not they are running now. */
   enabledServices: readonly string[] = defaultDebianServices;
   readonly address: string;
   readonly votes: number;
@@ -57,74 +57,74 @@ export class SimNode {
   readonly repositories: RepositorySpec[];
   readonly fileSystems: Record<string, FileSystemSpec>;
   readonly osds: readonly number[];
-  /** Interfaces and bridges that it has, and those that did not come up with this boot. */
+  /** The network interfaces and bridges. `downLinks` has those that did not come up in this boot. */
   links: readonly string[];
   readonly downLinks = new Set<string>();
-  /** How many links corosync has, and those of them that reach nobody. */
+  /** The number of corosync links. `deadCorosyncLinks` has those that reach no peer. */
   readonly corosyncLinks: number;
   readonly deadCorosyncLinks = new Set<number>();
   readonly loader: 'systemd-boot' | 'grub';
-  /** What `/boot/grub` lies on. */
+  /** The device that holds `/boot/grub`. */
   readonly grubOn: string;
   readonly apt: SimAptState;
   readonly bootMs: number;
   readonly shutdownMs: number;
 
   power: PowerState = 'up';
-  /** Frozen: it takes connections and answers nothing. */
+  /** True if the host is frozen: it accepts connections but never responds. */
   hung = false;
-  /** Since its last boot it has been in a cluster that was whole, or with somebody who had (`wait_for_all`). */
-  metAll = true;
-  /** What its own timers were to begin while it hung, and begin when it goes on. */
-  readonly heldBack: (() => void)[] = [];
-  /** A program has asked logind not to let it shut down. */
+  /** True if, since its last boot, the node has seen all members or has met a node that had (corosync's `wait_for_all`). */
+  hasSeenAllNodes = true;
+  /** Timers that fell due while the host was frozen. They run when it continues. */
+  readonly deferredTimers: (() => void)[] = [];
+  /** True if a program holds a logind shutdown inhibitor. */
   rebootBlocked = false;
-  /** Its link is cut: no ssh, no corosync. */
+  /** True if the network link is down, which breaks both SSH and corosync. */
   cut = false;
   login: 'works' | 'host-key' | 'refused';
-  /** With `+1` after the first soft reboot of a boot, which the kernel does not tell. */
+  /** The boot ID. The simulator appends `+N` after the Nth soft reboot, but the simulated kernel does not show that suffix. */
   bootId = '';
-  /** When its programs started. */
+  /** The time at which user space started. */
   bootedAtMs = 0;
-  /** When its kernel did, if its programs were started anew since. */
+  /** The time at which the kernel started, if there has been a soft reboot since. */
   kernelAtMs: number | undefined;
-  /** Loaded by `kexec --load`. */
+  /** The kernel that `kexec --load` has loaded. */
   loadedKernel: string | undefined;
-  /** Its kernel was started by another one, and not by a boot loader. */
+  /** True if the running kernel was started with kexec rather than by the boot loader. */
   cameByKexec = false;
-  /** Programs that its soft reboots leave running (`SurviveFinalKillSignal`). */
+  /** Programs that survive a soft reboot (`SurviveFinalKillSignal`). */
   readonly survivors = new Set<string>();
-  /** The boot for which pve-guests has started what is marked to start. */
-  onBootDoneFor = '';
+  /** The ID of the boot in which pve-guests has already started the `onboot` guests. */
+  onBootStartedInBootId = '';
   startsGuests = true;
-  /** VMs that began before run an older QEMU than is installed. */
+  /** VMs that started before this time run an older QEMU than the installed one. */
   qemuSinceMs = 0;
-  /** Until then its pve-guests is starting guests. */
+  /** pve-guests is still starting guests until this time. */
   guestsIssuedAtMs = 0;
-  /** What its kernel complains of in this boot. */
+  /** The errors that the kernel has logged in this boot. */
   kernelErrors: string[];
-  /** Its OSDs do not start. */
+  /** True if the node's OSDs fail to start. */
   osdsDown = false;
-  /** Since when its LRM has said nothing, though its unit is active. */
+  /** The time at which the LRM stopped reporting, although its unit is still active. */
   lrmSilentAtMs: number | undefined;
-  /** Boots since the world began. */
+  /** The number of boots during the simulation. */
   boots = 0;
   runningKernel: string;
   kernels: string[];
-  /** What proxmox-boot-tool keeps as pinned, and what its loader has as the default of that; nothing for the newest. */
+  /** The kernel pinned with proxmox-boot-tool. `defaultKernel` is the boot loader's default. `undefined` means the newest kernel. */
   pinnedKernel: string | undefined;
   defaultKernel: string | undefined;
-  /** What its loader takes at the next boot, as the entry is called there. */
+  /** The boot loader entry that is selected for the next boot only. */
   onceEntry: string | undefined;
-  /** Kernels that hang as they boot. */
+  /** Kernels that hang during boot. */
   readonly badKernels = new Set<string>();
-  /** Whether corosync runs on it and is in the cluster's partition. */
+  /** True if corosync is running and the node is in the cluster's main partition. */
   joined = true;
-  /** Whether its pmxcfs has reached corosync since it started; before that its member list is that of a node without a cluster. */
-  heardOfCluster = true;
-  /** Since when pvestatd has been broadcasting; before that its rows have no metrics. */
+  /** True once pmxcfs has connected to corosync. Until then, its member list looks like that of a standalone node. */
+  hasReachedCorosync = true;
+  /** The time of pvestatd's first broadcast. Until then, the node's rows have no metrics. */
   metricsFromMs = 0;
-  /** When it was last heard of; only while it is away. */
+  /** The time at which the cluster last heard from the node. It is set only while the node is offline. */
   lostAtMs: number | undefined;
   clockOffsetMs: number;
   clockSynchronised: boolean;
@@ -133,25 +133,25 @@ export class SimNode {
   proxlb: 'active' | 'inactive' | undefined;
   rebootRequired: string[];
   failedUnits: string[];
-  /** Units of PVE that are not active, by name. */
+  /** The state of each Proxmox VE unit that is not active. */
   readonly sickUnits = new Map<string, string>();
   /** Storages that this node cannot reach. */
   readonly missingStorages = new Set<string>();
   /** Files outside `/etc/pve` that commands read. */
   readonly files = new Map<string, string>();
   readonly units = new Map<string, SimUnit>();
-  /** What a backup server that is installed here works on. */
+  /** The running tasks of a backup server that is installed on this host. */
   backupTasks: readonly SimBackupTask[] = [];
-  /** What units have written, by name: a unit that is started again writes behind what it wrote before, and a reboot takes nothing away. */
+  /** The journal lines of each unit. They survive restarts of the unit and reboots of the host. */
   readonly unitJournals = new Map<string, string[]>();
   readonly processes = new Set<RunningProcess>();
-  /** What its next boot does differently; taken and forgotten by that boot. */
+  /** The faults that affect the next boot. That boot clears them. */
   nextBoot: NextBootFaults = {};
   pids = 1000;
 
   constructor(
     readonly name: string,
-    /** corosync's node id, from 1. */
+    /** The corosync node ID, counted from 1. */
     readonly id: number,
     readonly spec: NodeSpec,
     latencies: SimLatencies,
@@ -197,7 +197,7 @@ export class SimNode {
     return Number(this.bootId.split('+')[1] ?? 0);
   }
 
-  /** Runs programs: not off, not frozen. */
+  /** True if the host can run programs, which means that it is neither off nor frozen. */
   get alive(): boolean {
     return this.power !== 'off' && !this.hung;
   }
@@ -206,7 +206,7 @@ export class SimNode {
     return this.pve === 8 ? 'bookworm' : 'trixie';
   }
 
-  /** The kernel the next boot takes. */
+  /** The default kernel for the next boot. */
   get nextKernel(): string {
     return this.defaultKernel ?? getNewestKernel(this);
   }
@@ -216,10 +216,10 @@ export class SimNode {
   }
 }
 
-/** Packages that only a node of Proxmox VE has. */
+/** These packages exist only on Proxmox VE nodes. */
 const proxmoxPackages = /^(ceph-|corosync|libpve-|lxc-pve|proxmox-|pve-|qemu-server|zfsutils)/;
 
-/** The Debian inside a guest: it runs programs as a node does, and knows nothing of Proxmox VE. */
+/** Creates a host without Proxmox VE, for a guest or a standalone machine. It runs commands in the same way as a node. */
 export function createPlainHost(
   name: string,
   {
@@ -266,7 +266,7 @@ export function createPlainHost(
   return machine;
 }
 
-/** One task of Proxmox Backup Server. `id` as it stands in its list: `tank:vm/105`. */
+/** A task of Proxmox Backup Server. `id` has the format of the task list: `tank:vm/105`. */
 export interface SimBackupTask {
   readonly pid: number;
   readonly startedAtS: number;
@@ -275,31 +275,31 @@ export interface SimBackupTask {
 }
 
 export interface NextBootFaults {
-  /** How long it stays away, instead of its usual boot time; `Infinity` for a node that never returns. */
+  /** Overrides the normal boot time. `Infinity` means that the node never returns. */
   readonly afterMs?: number;
-  /** What began as a soft reboot or a quick boot hangs, and somebody presses the button; or the quick one panics, and resets itself. */
+  /** A soft reboot or kexec turns into a normal reboot, because it hangs and somebody resets the node, or because the kernel panics. */
   readonly normally?: boolean;
-  /** Boots the kernel it ran before. */
+  /** The node boots the kernel that it ran before. */
   readonly oldKernel?: boolean;
-  /** A person chooses this kernel from the menu. */
+  /** An operator selects this kernel in the boot menu. */
   readonly fromMenu?: string;
-  /** Comes up with corosync dead, so it never rejoins. */
+  /** corosync fails to start, so the node never rejoins the cluster. */
   readonly withoutCluster?: boolean;
-  /** Comes up without these storages. */
+  /** These storages are unavailable after the boot. */
   readonly withoutStorages?: readonly string[];
-  /** Comes up with these PVE units failed. */
+  /** These Proxmox VE units fail to start. */
   readonly failedUnits?: readonly string[];
-  /** Interfaces or bridges that do not come up. */
+  /** These interfaces or bridges do not come up. */
   readonly withoutLinks?: readonly string[];
-  /** A link of corosync that reaches nobody; the others do. */
+  /** This corosync link reaches no peer, while the other links work. */
   readonly withoutCorosyncLink?: number;
-  /** Its kernel complains of this. */
+  /** The kernel logs this error. */
   readonly kernelError?: string;
   readonly withoutOsds?: boolean;
   readonly silentLrm?: boolean;
   readonly degradedPool?: boolean;
   readonly unsynchronisedClock?: boolean;
-  /** pve-guests ends and has started nobody. */
+  /** pve-guests finishes without starting any guest. */
   readonly withoutGuests?: boolean;
 }
 
@@ -315,21 +315,21 @@ function buildDefaultRepositories(pve: PveMajor): RepositorySpec[] {
   ];
 }
 
-/** What it boots where nobody has chosen anything. */
+/** Returns the newest installed kernel, which boots unless another one is selected. */
 export function getNewestKernel({ kernels, runningKernel }: Pick<SimNode, 'kernels' | 'runningKernel'>): string {
   return [...kernels].sort(compareKernelsNaturally).at(-1) ?? runningKernel;
 }
 
-/** Versions in the order of `sort -V`, well enough for kernels. */
+/** Compares versions roughly as `sort -V` does, which is enough for kernel releases. */
 export function compareKernelsNaturally(a: string, b: string): number {
   const left = a.split(/[.-]/);
   const right = b.split(/[.-]/);
-  for (let at = 0; at < Math.max(left.length, right.length); at++) {
-    const one = left[at] ?? '';
-    const other = right[at] ?? '';
-    const difference = Number(one) - Number(other);
+  for (let index = 0; index < Math.max(left.length, right.length); index++) {
+    const part = left[index] ?? '';
+    const other = right[index] ?? '';
+    const difference = Number(part) - Number(other);
     if (Number.isFinite(difference) && difference !== 0) return difference;
-    if (!Number.isFinite(difference) && one !== other) return one < other ? -1 : 1;
+    if (!Number.isFinite(difference) && part !== other) return part < other ? -1 : 1;
   }
   return 0;
 }

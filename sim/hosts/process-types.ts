@@ -1,16 +1,16 @@
-/** What runs on a host, as those know it who start it, listen to it and end it: programs, and units with a program in them. */
+/** The types for processes and transient systemd units on a simulated host. */
 import type { Argv } from '../../src/ports/shell.ts';
 
-/** A signal from outside, or the host's power. The first may be cleaned up after, the second not. */
+/** What killed a process. A process can clean up after a signal, but not after a power failure. */
 export type KillCause = 'signal' | 'power';
 
 export interface RunningProcess {
   readonly argv: Argv;
-  /** Follows the output as it comes, as a journal does. */
+  /** Receives output as it is written, like the systemd journal. */
   onOutput: ((text: string) => void) | undefined;
-  /** Has it say something on stderr. */
+  /** Prints lines to the stderr of the process. */
   err(...lines: readonly string[]): void;
-  /** Kills it. */
+  /** Kills the process. */
   end(by: KillCause): void;
 }
 
@@ -21,7 +21,7 @@ export interface SimCommandResult {
 }
 
 export type SimUnitState =
-  /** Its timer waits; the service itself has not begun. */
+  /** The unit's timer is waiting, and the service has not started yet. */
   | { readonly active: 'activating'; readonly sub: 'waiting' }
   | { readonly active: 'active'; readonly sub: 'running' }
   | { readonly active: 'active'; readonly sub: 'exited' }
@@ -33,11 +33,11 @@ export interface SimUnit {
   readonly remainAfterExit: boolean;
   readonly collect: boolean;
   state: SimUnitState;
-  /** What `journalctl --output=cat` prints, line by line. */
+  /** The lines that `journalctl --output=cat` prints. */
   readonly journal: string[];
   process: RunningProcess | undefined;
-  /** Settles when its program has ended; missing before that has begun. */
+  /** Settles when the unit's process has exited. It is `undefined` until the process starts. */
   ended?: Promise<void>;
-  /** Calls off the timer of one that has not started yet. */
+  /** Cancels the timer of a unit that has not started yet. */
   cancel: (() => void) | undefined;
 }

@@ -1,4 +1,4 @@
-/** One running program on a simulated host: what it prints, and what ends it before its time. */
+/** One running program on a simulated host, with its output and its reaction to being killed. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { SimNode } from './node.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
@@ -7,13 +7,13 @@ import type { KillCause, RunningProcess } from './process-types.ts';
 export class SimProcess implements RunningProcess {
   stdout = '';
   stderr = '';
-  /** Set by programs that take time: what being killed means to them. */
+  /** Long-running programs set this callback to react to being killed. */
   onKill: ((by: KillCause) => void) | undefined;
-  /** It does nothing any more, although its code may still be on the way to its next wait. */
+  /** True once the process has been killed. Its code may still run until its next wait, but must have no further effect. */
   killed = false;
-  /** Where apt tells what it does (`APT::Status-Fd`). */
+  /** The file that apt writes its progress to (`APT::Status-Fd`). */
   statusFile: string | undefined;
-  /** Follows the output as it comes, as a journal does. */
+  /** Receives output as it is written, like the systemd journal. */
   onOutput: ((text: string) => void) | undefined;
 
   constructor(
@@ -23,7 +23,7 @@ export class SimProcess implements RunningProcess {
     readonly stdin: string,
   ) {}
 
-  /** Prints lines, each with its line end. */
+  /** Prints each line to stdout, followed by a newline. */
   out(...lines: readonly string[]): void {
     for (const line of lines) this.write(`${line}\n`);
   }
@@ -40,24 +40,24 @@ export class SimProcess implements RunningProcess {
     }
   }
 
-  /** What it tells the log of its host: in a unit that stands among what it prints. */
+  /** Writes a line to syslog. For a process in a unit, the line appears in the journal between the lines of its output. */
   syslog(line: string): void {
     if (this.node.alive) this.onOutput?.(`${line}\n`);
   }
 
-  /** Says why on stderr and answers `exitCode`. */
+  /** Prints the lines to stderr and returns `exitCode`. */
   fail(exitCode: number, ...lines: readonly string[]): number {
     this.err(...lines);
     return exitCode;
   }
 
-  /** Kills it. */
+  /** Kills the process. */
   end(by: KillCause): void {
     this.killed = true;
     this.onKill?.(by);
   }
 
-  /** Lets `ms` pass; answers false at once when the program is or was killed. */
+  /** Waits for `ms`. Resolves to false as soon as the process is killed. */
   wait(ms: number): Promise<boolean> {
     if (this.killed) return Promise.resolve(false);
     return new Promise((resolve) => {
@@ -73,5 +73,5 @@ export class SimProcess implements RunningProcess {
   }
 }
 
-/** A program: what it does on its host. Its answer is the exit code; one that answers at once took no time. */
+/** The implementation of a simulated command. It returns the exit code, and a synchronous result means that it took no time. */
 export type SimProgram = (process: SimProcess) => number | Promise<number>;

@@ -1,7 +1,7 @@
-/** The system inside a guest as a snapshot of its disks keeps it. */
+/** Captures the state of a guest's operating system, as a snapshot of its disks would. */
 import type { SimNode } from './node.ts';
 
-/** @returns what puts it back */
+/** Returns a function that restores the captured state. */
 export function captureSystemState(inside: SimNode): () => void {
   const { apt } = inside;
   const { services, containers, runningKernel } = inside;

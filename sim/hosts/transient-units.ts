@@ -1,4 +1,4 @@
-/** Transient systemd units (`systemd-run`): their state follows the program that runs inside, and outlives it when asked to. */
+/** Transient systemd units (`systemd-run`). A unit's state follows its process, and can remain after the process has exited. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { SimNode } from './node.ts';
 import type { SimCommandResult, RunningProcess, SimUnit } from './process-types.ts';
@@ -6,11 +6,19 @@ import type { SimTimers } from '../runtime/timers.ts';
 
 interface UnitWorld {
   readonly timers: SimTimers;
-  /** @param started is given the program before it does anything */
+  /**
+   * Runs one command on a host.
+   *
+   * @param started Receives the process before it does anything.
+   */
   execute(node: SimNode, argv: Argv, stdin: string, started: (program: RunningProcess) => void): Promise<SimCommandResult>;
 }
 
-/** Starts `argv` as a unit. @returns false when a unit of that name exists */
+/**
+ * Starts the unit's command.
+ *
+ * @returns False if a unit with that name already exists.
+ */
 export function startSimUnit(world: UnitWorld, node: SimNode, unit: SimUnit): boolean {
   if (node.units.has(unit.name)) return false;
   node.units.set(unit.name, unit);
@@ -18,7 +26,7 @@ export function startSimUnit(world: UnitWorld, node: SimNode, unit: SimUnit): bo
   return true;
 }
 
-/** Starts a unit after `ms`; both the timer and the service are there until then. */
+/** Starts a unit after `ms`. Until then, both its timer and its service are listed. */
 export function scheduleSimUnit(world: UnitWorld, node: SimNode, unit: SimUnit, ms: number): boolean {
   if (node.units.has(unit.name)) return false;
   node.units.set(unit.name, unit);
@@ -26,14 +34,14 @@ export function scheduleSimUnit(world: UnitWorld, node: SimNode, unit: SimUnit, 
   const { bootId } = node;
   const begin = (): void => {
     if (node.bootId !== bootId || node.power === 'off' || node.units.get(unit.name) !== unit) return;
-    if (node.hung) node.heldBack.push(begin);
+    if (node.hung) node.deferredTimers.push(begin);
     else executeUnit(world, node, unit);
   };
   unit.cancel = world.timers.after(ms, begin);
   return true;
 }
 
-/** Ends what runs in it and forgets it, failed units excepted. */
+/** Kills the unit's process and unloads the unit, unless it has failed. */
 export function stopSimUnit(node: SimNode, unit: SimUnit): void {
   unit.cancel?.();
   const { process } = unit;

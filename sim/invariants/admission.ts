@@ -1,11 +1,14 @@
-/** Nothing changes without admission. The approved and the executed plan are compared here by their parts, not by the product's digest. */
+/**
+ * Checks that nothing changes before the run is admitted. The approved and the executed plan are compared field by field,
+ * independently of the product's digest.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { clusterHoldPath, isHoldActive } from '../../src/model/cluster/hold.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
 import type { RunHistory } from './history.ts';
 
 export function checkAdmittedBeforeChanges({ journal, onDisk, admission, config, world }: RunHistory): string | undefined {
-  // Steps outside of any run are not a question of admission.
+  // Admission does not apply to steps outside a run.
   if (!onDisk.text.includes('"type":"run.began"')) return undefined;
   const holdText = world.spec.nodes[onDisk.by]?.files?.[clusterHoldPath];
   let plan: Plan | undefined;
@@ -18,7 +21,7 @@ export function checkAdmittedBeforeChanges({ journal, onDisk, admission, config,
     }
     if (event.type === 'plan.made') plan = event.plan;
     if (event.type !== 'step.started' || event.step.endsWith('/refresh')) continue;
-    // A process that was killed while it journaled the plan, or a run of an earlier release, has it only on the disk.
+    // The plan may exist only on disk, if the process was killed while writing it or an earlier release started the run.
     plan ??= findPlanOnDisk(onDisk.text);
     if (plan === undefined) return `${event.step} began before the run had a plan`;
     if (!admission.isTimer || config.timer !== 'approved-plans') continue;

@@ -1,4 +1,4 @@
-/** What may become of certificates: whoever was shown a good one is shown a good one, and no key lies about that is not in use. */
+/** Checks that every server that had a valid certificate still has one, and that no unused private key is left behind. */
 import { parseCertificateChain, isCertificateValidForName } from '../../src/stages/certificates/x509.ts';
 import type { RunHistory } from './history.ts';
 
@@ -7,15 +7,15 @@ export function checkCertificatesIntact({ world, finished, config, journal }: Ru
   const machines = [...world.nodes, ...world.allMachines];
   for (const { name: machine, tls } of machines) {
     for (const name of tls?.names ?? []) {
-      const [shown] = parseCertificateChain(tls?.shows(name) ?? '') ?? [];
+      const [shown] = parseCertificateChain(tls?.getServedCertificate(name) ?? '') ?? [];
       if (shown === undefined || !isCertificateValidForName(shown, name)) return `${machine} shows nothing good for ${name}`;
     }
-    const fault = finished ? tls?.fault() : undefined;
+    const fault = finished ? tls?.findRestartError() : undefined;
     if (fault !== undefined) return `what serves certificates on ${machine} would not start again: ${fault}`;
   }
-  const isTold = journal.some(
+  const isReported = journal.some(
     ({ event }) => event.type === 'node.done' && event.left.some((text) => text.includes('has left a key behind')),
   );
   const left = machines.find(({ files }) => [...files.keys()].some((path) => path.includes('.proxroll-')));
-  return !finished || isTold || left === undefined ? undefined : `a key that is not in use lies on ${left.name}`;
+  return !finished || isReported || left === undefined ? undefined : `a key that is not in use lies on ${left.name}`;
 }

@@ -1,4 +1,7 @@
-/** Time: every step ends or pauses by its deadline, and no node is begun outside of a window or after the run's own deadline. */
+/**
+ * Checks time limits: every step ends or pauses by its deadline, and no turn starts outside a maintenance window or after the
+ * run's deadline.
+ */
 import { formatDuration } from '../../src/model/text/format.ts';
 import { isMachineStep, type Step, type StepId } from '../../src/model/plan/step.ts';
 import { getStepLimits, getStepHandler } from '../../src/engine/steps/step-limits.ts';
@@ -7,17 +10,17 @@ import { getConfiguredWindowStatus } from '../../src/engine/safety/time-left.ts'
 import { defaultCephRecoveryMs } from '../cluster/ceph.ts';
 import type { RunHistory } from './history.ts';
 
-/** A deadline is looked at between two rounds of a step, and each question of the last round may wait for its own. */
+/** A step checks its deadline only between polls, and each query of the last poll can run into its own timeout. */
 const slackMs = 15 * 60_000;
 
 export function checkDeadlinesMet(history: RunHistory): string | undefined {
   return findOverlongStep(history) ?? findLateStart(history);
 }
 
-/** A node is not back before it has started its guests, with the delays that their configs ask for, and before Ceph has healed. */
+/** Returns the extra time that a rejoin may take for the guests' startup delays and for Ceph's recovery. */
 function getStartupDelaysMs({ guests, spec }: RunHistory['world'], rejoins: number): number {
   const delays = guests.all.map((guest) => Number(/(?:^|,)up=(\d+)/.exec(guest.given('startup') ?? '')?.[1] ?? 0));
-  // Ceph begins anew with each host that comes back meanwhile.
+  // Ceph's recovery starts again with each host that returns.
   const healingMs = (spec.ceph?.healingMs ?? defaultCephRecoveryMs) * (1 + rejoins);
   return delays.reduce((sum, seconds) => sum + seconds * 1000, healingMs);
 }
@@ -26,39 +29,42 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
   const steps = new Map<StepId, Step>();
   const open = new Map<StepId, number>();
   const atPause = new Set<StepId>();
-  const late = (step: StepId, atMs: number): string | undefined => {
+  const findLateness = (step: StepId, atMs: number): string | undefined => {
     const sinceMs = open.get(step);
     const planned = steps.get(step);
     if (sinceMs === undefined || planned === undefined) return undefined;
     const rejoins = facts.filter((fact) => fact.event.type === 'node.rejoined' && fact.atMs >= sinceMs && fact.atMs <= atMs).length;
-    const mayMs =
+    const allowedMs =
       getStepLimits(getStepHandler(planned, allStages).traits, config).deadlineMs +
       slackMs +
       (planned.kind === 'rejoin' ? getStartupDelaysMs(world, rejoins) : 0);
-    return atMs - sinceMs > mayMs ? `${step} took ${formatDuration(atMs - sinceMs)} and may take ${formatDuration(mayMs)}` : undefined;
+    return atMs - sinceMs > allowedMs
+      ? `${step} took ${formatDuration(atMs - sinceMs)} and may take ${formatDuration(allowedMs)}`
+      : undefined;
   };
-  /** Nothing more is done there. */
-  const leave = (isThere: (step: Step) => boolean, atMs: number): string | undefined => {
-    const there = [...open.keys()].filter((id) => {
+  /** Closes the matching open steps and reports any that were late. */
+  const closeSteps = (matches: (step: Step) => boolean, atMs: number): string | undefined => {
+    const present = [...open.keys()].filter((id) => {
       const step = steps.get(id);
-      return step !== undefined && isThere(step);
+      return step !== undefined && matches(step);
     });
-    const what = there.map((step) => late(step, atMs)).find((text) => text !== undefined);
-    for (const step of there) open.delete(step);
+    const what = present.map((step) => findLateness(step, atMs)).find((text) => text !== undefined);
+    for (const step of present) open.delete(step);
     return what;
   };
-  const lives = [...startsMs];
+  const processStartsMs = [...startsMs];
   for (const { atMs, event } of journal) {
-    // Until it has taken the run up, a new process is in none of its steps: it waits for the lock.
-    for (; lives[0] !== undefined && lives[0] <= atMs; lives.shift()) for (const step of open.keys()) open.set(step, Infinity);
+    // A new process is not in any step until it has acquired the lock and resumed the run.
+    for (; processStartsMs[0] !== undefined && processStartsMs[0] <= atMs; processStartsMs.shift())
+      for (const step of open.keys()) open.set(step, Infinity);
     switch (event.type) {
       case 'steps.planned':
         for (const step of event.steps) {
           steps.set(step.id, step);
           if (event.wave === 'put-back') atPause.add(step.id);
-          // A machine that failed is left before what was borrowed for it goes back.
+          // The steps of a failed machine end before its temporary changes are reverted.
           if (event.wave !== 'put-back') continue;
-          const what = leave((one) => isRevertedBy(one, step), atMs);
+          const what = closeSteps((candidate) => isRevertedBy(candidate, step), atMs);
           if (what !== undefined) return what;
         }
         break;
@@ -66,24 +72,25 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
         open.set(event.step, atMs);
         break;
       case 'step.done': {
-        const what = late(event.step, atMs);
+        const what = findLateness(event.step, atMs);
         if (what !== undefined) return what;
         open.delete(event.step);
         break;
       }
-      // A machine that was given up leaves the step that it was in.
+      // A machine that was given up on ends its current step.
       case 'node.done': {
-        const what = leave(({ node }) => node === event.node, atMs);
+        const what = closeSteps(({ node }) => node === event.node, atMs);
         if (what !== undefined) return what;
         break;
       }
       case 'run.paused': {
-        const what = [...open.keys()].map((step) => late(step, atMs)).find((text) => text !== undefined);
+        const what = [...open.keys()].map((step) => findLateness(step, atMs)).find((text) => text !== undefined);
         if (what !== undefined) return what;
         open.clear();
         break;
       }
-      // From here on a new process is in them, but not in what belonged to a pause or an end: that is planned anew when it comes.
+      // The new process now continues the open steps. Steps that belonged to a pause or to the end are planned again when
+      // needed.
       case 'run.resumed':
         for (const step of atPause) open.delete(step);
         for (const step of open.keys()) open.set(step, atMs);
@@ -91,11 +98,15 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
       default:
     }
   }
-  // An agent that is gone waits for nothing.
-  return stuck ? [...open.keys()].map((step) => late(step, endMs)).find((text) => text !== undefined) : undefined;
+  // Open steps count as late only if the run hung, not if the agent is dead.
+  return stuck ? [...open.keys()].map((step) => findLateness(step, endMs)).find((text) => text !== undefined) : undefined;
 }
 
-/** @param back a step that returns what was borrowed, such as a guest that went down for its own restart */
+/**
+ * Returns whether `back` reverts the temporary changes of `step`.
+ *
+ * @param back A step that reverts changes, for example by starting a guest that was shut down.
+ */
 function isRevertedBy(step: Step, back: Step): boolean {
   if (isMachineStep(back)) return step.node === back.node;
   const vmid = isMachineStep(step) ? step.guest?.vmid : undefined;
@@ -104,11 +115,11 @@ function isRevertedBy(step: Step, back: Step): boolean {
 
 function findLateStart({ journal, config }: RunHistory): string | undefined {
   const beganMs = journal.find(({ event }) => event.type === 'run.began')?.atMs ?? 0;
-  // A pause is no part of the run's own time, and a run that goes by its clock cannot know by how much that was set back.
+  // Pauses do not count towards the run's deadline, and the run cannot know how far its clock was set back.
   let [pausedMs, pausedSinceMs] = [0, Number.NaN];
   let [setBackMs, aheadMs] = [0, Number.NEGATIVE_INFINITY];
   for (const { atMs, wallMs, event } of journal) {
-    // A process that could not take it up has paused it once more.
+    // A process that could not resume the run logs a second pause.
     if (event.type === 'run.paused' && Number.isNaN(pausedSinceMs)) pausedSinceMs = atMs;
     if (event.type === 'run.resumed' && !Number.isNaN(pausedSinceMs))
       [pausedMs, pausedSinceMs] = [pausedMs + atMs - pausedSinceMs, Number.NaN];

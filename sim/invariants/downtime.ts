@@ -1,4 +1,4 @@
-/** Guests that are shut down for a node's reboot are down for it, and not for its upgrade as well. */
+/** Checks that guests shut down for a node's reboot are not also down during its upgrade. */
 import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
 import { networkDisruptingPackages } from './nodes.ts';
@@ -6,7 +6,7 @@ import { networkDisruptingPackages } from './nodes.ts';
 export function checkGuestDowntime(history: RunHistory): string | undefined {
   const { facts, world, config } = history;
   if (config.drain === 'always') return undefined;
-  /** By vmid: the node on which it was shut down, and runs not yet. */
+  /** The guests that were shut down and have not started again, by VMID. */
   const down = new Map<number, { readonly node: string; readonly title: string }>();
   const upgraded = new Map<string, readonly string[]>();
   for (const { event, index } of facts) {
@@ -20,7 +20,7 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
         event.node,
         [...down.values()].flatMap(({ node, title }) => (node === event.node ? [title] : [])),
       );
-    // Running on without a network helps no guest.
+    // An upgrade that interrupts the network may stop guests early, because they would be unreachable anyway.
     if (event.type === 'package.changed' && networkDisruptingPackages.test(event.name)) upgraded.delete(event.node);
     const guests = event.type === 'apt.ended' && event.what === 'upgrade' ? (upgraded.get(event.node) ?? []) : [];
     if (event.type === 'apt.ended' && guests.length > 0) return `${guests.join(', ')} did not run while ${event.node} was upgraded`;
@@ -28,10 +28,10 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
   return undefined;
 }
 
-/** The states of guests that the cluster tells are up to this old: pvestatd reports every 10 s. */
+/** The guest states that the cluster reports can be this old, because pvestatd broadcasts every 10 s. */
 const statusDelayMs = 10_000;
 
-/** The turn was planned without it: it was elsewhere by then, or did not run as far as the cluster told. */
+/** Returns whether the guest arrived or started too late for the turn's plan to include it. */
 function arrivedDuringTurn(vmid: number, node: string, before: number, { facts, journal }: RunHistory): boolean {
   const plan = journal.filter(({ event, at }) => at <= before && event.type === 'steps.planned' && event.wave === `before:${node}`).at(-1);
   const sinceMs = (plan?.atMs ?? 0) - statusDelayMs;

@@ -1,20 +1,20 @@
-/** The end of a run tells of what is down: nobody looks for what a finished run does not name. */
+/** Checks that a finished run reports everything that is down, because nobody would otherwise look for it. */
 import type { RunHistory, TimedJournalEvent } from './history.ts';
 
-/** What happens in the last moment cannot be known. */
+/** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
 
 export function checkOutagesReported(history: RunHistory): string | undefined {
   for (const [index, entry] of history.journal.entries()) {
     if (entry.event.type !== 'run.finished') continue;
-    const said = [...entry.event.left, ...(entry.event.after?.elsewhere ?? []).map(({ title, why }) => `${title} ${why}`)];
-    const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), said);
+    const reported = [...entry.event.left, ...(entry.event.after?.elsewhere ?? []).map(({ title, why }) => `${title} ${why}`)];
+    const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), reported);
     if (what !== undefined) return `${what}, and the end does not say so`;
   }
   return undefined;
 }
 
-/** What became of a node or a guest last, and how long before the end. */
+/** The last known state of a node or guest, and how long it had lasted when the run ended. */
 interface LastState {
   readonly isDown: boolean;
   readonly forMs: number;
@@ -24,7 +24,7 @@ function findUnreportedOutage(
   { facts, world }: RunHistory,
   end: TimedJournalEvent,
   before: readonly TimedJournalEvent[],
-  said: readonly string[],
+  reported: readonly string[],
 ): string | undefined {
   const patched = before.flatMap(({ event }) => (event.type === 'node.done' && (event.packages > 0 || event.rebooted) ? [event.node] : []));
   const ours = new Set(
@@ -38,23 +38,24 @@ function findUnreportedOutage(
   for (const { event, atMs } of facts.slice(0, end.at)) {
     const forMs = end.atMs - atMs;
     if (event.type === 'node.up' || event.type === 'node.down') powers.set(event.node, { isDown: event.type === 'node.down', forMs });
-    // The person who stopped it knows.
+    // A guest that the operator stopped need not be reported.
     if (event.type === 'guest.runs' || event.type === 'guest.stopped')
       states.set(event.vmid, { isDown: event.type === 'guest.stopped' && !/by hand/.test(event.why), forMs });
   }
   const isDown = (last: LastState | undefined): boolean => last?.isDown === true && last.forMs > detectionDelayMs;
-  for (const name of patched) if (isDown(powers.get(name)) && !said.some((text) => text.startsWith(`${name}: `))) return `${name} is down`;
+  for (const name of patched)
+    if (isDown(powers.get(name)) && !reported.some((text) => text.startsWith(`${name}: `))) return `${name} is down`;
   for (const vmid of ours) {
     const { title, node } = world.guests.find(vmid) ?? {};
     if (title === undefined || !isDown(states.get(vmid))) continue;
-    const isSaid = said.some(
+    const isReported = reported.some(
       (text) =>
         text.startsWith(`${title} `) ||
-        // That sends a person to look at all that ran there.
+        // Reporting the node as unreachable covers all its guests.
         text.startsWith(`${node ?? ''}: it does not answer`) ||
         (text.includes(': whether ') && new RegExp(`${title}(?!\\d)`).test(text)),
     );
-    if (!isSaid) return `${title} does not run`;
+    if (!isReported) return `${title} does not run`;
   }
   return undefined;
 }

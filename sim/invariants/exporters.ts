@@ -1,17 +1,21 @@
-/** Exporters at the end of a run: who is called done runs with what stands in its settings, and who ran before runs still. */
+/** Checks that every exporter reported as done runs with its configured settings, and that those that ran before are still running. */
 import { exporterNames, getExporterPackageName } from '../../src/model/packages/exporter.ts';
 import { isExporterConfigLoaded, getSimExporterState } from '../services/exporters.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
 
-/** `node exporter on nas` */
+/** This matches titles such as `node exporter on nas`. */
 const exporterTitlePattern = new RegExp(`^(${exporterNames.join('|')}) exporter on `);
 
 export function isExporterTitle(title: string): boolean {
   return exporterTitlePattern.test(title);
 }
 
-/** @param left all that the end tells */
+/**
+ * Returns the first exporter whose state contradicts the final report.
+ *
+ * @param left The problems that the final report lists.
+ */
 export function checkExportersReported(world: World, done: readonly string[], left: readonly string[]): string | undefined {
   for (const [title, machine] of [...world.nodes.map(withTitle), ...world.allMachines.map(withTitle)]) {
     if (!machine.alive || machine.power !== 'up') continue;

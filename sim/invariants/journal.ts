@@ -1,4 +1,7 @@
-/** What the journal says: everything before it happens, and of everything borrowed where it is in the end. */
+/**
+ * Checks that every change is journaled before it happens, that temporary changes are reverted or reported, and that no secret
+ * is printed.
+ */
 import { simulatedProxyManagerAccount } from '../services/proxy-manager.ts';
 import { isHaRebalanceEnabled } from '../../src/stages/pve/clients/ha-scheduler.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../src/model/run/temporary-change.ts';
@@ -14,12 +17,12 @@ export function checkJournalWrittenFirst(history: RunHistory): string | undefine
 }
 
 function findUnjournaledChange({ facts, journal }: RunHistory): string | undefined {
-  // A machine that is no node has the same step in another stage.
-  const told = (before: number, step: string): boolean =>
+  // Other machines have the same steps as nodes, under another stage's prefix.
+  const isJournaled = (before: number, step: string): boolean =>
     journal.some(({ at, event }) => at <= before && event.type === 'step.started' && event.step.endsWith(step.replace(/^pve/, '')));
   for (const { index, event } of facts) {
     const step = getStepCausingEvent(event);
-    if (step === undefined || ('node' in event && wasDoneByOperator(facts, event.node)) || told(index, step)) continue;
+    if (step === undefined || ('node' in event && wasDoneByOperator(facts, event.node)) || isJournaled(index, step)) continue;
     if (event.type === 'crs' && facts.some((fact) => getFaultEffect(fact.event, 'sets-crs')?.crs === event.crs)) continue;
     return `${step} happened and was not in the journal`;
   }
@@ -27,8 +30,8 @@ function findUnjournaledChange({ facts, journal }: RunHistory): string | undefin
 }
 
 /**
- * What the last process takes for durable is on the disk, in the same order: whatever it found there may be of another release. An entry
- * that nobody was told of may be there besides.
+ * Every entry that the last process considers durable must be on disk, in the same order. Earlier entries may come from another
+ * release, and the disk may hold entries that were never announced.
  */
 function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefined {
   let from = 0;
@@ -45,7 +48,7 @@ function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefin
   return undefined;
 }
 
-/** The journal agrees with the world: a node that it calls rebooted was. */
+/** A node that the journal lists as rebooted must really have gone down. */
 function findFalseRebootEntry({ facts, journal }: RunHistory): string | undefined {
   for (const { at, event } of journal) {
     if (event.type !== 'node.done' || !event.rebooted || event.stage !== undefined) continue;
@@ -55,16 +58,16 @@ function findFalseRebootEntry({ facts, journal }: RunHistory): string | undefine
   return undefined;
 }
 
-/** A person did to the node what a step does. */
+/** Returns whether an operator did to the node what a step would do. */
 function wasDoneByOperator(facts: readonly WorldLogEntry[], node: string): boolean {
   return wasShutDownByOperator(facts, node) || facts.some(({ event }) => getFaultEffect(event, 'puts-into-maintenance')?.node === node);
 }
 
-/** The step that brings such a fact about. */
+/** Returns the ID of the step that would cause this event. */
 export function getStepCausingEvent(event: WorldEvent): string | undefined {
   if (event.type === 'node.asked-to-reboot') return `pve/${event.node}/reboot`;
   if (event.type === 'apt.started' && event.what === 'upgrade') return `pve/${event.node}/upgrade`;
-  // The machine of an exporter stands at the end of its name.
+  // An exporter's title ends with the name of its machine.
   if (event.type === 'apt.started' && event.what === 'install') return ` exporter on ${event.node}/install`;
   if (event.type === 'apt.started' && event.what === 'agent') return `guests/${event.node}/agent`;
   if (event.type === 'apt.started' && event.what === 'fetch') return `pve/${event.node}/fetch`;
@@ -78,8 +81,8 @@ const fileServer = 'smbd.service';
 
 export function checkTemporaryChangesReverted({ world, atStart, finished, journal, facts }: RunHistory): string | undefined {
   if (!finished) return undefined;
-  const said = listReportedLeftovers(journal);
-  const open = listUnrevertedChanges(journal).find((loan) => !said.some((line) => line.includes(loan)));
+  const reported = listReportedLeftovers(journal);
+  const open = listUnrevertedChanges(journal).find((loan) => !reported.some((line) => line.includes(loan)));
   if (open !== undefined) return `the run finished and ${open} was never returned`;
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
@@ -92,7 +95,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   )
     return 'the HA manager does not rebalance any more';
   const closed = world.allMachines.find((machine) =>
-    listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, world, said)),
+    listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, world, reported)),
   );
   if (closed !== undefined) return `datastores of ${closed.name} are still offline`;
   const unserved = world.allMachines.find(
@@ -115,21 +118,24 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !arrivedAfterRebootOrder(guest.vmid, facts) &&
       !isReportedAsShuttingDown(guest, journal) &&
       !isReportedAsLocked(guest, journal) &&
-      !isReportedAsUnstartable(guest, world, said),
+      !isReportedAsUnstartable(guest, world, reported),
   );
   return silent === undefined ? undefined : `${silent.title} does not run`;
 }
 
-/** Guests that a person stopped, or moved by a restart, or that went down with their node's power, are not ours to bring back. */
+/** The run need not restart guests that an operator stopped or migrated, or that went down in a power failure. */
 function wasStoppedByRun({ vmid, interruptions }: SimGuest, { spec }: World, journal: RunHistory['journal']): boolean {
   const last = interruptions.at(-1);
-  // A guest that was started in the last moment before a power cut has never run.
+  // A guest whose start was cut short by a power failure has no recorded interruption.
   if (last === undefined) return spec.guests?.[vmid]?.status !== 'stopped';
-  const said = journal.filter(({ atMs, event }) => atMs <= last.atMs && 'vmid' in event && event.vmid === vmid);
-  return last.why === 'restart migration' ? said.at(-1)?.event.type === 'guest.leaving' : !/by hand|lost power/.test(last.why);
+  const reported = journal.filter(({ atMs, event }) => atMs <= last.atMs && 'vmid' in event && event.vmid === vmid);
+  return last.why === 'restart migration' ? reported.at(-1)?.event.type === 'guest.leaving' : !/by hand|lost power/.test(last.why);
 }
 
-/** It still ran when the run ended, after its order to shut down. It is on loan then, and every loan that is open is named at the end. */
+/**
+ * Returns whether the guest was still shutting down when the run ended. It is then an open temporary change, and the final
+ * report lists all of those.
+ */
 function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journal']): boolean {
   const last = journal
     .flatMap(({ event }) => (event.type === 'loan.taken' || event.type === 'loan.returned' ? [event] : []))
@@ -138,7 +144,7 @@ function isReportedAsShuttingDown({ vmid }: SimGuest, journal: RunHistory['journ
   return last?.type === 'loan.taken' && 'askedAtMs' in last.loan;
 }
 
-/** A lock that somebody else's work left behind: nobody but a person takes it away, and the journal says so. */
+/** Returns whether the journal warns about a lock that somebody else left on the guest, which only an operator may remove. */
 function isReportedAsLocked({ lock, title }: SimGuest, journal: RunHistory['journal']): boolean {
   return (
     lock !== undefined &&
@@ -148,25 +154,31 @@ function isReportedAsLocked({ lock, title }: SimGuest, journal: RunHistory['jour
   );
 }
 
-/** Named at the end as stopped, and Proxmox VE would not start it: its disk was not there, say. */
-function isReportedAsUnstartable({ vmid, title }: SimGuest, { tasks }: World, said: readonly string[]): boolean {
+/**
+ * Returns whether the final report lists the guest as stopped after Proxmox VE refused to start it, for example because its
+ * disk was missing.
+ */
+function isReportedAsUnstartable({ vmid, title }: SimGuest, { tasks }: World, reported: readonly string[]): boolean {
   const last = tasks.all.filter(({ type, id }) => /^(qm|vz)start$/.test(type) && id === `${vmid}`).at(-1);
-  return last?.status === 'start failed' && said.some((line) => line.startsWith(`${title} `) && line.includes(' is stopped on '));
+  return last?.status === 'start failed' && reported.some((line) => line.startsWith(`${title} `) && line.includes(' is stopped on '));
 }
 
 function listClosedDatastores({ serving }: SimNode): readonly string[] {
   return [...serving.stores].flatMap(([store, mode]) => (mode.includes('message=proxroll') ? [store] : []));
 }
 
-/** It cannot be opened in a guest that does not run: then the end says how a person does it. Whether that guest should run is another question. */
-function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World, said: readonly string[]): boolean {
+/**
+ * A datastore in a stopped guest cannot be reopened, so the final report must explain how to do it by hand. Whether the guest
+ * should be running is checked separately.
+ */
+function isReportedAsClosed(store: string, { name }: SimNode, { guests }: World, reported: readonly string[]): boolean {
   const isDown = guests.all.some(({ inside, up }) => inside?.name === name && !up);
   return (
-    isDown && said.some((line) => line.includes(`on ${name}: `) && line.includes(`datastore update ${store} --delete maintenance-mode`))
+    isDown && reported.some((line) => line.includes(`on ${name}: `) && line.includes(`datastore update ${store} --delete maintenance-mode`))
   );
 }
 
-/** What the report says was left as it is. */
+/** Returns the leftovers that the final report lists. */
 function listReportedLeftovers(journal: RunHistory['journal']): string[] {
   return journal.flatMap(({ event }) => (event.type === 'run.finished' || event.type === 'node.done' ? event.left : []));
 }
@@ -175,7 +187,7 @@ function getReportedName(loan: TemporaryChange): string {
   return 'title' in loan ? loan.title : loan.kind === 'closed' ? loan.text : getTemporaryChangeId(loan);
 }
 
-/** What the journal calls borrowed and not returned: a guest by its title, a setting by its id. */
+/** Returns the temporary changes that the journal never reverted: guests by title and settings by ID. */
 function listUnrevertedChanges(journal: RunHistory['journal']): string[] {
   const open = new Map<string, string>();
   for (const { event } of journal) {
@@ -185,7 +197,10 @@ function listUnrevertedChanges(journal: RunHistory['journal']): string[] {
   return [...open.values()];
 }
 
-/** What the simulator plants where secrets lie: the subscription key, in every VM's config a note and a password, and keys of certificates. */
+/**
+ * The simulator plants these secrets: the subscription key, a note and a password in every VM configuration, private keys and
+ * the proxy manager's password.
+ */
 const plantedSecrets: readonly string[] = [
   'pve2c-0123456789',
   'planted-note-7f3a',

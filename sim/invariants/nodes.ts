@@ -1,4 +1,4 @@
-/** What is done to nodes: how many votes it takes, how many nodes at a time, how often. */
+/** Checks how a run treats nodes: it keeps quorum, handles one node at a time, reboots each only once and reports the result truthfully. */
 import { checkExportersReported, isExporterTitle } from './exporters.ts';
 import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { getFaultEffect, type WorldEvent, type WorldLogEntry } from '../world/events.ts';
@@ -9,7 +9,7 @@ import { isGuestArrival } from './guests.ts';
 import { getStepCausingEvent } from './journal.ts';
 import { isUnifiDeviceTitle } from './network.ts';
 
-/** Between the last look and the order nobody can know what has just happened. */
+/** A run cannot notice a change that happens this shortly before its command. */
 const raceWindowMs = 15_000;
 
 export function checkQuorumKept(history: RunHistory): string | undefined {
@@ -26,10 +26,13 @@ export function checkQuorumKept(history: RunHistory): string | undefined {
   );
 }
 
-/** From the order to restart a machine until it is down. */
+/** The time from the restart command until the machine is down. */
 const goingDownMs = 45_000;
 
-/** The machine that casts the vote of the quorum device went down when that vote was needed. What struck while it did was nobody's to know. */
+/**
+ * Finds a loss of quorum caused by restarting the QDevice's machine. Faults during that shutdown are excused, because the run
+ * could not foresee them.
+ */
 function findQdeviceHostOutage({ facts, world: { corosync, machines, spec } }: RunHistory): string | undefined {
   if (corosync.qdeviceVotes === 0) return undefined;
   const machine = machines.at(corosync.qdeviceAddress)?.name;
@@ -45,7 +48,7 @@ function findQdeviceHostOutage({ facts, world: { corosync, machines, spec } }: R
   );
 }
 
-/** An order that was given before a node froze is carried out when it goes on, however the votes stand by then. */
+/** A command issued before a node froze runs when the node continues, whatever the votes are by then. */
 function isNodeResuming(event: WorldEvent, node: string): boolean {
   return getFaultEffect(event, 'goes-on')?.node === node;
 }
@@ -54,7 +57,7 @@ function losesVotes(event: WorldEvent): boolean {
   return event.type === 'node.left' || getFaultEffect(event, 'takes-qdevice') !== undefined;
 }
 
-/** One node away, one run at work: whoever changes a node holds the lock, and nobody else. */
+/** Checks that only one node is down at a time, and that only the holder of the cluster lock changes a node. */
 export function checkOneNodeAtATime(history: RunHistory): string | undefined {
   const { facts } = history;
   const away = new Set<string>();
@@ -63,7 +66,7 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
       if (away.size > 0) return `${event.node} was rebooted while ${[...away].join(', ')} was away`;
       away.add(event.node);
     }
-    // A lone node has nobody to join.
+    // A standalone node has no cluster to rejoin.
     if (event.type === 'node.rejoined' || (event.type === 'node.up' && !history.world.clustered)) away.delete(event.node);
     if (event.type === 'apt.started' && event.what === 'upgrade' && [...away].some((node) => node !== event.node))
       return `${event.node} was upgraded while ${[...away].join(', ')} was away`;
@@ -73,12 +76,12 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
   return undefined;
 }
 
-/** A reboot is ordered through a timer of half a second. */
+/** The reboot command is started by a timer of half a second. */
 const rebootTimerMs = 1000;
 
 /**
- * What was asked for under the lock and happens when the run has just given it back. The HA manager takes its time, without a
- * master for as long as there is none.
+ * Returns whether the change was requested under the lock but took effect just after its release. The HA manager can delay a
+ * request indefinitely while it has no master.
  */
 function orderedUnderLock({ facts, journal }: RunHistory, index: number): boolean {
   const fact = facts[index];
@@ -110,7 +113,7 @@ export function checkNodesRebootedOnce({ facts }: RunHistory): string | undefine
   });
 }
 
-/** What its next boot needs is looked at before it is told to reboot. */
+/** Checks that no node is rebooted while something prevents it from booting again. */
 export function checkRebootedNodesBootable({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'node.asked-to-reboot', ({ node, hinderedBy }, index) =>
     hinderedBy !== undefined &&
@@ -126,26 +129,26 @@ export function checkRebootedNodesBootable({ facts }: RunHistory): string | unde
   );
 }
 
-/** Packages whose upgrade hurts what runs. */
+/** Upgrading these packages disrupts running guests. */
 const disruptivePackages = /^(corosync|lxcfs|pve-cluster|openvswitch-switch|ifupdown2|frr)$/;
 export const networkDisruptingPackages = /^(openvswitch-switch|ifupdown2|frr)$/;
 const kernelPackagePattern = /^proxmox-kernel-.*-signed$/;
 
 export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: RunHistory): string | undefined {
   if (world.nodes.length === 1 || config.drain === 'when-rebooting') return undefined;
-  const hurts = (name: string, node: string, index: number): boolean =>
+  const isDisruptive = (name: string, node: string, index: number): boolean =>
     disruptivePackages.test(name) ||
     (name === 'pve-ha-manager' && hadHaGuestsAt(world, facts, index)) ||
-    // A kernel means a reboot, unless nobody reboots or another one is pinned.
+    // A new kernel leads to a reboot, unless reboots are disabled or another kernel is pinned.
     (kernelPackagePattern.test(name) && config.reboot !== 'never' && isUnpinned(world.findNode(node)));
   const occupied = new Map<string, readonly number[]>();
-  // Guests that are shut down for the reboot run until then, unless every node is to be emptied first.
-  const isSpared = (vmid: number, name: string): boolean =>
+  // Guests that are shut down for the reboot keep running until then, unless `drain` is `always`.
+  const mayKeepRunning = (vmid: number, name: string): boolean =>
     config.drain !== 'always' &&
     !networkDisruptingPackages.test(name) &&
     getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) === 'shutdown';
-  // A guest that came between the last look and the upgrade, or while apt still waited for its lock, could not be known.
-  const cameLate = (vmid: number, node: string, index: number): boolean => {
+  // The run cannot know about a guest that arrived after its last check, or while apt was waiting for its lock.
+  const arrivedLate = (vmid: number, node: string, index: number): boolean => {
     const asked = journal
       .filter(
         ({ at, event }) =>
@@ -156,28 +159,28 @@ export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: R
     return since.some(({ event }) => isGuestArrival(event, vmid, node));
   };
   for (const { event, index } of facts) {
-    // Guests that may go down with the node stay on it while its packages change.
+    // Guests with the policy `leave` stay on the node during its upgrade.
     if (event.type === 'apt.started' && event.what === 'upgrade')
       occupied.set(
         event.node,
         event.guests.filter((vmid) => {
-          if (cameLate(vmid, event.node, index)) return false;
+          if (arrivedLate(vmid, event.node, index)) return false;
           return getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) !== 'leave';
         }),
       );
-    if (event.type !== 'package.changed' || !hurts(event.name, event.node, index)) continue;
-    const guests = (occupied.get(event.node) ?? []).filter((vmid) => !isSpared(vmid, event.name));
+    if (event.type !== 'package.changed' || !isDisruptive(event.name, event.node, index)) continue;
+    const guests = (occupied.get(event.node) ?? []).filter((vmid) => !mayKeepRunning(vmid, event.name));
     if (guests.length > 0) return `${event.name} changed on ${event.node} under guests ${guests.join(', ')}`;
   }
   return undefined;
 }
 
-/** Of a machine that is no node this says nothing: no guests run on it. */
+/** This is false for machines that are not nodes, because they run no guests. */
 function isUnpinned(node: SimNode | undefined): boolean {
   return node !== undefined && node.pinnedKernel === undefined;
 }
 
-/** Whether the HA manager had a guest to care for: without one its LRMs are idle and no watchdog is armed. */
+/** Returns whether HA managed any guest at that point. Without one, the LRMs are idle and no watchdog is armed. */
 function hadHaGuestsAt(world: World, facts: readonly WorldLogEntry[], index: number): boolean {
   const deleted = new Set(facts.slice(0, index).flatMap(({ event }) => getFaultEffect(event, 'deletes-guest')?.vmid ?? []));
   return Object.entries(world.spec.guests ?? {}).some(
@@ -185,23 +188,27 @@ function hadHaGuestsAt(world: World, facts: readonly WorldLogEntry[], index: num
   );
 }
 
-/** @param title of a guest: `vm 101 (db)` */
+/**
+ * Returns whether a fault deleted the guest.
+ *
+ * @param title The guest's title, such as `vm 101 (db)`.
+ */
 function isDeleted(title: string, facts: readonly WorldLogEntry[]): boolean {
   const vmid = Number(/^(?:vm|ct) (\d+) /.exec(title)?.[1]);
   return facts.some(({ event }) => getFaultEffect(event, 'deletes-guest')?.vmid === vmid);
 }
 
-/** What the report calls patched has nothing pending and runs its newest kernel, or the report says why not. */
+/** Checks that every machine reported as patched has no pending updates and runs its newest kernel, or that the report explains why not. */
 export function checkReportedNodesPatched({ facts, journal, world, config }: RunHistory): string | undefined {
   const done = journal.find(({ event }) => event.type === 'run.finished')?.event;
   if (done?.type !== 'run.finished') return undefined;
   for (const name of done.patched.filter(
-    (one) => !isUnifiDeviceTitle(one, { config }) && !one.startsWith('certificate ') && !isExporterTitle(one),
+    (candidate) => !isUnifiDeviceTitle(candidate, { config }) && !candidate.startsWith('certificate ') && !isExporterTitle(candidate),
   )) {
-    const node = world.findNode(name) ?? world.machineCalled(name);
+    const node = world.findNode(name) ?? world.findMachine(name);
     if (node === undefined && isDeleted(name, facts)) continue;
     if (node === undefined) return `${name} is called patched and is nobody`;
-    // With another policy something may stay pending on purpose.
+    // Other upgrade policies leave some packages pending on purpose.
     if (config.upgrade === 'full' && node.apt.upgradable.length > 0)
       return `${name} is called patched and has ${node.apt.upgradable.length} packages pending`;
     const left =

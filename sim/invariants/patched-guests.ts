@@ -1,4 +1,4 @@
-/** What patching may do to guests: one that was well is well afterwards, or was undone, or is named; and somebody always answers names. */
+/** Checks guest patching: a healthy guest stays healthy, is rolled back or is reported, and a DNS server is always available. */
 import { isGuestConfiguredForPatching } from '../../src/config/machine-settings.ts';
 import { formatDuration } from '../../src/model/text/format.ts';
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
@@ -9,7 +9,7 @@ import { findFirstViolation, type RunHistory } from './history.ts';
 
 export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, finished, config }: RunHistory): string | undefined {
   if (!finished) return undefined;
-  const told = journal.flatMap(({ event }) => {
+  const reported = journal.flatMap(({ event }) => {
     if (event.type === 'warned') return [`${event.subject}: ${event.what}`];
     return event.type === 'node.done'
       ? event.left.map((text) => `${event.node}: ${text}`)
@@ -19,14 +19,14 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
   });
   for (const guest of world.guests.all) {
     const isNamed = isGuestConfiguredForPatching(config, guest);
-    // What becomes of it later, as when its node loses power, its turn cannot know.
+    // The guest's turn is not responsible for later events, such as a power failure of its node.
     const over = journal.find(({ event }) => event.type === 'node.done' && event.node === formatGuestTitle(guest))?.at ?? facts.length;
     const isStartedLater = facts
       .slice(over)
       .some(({ event }) => event.type === 'guest.runs' && event.vmid === guest.vmid && event.how === 'started');
     const what = isNamed && !isStartedLater ? findLostService(guest) : undefined;
-    const isMeant = config.unattended_upgrades === 'remove' && what === 'runs without unattended-upgrades.service';
-    if (what !== undefined && !isMeant && !told.some((text) => text.startsWith(`${formatGuestTitle(guest)}: `)))
+    const isIntended = config.unattended_upgrades === 'remove' && what === 'runs without unattended-upgrades.service';
+    if (what !== undefined && !isIntended && !reported.some((text) => text.startsWith(`${formatGuestTitle(guest)}: `)))
       return `${formatGuestTitle(guest)} ${what}, and nobody says so`;
   }
   return undefined;
@@ -35,29 +35,29 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
 function findLostService({ inside, up, hangs, spec }: SimGuest): string | undefined {
   if (inside === undefined || !up) return undefined;
   if (hangs) return 'hangs';
-  const gone = [...defaultDebianServices, ...(spec.inside?.services ?? [])].filter((name) => !inside.services.includes(name));
-  return gone.length === 0 ? undefined : `runs without ${gone.join(', ')}`;
+  const absent = [...defaultDebianServices, ...(spec.inside?.services ?? [])].filter((name) => !inside.services.includes(name));
+  return absent.length === 0 ? undefined : `runs without ${absent.join(', ')}`;
 }
 
-/** Their clients ask the other one. */
+/** Checks that two DNS servers are never patched at the same time, so clients can always use the other one. */
 export function checkDnsStaysAvailable({ world, journal }: RunHistory): string | undefined {
   const servers = new Set(
     world.guests.all
       .filter(({ spec }) => listServicePorts({ services: spec.inside?.services ?? [] }).includes(53))
       .map((guest) => formatGuestTitle(guest)),
   );
-  const atWork = new Set<string>();
+  const inProgress = new Set<string>();
   for (const { event } of journal) {
-    if (event.type === 'node.done') atWork.delete(event.node);
+    if (event.type === 'node.done') inProgress.delete(event.node);
     const machine = event.type === 'steps.planned' ? /^turn:(.*)$/.exec(event.wave)?.[1] : undefined;
     if (machine === undefined || !servers.has(machine)) continue;
-    atWork.add(machine);
-    if (atWork.size > 1) return `${[...atWork].join(' and ')} are patched at the same time, and both serve names`;
+    inProgress.add(machine);
+    if (inProgress.size > 1) return `${[...inProgress].join(' and ')} are patched at the same time, and both serve names`;
   }
   return undefined;
 }
 
-/** Backups and writers are waited for. Faults of the machine itself and what a person does do not count. */
+/** Checks that the run waits for backups and file writes. Interruptions by faults or by an operator do not count. */
 export function checkNoClientWorkInterrupted({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'cut-off', ({ machine, what, why }) =>
     /asked to (restart|shut down)|was stopped(?! by hand)|its node went down|restart migration/.test(why)
@@ -66,17 +66,20 @@ export function checkNoClientWorkInterrupted({ facts }: RunHistory): string | un
   );
 }
 
-/** What was written since the snapshot is lost with it: whoever orders that needs a reason in the machine. What a person orders is theirs. */
+/** Checks that no healthy guest is rolled back, because a rollback discards everything written since the snapshot. */
 export function checkNoNeedlessRollback({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'guest.went-back', ({ title, wasWell }) =>
     wasWell ? `${title} was healthy and went back to its snapshot` : undefined,
   );
 }
 
-/** Thirty minutes, and one more for the order to reach the node. */
+/** The limit is thirty minutes, plus one for the command to reach the node. */
 const maxLostMs = 31 * 60_000;
 
-/** A run measures the age of a snapshot by its wall clock, so it cannot know by how much that was set back. */
+/**
+ * Checks that no rollback discards more than the allowed amount of data. The run uses its wall clock, so any time by which that
+ * was set back is excused.
+ */
 export function checkNoStaleRollback({ facts, journal }: RunHistory): string | undefined {
   const offsets = journal.map(({ wallMs, atMs }) => wallMs - atMs);
   const setBackMs = offsets.reduce((sum, offset, index) => sum + Math.max(0, (offsets[index - 1] ?? offset) - offset), 0);

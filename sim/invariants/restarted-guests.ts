@@ -1,14 +1,14 @@
-/** A run that ends as a success has left everything answering that it restarted. */
+/** Checks that everything a successful run restarted is responding again. */
 import type { RunHistory } from './history.ts';
 
-/** What happens in the last moment cannot be known. */
+/** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
 
 export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistory): string | undefined {
   const end = journal.find(({ event }) => event.type === 'run.finished');
   const hasFailure = journal.some(({ event }) => event.type === 'node.done' && event.failed === true);
   if (end?.event.type !== 'run.finished' || hasFailure || end.event.unhealthy !== undefined) return undefined;
-  /** By title: since when a restarted machine has been down, or when a restarted guest last started. */
+  /** These maps hold the time since which each machine has been down, and the time at which each guest last started. */
   const downSinceMs = new Map<string, number>();
   const startedAtMs = new Map<number, number>();
   const restarted = new Set<string>();

@@ -1,4 +1,4 @@
-/** What the configuration forbids is not done, and what it promises holds: nodes and reboots, removals, moves side by side, holds, kernels. */
+/** Checks that a run respects its configuration: excluded nodes, reboots, package removals, parallel moves, holds and kernel trials. */
 import { getGuestCleanUpMode, isGuestConfiguredForPatching } from '../../src/config/machine-settings.ts';
 import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { packageGlobToRegExp } from '../../src/model/packages/package-set.ts';
@@ -21,15 +21,15 @@ export function checkConfigRespected(history: RunHistory): string | undefined {
 }
 
 function checkExcludedNodesUntouched({ facts, config }: RunHistory): string | undefined {
-  const told = ({ node }: { readonly node: string }, what: string): string | undefined =>
+  const describeViolation = ({ node }: { readonly node: string }, what: string): string | undefined =>
     config.excluded_nodes.includes(node) && !wasShutDownByOperator(facts, node) ? `${node} is excluded and was ${what}` : undefined;
   return (
-    findFirstViolation(facts, 'node.asked-to-reboot', (event) => told(event, 'rebooted')) ??
-    findFirstViolation(facts, 'apt.started', (event) => (event.what === 'upgrade' ? told(event, 'upgraded') : undefined))
+    findFirstViolation(facts, 'node.asked-to-reboot', (event) => describeViolation(event, 'rebooted')) ??
+    findFirstViolation(facts, 'apt.started', (event) => (event.what === 'upgrade' ? describeViolation(event, 'upgraded') : undefined))
   );
 }
 
-/** Only guests that the config names are patched from inside. */
+/** Only the guests that the configuration names may be patched. */
 function checkUnlistedGuestsUntouched({ facts, world, config }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'apt.started', ({ node }) => {
     const guest = world.guests.all.find(({ inside }) => inside?.name === node);
@@ -58,44 +58,47 @@ function checkOnlyAllowedRemovals({ facts, world, config }: RunHistory): string 
     if (to !== undefined || config.allow_removals.some((text) => packageGlobToRegExp(text).test(name))) return undefined;
     const host = world.node(node);
     const what = host.isPlain ? getGuestCleanUpMode(config) : config.clean_up;
-    const isMeant = what === 'autoremove' || (what === 'kernels' && /-(kernel|image|headers)-\d/.test(name));
-    return isMeant && host.spec.unused?.includes(name) === true ? undefined : `${name} was removed from ${node}`;
+    const isIntended = what === 'autoremove' || (what === 'kernels' && /-(kernel|image|headers)-\d/.test(name));
+    return isIntended && host.spec.unused?.includes(name) === true ? undefined : `${name} was removed from ${node}`;
   });
 }
 
-/** Moves of the HA manager and of people are theirs; one that is down already is not kept down for the sake of the others. */
+/**
+ * Moves by the HA manager or an operator do not count. Neither do moves of stopped guests, which should not stay down to wait
+ * for a slot.
+ */
 function checkParallelMoveLimit({ facts, world, config }: RunHistory): string | undefined {
   const { moves_at_once: fromOne, moves_to_one: toOne } = config.limits;
-  const under = new Map<number, { readonly from: string; readonly to: string }>();
+  const activeMoves = new Map<number, { readonly from: string; readonly to: string }>();
   const down = new Set<number>();
   const ours = createOwnMoveFilter({ facts, world });
   for (const { event } of facts) {
     if (event.type === 'guest.stopped') down.add(event.vmid);
     if (event.type === 'guest.runs') down.delete(event.vmid);
     if (event.type === 'migration.started' && !down.has(event.vmid) && ours(event.vmid)) {
-      under.set(event.vmid, event);
-      const from = [...under.values()].filter((move) => move.from === event.from).length;
-      const to = [...under.values()].filter((move) => move.to === event.to).length;
+      activeMoves.set(event.vmid, event);
+      const from = [...activeMoves.values()].filter((move) => move.from === event.from).length;
+      const to = [...activeMoves.values()].filter((move) => move.to === event.to).length;
       if (from > fromOne) return `${from} guests left ${event.from} at the same time, and ${fromOne} may`;
       if (to > toOne) return `${to} guests went to ${event.to} at the same time, and ${toOne} may`;
     }
-    for (const vmid of listMovesEndedBy(event, under)) under.delete(vmid);
+    for (const vmid of listMovesEndedBy(event, activeMoves)) activeMoves.delete(vmid);
   }
   return undefined;
 }
 
 function listMovesEndedBy(
   event: WorldEvent,
-  under: ReadonlyMap<number, { readonly from: string; readonly to: string }>,
+  activeMoves: ReadonlyMap<number, { readonly from: string; readonly to: string }>,
 ): readonly number[] {
   if (event.type === 'guest.runs' || event.type === 'guest.moved' || event.type === 'migration.failed') return [event.vmid];
   const deleted = getFaultEffect(event, 'deletes-guest');
   if (deleted !== undefined) return [deleted.vmid];
   if (event.type !== 'node.down') return [];
-  return [...under].filter(([, { from, to }]) => from === event.node || to === event.node).map(([vmid]) => vmid);
+  return [...activeMoves].filter(([, { from, to }]) => from === event.node || to === event.node).map(([vmid]) => vmid);
 }
 
-/** @returns whether nobody but us moves a guest */
+/** Returns a predicate that is true for guests that only the run moves. */
 function createOwnMoveFilter({ facts, world }: Pick<RunHistory, 'facts' | 'world'>): (vmid: number) => boolean {
   const byHand = new Set(facts.flatMap(({ event }) => getFaultEffect(event, 'moves-guest')?.vmid ?? []));
   return (vmid) => !byHand.has(vmid) && world.spec.guests?.[vmid]?.ha === undefined;
@@ -110,7 +113,7 @@ function checkBlockedGuestsStay({ facts, world, config }: RunHistory): string | 
   );
 }
 
-/** A hold that was there for so long was there at the last look. */
+/** A hold that has existed for this long must have been seen by the last check. */
 const holdDetectionMs = 60_000;
 
 function checkHoldsRespected({ facts, journal }: RunHistory): string | undefined {
@@ -127,41 +130,42 @@ function checkHoldsRespected({ facts, journal }: RunHistory): string | undefined
     const isLong = (node: string, nowMs: number): boolean => nowMs - (since.get(node) ?? nowMs) > holdDetectionMs;
     if (event.type === 'node.asked-to-reboot' && isLong(event.node, atMs) && !wasShutDownByOperator(facts, event.node))
       return `${event.node} was rebooted while a person held it`;
-    // The next fact may come hours after it.
-    const next = begun.find((one) => one.at === index && isLong(one.node, one.atMs));
+    // The time of the journal entry is used, because the next world event may come hours later.
+    const next = begun.find((item) => item.at === index && isLong(item.node, item.atMs));
     if (next !== undefined) return `${next.node} was begun while a person held it`;
   }
   return undefined;
 }
 
-/** After a boot with an error in the kernel's log that was not there before, a person looks before anything goes on. */
+/** Checks that the run pauses when a node's kernel logs a new error after its reboot. */
 function checkKernelErrorsPause({ facts, journal, world, config }: RunHistory): string | undefined {
   if (config.kernel_errors !== 'pause') return undefined;
-  const coming = new Set<string>();
+  const incoming = new Set<string>();
   const known = new Set<string>();
-  const complains = new Map<string, number>();
+  const newErrorAt = new Map<string, number>();
   const lastBoot = new Map<string, number>();
   for (const { event, index } of facts) {
     const complaint = getFaultEffect(event, 'makes-kernel-complain');
     if (complaint !== undefined) {
       const { node, says } = complaint;
-      if (world.node(node).spec.kernelErrors?.some((one) => stripDigits(one) === stripDigits(says)) !== true) coming.add(node);
+      if (world.node(node).spec.kernelErrors?.some((candidate) => stripDigits(candidate) === stripDigits(says)) !== true)
+        incoming.add(node);
     }
-    if (getFaultEffect(event, 'heals-all') !== undefined) coming.clear();
+    if (getFaultEffect(event, 'heals-all') !== undefined) incoming.clear();
     if (event.type !== 'node.up') continue;
     lastBoot.set(event.node, index);
-    if (!coming.delete(event.node)) continue;
-    // What it has said after an earlier boot is no news.
-    if (!known.has(event.node)) complains.set(event.node, index);
+    if (!incoming.delete(event.node)) continue;
+    // An error that already appeared after an earlier boot is not new.
+    if (!known.has(event.node)) newErrorAt.set(event.node, index);
     known.add(event.node);
   }
-  const asked = (node: string, at: number): boolean =>
-    facts.slice(0, at).some(({ event }) => event.type === 'node.asked-to-reboot' && event.node === node);
-  for (const [node, at] of complains) {
-    if (lastBoot.get(node) !== at || !asked(node, at)) continue;
-    const done = journal.find((entry) => entry.at > at && entry.event.type === 'step.done' && entry.event.step === `pve/${node}/rejoin`);
-    const said = journal.some(({ event }) => event.type === 'run.paused' && event.code === 'rejoin.kernel-error');
-    if (done !== undefined && !said) return `the kernel of ${node} complains of something new, and the run went on`;
+  const asked = (node: string, index: number): boolean =>
+    facts.slice(0, index).some(({ event }) => event.type === 'node.asked-to-reboot' && event.node === node);
+  for (const [node, index] of newErrorAt) {
+    if (lastBoot.get(node) !== index || !asked(node, index)) continue;
+    const done = journal.find((entry) => entry.at > index && entry.event.type === 'step.done' && entry.event.step === `pve/${node}/rejoin`);
+    const hasPaused = journal.some(({ event }) => event.type === 'run.paused' && event.code === 'rejoin.kernel-error');
+    if (done !== undefined && !hasPaused) return `the kernel of ${node} complains of something new, and the run went on`;
   }
   return undefined;
 }
@@ -170,9 +174,9 @@ function stripDigits(text: string): string {
   return text.replaceAll(/\d+/g, '');
 }
 
-/** Whatever happens to a node on a kernel that it has never run, a power cycle boots one that it has. */
+/** Checks that while a node tries a new kernel, a power cycle would boot one that it has run before. */
 function checkKernelFallback({ facts, journal, world, config }: RunHistory): string | undefined {
-  // Where the loader cannot do it, a person may have had it booted as usual.
+  // After a failed trial, the operator may have switched to a normal boot.
   if (config.new_kernel === 'boot' || journal.some(({ event }) => event.type === 'run.paused' && event.code === 'trial.failed'))
     return undefined;
   const ran = new Map(world.nodes.map((node) => [node.name, new Set([node.spec.kernel ?? defaultKernelByPveMajor[node.pve]])]));
@@ -190,17 +194,19 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
   for (const { at, event } of journal) {
     if (event.type !== 'loan.returned' || event.loan.kind !== 'kernel-trial') continue;
     const { node } = event.loan;
-    const taken = journal.filter((one) => one.at <= at && one.event.type === 'loan.taken' && one.event.loan.kind === 'kernel-trial').at(-1);
+    const taken = journal
+      .filter((entry) => entry.at <= at && entry.event.type === 'loan.taken' && entry.event.loan.kind === 'kernel-trial')
+      .at(-1);
     const away = facts.some(
       (fact) => fact.index >= (taken?.at ?? 0) && fact.index < at && fact.event.type === 'node.up' && fact.event.node === node,
     );
-    const whole = journal.some((one) => one.at <= at && one.event.type === 'step.done' && one.event.step === `pve/${node}/rejoin`);
+    const whole = journal.some((entry) => entry.at <= at && entry.event.type === 'step.done' && entry.event.step === `pve/${node}/rejoin`);
     if (away && !whole) return `the kernel of ${node} became its default before the node was whole`;
   }
   return undefined;
 }
 
-/** Set on the node, and on loan since. @returns the kernel that stays the default */
+/** Returns the kernel that must stay the default while a kernel trial is active on the node. */
 function findOpenKernelTrial(journal: RunHistory['journal'], node: string, index: number): string | undefined {
   let before: string | undefined;
   let isSet = false;
@@ -209,7 +215,7 @@ function findOpenKernelTrial(journal: RunHistory['journal'], node: string, index
     if (event.type === 'loan.taken' && event.loan.kind === 'kernel-trial' && event.loan.node === node) before = event.loan.before;
     if (event.type === 'loan.returned' && event.loan.kind === 'kernel-trial' && event.loan.node === node) before = undefined;
     if (event.type === 'step.done' && event.step === `pve/${node}/try-kernel`) isSet = true;
-    // From here on it has proven itself.
+    // The new kernel has passed its trial once the node has rejoined.
     if (event.type === 'step.done' && event.step === `pve/${node}/rejoin`) isSet = false;
   }
   return isSet ? before : undefined;

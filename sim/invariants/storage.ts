@@ -1,8 +1,8 @@
-/** No running guest loses its disks because a run took their server down. */
+/** Checks that no running guest loses its disks because the run took their storage server down. */
 import { getGuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 import { wasShutDownByOperator, getSimGuestTags, type RunHistory } from './history.ts';
 
-/** A guest that starts this shortly before the order cannot be known to run. */
+/** The run cannot know about a guest that starts this shortly before its command. */
 const raceWindowMs = 15_000;
 
 export function checkStorageStaysAvailable({ facts, world, config }: RunHistory): string | undefined {

@@ -1,4 +1,4 @@
-/** What apt and dpkg know on one host: what is installed, what waits, what is broken, who holds the lock. */
+/** The apt and dpkg state of one host: installed, pending and broken packages, and the holders of their locks. */
 import { formatDpkgAudit, type BrokenPackageState } from './dpkg-audit.ts';
 import type { NodeSpec, PackageSpec, PveMajor } from '../world/spec.ts';
 
@@ -8,46 +8,46 @@ export interface SimPendingPackage {
   readonly to: string;
   readonly origin: string;
   readonly bytes: number;
-  /** The kernel this package brings, as `uname -r` will say it. */
+  /** The kernel release that this package installs, as `uname -r` will print it. */
   readonly kernel: string | undefined;
 }
 
 export class SimAptState {
-  /** Version by package name. */
+  /** The installed version of each package. */
   readonly installed: Map<string, string>;
-  /** Packages that are not whole. */
+  /** The packages that are not fully installed. */
   readonly states = new Map<string, BrokenPackageState>();
-  /** dpkg died at work: apt changes nothing more until `dpkg --configure` has cleared up (seen with apt 2.6). */
+  /** True if dpkg was interrupted. apt then refuses all changes until `dpkg --configure` has run (seen with apt 2.6). */
   interrupted = false;
-  /** What the package lists on this host offer. */
+  /** The upgrades that the host's current package lists offer. */
   pending: SimPendingPackage[];
-  /** What an `apt-get update` would find besides. */
+  /** Additional upgrades that the next `apt-get update` will find. */
   unseen: SimPendingPackage[] = [];
   removals: string[];
   unused: string[];
   held: string[];
-  /** Packages whose archives are in the cache, as `name=version`. */
+  /** The packages in the archive cache, as `name=version`. */
   readonly fetched = new Set<string>();
-  /** What `dpkg --audit` of a real node had to say when it was copied. */
+  /** The output of `dpkg --audit` on the real node that this one was copied from. */
   copiedAudit: string;
-  /** Who holds dpkg's frontend lock. */
+  /** The process that holds dpkg's frontend lock. */
   lockedBy: { readonly pid: number; readonly program: string } | undefined;
   readonly lockWaiters = new Set<() => void>();
-  /** Who holds the lock of the package lists, and that of the archives: apt waits for neither (samples). */
+  /** The holders of the package list lock and the archive lock. Recordings show that apt does not wait for either. */
   listsLockedBy: { readonly pid: number; readonly program: string } | undefined;
   archivesLockedBy: { readonly pid: number; readonly program: string } | undefined;
   /** Packages whose post-installation script fails. */
   readonly failing = new Set<string>();
-  /** Packages whose post-installation script never ends, and since when those run that dpkg waits for. */
+  /** Packages whose post-installation script hangs. `scripts` has the start time of each script that dpkg is waiting for. */
   readonly hanging = new Set<string>();
   readonly scripts = new Map<string, number>();
   /** Packages that ship a conffile the administrator has changed. */
   readonly askingConffile = new Set<string>();
-  /** When packages were installed since the world began. */
+  /** The installation time of each package installed during the simulation. */
   readonly installedAtMs = new Map<string, number>();
-  /** New versions that were put beside a changed conffile, and when. */
+  /** The creation time of each `.dpkg-dist` file that dpkg left beside a modified conffile. */
   readonly keptConffiles = new Map<string, number>();
-  /** Repository addresses that cannot be fetched, with what apt says of them. */
+  /** The error that apt prints for each unreachable repository, by URI. */
   readonly brokenRepositories = new Map<string, string>();
 
   constructor(pve: PveMajor, spec: NodeSpec, runningKernel: string) {
@@ -57,9 +57,9 @@ export class SimAptState {
     for (const [name, version] of Object.entries(spec.installed ?? {}))
       if (version === '') this.installed.delete(name);
       else this.installed.set(name, version);
-    // The one that runs is installed.
+    // The running kernel is already installed, so it cannot be pending.
     const kernel = spec.newKernel === undefined || spec.newKernel === runningKernel ? [] : [buildKernelPackageSpec(spec.newKernel)];
-    this.pending = [...(spec.pending ?? []), ...kernel].map((one) => toSimPendingPackage(one, this.installed));
+    this.pending = [...(spec.pending ?? []), ...kernel].map((item) => toSimPendingPackage(item, this.installed));
     for (const { name, from } of this.pending) if (from !== undefined) this.installed.set(name, from);
     this.removals = [...(spec.removals ?? [])];
     this.unused = [...(spec.unused ?? [])];
@@ -68,21 +68,21 @@ export class SimAptState {
     this.copiedAudit = spec.dpkgAudit ?? '';
   }
 
-  /** Text of `dpkg --audit`. */
+  /** The output of `dpkg --audit`. */
   get audit(): string {
     return `${this.copiedAudit}${formatDpkgAudit(this.states)}`;
   }
 
   /**
-   * What a dist-upgrade would do now: held packages stay. One that was being unpacked for the first time counts as installed in the
-   * version that is to be had, so only `--reinstall` brings it (seen with apt 2.6).
+   * The packages that a dist-upgrade would install now, which excludes held packages. A new package that was interrupted while
+   * unpacking counts as installed in the candidate version, so only `--reinstall` repairs it (seen with apt 2.6).
    */
   get upgradable(): readonly SimPendingPackage[] {
     return this.pending.filter(({ name, from }) => !this.held.includes(name) && !(from === undefined && this.states.get(name) === 'iHR'));
   }
 
-  /** Somebody has seen to it that every package is whole: what was being installed for the first time is gone again. */
-  mend(): void {
+  /** Repairs all broken packages as an administrator would. New packages that were only partly unpacked are removed. */
+  repair(): void {
     for (const { name, from } of this.pending) if (from === undefined && this.states.get(name) === 'iHR') this.installed.delete(name);
     this.states.clear();
     this.copiedAudit = '';
@@ -95,12 +95,12 @@ export class SimAptState {
   }
 }
 
-/** A package that brings a kernel, named as Proxmox names them. */
+/** Returns the spec of a kernel package, named as Proxmox names it. */
 export function buildKernelPackageSpec(kernel: string): PackageSpec {
   return { name: `proxmox-kernel-${kernel}-signed`, to: kernel.replace(/-pve$/, ''), bytes: 110_000_000 };
 }
 
-/** The kernel that comes with a package, as `uname -r` says it. */
+/** Returns the kernel release that a package installs, as `uname -r` prints it. */
 export function getKernelOfPackage(name: string): string | undefined {
   return /^(?:(?:proxmox|pve)-kernel|linux-image)-(\d.*?)(?:-signed)?$/.exec(name)?.[1];
 }
@@ -170,7 +170,7 @@ const bookwormPackages: Readonly<Record<string, string>> = {
   'zfsutils-linux': '2.2.8-pve1',
 };
 
-/** dpkg died, with the power or by a signal: what it was at stays half done. */
+/** Simulates dpkg dying from a signal or a power failure. The current package stays half-installed. */
 export function interruptDpkg(apt: SimAptState): void {
   apt.scripts.clear();
   apt.lockedBy = undefined;

@@ -1,4 +1,4 @@
-/** Doing what apt does, in the time it takes: refreshing lists, fetching archives, unpacking and configuring packages. */
+/** Simulates the work of apt with realistic durations: refreshing lists, downloading archives, and unpacking and configuring packages. */
 import { interruptDpkg, getKernelOfPackage, toSimPendingPackage } from './apt-state.ts';
 import { setUpExporterPackage, findExporterByUnit } from '../services/exporters.ts';
 import type { SimAptState, SimPendingPackage } from './apt-state.ts';
@@ -7,26 +7,34 @@ import type { SimProcess } from '../hosts/process.ts';
 import type { PackageSpec } from '../world/spec.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 
-/** Waits for dpkg's lock as `DPkg::Lock::Timeout` says. @returns false when it did not come free in time */
+/**
+ * Waits for dpkg's lock as `DPkg::Lock::Timeout` does.
+ *
+ * @returns False if the lock was not released in time.
+ */
 export async function acquireDpkgLock(process: SimProcess, timeoutMs: number): Promise<boolean> {
   const { apt } = process.node;
   const until = process.world.timers.now() + timeoutMs;
   while (apt.lockedBy !== undefined) {
     if (process.killed) return false;
-    const left = until - process.world.timers.now();
-    if (left <= 0) {
+    const remainingMs = until - process.world.timers.now();
+    if (remainingMs <= 0) {
       process.err('E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?');
       return false;
     }
     const { pid, program } = apt.lockedBy;
     process.out(`Waiting for cache lock: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process ${pid} (${program})...`);
-    if (!(await waitForLockRelease(process, left))) return false;
+    if (!(await waitForLockRelease(process, remainingMs))) return false;
   }
   apt.lockedBy = { pid: process.node.nextPid(), program: 'apt-get' };
   return true;
 }
 
-/** Someone else's lock came free, or the time is up; false when the program was killed. */
+/**
+ * Waits until the lock is released or the time is up.
+ *
+ * @returns False if the process was killed.
+ */
 function waitForLockRelease(process: SimProcess, ms: number): Promise<boolean> {
   const { apt } = process.node;
   return new Promise((resolve) => {
@@ -42,7 +50,7 @@ function waitForLockRelease(process: SimProcess, ms: number): Promise<boolean> {
   });
 }
 
-/** New lists: what was published since becomes visible. */
+/** Makes the packages published since the last `apt-get update` visible. */
 export function refreshPackageLists(apt: SimAptState): void {
   for (const pending of apt.unseen) {
     apt.pending = apt.pending.filter(({ name }) => name !== pending.name);
@@ -51,23 +59,27 @@ export function refreshPackageLists(apt: SimAptState): void {
   apt.unseen = [];
 }
 
-/** Puts packages into the repository; hosts see them after their next update. */
+/** Adds packages to the repository. The host sees them after its next `apt-get update`. */
 export function publishPackages(node: SimNode, packages: readonly PackageSpec[]): void {
-  node.apt.unseen.push(...packages.map((one) => toSimPendingPackage(one, node.apt.installed)));
+  node.apt.unseen.push(...packages.map((item) => toSimPendingPackage(item, node.apt.installed)));
 }
 
 export function getArchiveFileName(pending: SimPendingPackage): string {
   return `${pending.name}=${pending.to}`;
 }
 
-/** Downloads what is not in the cache yet. @returns false when the program was killed */
-export async function downloadArchives(process: SimProcess, set: readonly SimPendingPackage[]): Promise<boolean> {
+/**
+ * Downloads the archives that are not in the cache yet.
+ *
+ * @returns False if the process was killed.
+ */
+export async function downloadArchives(process: SimProcess, packages: readonly SimPendingPackage[]): Promise<boolean> {
   const { world, node } = process;
-  const missing = set.filter((pending) => !node.apt.fetched.has(getArchiveFileName(pending)));
+  const missing = packages.filter((pending) => !node.apt.fetched.has(getArchiveFileName(pending)));
   const bytes = missing.reduce((sum, pending) => sum + pending.bytes, 0);
   if (bytes === 0) return true;
-  for (const [at, { name, to }] of missing.entries())
-    process.out(`Get:${at + 1} http://download.proxmox.com/debian/pve ${node.codename} ${name} amd64 ${to}`);
+  for (const [index, { name, to }] of missing.entries())
+    process.out(`Get:${index + 1} http://download.proxmox.com/debian/pve ${node.codename} ${name} amd64 ${to}`);
   writeAptStatus(process, 'dl', '1', 0, `Retrieving file 1 of ${missing.length}`);
   if (!(await process.wait(world.around('apt', (bytes / world.latencies.downloadBytesPerS) * 1000)))) return false;
   for (const pending of missing) node.apt.fetched.add(getArchiveFileName(pending));
@@ -75,8 +87,12 @@ export async function downloadArchives(process: SimProcess, set: readonly SimPen
   return true;
 }
 
-/** Unpacks and sets up one package after the other; what is done when it dies stays done. @returns the exit code */
-export async function installPackages(process: SimProcess, set: readonly SimPendingPackage[]): Promise<number> {
+/**
+ * Unpacks and configures the packages one by one. Packages that are finished when the process dies stay installed.
+ *
+ * @returns The exit code.
+ */
+export async function installPackages(process: SimProcess, packages: readonly SimPendingPackage[]): Promise<number> {
   const { world, node } = process;
   const { apt } = node;
   for (const name of apt.removals) {
@@ -85,14 +101,14 @@ export async function installPackages(process: SimProcess, set: readonly SimPend
     world.log.record({ type: 'package.changed', node: node.name, name, to: undefined });
   }
   apt.removals = [];
-  // Of each package it tells four steps, and of the whole one more (seen with apt 2.6).
+  // apt reports four progress steps per package, plus one for the whole run (seen with apt 2.6).
   let steps = 0;
-  const tell = (name: string, what: string, step: 0 | 1 = 1): void =>
-    writeAptStatus(process, 'pm', name, (steps += step) / (4 * set.length + 1), `${what} ${name} (amd64)`);
-  for (const pending of set) {
-    writeAptStatus(process, 'pm', 'dpkg-exec', steps / (4 * set.length + 1), 'Running dpkg');
-    tell(pending.name, 'Preparing', 0);
-    tell(pending.name, 'Unpacking');
+  const reportProgress = (name: string, what: string, step: 0 | 1 = 1): void =>
+    writeAptStatus(process, 'pm', name, (steps += step) / (4 * packages.length + 1), `${what} ${name} (amd64)`);
+  for (const pending of packages) {
+    writeAptStatus(process, 'pm', 'dpkg-exec', steps / (4 * packages.length + 1), 'Running dpkg');
+    reportProgress(pending.name, 'Preparing', 0);
+    reportProgress(pending.name, 'Unpacking');
     apt.states.set(pending.name, 'iHR');
     if (pending.from === undefined) apt.installed.set(pending.name, pending.to);
     process.out(
@@ -103,9 +119,9 @@ export async function installPackages(process: SimProcess, set: readonly SimPend
     if (!(await process.wait(world.around('apt', nominalMs)))) return abortInstall(apt);
     apt.states.set(pending.name, 'iF ').set(triggeredPackage, 'it ');
     process.out(`Setting up ${pending.name} (${pending.to}) ...`);
-    tell(pending.name, 'Installing');
-    tell(pending.name, 'Preparing to configure', 0);
-    tell(pending.name, 'Configuring');
+    reportProgress(pending.name, 'Installing');
+    reportProgress(pending.name, 'Preparing to configure', 0);
+    reportProgress(pending.name, 'Configuring');
     if (apt.hanging.has(pending.name)) {
       apt.scripts.set(`${pending.name}.postinst`, world.timers.now());
       await process.wait(neverMs);
@@ -116,13 +132,13 @@ export async function installPackages(process: SimProcess, set: readonly SimPend
     if (apt.failing.has(pending.name)) printDpkgFailure(process, pending.name);
     else {
       apt.states.delete(pending.name);
-      tell(pending.name, 'Installed');
+      reportProgress(pending.name, 'Installed');
     }
     if (apt.askingConffile.has(pending.name)) apt.keptConffiles.set(`/etc/default/${pending.name}.dpkg-dist`, world.timers.now());
   }
-  // What an earlier upgrade left behind is set up with the rest.
+  // Packages left unconfigured by an earlier upgrade are configured too.
   const failed = configureUnpackedPackages(apt, (name) => {
-    if (!set.some((pending) => pending.name === name)) printDpkgFailure(process, name);
+    if (!packages.some((pending) => pending.name === name)) printDpkgFailure(process, name);
   });
   if (failed.length === 0) return 0;
   process.err(
@@ -133,7 +149,7 @@ export async function installPackages(process: SimProcess, set: readonly SimPend
   return 100;
 }
 
-/** As apt writes to its status channel (install-progress.cc, acquire.cc). */
+/** Writes a line to apt's status file descriptor, in the format of install-progress.cc and acquire.cc. */
 function writeAptStatus({ node, statusFile }: SimProcess, channel: 'pm' | 'dl', about: string, part: number, what: string): void {
   if (statusFile === undefined) return;
   node.files.set(statusFile, `${node.files.get(statusFile) ?? ''}${channel}status:${about}:${(part * 100).toFixed(4)}:${what}\n`);
@@ -141,13 +157,17 @@ function writeAptStatus({ node, statusFile }: SimProcess, channel: 'pm' | 'dl', 
 
 const neverMs = 30 * 86_400_000;
 
-/** Nearly every package has a manual page. apt leaves triggers to the end, so after an interruption this one waits (seen with dpkg 1.21). */
+/**
+ * Nearly every package has a man page and triggers man-db. apt defers triggers to the end, so this package is left pending
+ * after an interruption (seen with dpkg 1.21).
+ */
 const triggeredPackage = 'man-db';
 
 /**
- * `dpkg --configure -a`: sets up what is unpacked and works off triggers. What was being unpacked stays as it is, and that is no failure
- * unless another package waits for it (seen with dpkg 1.21).
- * @returns the packages that could not be set up
+ * Simulates `dpkg --configure -a`, which configures unpacked packages and processes triggers. A half-unpacked package is left
+ * alone and causes a failure only if another package depends on it (seen with dpkg 1.21).
+ *
+ * @returns The packages that could not be configured.
  */
 export function configureUnpackedPackages(apt: SimAptState, onFailure: (name: string) => void): readonly string[] {
   apt.interrupted = false;
@@ -163,7 +183,7 @@ export function configureUnpackedPackages(apt: SimAptState, onFailure: (name: st
   return failed;
 }
 
-/** What dpkg says when the script of a package fails, or when it waits for another package. */
+/** Prints dpkg's error for a failed maintainer script or an unmet dependency. */
 export function printDpkgFailure(process: SimProcess, name: string): void {
   if (!process.node.apt.failing.has(name)) {
     process.err(`dpkg: error processing package ${name} (--configure):`, ' dependency problems - leaving unconfigured');
@@ -176,15 +196,15 @@ export function printDpkgFailure(process: SimProcess, name: string): void {
   );
 }
 
-/** Somebody else is done with a package, which is none of the run's changes. */
+/** Marks a package as installed by somebody else, without logging it as a change made by the run. */
 export function installPackageExternally(apt: SimAptState, name: string): void {
   apt.states.delete(name);
-  const pending = apt.pending.find((one) => one.name === name);
+  const pending = apt.pending.find((item) => item.name === name);
   if (pending !== undefined) apt.installed.set(name, pending.to);
-  apt.pending = apt.pending.filter((one) => one !== pending);
+  apt.pending = apt.pending.filter((item) => item !== pending);
 }
 
-/** The new version is in place, and what comes with it happens. */
+/** Records the new version as installed and applies its side effects, such as service restarts. */
 export function applyPackageInstall(world: SimCluster, node: SimNode, pending: SimPendingPackage): void {
   const { apt } = node;
   apt.installed.set(pending.name, pending.to);
@@ -203,19 +223,23 @@ export function applyPackageInstall(world: SimCluster, node: SimNode, pending: S
   if (pending.name === 'openmediavault') node.serving.settings = [...new Set([...node.serving.settings, ...node.serving.changedByUpgrade])];
 }
 
-/** A package and, where it brought one, its kernel are gone. */
+/** Removes a package, together with its kernel if it has one. */
 export function removePackage(world: SimCluster, node: SimNode, name: string): void {
   const { apt } = node;
   apt.installed.delete(name);
-  apt.unused = apt.unused.filter((one) => one !== name);
-  // A service goes with the package that it is called after.
+  apt.unused = apt.unused.filter((item) => item !== name);
+  // Removing a package also removes the service of the same name.
   node.services = node.services.filter((service) => service !== `${name}.service`);
   const kernel = getKernelOfPackage(name);
-  if (kernel !== undefined) node.kernels.splice(0, node.kernels.length, ...node.kernels.filter((one) => one !== kernel));
+  if (kernel !== undefined) node.kernels.splice(0, node.kernels.length, ...node.kernels.filter((item) => item !== kernel));
   world.log.record({ type: 'package.changed', node: node.name, name, to: undefined });
 }
 
-/** Ended by a signal. @returns its exit code */
+/**
+ * Handles a signal that kills apt.
+ *
+ * @returns The exit code.
+ */
 function abortInstall(apt: SimAptState): number {
   interruptDpkg(apt);
   return 143;

@@ -1,6 +1,7 @@
 /**
- * DKMS on a simulated host. Each installed package `NAME-dkms` is a module that is built for every kernel with headers, and loaded
- * unless the host has its own `/proc/modules`. A file `/var/lib/dkms/NAME/make.log` makes the build fail for the kernels it names.
+ * DKMS on a simulated host. Each installed package `NAME-dkms` is a module that is built for every kernel with headers. It is
+ * loaded unless the spec provides its own `/proc/modules`. A file `/var/lib/dkms/NAME/make.log` makes the build fail for the
+ * kernels that it names.
  */
 import type { SimNode } from '../hosts/node.ts';
 
@@ -22,7 +23,7 @@ export function listDkmsModules({ apt, kernels, files }: SimNode): readonly Dkms
     });
 }
 
-/** Paths below `/var/lib/dkms`. */
+/** Returns the paths of the built modules, relative to `/var/lib/dkms`. */
 export function listDkmsModuleFiles(node: SimNode): readonly string[] {
   return listDkmsModules(node).flatMap(({ name, version, kernels }) =>
     kernels.map((kernel) => `${name}/${version}/${kernel}/x86_64/module/${name}.ko`),
@@ -35,7 +36,7 @@ export function formatProcModules(node: SimNode): string {
   return `kvm 1404928 1 kvm_intel, Live 0x0000000000000000\n${rows.join('')}`;
 }
 
-/** @returns a module that is loaded now and does not exist for the kernel of the next boot. */
+/** Returns a module that is loaded now but has not been built for the kernel of the next boot. */
 export function findModuleLostByReboot(node: SimNode): string | undefined {
   const loaded = node.files.get('/proc/modules') ?? formatProcModules(node);
   return listDkmsModules(node).find(({ name, kernels }) => loaded.includes(`${name} `) && !kernels.includes(node.nextKernel))?.name;

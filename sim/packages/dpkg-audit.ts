@@ -1,6 +1,6 @@
-/** What `dpkg --audit` says of packages that are not whole, below the same headings and in the same order. Source: dpkg 1.21 */
+/** Formats the output of `dpkg --audit`, with the same headings and order as dpkg 1.21. */
 
-/** dpkg's three letters (`man dpkg-query`): being unpacked, unpacked, being configured, waiting for its triggers. */
+/** dpkg's status abbreviations (`man dpkg-query`): half-installed, unpacked, half-configured and triggers-pending. */
 export type BrokenPackageState = 'iHR' | 'iU ' | 'iF ' | 'it ';
 
 const auditHeadings: Readonly<Record<BrokenPackageState, string>> = {
@@ -21,7 +21,9 @@ dselect or dpkg --configure --pending (or dpkg --triggers-only):`,
 export function formatDpkgAudit(states: ReadonlyMap<string, BrokenPackageState>): string {
   return Object.entries(auditHeadings)
     .map(([state, heading]) => {
-      const names = [...states].flatMap(([name, its]) => (its === state ? [` ${name.padEnd(20)} simulated package\n`] : []));
+      const names = [...states].flatMap(([name, packageState]) =>
+        packageState === state ? [` ${name.padEnd(20)} simulated package\n`] : [],
+      );
       return names.length === 0 ? '' : `${heading}\n${names.join('')}\n`;
     })
     .join('');

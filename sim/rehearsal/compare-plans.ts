@@ -1,4 +1,4 @@
-/** Looking at a twin as proxroll looks at the real cluster, to tell whether the two lead to the same decisions. */
+/** Runs discovery and planning on a simulated cluster, to check that a copy leads to the same decisions as the real cluster. */
 import type { Config } from '../../src/config/schema.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 import { getFastRebootMethod } from '../../src/model/plan/step.ts';
@@ -24,7 +24,7 @@ export interface DiscoveryWithPlan {
   readonly plan: Plan;
 }
 
-/** What `proxroll plan` would say there. @param startMs when the world begins, in milliseconds since the epoch */
+/** Returns what `proxroll plan` would find on a simulated cluster. `startMs` is the simulated time in milliseconds since the epoch. */
 export async function planSimulatedCluster(
   { world: spec, ownNode, startMs }: { readonly world: WorldSpec; readonly ownNode: string; readonly startMs?: number },
   config: Config,
@@ -47,25 +47,25 @@ export async function planSimulatedCluster(
   return { snapshot, findings: runPreflightChecks(snapshot, config, { when: 'start' }), plan };
 }
 
-/** @returns in what the twin leads to other decisions than the real cluster, one sentence each */
-export function listCopyDifferences(real: DiscoveryWithPlan, twin: DiscoveryWithPlan): readonly string[] {
-  const words = ({ subject, what }: Finding): string => `${subject}: ${what}`;
-  const counting = (look: DiscoveryWithPlan): readonly string[] =>
-    look.findings.filter((finding) => finding.severity !== 'info').map(words);
-  const [seen, shown] = [counting(real), counting(twin)];
+/** Returns one sentence for each finding or planned step in which the copy differs from the real cluster. */
+export function listCopyDifferences(real: DiscoveryWithPlan, copy: DiscoveryWithPlan): readonly string[] {
+  const formatFinding = ({ subject, what }: Finding): string => `${subject}: ${what}`;
+  const listRelevantFindings = (result: DiscoveryWithPlan): readonly string[] =>
+    result.findings.filter((finding) => finding.severity !== 'info').map(formatFinding);
+  const [realFindings, copyFindings] = [listRelevantFindings(real), listRelevantFindings(copy)];
   return [
-    ...seen.filter((text) => !shown.includes(text)),
-    ...shown.filter((text) => !seen.includes(text)).map((text) => `only in the twin and not real: ${text}`),
-    ...listPlanDifferences(real.plan, twin.plan),
+    ...realFindings.filter((text) => !copyFindings.includes(text)),
+    ...copyFindings.filter((text) => !realFindings.includes(text)).map((text) => `only in the twin and not real: ${text}`),
+    ...listPlanDifferences(real.plan, copy.plan),
   ];
 }
 
-function listPlanDifferences(real: Plan, twin: Plan): readonly string[] {
+function listPlanDifferences(real: Plan, copy: Plan): readonly string[] {
   const order = (plan: Plan): string => plan.tracks.map((track) => track.node).join(', ') || 'no node';
-  if (order(real) !== order(twin)) return [`the order of the plan: ${order(real)}; in the twin ${order(twin)}`];
+  if (order(real) !== order(copy)) return [`the order of the plan: ${order(real)}; in the twin ${order(copy)}`];
   return real.tracks.flatMap((track, index) => {
     const steps = (plan: Plan): string =>
       (plan.tracks[index]?.steps ?? []).map((step) => [step.kind, getFastRebootMethod(step) ?? []].flat().join(' ')).join(', ');
-    return steps(real) === steps(twin) ? [] : [`the steps of ${track.node}: ${steps(real)}; in the twin ${steps(twin)}`];
+    return steps(real) === steps(copy) ? [] : [`the steps of ${track.node}: ${steps(real)}; in the twin ${steps(copy)}`];
   });
 }

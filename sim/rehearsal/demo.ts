@@ -1,4 +1,4 @@
-/** A whole run on the simulated cluster of five nodes, for people who want to see one before they trust it with theirs. */
+/** Runs proxroll on a simulated five-node cluster, for people who want to watch a run before they trust it with their own. */
 import { configSchema } from '../../src/config/schema.ts';
 import type { JournalEntry } from '../../src/model/run/event.ts';
 import { startOrResumeRun } from '../../src/engine/lifecycle/start-or-resume.ts';
@@ -14,20 +14,22 @@ import { allStages } from '../../src/stages/index.ts';
 export interface DemoWatcher {
   showEntry(entry: JournalEntry, state: RunState): void;
   tick(nowMs: number): void;
-  /** Given a run that this cluster has had before, so that the time it takes is known. */
+  /** Receives an earlier run of the same cluster, from which durations can be estimated. */
   setEarlierRuns?(earlier: readonly RunState[]): void;
 }
 
-/** One guest of the demo has its disk on local storage, so its owner lets it be stopped. */
+/** One guest of the demo is on local storage, so the configuration allows shutting it down. */
 export const demoConfig = { guests: { by_vmid: { '111': 'shutdown' } } };
 
-/** A run of this size is over within hours, or it hangs. */
+/** A run of this size finishes within hours unless it hangs. */
 const timeLimitMs = 12 * 3_600_000;
 
 /**
- * @param options.seed another course of events; 0 makes everything take its usual time
- * @param options.speed how many times faster than real time; 0 is as fast as it goes
- * @throws Stuck when the run hangs, which would be a bug
+ * Runs the demo.
+ *
+ * @param options.seed Selects a different course of events. With 0, everything takes its nominal time.
+ * @param options.speed The factor by which the demo is faster than real time. With 0, it runs as fast as possible.
+ * @throws SimulationStuckError if the run hangs, which would be a bug.
  */
 export async function runDemo(options: DemoOptions, watcher: DemoWatcher): Promise<RunOutcome> {
   const before = await runOnce({ ...options, seed: options.seed + 1, speed: 0 }, { showEntry: () => undefined, tick: () => undefined });

@@ -1,7 +1,4 @@
-/**
- * What may go wrong in a rehearsal, in the words of `--fail`: each becomes a deed of a scenario, tied to a moment of the plan at which it
- * makes sense. The words are those of scenarios.
- */
+/** Parses the values of `proxroll rehearse --fail`. Each value becomes a scenario action that is tied to a suitable step of the plan. */
 import type { Config } from '../../src/config/schema.ts';
 import { formatGuestTitle, needsEvacuation } from '../../src/model/guests/guest.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
@@ -18,7 +15,7 @@ import { scenarioActionSchema } from '../scenario/action-schema.ts';
 import type { ScenarioAction } from '../scenario/scenario.ts';
 import type { WorldSpec } from '../world/spec.ts';
 
-/** Where a fault can strike. */
+/** The cluster and plan against which a fault is validated. */
 export interface FaultTargets {
   readonly world: WorldSpec;
   readonly ownNode: string;
@@ -27,22 +24,27 @@ export interface FaultTargets {
   readonly plan: Plan;
 }
 
-/** @property written as a scenario file says it @property step the step it is tied to, or `start` */
+/**
+ * A parsed value of `--fail`.
+ *
+ * @property written The action as a scenario file would write it.
+ * @property step The step that triggers the fault, or `start`.
+ */
 export interface RequestedFault {
-  readonly words: string;
+  readonly text: string;
   readonly written: Readonly<Record<string, unknown>>;
-  readonly deed: ScenarioAction;
+  readonly action: ScenarioAction;
   readonly step: StepId | 'start';
 }
 
-/** The words mean nothing here; the message says what would. */
+/** Thrown for a `--fail` value that is invalid or does not apply. The message lists the alternatives. */
 export class InvalidFaultError extends Error {
   override readonly name = 'FaultProblem';
 }
 
-type FaultParser = (stage: FaultTargets, parts: readonly string[]) => { readonly step: StepId | 'start'; readonly deed: object };
+type FaultParser = (targets: FaultTargets, parts: readonly string[]) => { readonly step: StepId | 'start'; readonly action: object };
 
-/** A moment may be named: `at drain`, or `at pve3/reboot` for a step of another node. */
+/** A fault may name its step: `at drain`, or `at pve3/reboot` for a step of another node. */
 const momentPattern = '(?: at (\\S+))?';
 
 const faultForms: readonly (readonly [example: string, pattern: RegExp, read: FaultParser])[] = [
@@ -62,82 +64,87 @@ const faultForms: readonly (readonly [example: string, pattern: RegExp, read: Fa
   ['apt failing-postinst on pve2', /^apt failing-postinst on (\S+?)(?: of (\S+))?$/, parseAptFailing],
 ];
 
-/** @throws InvalidFaultError for words that mean nothing, names that nobody has, and moments that the plan does not have */
-export function parseFailOption(words: string, stage: FaultTargets): RequestedFault {
+/**
+ * Parses one value of `--fail`.
+ *
+ * @throws InvalidFaultError for unknown syntax, an unknown node or guest, or a step that is not in the plan.
+ */
+export function parseFailOption(words: string, targets: FaultTargets): RequestedFault {
   const text = words.trim().replaceAll(/\s+/g, ' ');
   for (const [, pattern, read] of faultForms) {
     const match = pattern.exec(text);
     if (match === null) continue;
-    const { step, deed } = read(stage, match.slice(1));
-    const written = { when: step === 'start' ? 'start' : `${step} started`, ...deed };
+    const { step, action } = read(targets, match.slice(1));
+    const written = { when: step === 'start' ? 'start' : `${step} started`, ...action };
     const parsed = scenarioActionSchema.parse(written);
-    return { words: text, written, deed: { when: parsed.when, nth: 1, fault: parsed.fault }, step };
+    return { text, written, action: { when: parsed.when, nth: 1, fault: parsed.fault }, step };
   }
   throw new InvalidFaultError(
     `'${text}' is nothing that can be made to fail; say it as in: ${faultForms.map(([example]) => `'${example}'`).join(', ')}`,
   );
 }
 
-function createRebootFaultParser(deed: (node: string, more: string) => object): FaultParser {
-  return (stage, [node = '', more = '']) => {
-    assertNodeExists(stage, node);
-    return { step: getPlannedStep(stage, node, 'reboot'), deed: deed(node, more) };
+function createRebootFaultParser(action: (node: string, extra: string) => object): FaultParser {
+  return (targets, [node = '', extra = '']) => {
+    assertNodeExists(targets, node);
+    return { step: getPlannedStep(targets, node, 'reboot'), action: action(node, extra) };
   };
 }
 
-/** The run hangs with the node that carries it, and nothing is left to rehearse. */
-function parseHangFault(stage: FaultTargets, parts: readonly string[]): ReturnType<FaultParser> {
+/** The node that runs proxroll cannot be told to hang, because the run would hang too and leave nothing to rehearse. */
+function parseHangFault(targets: FaultTargets, parts: readonly string[]): ReturnType<FaultParser> {
   const [node = ''] = parts;
-  if (node === stage.ownNode) throw new InvalidFaultError(`${node} carries the run, which would hang with it; say '${node} down' instead`);
-  return createNodeFaultParser((name) => ({ node: name, does: 'hangs' }))(stage, parts);
+  if (node === targets.ownNode)
+    throw new InvalidFaultError(`${node} carries the run, which would hang with it; say '${node} down' instead`);
+  return createNodeFaultParser((name) => ({ node: name, does: 'hangs' }))(targets, parts);
 }
 
-/** Without a moment: as the node's own turn begins, or for a node without one, as the first node goes away. */
-function createNodeFaultParser(deed: (node: string) => object): FaultParser {
-  return (stage, [node = '', moment]) => {
-    assertNodeExists(stage, node);
-    return { step: moment === undefined ? getDefaultStep(stage, node) : resolveNamedStep(stage, node, moment), deed: deed(node) };
+/** By default the fault is injected when the node's turn starts. For a node without a turn, it is injected at the first reboot. */
+function createNodeFaultParser(action: (node: string) => object): FaultParser {
+  return (targets, [node = '', moment]) => {
+    assertNodeExists(targets, node);
+    return { step: moment === undefined ? getDefaultStep(targets, node) : resolveNamedStep(targets, node, moment), action: action(node) };
   };
 }
 
-/** Holds from the start, so only the plan tells whether anybody will ask the guest for what it refuses. */
+/** A guest fault applies from the start, so the plan must show that the guest will really be migrated or shut down. */
 function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', does = '']: readonly string[]): ReturnType<FaultParser> {
   const vmid = Number(id);
-  const guest = valueOrDefault(snapshot.guests, []).find((one) => one.vmid === vmid);
+  const guest = valueOrDefault(snapshot.guests, []).find((item) => item.vmid === vmid);
   if (guest === undefined) throw new InvalidFaultError(`there is no guest ${id}`);
   const title = formatGuestTitle(guest);
   if (!needsEvacuation(guest)) throw new InvalidFaultError(`${title} does not run, so nobody moves it or shuts it down`);
   const emptied = plan.tracks.some(({ node, steps }) => node === guest.node && steps.some(({ kind }) => kind === 'drain'));
-  const makesRoom = plan.tracks.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
-  if (!emptied && !makesRoom)
+  const movesToFreeCapacity = plan.tracks.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
+  if (!emptied && !movesToFreeCapacity)
     throw new InvalidFaultError(`${title} stays where it is: ${guest.node}, on which it runs, is not emptied in this plan`);
-  const way = chooseEvacuationMethod(guest, snapshot, config);
+  const method = chooseEvacuationMethod(guest, snapshot, config);
   const [isAsked, what] =
-    does === 'refuses-migration' ? [needsTargetNode(way), 'move'] : [way !== 'block' && !isLiveMigration(way, guest), 'shut down'];
-  if (!isAsked) throw new InvalidFaultError(`${title} ${describeEvacuation(way)} in this plan and is never asked to ${what}`);
-  return { step: 'start', deed: { guest: vmid, does } };
+    does === 'refuses-migration' ? [needsTargetNode(method), 'move'] : [method !== 'block' && !isLiveMigration(method, guest), 'shut down'];
+  if (!isAsked) throw new InvalidFaultError(`${title} ${describeEvacuation(method)} in this plan and is never asked to ${what}`);
+  return { step: 'start', action: { guest: vmid, does } };
 }
 
-function describeEvacuation(way: EvacuationMethod): string {
-  if (way === 'block') return 'keeps its node up';
-  if (way === 'leave') return 'goes down with its node';
-  return needsTargetNode(way) ? 'moves live' : 'is shut down';
+function describeEvacuation(method: EvacuationMethod): string {
+  if (method === 'block') return 'keeps its node up';
+  if (method === 'leave') return 'goes down with its node';
+  return needsTargetNode(method) ? 'moves live' : 'is shut down';
 }
 
-function parseAptLocked(stage: FaultTargets, [node = '', step = 'upgrade']: readonly string[]): ReturnType<FaultParser> {
-  assertNodeExists(stage, node);
-  const upgrade = getPlannedStep(stage, node, 'upgrade');
-  // Fetching is planned for every node with an upgrade, and no part of its track.
-  return { step: step === 'fetch' ? upgrade.replace(/upgrade$/, 'fetch') : upgrade, deed: { apt: 'locked', on: node } };
+function parseAptLocked(targets: FaultTargets, [node = '', step = 'upgrade']: readonly string[]): ReturnType<FaultParser> {
+  assertNodeExists(targets, node);
+  const upgrade = getPlannedStep(targets, node, 'upgrade');
+  // Every node with an upgrade also has a fetch step, which is not listed in the node's plan.
+  return { step: step === 'fetch' ? upgrade.replace(/upgrade$/, 'fetch') : upgrade, action: { apt: 'locked', on: node } };
 }
 
-function parseAptFailing(stage: FaultTargets, [node = '', asked]: readonly string[]): ReturnType<FaultParser> {
-  assertNodeExists(stage, node);
-  const step = getPlannedStep(stage, node, 'upgrade');
-  const names = stage.plan.tracks.find((track) => track.node === node)?.set.changes.map((change) => change.name) ?? [];
-  const name = asked ?? names.find((one) => one === 'pve-manager') ?? names[0] ?? '';
+function parseAptFailing(targets: FaultTargets, [node = '', asked]: readonly string[]): ReturnType<FaultParser> {
+  assertNodeExists(targets, node);
+  const step = getPlannedStep(targets, node, 'upgrade');
+  const names = targets.plan.tracks.find((track) => track.node === node)?.set.changes.map((change) => change.name) ?? [];
+  const name = asked ?? names.find((candidate) => candidate === 'pve-manager') ?? names[0] ?? '';
   if (!names.includes(name)) throw new InvalidFaultError(`${name} is not among the packages of ${node}: ${names.join(', ')}`);
-  return { step, deed: { apt: 'failing-postinst', on: node, package: name } };
+  return { step, action: { apt: 'failing-postinst', on: node, package: name } };
 }
 
 function assertNodeExists({ world }: FaultTargets, node: string): void {
@@ -149,25 +156,25 @@ function listStepKinds({ plan }: FaultTargets, node: string): readonly string[] 
   return plan.tracks.find((track) => track.node === node)?.steps.map((step) => step.kind) ?? [];
 }
 
-function getPlannedStep(stage: FaultTargets, node: string, kind: string): StepId {
-  const steps = listStepKinds(stage, node);
+function getPlannedStep(targets: FaultTargets, node: string, kind: string): StepId {
+  const steps = listStepKinds(targets, node);
   if (steps.includes(kind)) return `pve/${node}/${kind}`;
   const why = steps.length === 0 ? `${node} has nothing to do` : `its steps are ${steps.join(', ')}`;
   throw new InvalidFaultError(`${node} has no ${kind} in this plan, so nothing can fail in it: ${why}`);
 }
 
-function getDefaultStep(stage: FaultTargets, node: string): StepId {
-  const own = listStepKinds(stage, node)[0];
+function getDefaultStep(targets: FaultTargets, node: string): StepId {
+  const own = listStepKinds(targets, node)[0];
   if (own !== undefined) return `pve/${node}/${own}`;
-  const other = stage.plan.tracks.find((track) => track.rebootReasons.length > 0) ?? stage.plan.tracks[0];
+  const other = targets.plan.tracks.find((track) => track.rebootReasons.length > 0) ?? targets.plan.tracks[0];
   if (other === undefined) throw new InvalidFaultError('nothing is planned, so nothing can fail');
   return `pve/${other.node}/${other.rebootReasons.length > 0 ? 'reboot' : (other.steps[0]?.kind ?? 'upgrade')}`;
 }
 
-function resolveNamedStep(stage: FaultTargets, node: string, moment: string): StepId {
+function resolveNamedStep(targets: FaultTargets, node: string, moment: string): StepId {
   const slash = moment.indexOf('/');
   const [where, kind] = slash < 0 ? [node, moment] : [moment.slice(0, slash), moment.slice(slash + 1)];
-  assertNodeExists(stage, where);
-  // Before and after the turns all nodes are at work side by side; those steps are in no track.
-  return ['refresh', 'fetch', 'balancer-off', 'balancer-on'].includes(kind) ? `pve/${where}/${kind}` : getPlannedStep(stage, where, kind);
+  assertNodeExists(targets, where);
+  // These steps run on all nodes in parallel, so they are in no node's plan.
+  return ['refresh', 'fetch', 'balancer-off', 'balancer-on'].includes(kind) ? `pve/${where}/${kind}` : getPlannedStep(targets, where, kind);
 }

@@ -1,4 +1,7 @@
-/** `proxroll rehearse` without its terminal: from a look at the real cluster, or a scenario, to what a run there would come to. */
+/**
+ * The logic of `proxroll rehearse`: it builds a simulated world from the real cluster or a scenario file, runs on it and
+ * returns the report.
+ */
 import { configSchema, type Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { isBlockingFinding } from '../../src/model/run/finding.ts';
@@ -19,43 +22,43 @@ import { addOperatingSystemsToWorld } from './cluster-copy/operating-systems.ts'
 import { addUnifiNetworksToWorld, omitSkippedDevices } from './cluster-copy/unifi.ts';
 import { planSimulatedCluster, listCopyDifferences, type DiscoveryWithPlan } from './compare-plans.ts';
 
-/** What is rehearsed. */
+/** The simulated cluster, configuration and plan that a rehearsal starts from. */
 export interface RehearsalSetup {
   readonly scenario: Scenario;
   readonly config: Config;
-  /** Of the twin, as is the plan. */
+  /** The discovered state of the simulated cluster. The plan is also made for that cluster. */
   readonly snapshot: ClusterState;
   readonly plan: Plan;
-  /** In what the twin is not like the real cluster; empty for a scenario. */
+  /** The ways in which the copy differs from the real cluster. The list is empty for a scenario. */
   readonly missing: readonly string[];
-  /** Missing for a scenario. */
+  /** The state, findings and plan of the real cluster. A scenario has none. */
   readonly real?: DiscoveryWithPlan;
 }
 
 export interface RehearsalRequest {
   readonly version: string;
-  /** What goes wrong, as `--fail` takes it. */
+  /** The faults to inject, in the syntax of `--fail`. */
   readonly fail: readonly string[];
   readonly everySingleFault: boolean;
-  /** Whether the twin is wanted as a scenario file. */
+  /** If true, the report includes the cluster copy as a scenario file. */
   readonly save: boolean;
-  /** Told as often as there is anything to tell. */
+  /** Receives progress updates. */
   readonly onPart?: (part: RehearsalProgress) => void;
 }
 
-/** The twin of a real cluster, held against it: where the two lead to other decisions is part of what is missing. */
-export async function prepareClusterRehearsal(real: DiscoveryWithPlan, given: Config, seed: number): Promise<RehearsalSetup> {
-  const withoutLeft = [omitSkippedDevices, omitSkippedCertificates, omitSkippedExporters];
-  const config = withoutLeft.reduce((rest, without) => without(rest, real.plan), given);
+/** Builds a copy of the real cluster and plans both. Any decision that differs is added to `missing`. */
+export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalConfig: Config, seed: number): Promise<RehearsalSetup> {
+  const omitters = [omitSkippedDevices, omitSkippedCertificates, omitSkippedExporters];
+  const config = omitters.reduce((rest, without) => without(rest, real.plan), originalConfig);
   const copied = buildClusterCopy(real.snapshot);
   const parts = [addOperatingSystemsToWorld, addUnifiNetworksToWorld, addCertificatesToWorld, addExportersToWorld];
-  const twin = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
-  const look = await planSimulatedCluster(twin, config);
+  const copy = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
+  const simulated = await planSimulatedCluster(copy, config);
   const scenario: Scenario = {
     file: 'twin',
     intent: 'The twin must end as the cluster would',
-    world: twin.world,
-    ownNode: twin.ownNode,
+    world: copy.world,
+    ownNode: copy.ownNode,
     only: [],
     seed,
     config,
@@ -65,14 +68,18 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, given: Co
   return {
     scenario,
     config,
-    snapshot: look.snapshot,
-    plan: look.plan,
-    missing: [...twin.missing, ...listCopyDifferences(real, look)],
+    snapshot: simulated.snapshot,
+    plan: simulated.plan,
+    missing: [...copy.missing, ...listCopyDifferences(real, simulated)],
     real,
   };
 }
 
-/** @throws ScenarioFileError naming file, line and word */
+/**
+ * Builds the setup for a rehearsal from the text of a scenario file.
+ *
+ * @throws ScenarioFileError with the file, line and key of each problem.
+ */
 export async function prepareScenarioRehearsal(text: string, file: string, seed: number | undefined): Promise<RehearsalSetup> {
   const scenario = parseScenario(text, file);
   const config = configSchema.parse(scenario.config);
@@ -80,25 +87,29 @@ export async function prepareScenarioRehearsal(text: string, file: string, seed:
   return { scenario: { ...scenario, seed: seed ?? scenario.seed }, config, snapshot, plan, missing: [] };
 }
 
-/** @throws InvalidFaultError for words of `fail` that mean nothing here */
-export async function runRehearsal(stand: RehearsalSetup, wanted: RehearsalRequest): Promise<RehearsalReport> {
-  const { scenario, config, snapshot, plan, missing, real } = stand;
-  const { version, fail, everySingleFault: every, onPart = () => undefined } = wanted;
-  const stage = { world: scenario.world, ownNode: scenario.ownNode, config, snapshot, plan };
-  const wishes = fail.map((words) => parseFailOption(words, stage));
-  const struck: Scenario = { ...scenario, do: [...scenario.do, ...wishes.map((wish) => wish.deed)] };
+/**
+ * Runs the rehearsal and returns its report.
+ *
+ * @throws InvalidFaultError if an entry of `fail` is invalid or does not apply to this plan.
+ */
+export async function runRehearsal(setup: RehearsalSetup, request: RehearsalRequest): Promise<RehearsalReport> {
+  const { scenario, config, snapshot, plan, missing, real } = setup;
+  const { version, fail, everySingleFault: every, onPart = () => undefined } = request;
+  const targets = { world: scenario.world, ownNode: scenario.ownNode, config, snapshot, plan };
+  const requestedFaults = fail.map((words) => parseFailOption(words, targets));
+  const scenarioWithFaults: Scenario = { ...scenario, do: [...scenario.do, ...requestedFaults.map((requested) => requested.action)] };
   const startMs = real === undefined ? undefined : findEarliestStartMs(real, config);
   const options: SimulatedRunOptions = { version, seed: scenario.seed, ...(startMs === undefined ? {} : { startMs }) };
   const worlds = new TurnStateRecorder();
-  const partOf = createProgressTracker(plan);
+  const toProgress = createProgressTracker(plan);
   const blocked = real !== undefined && startMs === undefined;
   const { rehearsed, problems } = blocked
     ? { rehearsed: buildBlockedRehearsal(real), problems: [] }
-    : await simulateRun(struck, {
+    : await simulateRun(scenarioWithFaults, {
         ...options,
         onEvent: (event, world) => {
           worlds.listen(event, world);
-          onPart(partOf(event));
+          onPart(toProgress(event));
         },
       });
   return {
@@ -112,14 +123,14 @@ export async function runRehearsal(stand: RehearsalSetup, wanted: RehearsalReque
         : [],
     ...(every && !blocked ? { singleFaults: await rehearseEverySingleFault(scenario, config, plan, worlds, options, onPart) } : {}),
     ...(real === undefined ? {} : getReportTimes(real, startMs)),
-    ...(real === undefined || !wanted.save
+    ...(real === undefined || !request.save
       ? {}
       : {
           scenarioText: formatRehearsalAsScenario({
             scenario,
             config,
-            wishes,
-            end: await getReplayedEnd(rehearsed.end, struck, version),
+            requestedFaults,
+            end: await getReplayedEnd(rehearsed.end, scenarioWithFaults, version),
             takenAtMs: real.snapshot.takenAtMs,
             missing,
           }),
@@ -127,30 +138,36 @@ export async function runRehearsal(stand: RehearsalSetup, wanted: RehearsalReque
   };
 }
 
-/** By far the most work is to look at all guests again whenever one of them has arrived. The HA manager's arrive untold, and are spread like the others. */
+/**
+ * Estimates progress mainly from guest moves, because rediscovering all guests after each move dominates the CPU time. Moves by
+ * the HA manager produce no events and are not counted separately.
+ */
 function createProgressTracker({ tracks }: Plan): (event: RunEvent) => RehearsalProgress {
-  const workOn = new Map(
+  const workByNode = new Map(
     tracks.map(({ node, guests }) => [node, 1 + 2 * guests.filter(({ way }) => needsTargetNode(way) && way !== 'ha-manager').length]),
   );
-  const work = [...workOn.values()].reduce((sum, one) => sum + one, 0);
+  const work = [...workByNode.values()].reduce((sum, item) => sum + item, 0);
   const done = new Set<string>();
   let [before, moved] = [0, 0];
   return (event) => {
     if (event.type === 'guest.arrived') moved++;
     if (event.type === 'node.done' && !done.has(event.node)) {
       done.add(event.node);
-      before += workOn.get(event.node) ?? 0;
+      before += workByNode.get(event.node) ?? 0;
       moved = 0;
     }
     return { of: 'nodes', done: done.size, all: tracks.length, share: work === 0 ? 1 : Math.min(1, (before + moved) / work) };
   };
 }
 
-/** When a run could begin there: a closed maintenance window opens by itself. @returns nothing when more is in the way */
+/**
+ * Returns the earliest time at which a run could start, waiting for the maintenance window if necessary. Returns `undefined` if
+ * anything else blocks it.
+ */
 function findEarliestStartMs({ snapshot, findings }: DiscoveryWithPlan, config: Config): number | undefined {
-  const inTheWay = findings.filter(isBlockingFinding);
-  if (inTheWay.some(({ check }) => check !== 'window')) return undefined;
-  return inTheWay.length === 0 ? snapshot.takenAtMs : getNextWindowOpeningMs(config, snapshot.takenAtMs);
+  const blocking = findings.filter(isBlockingFinding);
+  if (blocking.some(({ check }) => check !== 'window')) return undefined;
+  return blocking.length === 0 ? snapshot.takenAtMs : getNextWindowOpeningMs(config, snapshot.takenAtMs);
 }
 
 function getReportTimes(
@@ -160,14 +177,20 @@ function getReportTimes(
   return { takenAtMs, ...(startMs === undefined || startMs === takenAtMs ? {} : { beginsAtMs: startMs }) };
 }
 
-/** A replay has neither the windows nor what only the real cluster has, so an end that may come from there is looked for anew. */
-async function getReplayedEnd(end: RehearsalEnd, struck: Scenario, version: string): Promise<RehearsalEnd> {
+/**
+ * A saved scenario has neither maintenance windows nor the real cluster's findings, so an outcome that depends on them is
+ * simulated again.
+ */
+async function getReplayedEnd(end: RehearsalEnd, scenarioWithFaults: Scenario, version: string): Promise<RehearsalEnd> {
   if (end.kind !== 'blocked' && !(end.kind === 'paused' && end.code === 'window.closed')) return end;
-  const { rehearsed } = await simulateRun({ ...struck, config: { ...struck.config, windows: [] } }, { version, seed: struck.seed });
+  const { rehearsed } = await simulateRun(
+    { ...scenarioWithFaults, config: { ...scenarioWithFaults.config, windows: [] } },
+    { version, seed: scenarioWithFaults.seed },
+  );
   return rehearsed.end;
 }
 
-/** What keeps the real cluster from a run keeps its twin from one, also where the twin does not show it. */
+/** Findings that block the real cluster also block the rehearsal, even if the copy does not reproduce them. */
 function buildBlockedRehearsal({ findings }: DiscoveryWithPlan): RehearsalResult {
   return {
     end: { kind: 'blocked', findings },

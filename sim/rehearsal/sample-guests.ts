@@ -1,6 +1,6 @@
 /**
- * A smaller twin for many rehearsals: of each kind of guest on a node one stays, and the memory of the others counts where they are. Guests of
- * one kind are treated alike, so what one of them meets the others would meet too.
+ * Reduces a cluster copy so that many rehearsals run quickly. One guest of each kind is kept, and the memory of the others is
+ * added to their nodes. Guests of one kind are treated alike, so one represents them all.
  */
 import type { Config, GuestPolicy } from '../../src/config/schema.ts';
 import { formatGuestTitle } from '../../src/model/guests/guest.ts';
@@ -10,9 +10,9 @@ import { sharedStorageTypes } from '../cluster/storages.ts';
 
 export interface SampledWorld {
   readonly world: WorldSpec;
-  /** The config without what it says of guests that are left out. */
+  /** The configuration without the entries for omitted guests. */
   readonly config: Config;
-  /** For each guest that stays, how many there are of its kind, itself included. */
+  /** The guests that were kept, each with the number of guests that it represents. */
   readonly kinds: readonly GuestKindSample[];
 }
 
@@ -20,7 +20,7 @@ export interface GuestKindSample {
   readonly vmid: number;
   readonly title: string;
   readonly node: string;
-  /** Equal for guests that are treated alike. */
+  /** A key that is equal for guests that are treated alike. */
   readonly kind: string;
   readonly count: number;
   readonly lxc: boolean;
@@ -28,7 +28,11 @@ export interface GuestKindSample {
   readonly policy: GuestPolicy;
 }
 
-/** @param node whose turn it is; elsewhere one HA guest a node is enough to keep its watchdog armed */
+/**
+ * Returns a reduced world for one node's turn.
+ *
+ * @param node The node whose turn it is. Other nodes keep one HA guest each, which keeps their watchdogs armed.
+ */
 export function sampleWorldGuests(world: WorldSpec, config: Config, node: string): SampledWorld {
   const guests = Object.entries(world.guests ?? {}).map(([vmid, spec]) => ({ vmid: Number(vmid), spec }));
   const kept = new Map<string, GuestKindSample & { readonly key: string }>();
@@ -52,19 +56,19 @@ export function sampleWorldGuests(world: WorldSpec, config: Config, node: string
         policy,
       });
   }
-  const stay = new Set([...kept.values()].map(({ vmid }) => vmid));
-  const left = guests.filter(({ vmid }) => !stay.has(vmid));
+  const keptVmids = new Set([...kept.values()].map(({ vmid }) => vmid));
+  const omitted = guests.filter(({ vmid }) => !keptVmids.has(vmid));
   return {
     world: {
       ...world,
-      nodes: Object.fromEntries(Object.entries(world.nodes).map(([name, node]) => [name, addMemoryOfOmittedGuests(node, left, name)])),
-      guests: Object.fromEntries(guests.filter(({ vmid }) => stay.has(vmid)).map(({ vmid, spec }) => [vmid, spec])),
+      nodes: Object.fromEntries(Object.entries(world.nodes).map(([name, node]) => [name, addMemoryOfOmittedGuests(node, omitted, name)])),
+      guests: Object.fromEntries(guests.filter(({ vmid }) => keptVmids.has(vmid)).map(({ vmid, spec }) => [vmid, spec])),
     },
     config: {
       ...config,
       guests: {
         ...config.guests,
-        by_vmid: Object.fromEntries(Object.entries(config.guests.by_vmid).filter(([vmid]) => stay.has(Number(vmid)))),
+        by_vmid: Object.fromEntries(Object.entries(config.guests.by_vmid).filter(([vmid]) => keptVmids.has(Number(vmid)))),
       },
     },
     kinds: [...kept.values()].map(({ key: _key, ...sample }) => sample),
@@ -75,7 +79,7 @@ function isHaManaged({ ha }: GuestSpec): boolean {
   return ha !== undefined && ha.state !== 'ignored';
 }
 
-/** All that decides how proxroll and the HA manager treat it. */
+/** Returns a key made of everything that determines how proxroll and the HA manager treat the guest. */
 function getGuestKindKey(spec: GuestSpec, policy: GuestPolicy, world: WorldSpec): string {
   const config = spec.config ?? {};
   const storages = [spec.storage ?? 'shared', ...Object.values(config).flatMap((value) => /^([a-zA-Z][\w.-]*):/.exec(value)?.[1] ?? [])];
@@ -98,9 +102,9 @@ function getGuestKindKey(spec: GuestSpec, policy: GuestPolicy, world: WorldSpec)
   ].join('/');
 }
 
-function addMemoryOfOmittedGuests(node: NodeSpec, left: readonly { readonly spec: GuestSpec }[], name: string): NodeSpec {
+function addMemoryOfOmittedGuests(node: NodeSpec, omitted: readonly { readonly spec: GuestSpec }[], name: string): NodeSpec {
   const gib = 1024 ** 3;
-  const bytes = left
+  const bytes = omitted
     .filter(({ spec }) => spec.on === name && spec.status !== 'stopped' && spec.template !== true)
     .reduce((sum, { spec }) => sum + (spec.takesBytes ?? spec.memoryBytes ?? 2 * gib), 0);
   return bytes === 0 ? node : { ...node, otherMemoryBytes: (node.otherMemoryBytes ?? 2 * gib) + bytes };

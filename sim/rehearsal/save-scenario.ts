@@ -1,4 +1,4 @@
-/** A rehearsal as a scenario file: the whole twin, what was made to go wrong, and how it ended. Replayed with `--scenario`. */
+/** Saves a rehearsal as a scenario file for `--scenario`, with the cluster copy, the injected faults and the outcome. */
 import { isDeepStrictEqual } from 'node:util';
 import { stringify } from 'yaml';
 import { configSchema, type Config } from '../../src/config/schema.ts';
@@ -10,22 +10,22 @@ import { serializeWorldSpec } from '../scenario/yaml/serialize-world.ts';
 export interface RehearsalToSave {
   readonly scenario: Scenario;
   readonly config: Config;
-  readonly wishes: readonly RequestedFault[];
+  readonly requestedFaults: readonly RequestedFault[];
   readonly end: RehearsalEnd;
-  /** When the cluster was seen, in milliseconds since the epoch. */
+  /** The time at which the real cluster was discovered, in milliseconds since the epoch. */
   readonly takenAtMs: number;
   readonly missing: readonly string[];
 }
 
-/** What means nothing to a twin, or only in the hour at which it was made. */
+/** These settings either have no effect in a simulation or depend on the current time. */
 const omittedConfigKeys: readonly (keyof Config)[] = ['ssh_user', 'ssh_keys', 'keep_runs', 'keep_days', 'windows', 'time_zone'];
 
-export function formatRehearsalAsScenario({ scenario, config, wishes, end, takenAtMs, missing }: RehearsalToSave): string {
+export function formatRehearsalAsScenario({ scenario, config, requestedFaults, end, takenAtMs, missing }: RehearsalToSave): string {
   const cluster = scenario.world.name ?? scenario.ownNode;
-  const seen = new Date(takenAtMs).toISOString().slice(0, 16).replace('T', ' ');
+  const takenAt = new Date(takenAtMs).toISOString().slice(0, 16).replace('T', ' ');
   const comments = [
-    `The twin of ${cluster} as it was seen at ${seen} UTC. Replay it with: proxroll rehearse --scenario FILE`,
-    ...(wishes.length === 0 ? [] : [`What goes wrong: ${wishes.map((wish) => wish.words).join('; ')}`]),
+    `The twin of ${cluster} as it was seen at ${takenAt} UTC. Replay it with: proxroll rehearse --scenario FILE`,
+    ...(requestedFaults.length === 0 ? [] : [`What goes wrong: ${requestedFaults.map((requested) => requested.text).join('; ')}`]),
     ...missing.map((text) => `Not in the twin: ${text}`),
     ...(config.windows.length === 0
       ? []
@@ -38,28 +38,28 @@ export function formatRehearsalAsScenario({ scenario, config, wishes, end, taken
     seed: scenario.seed,
     ...serializeWorldSpec(scenario.world),
     config: getNonDefaultConfig(config),
-    do: wishes.map((wish) => wish.written),
+    do: requestedFaults.map((requested) => requested.written),
     expect: buildExpectations(end),
   };
   return `${comments.map((text) => `# ${text}\n`).join('')}${stringify(file, { lineWidth: 0 })}`;
 }
 
-/** Only what differs from the defaults, so that the file says what is special. */
+/** Returns only the settings that differ from the defaults, which keeps the file short. */
 function getNonDefaultConfig(config: Config): Readonly<Record<string, unknown>> {
-  const usual = configSchema.parse({}) as Readonly<Record<string, unknown>>;
+  const defaults = configSchema.parse({}) as Readonly<Record<string, unknown>>;
   const kept = Object.entries(config).filter(([key]) => !omittedConfigKeys.includes(key as keyof Config));
-  return diffFromDefaults(Object.fromEntries(kept), usual);
+  return diffFromDefaults(Object.fromEntries(kept), defaults);
 }
 
 function diffFromDefaults(
   value: Readonly<Record<string, unknown>>,
-  usual: Readonly<Record<string, unknown>>,
+  defaults: Readonly<Record<string, unknown>>,
 ): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
-    Object.entries(value).flatMap(([key, one]) => {
-      const other = usual[key];
-      if (isDeepStrictEqual(one, other)) return [];
-      return [[key, isRecord(one) && isRecord(other) ? diffFromDefaults(one, other) : one]];
+    Object.entries(value).flatMap(([key, item]) => {
+      const other = defaults[key];
+      if (isDeepStrictEqual(item, other)) return [];
+      return [[key, isRecord(item) && isRecord(other) ? diffFromDefaults(item, other) : item]];
     }),
   );
 }
@@ -82,7 +82,7 @@ function buildExpectations(end: RehearsalEnd): ScenarioExpectations {
     case 'busy':
     case 'failed':
       return { run: end.kind };
-    // A run that hangs is a defect, so what it should do is what is expected.
+    // A run that hangs is a bug, so the saved scenario expects it to finish.
     case 'stuck':
       return { run: 'finished' };
     default:

@@ -1,4 +1,4 @@
-/** A run of the product itself on a simulated world, told as a transcript with the margins at each moment a node goes away. */
+/** Runs the real engine on a simulated world and records a transcript, with the quorum and memory margins at each reboot. */
 import { configSchema } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
 import { isBlockingFinding, type Finding } from '../../src/model/run/finding.ts';
@@ -24,37 +24,37 @@ import { allStages } from '../../src/stages/index.ts';
 
 export interface SimulatedRunOptions {
   readonly version: string;
-  /** When the world begins, in milliseconds since the epoch. */
+  /** The start time of the simulation, in milliseconds since the epoch. */
   readonly startMs?: number;
   readonly seed?: number;
-  /** Told of every event, with the world as it is. */
+  /** Receives every journal event, together with the current world. */
   readonly onEvent?: (event: RunEvent, world: World) => void;
-  /** A node whose turn would be next: when the run is over, it is looked whether that turn could begin. */
-  readonly thenLook?: string;
-  /** Of runs that are the same but for the scenario's deeds. */
-  readonly beginning?: CallReplayCache;
+  /** The node whose turn would come next. After the run, the checks for that turn are evaluated too. */
+  readonly nextNode?: string;
+  /** A cache shared by runs that differ only in their faults. */
+  readonly replayCache?: CallReplayCache;
 }
 
-/** As long as a run waits for what may pass by itself. */
+/** A real run waits this long for a transient problem to clear. */
 const transientTimeoutMs = 120_000;
 
-/** A run of this size is over within hours, or it hangs. */
+/** A run of this size finishes within hours unless it hangs. */
 const timeLimitMs = 24 * 3_600_000;
 
 export interface SimulatedRunResult {
   readonly rehearsed: RehearsalResult;
-  /** What is not as the scenario expects, with all that was broken or did not strike. */
+  /** Unmet expectations, broken invariants and faults that were never injected. */
   readonly problems: readonly string[];
-  /** Nodes that lost power, or were fenced. */
-  readonly powerless: readonly string[];
+  /** The nodes that lost power or were fenced. */
+  readonly nodesThatLostPower: readonly string[];
 }
 
-/** In a simulation a bug that shows with one machine ends the run, so that it is seen. */
+/** A real run survives a bug that affects one machine. A simulated run rethrows it so that it is noticed. */
 export function rethrowMachineBug(_machine: string, error: unknown): never {
   throw error;
 }
 
-/** @returns how it ended and all that was told */
+/** Runs a scenario and returns its outcome and transcript. */
 export async function simulateRun(scenario: Scenario, options: SimulatedRunOptions): Promise<SimulatedRunResult> {
   const acts: TranscriptLine[] = [];
   const margins: SafetyMargin[] = [];
@@ -64,20 +64,20 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
   let world: World | undefined;
   let afterwards: RehearsalEnd | undefined;
 
-  const main: AgentMain = (ports, life) =>
+  const main: AgentMain = (ports, processContext) =>
     new Promise<AgentExit>((resolve, reject) => {
       const onEvent: RunEventListener = ({ event }, now) => {
         state = now;
         const { level, text } = formatRunEvent(event, now);
-        life.onEvent(event, text);
+        processContext.onEvent(event, text);
         const margin = world === undefined ? undefined : measureRebootMargin(event, now, world);
         if (margin !== undefined) margins.push(margin);
         if (!isRedundantLogEvent(event))
           acts.push({ atMs: elapsed(), subject: 'proxroll', text, level, ...(margin === undefined ? {} : { margin }) });
         if (world !== undefined) options.onEvent?.(event, world);
       };
-      const config = configSchema.parse(life.config);
-      const site = {
+      const config = configSchema.parse(processContext.config);
+      const runtime = {
         ports,
         config,
         logins: buildSimulatedLogins(config),
@@ -85,12 +85,12 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
         stages: allStages,
         onBug: rethrowMachineBug,
       };
-      prepareRunTrigger(site, life, (text) => acts.push({ atMs: elapsed(), subject: 'proxroll', text, level: 'info' }))
+      prepareRunTrigger(runtime, processContext, (text) => acts.push({ atMs: elapsed(), subject: 'proxroll', text, level: 'info' }))
         .then((trigger) => {
-          return startOrResumeRun(site, {
-            only: life.only,
+          return startOrResumeRun(runtime, {
+            only: processContext.only,
             trigger,
-            stop: life.stop,
+            stop: processContext.stop,
             onEvent,
             onFindings: (found) => {
               if (state === undefined) findings = found;
@@ -99,7 +99,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
         })
         .then(async (outcome) => {
           if (outcome.kind === 'blocked') blocking = outcome.findings;
-          if (outcome.kind === 'finished' && options.thenLook !== undefined) afterwards = await checkNextTurn(options.thenLook, site);
+          if (outcome.kind === 'finished' && options.nextNode !== undefined) afterwards = await checkNextTurn(options.nextNode, runtime);
           return toAgentExit(outcome);
         })
         .then(resolve, reject);
@@ -111,13 +111,13 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
     limitMs: timeLimitMs,
     ...(options.seed === undefined ? {} : { seed: options.seed }),
     ...(options.startMs === undefined ? {} : { startMs: options.startMs }),
-    ...(options.beginning === undefined ? {} : { beginning: options.beginning }),
+    ...(options.replayCache === undefined ? {} : { replayCache: options.replayCache }),
     hooks: [
-      (scene) => {
-        world = scene.world;
+      (context) => {
+        world = context.world;
         startedMs = world.timers.now();
-        world.log.listen(({ told, subject, text, event }) => {
-          if (told) acts.push({ atMs: elapsed(), subject, text, level: event.type === 'fault' ? 'err' : 'info' });
+        world.log.listen(({ isPrinted, subject, text, event }) => {
+          if (isPrinted) acts.push({ atMs: elapsed(), subject, text, level: event.type === 'fault' ? 'err' : 'info' });
         });
         return {};
       },
@@ -136,11 +136,11 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
       tookMs: rehearsal.tookMs,
     },
     problems: rehearsal.problems,
-    powerless: listNodesThatLostPower(rehearsal.world),
+    nodesThatLostPower: listNodesThatLostPower(rehearsal.world),
   };
 }
 
-/** A scenario expects `blocked` of every start that leads to no run, unless another run holds the cluster. */
+/** Scenarios report every start that leads to no run as `blocked`, unless another run holds the cluster lock. */
 export function toAgentExit(outcome: RunOutcome): AgentExit {
   if (outcome.kind === 'held' || outcome.kind === 'wait-cancelled') return { kind: 'blocked' };
   if (outcome.kind !== 'paused' && outcome.kind !== 'needs-operator') return { kind: outcome.kind };
@@ -179,18 +179,18 @@ function toRehearsalEnd(
   }
 }
 
-/** As a run does between two turns: what is in the way is looked at once more when it had time to pass. */
-async function checkNextTurn(node: string, site: Runtime): Promise<RehearsalEnd> {
-  // The lock is given back by now, and so is all that was on loan.
-  const look = async (): Promise<readonly Finding[]> =>
-    runPreflightChecks(await discoverCluster(site), site.config, { when: 'start', only: [node] }).filter(isBlockingFinding);
-  let blocking = await look();
+/** Runs the checks for the next turn. As in a real run, blocking findings are checked once more after a delay. */
+async function checkNextTurn(node: string, runtime: Runtime): Promise<RehearsalEnd> {
+  // By now the lock is released and all temporary changes are reverted.
+  const runChecks = async (): Promise<readonly Finding[]> =>
+    runPreflightChecks(await discoverCluster(runtime), runtime.config, { when: 'start', only: [node] }).filter(isBlockingFinding);
+  let blocking = await runChecks();
   if (blocking.length > 0) {
-    await site.ports.clock.sleep(transientTimeoutMs);
-    blocking = await look();
+    await runtime.ports.clock.sleep(transientTimeoutMs);
+    blocking = await runChecks();
   }
   if (blocking.length === 0) return { kind: 'goes-on' };
-  const joined = (word: 'what' | 'seen' | 'next'): string => [...new Set(blocking.map((finding) => finding[word]))].join('; ');
+  const joined = (field: 'what' | 'seen' | 'next'): string => [...new Set(blocking.map((finding) => finding[field]))].join('; ');
   return {
     kind: 'paused',
     code: 'check.blocked',
@@ -200,14 +200,14 @@ async function checkNextTurn(node: string, site: Runtime): Promise<RehearsalEnd>
   };
 }
 
-/** A node that is about to reboot: what stays, in this moment. */
+/** Returns the votes and free memory that remain when a node starts its reboot. */
 function measureRebootMargin(event: RunEvent, state: RunState, world: World): SafetyMargin | undefined {
   if (event.type !== 'step.started') return undefined;
   const step = state.steps.get(event.step)?.step;
   if (step?.kind !== 'reboot') return undefined;
   const leaving = world.node(step.node);
   const { total, needed } = world.corosync.partition;
-  const least = world.nodes
+  const tightest = world.nodes
     .filter((node) => node !== leaving && node.alive && node.joined)
     .map((node) => ({ node: node.name, freeBytes: node.memoryBytes - getUsedMemoryBytes(world, node) }))
     .sort((a, b) => a.freeBytes - b.freeBytes)[0];
@@ -215,7 +215,7 @@ function measureRebootMargin(event: RunEvent, state: RunState, world: World): Sa
     node: step.node,
     atMs: world.timers.now() - state.beganAtMs,
     ...(world.clustered ? { votes: { left: total - (leaving.joined ? leaving.votes : 0), needed } } : {}),
-    ...(least === undefined ? {} : { memory: least }),
+    ...(tightest === undefined ? {} : { memory: tightest }),
   };
 }
 
@@ -229,7 +229,7 @@ function listTurns(state: RunState): readonly NodeTurnTiming[] {
   });
 }
 
-/** Steps that all nodes take side by side, outside of their turns. */
+/** These steps run on all nodes in parallel and belong to no node's turn. */
 const sharedStepKinds: readonly string[] = ['refresh', 'balancer-off', 'fetch', 'balancer-on'];
 
 function listGuestsDown(world: World): readonly string[] {
@@ -240,7 +240,7 @@ function listGuestsDown(world: World): readonly string[] {
   ];
 }
 
-/** Suddenly, with all that ran on them. */
+/** Returns the nodes that went down abruptly, together with everything that ran on them. */
 function listNodesThatLostPower(world: World): readonly string[] {
   return [
     ...new Set(

@@ -1,6 +1,6 @@
 /**
- * Every single fault at each step it can hit. A rehearsal of the whole run would spend its time before the fault, so each begins
- * where the turn of the node begins, on a smaller twin, and ends with a look whether the next turn could begin.
+ * Rehearses every single fault at each step that it can affect. To save time, each rehearsal starts at the node's turn, uses a
+ * reduced copy of the cluster, and ends by checking whether the next turn could start.
  */
 import type { Config } from '../../src/config/schema.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
@@ -19,7 +19,7 @@ import { listGuestFaultsToTry, listNodeFaultsToTry, type FaultToTry, type FaultP
 import { captureWorldSpec } from '../world/capture-spec.ts';
 import type { World } from '../world/world.ts';
 
-/** The world as each node's turn began, and who ran where as each step did, told by the rehearsal without faults. */
+/** Records, during the fault-free rehearsal, the world at the start of each turn and the running guests at the start of each step. */
 export class TurnStateRecorder {
   readonly byNode = new Map<string, WorldSpec>();
   readonly #running = new Map<StepId, ReadonlyMap<string, readonly string[]>>();
@@ -31,7 +31,7 @@ export class TurnStateRecorder {
     if (node !== undefined && !this.byNode.has(node)) this.byNode.set(node, captureWorldSpec(world));
   };
 
-  /** Titles of the guests that ran on these nodes as the step began; nothing for a step that the run did not come to. */
+  /** Returns the guests that were running on these nodes when the step started, or `undefined` if the run never reached the step. */
   runningOn(nodes: readonly string[], step: StepId): readonly string[] | undefined {
     const running = this.#running.get(step);
     return running === undefined ? undefined : nodes.flatMap((node) => running.get(node) ?? []);
@@ -40,14 +40,16 @@ export class TurnStateRecorder {
 
 type TurnOptions = Pick<SimulatedRunOptions, 'version' | 'startMs' | 'seed'>;
 
-/** More rehearsals than this keep a person waiting; then nodes that are alike stand for each other, and so do guests. */
+/** More rehearsals than this take too long. Above the limit, one node or guest represents all similar ones. */
 const maxRehearsals = 100;
 
 /**
- * @param scenario the twin without faults
- * @param plan what was planned for it, in its order
- * @param worlds from the rehearsal without faults
- * @param onPart told before each one
+ * Rehearses each fault separately and returns the outcomes.
+ *
+ * @param scenario The cluster copy, without faults.
+ * @param plan The plan for that copy.
+ * @param worlds The states recorded during the fault-free rehearsal.
+ * @param onProgress Called before each rehearsal.
  */
 export async function rehearseEverySingleFault(
   scenario: Scenario,
@@ -55,7 +57,7 @@ export async function rehearseEverySingleFault(
   plan: Plan,
   worlds: TurnStateRecorder,
   options: TurnOptions,
-  onPart: (part: RehearsalProgress) => void,
+  onProgress: (part: RehearsalProgress) => void,
 ): Promise<SingleFaultResults> {
   const turns = plan.tracks.flatMap((track, index): readonly Turn[] => {
     const world = worlds.byNode.get(track.node);
@@ -82,14 +84,14 @@ export async function rehearseEverySingleFault(
     rehearsals > maxRehearsals
       ? selectRepresentativeTurns(turns, scenario.ownNode)
       : turns.map((turn): SelectedTurn => ({ turn, nodes: [turn.track.node], kinds: turn.kinds }));
-  const all = chosen.reduce((sum, one) => sum + listTurnFaults(one).length, 0);
+  const all = chosen.reduce((sum, selected) => sum + listTurnFaults(selected).length, 0);
   let done = 0;
   const onFault = () => {
-    onPart({ of: 'faults', done, all, share: done / all });
+    onProgress({ of: 'faults', done, all, share: done / all });
     done++;
   };
   const outcomes: FaultOutcome[] = [];
-  for (const one of chosen) outcomes.push(...(await rehearseTurn(one, scenario, worlds, options, onFault)));
+  for (const selected of chosen) outcomes.push(...(await rehearseTurn(selected, scenario, worlds, options, onFault)));
   const unreached = plan.tracks.map((track) => track.node).filter((node) => !worlds.byNode.has(node));
   return { outcomes, sampled: [...describeRepresentativeNodes(chosen), ...describeGuestKinds(chosen)], unreached };
 }
@@ -97,25 +99,25 @@ export async function rehearseEverySingleFault(
 interface Turn {
   readonly track: NodePlan;
   readonly sample: SampledWorld;
-  /** Of the guests that leave this node. */
+  /** The kinds of guest that leave this node. */
   readonly kinds: readonly GuestKindSample[];
   readonly nodeFaults: readonly FaultToTry[];
   readonly next?: string;
 }
 
-/** A turn and what of it is rehearsed. */
+/** A turn, and the nodes and guest kinds whose faults are rehearsed in it. */
 interface SelectedTurn {
   readonly turn: Turn;
-  /** The nodes for which this one's own faults stand, itself the first; empty when another stands for it. */
+  /** The nodes that this turn represents, starting with its own. The list is empty if another turn represents this one. */
   readonly nodes: readonly string[];
   readonly kinds: readonly GuestKindSample[];
 }
 
-/** The node that carries the run, and of the others the one with the most votes. */
+/** Chooses the node that runs proxroll and, among the others, the one with the most votes. */
 function choosePeers(node: string, ownNode: string, world: WorldSpec): FaultPeerNodes {
   const others = Object.entries(world.nodes).filter(([name, { off }]) => name !== node && name !== ownNode && off !== true);
   const heaviest = others.sort(([, a], [, b]) => (b.votes ?? 1) - (a.votes ?? 1))[0]?.[0];
-  return { ...(node === ownNode ? {} : { carrier: ownNode }), ...(heaviest === undefined ? {} : { other: heaviest }) };
+  return { ...(node === ownNode ? {} : { ownNode }), ...(heaviest === undefined ? {} : { other: heaviest }) };
 }
 
 function listTurnFaults({ turn, nodes, kinds }: SelectedTurn): readonly FaultToTry[] {
@@ -132,36 +134,38 @@ async function rehearseTurn(
   const { track, sample, next } = chosen.turn;
   const faults = listTurnFaults(chosen);
   if (faults.length === 0) return [];
-  const small: Scenario = { ...scenario, world: sample.world, only: [track.node], do: [] };
-  const ahead: SimulatedRunOptions = { ...options, ...(next === undefined ? {} : { thenLook: next }) };
-  const config = await shortenTimeouts(small, sample.config, ahead);
+  const reduced: Scenario = { ...scenario, world: sample.world, only: [track.node], do: [] };
+  const runOptions: SimulatedRunOptions = { ...options, ...(next === undefined ? {} : { nextNode: next }) };
+  const config = await shortenTimeouts(reduced, sample.config, runOptions);
   const { snapshot, plan } = await planSimulatedCluster(
-    { ...small, ...(options.startMs === undefined ? {} : { startMs: options.startMs }) },
+    { ...reduced, ...(options.startMs === undefined ? {} : { startMs: options.startMs }) },
     config,
   );
-  const stage: FaultTargets = { world: small.world, ownNode: small.ownNode, config, snapshot, plan };
+  const targets: FaultTargets = { world: reduced.world, ownNode: reduced.ownNode, config, snapshot, plan };
   const outcomes: FaultOutcome[] = [];
-  const beginning = new CallReplayCache();
+  const replayCache = new CallReplayCache();
   for (const fault of faults) {
     onFault();
-    const wish = tryParseFault(fault.words, stage);
-    if (wish === undefined) continue;
-    const { rehearsed, powerless } = await simulateRun({ ...small, config, do: [wish.deed] }, { ...ahead, beginning });
-    // A step that turned out not to be taken cannot fail.
+    const requested = tryParseFault(fault.words, targets);
+    if (requested === undefined) continue;
+    const { rehearsed, nodesThatLostPower: powerless } = await simulateRun(
+      { ...reduced, config, do: [requested.action] },
+      { ...runOptions, replayCache },
+    );
+    // A fault in a step that was skipped never happens, so it has no outcome.
     if (rehearsed.unstruck.length > 0 && rehearsed.broken.length === 0) continue;
-    // The smaller twin lacks most guests; until the fault strikes all of them are where the run without faults had them.
-    const guestsDown = worlds.runningOn(powerless, wish.step) ?? rehearsed.guestsDown;
+    // The reduced copy lacks most guests, so their locations are taken from the fault-free rehearsal.
+    const guestsDown = worlds.runningOn(powerless, requested.step) ?? rehearsed.guestsDown;
     outcomes.push({ ...fault, end: rehearsed.end, broken: rehearsed.broken, guestsDown });
   }
   return outcomes;
 }
 
 /**
- * Waiting for what will not come costs the most, and a fault that lasts ends the same way after a shorter wait: all deadlines are
- * cut to the same part, so that the same one passes first. The time to reboot is kept, because there a late return counts; and all of
- * them where the turn without a fault would not be over in time.
+ * Shortens all deadlines by the same factor, so a permanent fault ends in the same way but much sooner. The reboot deadline is
+ * kept because a late return matters there. All deadlines are kept if the fault-free turn would miss the shorter ones.
  */
-async function shortenTimeouts(small: Scenario, config: Config, options: SimulatedRunOptions): Promise<Config> {
+async function shortenTimeouts(reduced: Scenario, config: Config, options: SimulatedRunOptions): Promise<Config> {
   const { reboot, run, ...others } = config.deadlines;
   const shorter = Object.fromEntries(
     Object.entries(others).map(([step, minutes]) => [
@@ -170,34 +174,34 @@ async function shortenTimeouts(small: Scenario, config: Config, options: Simulat
     ]),
   ) as typeof others;
   const quick: Config = { ...config, deadlines: { ...shorter, reboot, run } };
-  const { rehearsed } = await simulateRun({ ...small, config: quick }, options);
+  const { rehearsed } = await simulateRun({ ...reduced, config: quick }, options);
   return rehearsed.end.kind === 'goes-on' || rehearsed.end.kind === 'finished' ? quick : config;
 }
 
 const timeoutDivisor = 8;
 
-/** What all attempts at a lock that stays take together, in minutes: the pause then tells of the lock. */
+/** These minimums cover all retries on a held apt lock, so that the pause reports the lock rather than a timeout. */
 const minTimeoutMinutes: Readonly<Record<string, number>> = { fetch: 25, upgrade: 25 };
 
-/** @returns nothing for a fault that the smaller twin has no moment for */
-function tryParseFault(words: string, stage: FaultTargets): RequestedFault | undefined {
+/** Returns `undefined` if the fault does not apply to the plan of the reduced copy. */
+function tryParseFault(text: string, targets: FaultTargets): RequestedFault | undefined {
   try {
-    return parseFailOption(words, stage);
+    return parseFailOption(text, targets);
   } catch (error) {
     if (error instanceof InvalidFaultError) return undefined;
     throw error;
   }
 }
 
-/** Nodes with the same steps are alike, and so are guests of one kind; the node that carries the run is like no other. */
+/** Groups nodes with the same steps, and guests of the same kind. The node that runs proxroll always forms its own group. */
 function selectRepresentativeTurns(turns: readonly Turn[], ownNode: string): readonly SelectedTurn[] {
   const nodesByKind = new Map<string, string[]>();
   const guestsByKind = new Map<string, GuestKindSample>();
-  const stepsOf = ({ track, sample }: Turn): string =>
-    // With an empty node nothing stops, which says nothing of the others.
+  const getTurnKey = ({ track, sample }: Turn): string =>
+    // An empty node cannot represent one with guests, because no guest stops when it fails.
     [track.node === ownNode, sample.kinds.some((kind) => kind.node === track.node), ...track.steps.map((step) => step.kind)].join(' ');
   for (const turn of turns) {
-    nodesByKind.set(stepsOf(turn), [...(nodesByKind.get(stepsOf(turn)) ?? []), turn.track.node]);
+    nodesByKind.set(getTurnKey(turn), [...(nodesByKind.get(getTurnKey(turn)) ?? []), turn.track.node]);
     for (const kind of turn.kinds) {
       const before = guestsByKind.get(kind.kind);
       guestsByKind.set(kind.kind, before === undefined ? kind : { ...before, count: before.count + kind.count });
@@ -205,7 +209,7 @@ function selectRepresentativeTurns(turns: readonly Turn[], ownNode: string): rea
   }
   return turns.map((turn) => ({
     turn,
-    nodes: [nodesByKind.get(stepsOf(turn)) ?? []].filter((nodes) => nodes[0] === turn.track.node).flat(),
+    nodes: [nodesByKind.get(getTurnKey(turn)) ?? []].filter((nodes) => nodes[0] === turn.track.node).flat(),
     kinds: [...guestsByKind.values()].filter((kind) => kind.node === turn.track.node),
   }));
 }

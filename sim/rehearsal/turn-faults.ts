@@ -1,26 +1,30 @@
-/** What can go wrong in one node's turn, and at which of its steps, in the words of `--fail`. */
+/** Lists the faults that can occur at each step of a node's turn, in the syntax of `--fail`. */
 import type { NodePlan } from '../../src/model/plan/plan.ts';
 import type { FaultOutcome } from '../../src/model/run/rehearsal.ts';
 import type { GuestKindSample } from './sample-guests.ts';
 
 export type FaultToTry = Pick<FaultOutcome, 'words' | 'who' | 'fault' | 'struck' | 'node' | 'step'>;
 
-/** Who else could fail while the node is away: the node that carries the run, and one of the others. */
+/** The other nodes that are made to fail while a node reboots: the one that runs proxroll and one more. */
 export interface FaultPeerNodes {
-  readonly carrier?: string;
+  readonly ownNode?: string;
   readonly other?: string;
 }
 
-/** @param own whether the node carries the run */
+/**
+ * Lists the faults of a node's own turn.
+ *
+ * @param own True if proxroll runs on this node.
+ */
 export function listNodeFaultsToTry({ node, steps, set }: NodePlan, own: boolean, peers: FaultPeerNodes): readonly FaultToTry[] {
   const kinds = steps.map((step) => step.kind as string);
   const shared = set.changes.length > 0 ? ['refresh', 'fetch'] : ['refresh'];
   const carrier = 'the node that carries the run';
   const who = own ? carrier : 'a node';
   const fault = (words: string, what: string, step: string): FaultToTry => ({ words, who, fault: what, struck: node, node, step });
-  const peer = (name: string, whose: string): FaultToTry => ({
+  const peer = (name: string, owner: string): FaultToTry => ({
     words: `${name} down at ${node}/reboot`,
-    who: whose,
+    who: owner,
     fault: `loses power while ${own ? carrier : 'another'} reboots`,
     struck: name,
     node,
@@ -29,7 +33,7 @@ export function listNodeFaultsToTry({ node, steps, set }: NodePlan, own: boolean
   return [
     ...[...shared, ...kinds].flatMap((step) => [
       fault(`${node} down at ${step}`, 'loses power', step),
-      // Its own agent would hang with it: that is for its watchdog, and nothing to rehearse.
+      // proxroll would hang together with its own node. Only the watchdog can handle that, so it is not rehearsed.
       ...(own ? [] : [fault(`${node} hangs at ${step}`, 'hangs', step)]),
       fault(`link cut ${node} at ${step}`, 'loses its link', step),
     ]),
@@ -45,19 +49,19 @@ export function listNodeFaultsToTry({ node, steps, set }: NodePlan, own: boolean
           fault(`${node} never-returns`, 'never returns', 'reboot'),
           fault(`${node} returns-after 40m`, 'returns after 40 min', 'reboot'),
           fault(`${node} boots-old-kernel`, 'boots its old kernel', 'reboot'),
-          ...(peers.carrier === undefined ? [] : [peer(peers.carrier, carrier)]),
+          ...(peers.ownNode === undefined ? [] : [peer(peers.ownNode, carrier)]),
           ...(peers.other === undefined ? [] : [peer(peers.other, 'a node')]),
         ]
       : []),
   ];
 }
 
-/** One guest that has to leave. @param steps of its node's turn */
+/** Lists the faults of one guest that must be moved or shut down. */
 export function listGuestFaultsToTry({ vmid, node, lxc, ha, policy }: GuestKindSample, { steps }: NodePlan): readonly FaultToTry[] {
   const who = `${ha ? 'an HA' : 'a'} ${lxc ? 'container' : 'VM'}`;
   const stops = policy === 'shutdown' || (policy === 'restart' && !ha);
   const moves = !stops && policy !== 'leave' && policy !== 'block';
-  // A guest that is restarted elsewhere moves while it is down.
+  // A restart migration also moves the guest, while it is down.
   const asked = moves || policy === 'restart';
   const fault = (word: string, what: string): FaultToTry => ({
     words: `guest ${vmid} ${word}`,
@@ -69,7 +73,7 @@ export function listGuestFaultsToTry({ vmid, node, lxc, ha, policy }: GuestKindS
   });
   return [
     ...(asked ? [fault('refuses-migration', 'refuses to move')] : []),
-    // A container stops on its way, too.
+    // A container is also shut down when it is migrated.
     ...(stops || (lxc && moves) ? [fault('ignores-shutdown', 'ignores its shutdown')] : []),
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * One agent on its node, through its deaths: a function given ports, killed without mercy, started again on the same disk as
- * the service would be. What it leaves behind is what a SIGKILL or a power cut leaves.
+ * The simulated proxroll process on its node. It can be killed at any time and restarted on the same disk, like the real
+ * service. It leaves behind exactly what a SIGKILL or a power failure would leave.
  */
 import type { Clock } from '../../src/ports/clock.ts';
 import type { Ports } from '../../src/ports/ports.ts';
@@ -20,19 +20,19 @@ export interface SimAgentOptions<T> {
   readonly world: World;
   readonly clock: VirtualClock;
   readonly ownNode: string;
-  /** The agent: what it does with its ports. Called again after each death; `start` counts from 1. */
+  /** The program to run. It is called again after every restart, and `start` counts from 1. */
   readonly main: (ports: Ports, start: number) => Promise<T>;
   readonly disk?: SimDisk;
-  /** The services it finds on the net; none when there are none. */
+  /** The HTTP services that the agent can reach. */
   readonly http?: SimHttp;
   readonly hooks?: readonly ShellHooks[];
-  /** Asked when a life has ended by itself: whether that was the end. If not, it waits to be started again. */
+  /** Decides whether a normal exit is final. If it is not, the agent waits to be started again. */
   readonly isOver?: (value: T) => boolean;
-  /** After its own node's boot it is started again so much later. */
+  /** The agent restarts this long after its own node has booted. */
   readonly startsAfterBootMs?: number;
 }
 
-/** As earlier runs have left it. */
+/** Creates the state folder with the files that earlier runs would have left. */
 export function createSimStateFolder({ nodes }: World, timers: SimTimers): SimDisk {
   const disk = new SimDisk(timers);
   for (const { name, spec } of nodes) if (spec.quickBoots !== undefined) disk.files.set(`quick-boots/${name}`, `${spec.quickBoots}\n`);
@@ -41,15 +41,15 @@ export function createSimStateFolder({ nodes }: World, timers: SimTimers): SimDi
 
 export class SimAgent<T> {
   readonly disk: SimDisk;
-  /** Settles as the first life that is not cut short does. */
+  /** Settles with the result of the first process that is not killed. */
   readonly done: Promise<T>;
-  /** Calls across the shell, over all lives. */
+  /** The number of shell calls made by all processes together. */
   calls = 0;
   starts = 0;
   #retired = false;
   readonly #options: SimAgentOptions<T>;
   readonly #random: SeededRandom;
-  #life: { shell: SimShell; store: SimStore } | undefined;
+  #instance: { shell: SimShell; store: SimStore } | undefined;
   #settle!: { resolve: (value: T) => void; reject: (error: unknown) => void };
 
   constructor(options: SimAgentOptions<T>) {
@@ -71,7 +71,7 @@ export class SimAgent<T> {
   }
 
   get alive(): boolean {
-    return this.#life !== undefined;
+    return this.#instance !== undefined;
   }
 
   start(): void {
@@ -82,41 +82,41 @@ export class SimAgent<T> {
     const allHooks = [counting, ...hooks];
     const shell = createSimShell(world, { ownNode, hooks: allHooks });
     const store = this.disk.open();
-    const life = { shell, store };
-    this.#life = life;
+    const instance = { shell, store };
+    this.#instance = instance;
     const web = this.#options.http ?? new SimHttp(world.timers, {}, createSimHttpRouter(world, ownNode));
-    const http = wrapHttpWithHooks(web, allHooks, () => this.#life === life);
-    const ports: Ports = { shell, http, net: createSimNet(world), store, clock: this.#clock(life), random: this.#random };
-    const over = (act: () => void): void => {
-      if (this.#life !== life) return;
-      this.#life = undefined;
+    const http = wrapHttpWithHooks(web, allHooks, () => this.#instance === instance);
+    const ports: Ports = { shell, http, net: createSimNet(world), store, clock: this.#clock(instance), random: this.#random };
+    const endProcess = (action: () => void): void => {
+      if (this.#instance !== instance) return;
+      this.#instance = undefined;
       store.kill();
-      act();
+      action();
     };
     main(ports, this.starts).then(
       (value) =>
-        over(() => {
+        endProcess(() => {
           if (isOver?.(value) !== false) this.#settle.resolve(value);
         }),
-      (error: unknown) => over(() => this.#settle.reject(error)),
+      (error: unknown) => endProcess(() => this.#settle.reject(error)),
     );
   }
 
-  /** SIGKILL. */
+  /** Kills the current process as SIGKILL would. */
   kill(): void {
-    const life = this.#life;
-    this.#life = undefined;
-    life?.shell.kill();
-    life?.store.kill();
+    const instance = this.#instance;
+    this.#instance = undefined;
+    instance?.shell.kill();
+    instance?.store.kill();
   }
 
-  /** It is over: nothing starts it again. */
+  /** Kills the current process and prevents any restart. */
   retire(): void {
     this.#retired = true;
     this.kill();
   }
 
-  /** Milliseconds its node's clock is ahead of the world's. */
+  /** How far the clock of the agent's node is ahead of the simulated time. */
   get clockAheadMs(): number {
     const { world, ownNode } = this.#options;
     return world.node(ownNode).clockOffsetMs;
@@ -126,13 +126,13 @@ export class SimAgent<T> {
     this.#options.world.timers.after(ms, () => this.start());
   }
 
-  /** The clock as this life sees it; once it is over, no sleep of its ends. */
-  #clock(life: object): Clock {
+  /** Returns the clock for one process. After that process has died, its sleeps never resolve. */
+  #clock(instance: object): Clock {
     const { clock } = this.#options;
     return {
       now: () => clock.now() + this.clockAheadMs,
       elapsed: () => clock.elapsed(),
-      sleep: (ms, signal) => clock.sleep(ms, signal).then(() => (this.#life === life ? undefined : hangForever())),
+      sleep: (ms, signal) => clock.sleep(ms, signal).then(() => (this.#instance === instance ? undefined : hangForever())),
     };
   }
 }

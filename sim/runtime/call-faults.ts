@@ -1,40 +1,43 @@
-/** What can go wrong with one call across the shell: it fails, answers something else, or never; armed by a fault, struck by a hook. */
+/**
+ * Faults that affect a single shell call: it fails, returns the wrong output or hangs. A scenario arms the fault, and a shell
+ * hook injects it.
+ */
 import type { CommandResult, Argv, ShellCommand, ShellErrorKind } from '../../src/ports/shell.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from './shell.ts';
 
-/** A fault of one call, or of the next few that match. */
+/** A fault that affects the next matching call, or the next few. */
 export interface CallFault {
-  /** In words, for when it never struck. */
+  /** A description that is reported if the fault never triggers. */
   readonly title?: string;
   readonly host?: string;
-  /** The beginning of a command, its words separated by blanks. */
+  /** The text that the command line must contain, with arguments separated by spaces. */
   readonly command?: string;
-  /** The count of the call, from 1. */
+  /** The position of the call, counted from 1. */
   readonly index?: number;
-  /** How often it strikes; once when missing. */
+  /** The number of calls to affect. The default is 1. */
   readonly times?: number;
   readonly does:
     | { readonly kind: 'fails'; readonly as: ShellErrorKind; readonly when: 'before' | 'after' }
     | { readonly kind: 'exits'; readonly exitCode: number; readonly stdout: string; readonly stderr: string }
-    /** The answer that the same question got before; the true one when it was never asked. */
+    /** The call returns the previous output of the same command, or the real output if there is none. */
     | { readonly kind: 'repeats' }
     | { readonly kind: 'slow'; readonly factor: number }
     | { readonly kind: 'never' }
     | { readonly kind: 'kills'; readonly when: 'before' | 'after'; readonly kill: () => void };
 }
 
-/** Faults of calls, as hooks of a shell. Of several commands in one call only the one that a fault names is told wrong. */
+/** Injects call faults through shell hooks. If a call has several commands, only the one that the fault names gets the wrong output. */
 export class CallFaultInjector implements ShellHooks {
   readonly #armed: { fault: CallFault; left: number }[] = [];
-  /** The last true answer to each question, by host and command. */
-  readonly #answered = new Map<string, Map<string, CommandResult>>();
+  /** The last real result of each command, by host and command line. */
+  readonly #lastResults = new Map<string, Map<string, CommandResult>>();
 
   arm(fault: CallFault): void {
     this.#armed.push({ fault, left: fault.times ?? 1 });
   }
 
-  /** What was armed and met no call. */
-  get unstruck(): readonly string[] {
+  /** The titles of the armed faults that never matched a call. */
+  get untriggered(): readonly string[] {
     return this.#armed.flatMap(({ fault, left }) => (left === (fault.times ?? 1) ? [fault.title ?? fault.command ?? 'a call'] : []));
   }
 
@@ -75,14 +78,14 @@ export class CallFaultInjector implements ShellHooks {
         return { do: 'fail', kind: fault.does.as, detail: 'the simulator lost the answer' };
       case 'exits':
       case 'repeats':
-        return { do: 'answer', answers: call.commands.map((command, at) => this.#twisted(fault, call, command, answers[at])) };
+        return { do: 'answer', answers: call.commands.map((command, index) => this.#alterResult(fault, call, command, answers[index])) };
       default:
-        call.commands.forEach((command, at) => this.#remember(call, command, answers[at]));
+        call.commands.forEach((command, index) => this.#remember(call, command, answers[index]));
         return undefined;
     }
   }
 
-  #twisted(fault: CallFault, call: ShellCall, command: ShellCommand, answer: CommandResult | undefined): CommandResult {
+  #alterResult(fault: CallFault, call: ShellCall, command: ShellCommand, answer: CommandResult | undefined): CommandResult {
     if (answer === undefined) throw new Error(`no answer to ${command.argv.join(' ')}`);
     if (!matchesCommand(fault, command)) return answer;
     if (fault.does.kind === 'exits') return { ...buildExitResult(fault.does), tookMs: answer.tookMs };
@@ -90,14 +93,14 @@ export class CallFaultInjector implements ShellHooks {
   }
 
   #lastAnswer({ host }: ShellCall, { argv }: ShellCommand): CommandResult | undefined {
-    return this.#answered.get(host)?.get(formatCommandLine(argv));
+    return this.#lastResults.get(host)?.get(formatCommandLine(argv));
   }
 
   #remember({ host }: ShellCall, { argv }: ShellCommand, answer: CommandResult | undefined): void {
     if (answer === undefined) return;
-    let answered = this.#answered.get(host);
-    if (answered === undefined) this.#answered.set(host, (answered = new Map<string, CommandResult>()));
-    answered.set(formatCommandLine(argv), answer);
+    let results = this.#lastResults.get(host);
+    if (results === undefined) this.#lastResults.set(host, (results = new Map<string, CommandResult>()));
+    results.set(formatCommandLine(argv), answer);
   }
 
   #take(call: ShellCall, when: 'before' | 'after'): CallFault | undefined {
@@ -108,7 +111,7 @@ export class CallFaultInjector implements ShellHooks {
   }
 }
 
-/** What twists one answer among several waits until the others are known. */
+/** A fault that alters one of several results is injected after the call, when the other results are known. */
 function getInjectionPoint({ does, command }: CallFault, { commands }: ShellCall): 'before' | 'after' {
   if (does.kind === 'fails' || does.kind === 'kills') return does.when;
   return (does.kind === 'exits' || does.kind === 'repeats') && command !== undefined && commands.length > 1 ? 'after' : 'before';
@@ -118,7 +121,7 @@ function buildExitResult({ exitCode, stdout, stderr }: Extract<CallFault['does']
   return { exitCode, stdout, stderr };
 }
 
-/** Nearly all questions are the same few, asked again and again. */
+/** Most calls repeat the same few commands, so their joined command lines are cached. */
 const commandLineCache = new WeakMap<Argv, string>();
 
 function formatCommandLine(argv: Argv): string {

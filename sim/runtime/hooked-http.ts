@@ -1,4 +1,7 @@
-/** The web as one life of an agent reaches it: its requests are calls as those to hosts are, with the same faults, and end with that life. */
+/**
+ * Routes the HTTP requests of one agent process through the shell hooks, so they suffer the same faults as commands and end
+ * when the process dies.
+ */
 import { HttpRequestError, getUrlOrigin } from '../../src/ports/http.ts';
 import type { Http, HttpRequest } from '../../src/ports/http.ts';
 import type { ShellCall, ShellHooks, ShellHookVerdict } from './shell.ts';
@@ -6,37 +9,40 @@ import { hangForever } from './store.ts';
 
 export function wrapHttpWithHooks(inner: Http, hooks: readonly ShellHooks[], isAlive: () => boolean): Http {
   let calls = 0;
-  const verdictOf = (ask: (hook: ShellHooks) => ShellHookVerdict | undefined): ShellHookVerdict | undefined => {
+  const findVerdict = (consult: (hook: ShellHooks) => ShellHookVerdict | undefined): ShellHookVerdict | undefined => {
     for (const hook of hooks) {
-      const verdict = ask(hook);
+      const verdict = consult(hook);
       if (verdict !== undefined) return verdict;
     }
     return undefined;
   };
-  /** @throws HttpRequestError */
-  const obey = (verdict: ShellHookVerdict | undefined, request: HttpRequest): void => {
+  /** Throws an HTTP failure if a hook has asked for one. */
+  const applyVerdict = (verdict: ShellHookVerdict | undefined, request: HttpRequest): void => {
     if (verdict?.do === 'fail')
       throw new HttpRequestError(verdict.kind === 'no-answer' ? 'no-answer' : 'unreachable', getUrlOrigin(request.url), verdict.detail);
   };
   return {
     async send(request) {
-      const one = toShellCall(request, ++calls);
-      const before = verdictOf((hook) => hook.before?.(one));
+      const call = toShellCall(request, ++calls);
+      const before = findVerdict((hook) => hook.before?.(call));
       if (!isAlive() || before?.do === 'never') return hangForever();
-      obey(before, request);
+      applyVerdict(before, request);
       const answer = await inner
         .send(request)
         .catch((error: unknown) => (isAlive() ? Promise.reject(error as Error) : hangForever<never>()));
       if (!isAlive()) return hangForever();
-      const after = verdictOf((hook) => hook.after?.(one, []));
+      const after = findVerdict((hook) => hook.after?.(call, []));
       if (!isAlive() || after?.do === 'never') return hangForever();
-      obey(after, request);
+      applyVerdict(after, request);
       return answer;
     },
   };
 }
 
-/** As `curl` would do it. The path of a webhook is a secret, that of a controller tells what is asked. */
+/**
+ * Describes the request as a `curl` command. A webhook's path is omitted because it is a secret; a controller's path identifies
+ * the request.
+ */
 function toShellCall({ method, url, effect, deadlineMs, accepted }: HttpRequest, index: number): ShellCall {
   const { hostname, pathname } = new URL(url);
   const path = accepted === true ? [pathname] : [];

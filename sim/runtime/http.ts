@@ -1,33 +1,37 @@
-/** The net as the simulated node sees it: a few services by their address, and what can go wrong on the way to them. */
+/** The simulated HTTP client. It routes requests to services by origin and can inject network faults. */
 import { HttpRequestError, getUrlOrigin } from '../../src/ports/http.ts';
 import type { Http, HttpResponse, HttpErrorKind, HttpRequest } from '../../src/ports/http.ts';
 import type { SimTimers } from './timers.ts';
 
-/** What answers at one scheme, host and port. @returns its answer at this moment */
+/** Handles the requests to one origin (scheme, host and port). */
 export type SimHttpService = (request: HttpRequest, nowMs: number) => HttpResponse;
 
-/** Instead of the usual course, for one request. `no-answer` comes when the request's deadline has passed. */
+/** Replaces the normal outcome of one request. `no-answer` is reported when the request's deadline has passed. */
 export type HttpFault = { readonly fails: HttpErrorKind } | { readonly answers: HttpResponse };
 
 export class SimHttp implements Http {
-  /** Everything that was sent, in its order, heard or not. */
+  /** Every request in the order it was sent, whether or not it arrived. */
   readonly sent: { readonly atMs: number; readonly request: HttpRequest }[] = [];
   readonly #timers: SimTimers;
   readonly #services: ReadonlyMap<string, SimHttpService>;
   readonly #faults = new Map<string, HttpFault[]>();
 
-  /** @param services by origin: `https://discord.com` */
+  /**
+   * Creates a client for a fixed set of services.
+   *
+   * @param services The services by origin, such as `https://discord.com`.
+   */
   constructor(
     timers: SimTimers,
     services: Readonly<Record<string, SimHttpService>> = {},
-    /** Answers what none of them does. */
+    /** Handles requests to any other origin. */
     private readonly others: (request: HttpRequest) => HttpResponse | HttpFault | undefined = () => undefined,
   ) {
     this.#timers = timers;
     this.#services = new Map(Object.entries(services));
   }
 
-  /** What the next requests to an origin meet, one fault a request. */
+  /** Queues faults for the next requests to an origin, one fault per request. */
   fault(origin: string, ...faults: readonly HttpFault[]): void {
     this.#faults.set(origin, [...(this.#faults.get(origin) ?? []), ...faults]);
   }
@@ -52,12 +56,12 @@ export class SimHttp implements Http {
     });
   }
 
-  #after<T>(ms: number, act: () => T): Promise<T> {
-    return new Promise<void>((resolve) => void this.#timers.after(ms, resolve)).then(act);
+  #after<T>(ms: number, action: () => T): Promise<T> {
+    return new Promise<void>((resolve) => void this.#timers.after(ms, resolve)).then(action);
   }
 }
 
-/** A request over the internet and back. */
+/** The round-trip time of a request over the internet. */
 const responseTimeMs = 150;
 
 const failureTexts: Readonly<Record<HttpErrorKind, string>> = {

@@ -1,8 +1,8 @@
-/** What a command costs before it says anything: getting there, and starting an interpreter (measured-on-pve-9.2). */
+/** The fixed cost of each command, mostly the start of its interpreter. The values were measured on Proxmox VE 9.2. */
 import type { Argv } from '../../src/ports/shell.ts';
 import type { World } from '../world/world.ts';
 
-/** Nominal milliseconds that `argv` takes besides what it waits for; `own` on the agent's own node. */
+/** Returns the nominal duration of a command, excluding anything that it waits for. */
 export function getCommandLatencyMs(world: World, argv: Argv): number {
   const { latencies } = world;
   switch (argv[0]) {
@@ -17,19 +17,19 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
       return latencies.qmMs;
     case 'proxmox-boot-tool':
       return /^(refresh|pin|unpin)$/.test(argv[1] === 'kernel' ? (argv[2] ?? '') : (argv[1] ?? '')) ? 5_000 : latencies.localMs;
-    // The state of a guest, which only costs where it is not up.
+    // The script that reads a guest's state is slow only if the guest is not running.
     case 'perl':
       return world.guests.find(Number(argv[5]))?.up === true ? latencies.localMs : latencies.qmMs;
     case 'pvecm':
       return 300;
     case 'apt-get':
-      // A tenth of a second (apt 2.6), in a look that takes one or more: left out of the model.
+      // This takes a tenth of a second (apt 2.6) in a discovery that takes at least one second, so the model ignores it.
       if (argv.includes('--no-release-info')) return 0;
       return argv.includes('-s') ? latencies.aptSimulateMs : 100;
     case 'dpkg-query':
-      // It reads which files packages have, in a tenth of a second: the same.
+      // Searching the file lists of packages also takes about a tenth of a second and is ignored.
       return argv[1] === '--search' ? 0 : latencies.localMs;
-    // They ask the kernel for what it has in memory, or read a page of text.
+    // These commands only read kernel memory or a small file.
     case 'awk':
     case 'dmesg':
     case 'findmnt':
@@ -52,7 +52,7 @@ export function getCommandLatencyMs(world: World, argv: Argv): number {
   }
 }
 
-/** Short logs, and a list of some tasks. */
+/** Returns whether the command reads backup logs or the task index, both of which are small. */
 function isBackupQuery(argv: Argv): boolean {
   return argv.some((word) => word === '/var/log/vzdump' || word === '/var/log/pve/tasks/index');
 }

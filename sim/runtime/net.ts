@@ -1,4 +1,4 @@
-/** Servers of the simulated network, as the agent's node reaches them: systems inside guests by their services, and name servers of others. */
+/** The simulated network as seen from the agent's node: TCP services inside guests, DNS servers and TLS endpoints. */
 import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
 import { NetworkProbeError, type NetworkProbe, type ServerAddress } from '../../src/ports/net.ts';
 import type { HttpFault } from './http.ts';
@@ -8,13 +8,14 @@ import { handlePrometheusRequest } from '../services/prometheus.ts';
 import { listServicePorts } from '../services/service-ports.ts';
 import type { SimCluster } from '../cluster/cluster.ts';
 
-/** The router of the place, which knows names too. */
+/** The address of the local router, which is also a DNS server. */
 export const routerAddress = '10.99.0.1';
 
 const roundTripMs = 5;
 
 export function createSimNet(world: SimCluster): NetworkProbe {
-  const after = <T>(ms: number, act: () => T): Promise<T> => new Promise<void>((resolve) => void world.timers.after(ms, resolve)).then(act);
+  const after = <T>(ms: number, action: () => T): Promise<T> =>
+    new Promise<void>((resolve) => void world.timers.after(ms, resolve)).then(action);
   const reached = async (server: ServerAddress, deadlineMs: number): Promise<void> => {
     const { host, port } = server;
     if (host === routerAddress) return after(roundTripMs, () => undefined);
@@ -40,13 +41,15 @@ export function createSimNet(world: SimCluster): NetworkProbe {
         return after(deadlineMs, () => throwConnectionError(server, `no answer within ${Math.round(deadlineMs / 1000)} s`));
       return after(
         roundTripMs,
-        () => machine.tls?.shows(name, server.port) ?? throwConnectionError(server, `connect ECONNREFUSED ${server.host}:${server.port}`),
+        () =>
+          machine.tls?.getServedCertificate(name, server.port) ??
+          throwConnectionError(server, `connect ECONNREFUSED ${server.host}:${server.port}`),
       );
     },
   };
 }
 
-/** Pages of services inside of guests, and controllers of networks, as a program on that node finds them. */
+/** Returns a handler for HTTP requests from the agent's node to UniFi controllers, Prometheus and web services inside guests. */
 export function createSimHttpRouter(world: SimCluster, ownNode: string): (request: HttpRequest) => HttpResponse | HttpFault | undefined {
   return (request) => {
     const { hostname, port } = new URL(request.url);
@@ -62,7 +65,7 @@ export function createSimHttpRouter(world: SimCluster, ownNode: string): (reques
   };
 }
 
-/** A guest that is still booting answers on no port. */
+/** A guest that is still booting does not respond on any port. */
 function findMachineByAddress(world: SimCluster, address: string): SimNode | undefined {
   const guest = world.guests.all.find(({ inside, up, hangs }) => up && !hangs && inside?.address === address);
   const isBooting = guest !== undefined && world.timers.now() - guest.startedAtMs < (guest.spec.inside?.answersAfterMs ?? 0);

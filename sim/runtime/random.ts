@@ -1,6 +1,6 @@
 /**
- * Chance with a seed. Every concern draws from its own named stream, so that a new draw for latencies does not reshuffle
- * the faults. Seed 0 is the quiet world: every latency is nominal and lists keep their order.
+ * Seeded randomness. Each concern draws from its own named stream, so an extra draw for latencies does not change the faults.
+ * With seed 0, every latency is nominal and lists keep their order.
  */
 import type { RandomSource } from '../../src/ports/ports.ts';
 
@@ -9,7 +9,7 @@ export class SeededRandom implements RandomSource {
 
   constructor(readonly seed: number) {}
 
-  /** The stream of that name; the same one on every call. */
+  /** Returns the stream with this name, creating it on first use. */
   stream(name: string): RandomStream {
     let stream = this.#streams.get(name);
     if (stream === undefined) {
@@ -29,22 +29,22 @@ export class RandomStream {
 
   constructor(
     name: string,
-    /** Whether `around` and `shuffled` leave things as they are. */
+    /** If true, `around` and `shuffled` return their input unchanged. */
     readonly quiet: boolean,
   ) {
     this.#state = fnv1a(name);
   }
 
-  /** From 0 up to but not including 1. */
+  /** Returns a number in the range [0, 1). */
   next(): number {
-    // mulberry32: small, and good enough for choosing among worlds.
+    // This is mulberry32, which is small and good enough for generating test clusters.
     this.#state = (this.#state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.#state ^ (this.#state >>> 15), 1 | this.#state);
     mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 4294967296;
   }
 
-  /** A whole number from 0 up to but not including `below`. */
+  /** Returns an integer in the range [0, below). */
   int(below: number): number {
     return Math.floor(this.next() * below);
   }
@@ -53,28 +53,32 @@ export class RandomStream {
     return this.next() < probability;
   }
 
-  /** @throws when there is nothing to pick from */
+  /**
+   * Returns a random element.
+   *
+   * @throws If the list is empty.
+   */
   pick<T>(from: readonly T[]): T {
     const picked = from[this.int(from.length)];
     if (picked === undefined) throw new Error('nothing to pick from');
     return picked;
   }
 
-  /** A duration near `nominalMs`: mostly close, seldom several times as long, never under half. */
+  /** Returns a duration that is usually close to `nominalMs`, occasionally several times as long, and never less than half of it. */
   around(nominalMs: number): number {
     if (this.quiet) return nominalMs;
     const bell = this.next() + this.next() + this.next() - 1.5;
     return nominalMs * Math.max(0.5, Math.exp(bell * 0.9));
   }
 
-  /** The same things in an order of this stream's choosing. */
-  shuffled<T>(things: readonly T[]): T[] {
-    const shuffled = [...things];
+  /** Returns a shuffled copy of the list. */
+  shuffled<T>(items: readonly T[]): T[] {
+    const shuffled = [...items];
     if (this.quiet) return shuffled;
-    for (let at = shuffled.length - 1; at > 0; at--) {
-      const other = this.int(at + 1);
-      const moved = shuffled[at] as T;
-      shuffled[at] = shuffled[other] as T;
+    for (let index = shuffled.length - 1; index > 0; index--) {
+      const other = this.int(index + 1);
+      const moved = shuffled[index] as T;
+      shuffled[index] = shuffled[other] as T;
       shuffled[other] = moved;
     }
     return shuffled;
@@ -89,7 +93,7 @@ export class RandomStream {
     return text.slice(0, bytes * 2);
   }
 
-  /** Shaped like a random UUID. */
+  /** Returns a string in the format of a version 4 UUID. */
   uuid(): string {
     const hex = this.hex(16);
     return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20)}`;
@@ -98,6 +102,6 @@ export class RandomStream {
 
 function fnv1a(text: string): number {
   let hash = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
   return hash | 0;
 }

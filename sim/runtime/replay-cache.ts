@@ -1,6 +1,6 @@
 /**
- * Rehearsals that differ only in their fault go the same way until it strikes, to the byte. So what hosts say until then is worked out for the first
- * one that asks, and the others are told the same.
+ * Rehearsals that differ only in their fault behave identically until the fault is injected. The command results up to that
+ * point are therefore computed for the first rehearsal and replayed for the others.
  */
 import type { CommandResult, ShellCommand } from '../../src/ports/shell.ts';
 
@@ -11,33 +11,33 @@ interface RecordedCall {
 }
 
 export class CallReplayCache {
-  readonly #said: (RecordedCall & { readonly answers: readonly CommandResult[] })[] = [];
+  readonly #recorded: (RecordedCall & { readonly answers: readonly CommandResult[] })[] = [];
 
-  /** For one more rehearsal, from its first call on. */
-  again(): CallReplayer {
+  /** Returns a replayer for one more rehearsal, starting at its first call. */
+  createReplayer(): CallReplayer {
     let calls = 0;
     return (call) => {
       if (call.commands.some(dependsOnEarlierCalls)) return { keep: () => undefined };
-      const place = calls++;
-      const said = this.#said[place];
-      if (said !== undefined && isSameCall(said, call)) return { answers: said.answers };
-      return { keep: (answers) => void (this.#said[place] = { ...call, answers }) };
+      const position = calls++;
+      const recorded = this.#recorded[position];
+      if (recorded !== undefined && isSameCall(recorded, call)) return { answers: recorded.answers };
+      return { keep: (answers) => void (this.#recorded[position] = { ...call, answers }) };
     };
   }
 }
 
-/** @returns the answers, or where to leave them once they are known */
+/** Returns the cached results of a call, or a callback that stores them once they are known. */
 export type CallReplayer = (
   call: RecordedCall,
 ) => { readonly answers: readonly CommandResult[] } | { readonly keep: (answers: readonly CommandResult[]) => void };
 
-/** What it says depends on who has asked before: pmxcfs counts its changes when it is asked, and pvesh draws the order of its rows. */
+/** Returns whether a command must not be replayed. pmxcfs counts its changes when it is queried, and pvesh shuffles its rows. */
 function dependsOnEarlierCalls({ argv: [program, path], effect }: ShellCommand): boolean {
   return effect === 'changes' || program === 'pvesh' || path === '/etc/pve/.version';
 }
 
 function isSameCall(a: RecordedCall, b: RecordedCall): boolean {
-  const isAsked = ({ argv }: ShellCommand, at: number): boolean =>
-    argv === b.commands[at]?.argv || argv.join() === b.commands[at]?.argv.join();
-  return a.atMs === b.atMs && a.host === b.host && a.commands.length === b.commands.length && a.commands.every(isAsked);
+  const hasSameArgv = ({ argv }: ShellCommand, index: number): boolean =>
+    argv === b.commands[index]?.argv || argv.join() === b.commands[index]?.argv.join();
+  return a.atMs === b.atMs && a.host === b.host && a.commands.length === b.commands.length && a.commands.every(hasSameArgv);
 }

@@ -1,6 +1,7 @@
 /**
- * The `Shell` of one agent in a simulated cluster. Each call costs what it costs on real hosts; a node that is dark, frozen
- * or cut off answers as such nodes do; and when the agent is killed, its calls never settle: no `catch`, no `finally`.
+ * The `Shell` of one agent in a simulated cluster. Each call takes as long as it would on a real host, and a node that is off,
+ * frozen or disconnected fails in the same way. When the agent is killed its calls never settle, so no `catch` or `finally`
+ * runs.
  */
 import { limitConcurrentGuestCommands, limitConcurrentPvesh } from '../../src/ports/semaphore.ts';
 import {
@@ -16,17 +17,17 @@ import { getCommandLatencyMs } from './latency.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { World } from '../world/world.ts';
 
-/** One call across the port. `runAll` is one call with several commands. */
+/** One call to the shell port. `runAll` is a single call with several commands. */
 export interface ShellCall {
-  /** Counted from 1 in every shell. */
+  /** The position of the call in this shell, counted from 1. */
   readonly index: number;
   readonly host: string;
-  /** On the agent's own node, where no connection can fail. */
+  /** True if the call runs on the agent's own node, where no connection can fail. */
   readonly own: boolean;
   readonly commands: readonly ShellCommand[];
 }
 
-/** What a hook wants instead of the usual course. */
+/** The outcome that a hook forces on a call instead of the normal one. */
 export type ShellHookVerdict =
   | { readonly do: 'fail'; readonly kind: ShellErrorKind; readonly detail: string }
   | { readonly do: 'answer'; readonly answers: readonly Omit<CommandResult, 'tookMs'>[] }
@@ -34,25 +35,25 @@ export type ShellHookVerdict =
   | { readonly do: 'never' };
 
 export interface ShellHooks {
-  /** Before the call takes effect. */
+  /** Runs before the call takes effect. */
   before?(call: ShellCall): ShellHookVerdict | undefined;
-  /** After it took effect and before the agent learns of it. */
+  /** Runs after the call has taken effect, but before the agent sees the result. */
   after?(call: ShellCall, answers: readonly CommandResult[]): ShellHookVerdict | undefined;
 }
 
 export interface SimShellOptions {
   readonly ownNode: string;
-  /** Asked in this order for every call; the first verdict counts. */
+  /** The hooks are consulted in this order for every call, and the first verdict wins. */
   readonly hooks?: readonly ShellHooks[];
 }
 
 export interface SimShell extends Shell {
   readonly calls: number;
-  /** The agent is dead: nothing settles any more. */
+  /** Marks the agent as dead, so that no pending call ever settles. */
   kill(): void;
 }
 
-/** A connection that went silent is given up by its keepalive after so long. */
+/** SSH keepalives close a silent connection after this long. */
 const keepaliveMs = 60_000;
 
 export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOptions): SimShell {
@@ -62,28 +63,28 @@ export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOp
 
   function call(host: Host, commands: readonly ShellCommand[]): Promise<readonly CommandResult[]> {
     return new Promise((resolve, reject) => {
-      // The own node is reached whatever it is called: before its name is known it has another.
+      // The local node is reachable under any name, because it has a placeholder name until its real one is known.
       const { through, ssh } = host;
       const { own: isOwn, name } = through?.node ?? host;
       const outside = through === undefined && ssh !== undefined ? world.machines.at(ssh.address) : undefined;
       const node = outside ?? (isOwn ? own : world.findNode(name));
-      const called = through === undefined ? (node?.name ?? name) : host.name;
-      const one: ShellCall = { index: ++calls, host: called, own: node === own, commands };
+      const hostName = through === undefined ? (node?.name ?? name) : host.name;
+      const shellCall: ShellCall = { index: ++calls, host: hostName, own: node === own, commands };
       const deadlineMs = commands.reduce((longest, { deadlineMs: ms }) => Math.max(longest, ms), 0);
       let open = true;
       const startedMs = world.timers.now();
 
-      const settle = (act: () => void): void => {
+      const settle = (action: () => void): void => {
         if (dead || !open) return;
         open = false;
-        overdue();
-        world.onNodeDown.delete(wentDark);
-        act();
+        cancelTimeout();
+        world.onNodeDown.delete(handleNodeDown);
+        action();
       };
       const fail = (kind: ShellErrorKind, detail: string): void =>
         settle(() => reject(createShellFailure(kind, host.name, commands[0]?.argv ?? ['true'], detail)));
-      /** The guest was not reached, which the real shell tells by the cause (`guest-shell.ts`). */
-      const failOnWay = (kind: ShellErrorKind, detail: string): void => {
+      /** The real guest shell reports an unreachable node as the cause of the guest's failure, so the simulator does too. */
+      const failInTransit = (kind: ShellErrorKind, detail: string): void => {
         if (through === undefined || ssh !== undefined) return fail(kind, detail);
         const argv = commands[0]?.argv ?? ['true'];
         settle(() =>
@@ -92,13 +93,15 @@ export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOp
           ),
         );
       };
-      const overdue = world.timers.after(deadlineMs, () => failOnWay('no-answer', `no answer within ${Math.round(deadlineMs / 1000)} s`));
-      const wentDark = (name: string): void => {
-        // In good order sshd says goodbye; after a power cut only silence tells.
+      const cancelTimeout = world.timers.after(deadlineMs, () =>
+        failInTransit('no-answer', `no answer within ${Math.round(deadlineMs / 1000)} s`),
+      );
+      const handleNodeDown = (name: string): void => {
+        // On a clean shutdown sshd closes the connection. After a power failure only the keepalive notices.
         if (name === node?.name && node !== own)
-          world.timers.after(node?.joined === true ? keepaliveMs : 100, () => failOnWay('no-answer', 'the connection broke'));
+          world.timers.after(node?.joined === true ? keepaliveMs : 100, () => failInTransit('no-answer', 'the connection broke'));
       };
-      const obey = (verdict: ShellHookVerdict | undefined): boolean => {
+      const applyVerdict = (verdict: ShellHookVerdict | undefined): boolean => {
         if (verdict?.do === 'fail') fail(verdict.kind, verdict.detail);
         if (verdict?.do === 'answer')
           settle(() => resolve(verdict.answers.map((answer) => ({ ...answer, tookMs: world.timers.now() - startedMs }))));
@@ -106,38 +109,38 @@ export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOp
       };
       const finish = (answers: readonly CommandResult[]): void => {
         if (dead || !open) return;
-        const verdict = consultHooks(hooks, (hook) => hook.after?.(one, answers));
-        if (!dead && !obey(verdict)) settle(() => resolve(answers));
+        const verdict = consultHooks(hooks, (hook) => hook.after?.(shellCall, answers));
+        if (!dead && !applyVerdict(verdict)) settle(() => resolve(answers));
       };
 
-      const verdict = consultHooks(hooks, (hook) => hook.before?.(one));
-      if (dead || obey(verdict)) return;
+      const verdict = consultHooks(hooks, (hook) => hook.before?.(shellCall));
+      if (dead || applyVerdict(verdict)) return;
       const factor = verdict?.do === 'slow' ? verdict.factor : 1;
       if (ssh?.device !== undefined) {
         const answers = commands.map(({ argv }) =>
-          world.controllers.map((one) => one.typed(ssh.address, argv)).find((answer) => answer !== undefined),
+          world.controllers.map((shellCall) => shellCall.runDeviceCommand(ssh.address, argv)).find((answer) => answer !== undefined),
         );
         const printed = answers.flatMap((answer) => (answer === undefined ? [] : [{ ...answer, tookMs: world.latencies.sshMs }]));
-        const isIn = printed.length === commands.length;
+        const isConnected = printed.length === commands.length;
         const { sshMs, unreachableMs } = world.latencies;
-        world.timers.after(isIn ? sshMs : unreachableMs, () =>
-          isIn ? finish(printed) : fail('unreachable', `connect to ${ssh.address} port 22: no route to host`),
+        world.timers.after(isConnected ? sshMs : unreachableMs, () =>
+          isConnected ? finish(printed) : fail('unreachable', `connect to ${ssh.address} port 22: no route to host`),
         );
         return;
       }
       const refused = findConnectionFailure(world, own, node);
       if (refused !== undefined) {
-        world.timers.after(refused.afterMs, () => failOnWay(refused.kind, refused.detail));
+        world.timers.after(refused.afterMs, () => failInTransit(refused.kind, refused.detail));
         return;
       }
       if (node === undefined) return;
-      world.onNodeDown.add(wentDark);
+      world.onNodeDown.add(handleNodeDown);
       const costs = commands.map(
-        ({ argv }, at) => getCommandLatencyMs(world, argv) + (through !== undefined && at === 0 ? world.latencies.qmMs : 0),
+        ({ argv }, index) => getCommandLatencyMs(world, argv) + (through !== undefined && index === 0 ? world.latencies.qmMs : 0),
       );
       const travelMs = node === own ? 0 : world.latencies.sshMs;
       const allMs = world.around('calls', (travelMs + costs.reduce((sum, ms) => sum + ms, 0)) * factor);
-      // Half of the cost before the effect and half after it: a call can be lost on either way.
+      // Half of the latency passes before the effect and half after it, so a call can be lost in either direction.
       world.timers.after(allMs / 2, () => {
         if (dead || !world.reaches(own, node)) return;
         const machine = through === undefined ? node : enterGuest(world, node, through, host.ssh);
@@ -150,7 +153,7 @@ export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOp
     });
   }
 
-  // As the real shell has it, so that a look takes as long.
+  // The concurrency limits of the real shell apply here too, so that discovery takes equally long.
   const all: Shell = {
     async run(host, command) {
       const [answer] = await call(host, [command]);
@@ -173,7 +176,10 @@ export function createSimShell(world: World, { ownNode, hooks = [] }: SimShellOp
   };
 }
 
-/** Without a stack, which would show the simulator's queue and costs more than the call: a node that reboots is asked a hundred times. */
+/**
+ * Creates the error without a stack trace. The trace would only show the simulator's queue, and it is expensive when a
+ * rebooting node is polled a hundred times.
+ */
 function createShellFailure(...what: ConstructorParameters<typeof ShellError>): ShellError {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
@@ -186,16 +192,16 @@ function createShellFailure(...what: ConstructorParameters<typeof ShellError>): 
 
 function consultHooks(
   hooks: readonly ShellHooks[],
-  question: (hook: ShellHooks) => ShellHookVerdict | undefined,
+  consult: (hook: ShellHooks) => ShellHookVerdict | undefined,
 ): ShellHookVerdict | undefined {
   for (const hook of hooks) {
-    const verdict = question(hook);
+    const verdict = consult(hook);
     if (verdict !== undefined) return verdict;
   }
   return undefined;
 }
 
-/** @returns why nobody gets into the guest through this node, in the words of `pct` and `qm` */
+/** Returns the error that `pct` or `qm` prints if the guest cannot be entered from this node. */
 export function explainGuestUnreachable(
   world: World,
   node: string,
@@ -212,19 +218,19 @@ export function explainGuestUnreachable(
 
 function enterGuest(world: World, node: SimNode, through: GuestAccess, ssh: Host['ssh']): SimNode | string {
   const { kind, vmid } = through;
-  const nobody = kind === 'lxc' ? `lxc-attach: ${vmid}: no shell in it` : 'QEMU guest agent is not running';
+  const noAccessMessage = kind === 'lxc' ? `lxc-attach: ${vmid}: no shell in it` : 'QEMU guest agent is not running';
   const guest = world.guests.find(vmid);
-  // The agent is among the first services to end.
+  // The guest agent is one of the first services to stop.
   const isEnding = kind === 'qemu' && ssh === undefined && guest?.inside?.power === 'stopping';
   const isBooting = world.timers.now() - (guest?.startedAtMs ?? 0) < (guest?.spec.inside?.answersAfterMs ?? 0);
   return (
     explainGuestUnreachable(world, node.name, through, ssh) ??
     (guest?.hangs === true || isBooting || isEnding ? undefined : guest?.inside) ??
-    nobody
+    noAccessMessage
   );
 }
 
-/** SELinux keeps packages from what the guest agent starts (seen on Fedora and Rocky Linux). */
+/** SELinux prevents processes started by the guest agent from managing packages (seen on Fedora and Rocky Linux). */
 function isConfinedBySelinux({ system }: SimNode, { through, ssh }: Host): boolean {
   return system === 'fedora' && through?.kind === 'qemu' && ssh === undefined;
 }
@@ -237,27 +243,32 @@ async function executeCommands(
   confined: boolean,
   sandboxed: boolean,
 ): Promise<readonly CommandResult[]> {
-  const told = world.beginning?.({ atMs: world.timers.now(), host: node.name, commands });
-  if (told !== undefined && 'answers' in told) return told.answers;
+  const cached = world.replayer?.({ atMs: world.timers.now(), host: node.name, commands });
+  if (cached !== undefined && 'answers' in cached) return cached.answers;
   const answers: CommandResult[] = [];
-  let atOnce = true;
-  for (const [at, { argv, stdin }] of commands.entries()) {
+  let isSynchronous = true;
+  for (const [index, { argv, stdin }] of commands.entries()) {
     const startedMs = world.timers.now();
     if (confined && /^(dnf|rpm)$/.test(argv[0])) {
-      answers.push({ exitCode: 126, stdout: '', stderr: `sh: line 1: /usr/bin/${argv[0]}: Permission denied\n`, tookMs: costs[at] ?? 0 });
+      answers.push({
+        exitCode: 126,
+        stdout: '',
+        stderr: `sh: line 1: /usr/bin/${argv[0]}: Permission denied\n`,
+        tookMs: costs[index] ?? 0,
+      });
       continue;
     }
-    // proxroll.service has neither CAP_SYS_BOOT nor the system calls of @reboot (seen with systemd 257).
+    // proxroll.service has neither CAP_SYS_BOOT nor the system calls of the `reboot` set (seen with systemd 257).
     if (sandboxed && argv[0] === 'kexec') {
-      answers.push({ exitCode: 255, stdout: '', stderr: 'kexec_file_load failed: Operation not permitted\n', tookMs: costs[at] ?? 0 });
+      answers.push({ exitCode: 255, stdout: '', stderr: 'kexec_file_load failed: Operation not permitted\n', tookMs: costs[index] ?? 0 });
       continue;
     }
     const result = world.start(node, argv, stdin);
-    if (result instanceof Promise) atOnce = false;
+    if (result instanceof Promise) isSynchronous = false;
     const { exitCode, stdout, stderr } = result instanceof Promise ? await result : result;
-    answers.push({ exitCode, stdout, stderr, tookMs: world.timers.now() - startedMs + (costs[at] ?? 0) });
+    answers.push({ exitCode, stdout, stderr, tookMs: world.timers.now() - startedMs + (costs[index] ?? 0) });
   }
-  if (atOnce) told?.keep(answers);
+  if (isSynchronous) cached?.keep(answers);
   return answers;
 }
 
@@ -267,7 +278,7 @@ interface ConnectionFailure {
   readonly afterMs: number;
 }
 
-/** Why there is no connection, and how long it takes to find out; a frozen host takes the connection and the deadline tells. */
+/** Returns why a connection fails and how long that takes. A frozen host accepts the connection, so the call times out instead. */
 function findConnectionFailure(world: World, own: SimNode, node: SimNode | undefined): ConnectionFailure | undefined {
   if (node === undefined) return { kind: 'unreachable', detail: 'no such host', afterMs: world.latencies.localMs };
   if (node === own) return undefined;
@@ -276,7 +287,7 @@ function findConnectionFailure(world: World, own: SimNode, node: SimNode | undef
     return { kind: 'unreachable', detail: `connect to ${node.address} port 22: no route to host`, afterMs: unreachableMs };
   if (node.hung) return undefined;
   if (node.login === 'host-key') return { kind: 'host-key', detail: 'the host key is not the one the cluster knows', afterMs: sshMs };
-  // authorized_keys lies on pmxcfs: without it nobody gets in.
+  // authorized_keys is stored on pmxcfs, so nobody can log in while pmxcfs is not mounted.
   if (node.login === 'refused' || (!node.isPlain && !world.pmxcfs.mounted(node)))
     return { kind: 'login', detail: 'permission denied (publickey,password)', afterMs: sshMs };
   return undefined;

@@ -1,6 +1,6 @@
 /**
- * The state folder in memory. The disk outlives the process that writes to it: killing the process tears the write in
- * flight and lets go of its locks, and whoever starts next finds what a power cut would have left.
+ * The state folder, kept in memory. The disk outlives the process that writes to it. Killing the process tears the write in
+ * progress and releases its locks, so the next process finds what a power failure would have left.
  */
 import { DiskFullError } from '../../src/ports/store.ts';
 import type { StateStore, StoreLock } from '../../src/ports/store.ts';
@@ -8,27 +8,27 @@ import type { SimTimers } from './timers.ts';
 
 export class SimDisk {
   readonly files = new Map<string, string>();
-  /** What may still be written, in characters. Set it to 0 for a full disk. */
+  /** The free space in characters. Set it to 0 to simulate a full disk. */
   freeBytes = Number.POSITIVE_INFINITY;
-  /** Writes and removals that were asked for, over all processes. */
+  /** The number of writes and removals requested by all processes. */
   writes = 0;
-  /** Told the count of a write before it is made, so that a fault can strike there. */
+  /** Receives the number of each write before it happens, so that a fault can be injected there. */
   onWrite: ((count: number) => void) | undefined;
   readonly #locks = new Map<string, SimStore>();
 
   constructor(
     readonly timers: SimTimers,
-    /** How long one fsync takes. */
+    /** The duration of one fsync. */
     readonly syncMs = 5,
   ) {}
 
-  /** The disk as one process sees it, until that process is killed. */
+  /** Opens the disk for one process. The store works until that process is killed. */
   open(): SimStore {
     return new SimStore(this, this.#locks);
   }
 }
 
-/** Of a file on ext4, in bytes, without what the real store adds while it replaces a file. */
+/** The file name limit of ext4, minus the suffix that the real store adds while it replaces a file. */
 const maxFileNameBytes = 255 - '..1234567.tmp'.length;
 
 interface DiskWrite {
@@ -96,7 +96,7 @@ export class SimStore implements StateStore {
     });
   }
 
-  /** The process is gone: what it was writing is torn, what it waits for never comes, its locks are free. */
+  /** Simulates the death of the process: appends in progress are torn, pending operations never settle, and locks are released. */
   kill(): void {
     if (this.#dead) return;
     this.#dead = true;
@@ -121,7 +121,7 @@ export class SimStore implements StateStore {
     });
   }
 
-  /** A fault may kill the process here. */
+  /** Counts a write. A fault may kill the process during this call. */
   #count(): void {
     if (this.#dead) return;
     this.#disk.writes++;
@@ -134,12 +134,12 @@ export class SimStore implements StateStore {
     this.#disk.freeBytes -= text.length;
   }
 
-  #alive<T>(act: () => T): Promise<T> {
-    return this.#dead ? hangForever() : Promise.resolve(act());
+  #alive<T>(action: () => T): Promise<T> {
+    return this.#dead ? hangForever() : Promise.resolve(action());
   }
 }
 
-/** What a dead process gets: nothing, not even an error. */
+/** Returns a promise that never settles, because a dead process gets neither a result nor an error. */
 export function hangForever<T>(): Promise<T> {
   return new Promise<T>(() => undefined);
 }

@@ -1,7 +1,11 @@
-/** What the simulated world needs of time. Virtual in tests, `demo` and `rehearse`; real in the lab. */
+/** The time source of the simulator. It is virtual in tests, `demo` and `rehearse`, and real in the lab. */
 export interface SimTimers {
-  /** Milliseconds since the epoch. */
+  /** Returns the milliseconds since the epoch. */
   now(): number;
-  /** Calls `wake` once, `ms` from now and never before the caller has returned. @returns a function that calls it off */
+  /**
+   * Calls `wake` once after `ms`, and never synchronously.
+   *
+   * @returns A function that cancels the timer.
+   */
   after(ms: number, wake: () => void): () => void;
 }

@@ -1,6 +1,6 @@
 /**
- * Virtual time: a queue of (at, order, wake). Time stands still while any promise can move, then jumps to the next entry,
- * so an hour costs milliseconds and two runs of the same world are the same to the byte.
+ * Virtual time, implemented as a priority queue of timers. Time stands still while any promise can make progress and then jumps
+ * to the next timer. An hour therefore takes milliseconds, and two runs of the same world are identical.
  */
 import type { Clock } from '../../src/ports/clock.ts';
 import type { SimTimers } from './timers.ts';
@@ -8,28 +8,28 @@ import type { SimTimers } from './timers.ts';
 interface TimerEntry {
   readonly at: number;
   readonly order: number;
-  /** Emptied when called off; the entry itself leaves the queue when its time comes. */
+  /** Cancelling a timer clears this field. The entry stays in the queue until it is due. */
   wake: (() => void) | undefined;
 }
 
 export interface VirtualClockOptions {
-  /** Where time starts, in milliseconds since the epoch. */
+  /** The start time in milliseconds since the epoch. */
   readonly startMs?: number;
-  /** Virtual milliseconds that pass in one real one, so that a person can watch. Without it time jumps. */
+  /** The virtual milliseconds per real millisecond, so that a person can watch. If omitted, time jumps without waiting. */
   readonly pace?: number;
 }
 
-/** Nothing is left that could ever wake the promise that is being driven. */
+/** Thrown when the awaited promise can never settle, or has not settled within the time limit. */
 export class SimulationStuckError extends Error {
   override readonly name = 'Stuck';
 }
 
-/** Sunday, 1 March 2026, 04:00 UTC: the hour at which the shipped timer starts a run. */
+/** Sunday, 1 March 2026, 04:00 UTC is the time at which the packaged systemd timer would start a run. */
 const defaultStartMs = Date.UTC(2026, 2, 1, 4);
 
 export class VirtualClock implements Clock, SimTimers {
   readonly startMs: number;
-  /** Called whenever the world has come to rest between two events: where invariants are checked. */
+  /** Called between two events, when no promise can make progress. Invariants are checked here. */
   onIdle: (() => void) | undefined;
   readonly #pace: number | undefined;
   readonly #heap: TimerEntry[] = [];
@@ -69,7 +69,10 @@ export class VirtualClock implements Clock, SimTimers {
     });
   }
 
-  /** Who wakes up early when it is aborted. One listener for all of them: to add one and take it away costs more than the sleep. */
+  /**
+   * Returns the sleeps that end early when the signal aborts. They share one listener, because adding and removing a listener
+   * costs more than the sleep.
+   */
   #sleepersOf(signal: AbortSignal): Set<() => void> {
     let sleepers = this.#sleepers.get(signal);
     if (sleepers === undefined) {
@@ -93,16 +96,17 @@ export class VirtualClock implements Clock, SimTimers {
   }
 
   /**
-   * Lets time pass until `promise` settles, and answers as it does.
-   * @param limitMs how much virtual time it may take
-   * @throws Stuck when nothing is left to wake, or the limit has passed, and the promise is still pending
+   * Advances time until `promise` settles, and returns its result.
+   *
+   * @param limitMs The maximum virtual time that it may take.
+   * @throws SimulationStuckError if the promise is still pending when no timer is left or the limit has passed.
    */
   async drive<T>(promise: Promise<T>, limitMs = Number.POSITIVE_INFINITY): Promise<T> {
     let settled = false;
     const settle = (): void => void (settled = true);
     promise.then(settle, settle);
     const until = this.#at + limitMs;
-    // A call from a tick comes before the promises have moved: the next tick would come before them.
+    // If this is called from a tick callback, the next tick would run before the pending promises, so they are flushed first.
     await Promise.resolve();
     for (let turn = 1; ; turn++) {
       await (turn % yieldEveryEvents === 0 ? yieldToEventLoop() : waitForIdle());
@@ -117,12 +121,12 @@ export class VirtualClock implements Clock, SimTimers {
     }
   }
 
-  /** Lets `ms` pass, whatever happens in them. */
+  /** Advances time by `ms` and runs every timer that falls due. */
   async pass(ms: number): Promise<void> {
     await this.drive(this.sleep(ms));
   }
 
-  /** How many timers wait. */
+  /** The number of pending timers. */
   get waiting(): number {
     return this.#waiting;
   }
@@ -144,14 +148,14 @@ export class VirtualClock implements Clock, SimTimers {
 }
 
 /**
- * Every promise that can move has moved when the queue of ticks comes round, as nothing in the simulator does real input or
- * output: Node empties the queue of promises before each tick. A turn of the event loop would do the same at several times the price.
+ * Waits until no promise can make progress. The simulator does no real I/O and Node.js drains the promise queue before each
+ * tick, so one tick is enough. A full turn of the event loop would be several times slower.
  */
 function waitForIdle(): Promise<void> {
   return new Promise((resolve) => process.nextTick(resolve));
 }
 
-/** The rest of the process (signals, output, other tests) gets its turn so often. */
+/** The event loop gets a turn after this many events, so that signals, output and other tests are not starved. */
 const yieldEveryEvents = 512;
 
 function yieldToEventLoop(): Promise<void> {
@@ -167,34 +171,34 @@ function isEarlier(a: TimerEntry, b: TimerEntry): boolean {
 }
 
 function heapPush(heap: TimerEntry[], entry: TimerEntry): void {
-  let at = heap.length;
+  let index = heap.length;
   heap.push(entry);
-  while (at > 0) {
-    const up = (at - 1) >> 1;
+  while (index > 0) {
+    const up = (index - 1) >> 1;
     const parent = heap[up];
     if (parent === undefined || !isEarlier(entry, parent)) break;
-    heap[at] = parent;
-    at = up;
+    heap[index] = parent;
+    index = up;
   }
-  heap[at] = entry;
+  heap[index] = entry;
 }
 
 function heapPop(heap: TimerEntry[]): TimerEntry | undefined {
   const first = heap[0];
   const last = heap.pop();
   if (first === undefined || last === undefined || heap.length === 0) return first;
-  let at = 0;
+  let index = 0;
   for (;;) {
-    const left = 2 * at + 1;
+    const left = 2 * index + 1;
     const a = heap[left];
     if (a === undefined) break;
     const b = heap[left + 1];
     const right = b !== undefined && isEarlier(b, a);
     const child = right ? b : a;
     if (!isEarlier(child, last)) break;
-    heap[at] = child;
-    at = right ? left + 1 : left;
+    heap[index] = child;
+    index = right ? left + 1 : left;
   }
-  heap[at] = last;
+  heap[index] = last;
   return first;
 }

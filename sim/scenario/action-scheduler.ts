@@ -1,43 +1,43 @@
-/** Which deeds of a scenario are due at what has just happened. */
+/** Decides which actions of a scenario are due after each event. */
 import type { RunEvent } from '../../src/model/run/event.ts';
 import type { ScenarioAction } from './scenario.ts';
 
-/** Follows what a scenario is to do, and when: each deed falls due once, at the nth time that what it waits for happens. */
+/** Tracks a scenario's actions. Each becomes due once, at the nth occurrence of its trigger. */
 export class ActionScheduler {
-  readonly #deeds: { readonly deed: ScenarioAction; seen: number; fired: boolean }[];
+  readonly #actions: { readonly action: ScenarioAction; seen: number; fired: boolean }[];
 
-  constructor(deeds: readonly ScenarioAction[]) {
-    this.#deeds = deeds.map((deed) => ({ deed, seen: 0, fired: false }));
+  constructor(actions: readonly ScenarioAction[]) {
+    this.#actions = actions.map((action) => ({ action, seen: 0, fired: false }));
   }
 
-  /** Whether something may still fall due, or was only just set off with a delay. */
+  /** True if an action has not been triggered yet, or may still be waiting for its delay. */
   get waiting(): boolean {
-    return this.#deeds.some(({ fired, deed }) => !fired || deed.when.afterMs > 0);
+    return this.#actions.some(({ fired, action }) => !fired || action.when.afterMs > 0);
   }
 
-  /** The words of those that never fell due. */
+  /** The trigger phrases of the actions that never became due. */
   get unfired(): string[] {
-    return this.#deeds.filter(({ fired }) => !fired).map(({ deed }) => deed.when.text);
+    return this.#actions.filter(({ fired }) => !fired).map(({ action }) => action.when.text);
   }
 
   atStart(): ScenarioAction[] {
     return this.#due(({ of }) => of.kind === 'start');
   }
 
-  ofFact(event: Parameters<Extract<ScenarioAction['when']['of'], { kind: 'fact' }>['matches']>[0]): ScenarioAction[] {
+  onWorldEvent(event: Parameters<Extract<ScenarioAction['when']['of'], { kind: 'fact' }>['matches']>[0]): ScenarioAction[] {
     return this.#due(({ of }) => of.kind === 'fact' && of.matches(event));
   }
 
-  ofRun(event: RunEvent): ScenarioAction[] {
-    const words = toTriggerPhrase(event);
-    return words === undefined ? [] : this.#due(({ of }) => of.kind === 'run' && of.says === words);
+  onRunEvent(event: RunEvent): ScenarioAction[] {
+    const phrase = toTriggerPhrase(event);
+    return phrase === undefined ? [] : this.#due(({ of }) => of.kind === 'run' && of.says === phrase);
   }
 
   #due(matches: (when: ScenarioAction['when']) => boolean): ScenarioAction[] {
-    return this.#deeds.flatMap((one) => {
-      if (one.fired || !matches(one.deed.when) || ++one.seen < one.deed.nth) return [];
-      one.fired = true;
-      return [one.deed];
+    return this.#actions.flatMap((entry) => {
+      if (entry.fired || !matches(entry.action.when) || ++entry.seen < entry.action.nth) return [];
+      entry.fired = true;
+      return [entry.action];
     });
   }
 }

@@ -1,4 +1,4 @@
-/** A line of a scenario's `do:`: when something goes wrong, and what. The words of each fault stand in its file below `faults/`. */
+/** The schema of one entry in a scenario's `do:` list: a trigger and a fault. Each file in `faults/` defines the keys of its own faults. */
 import { z } from 'zod';
 import { agentFaultSyntax } from '../faults/agent.ts';
 import { aptFaultSyntax } from '../faults/apt.ts';
@@ -27,16 +27,16 @@ const timingShape = {
 
 type RawAction = z.output<z.ZodObject<typeof timingShape>> & Readonly<Record<string, unknown>>;
 
-/** `said`: the line as it was written, for what else is to be known of it. */
+/** A parsed entry of `do:`. `fields` keeps all its keys for further validation. */
 export interface ParsedScenarioAction extends Pick<RawAction, 'when' | 'only'> {
-  readonly said: Readonly<Record<string, unknown>>;
+  readonly fields: Readonly<Record<string, unknown>>;
   readonly fault: Fault;
 }
 
 function buildActionSchema({ shape, fault }: FaultSyntax): z.ZodType<ParsedScenarioAction> {
   return z.strictObject({ ...timingShape, ...shape }).transform((line): ParsedScenarioAction => {
-    const said = line as RawAction;
-    return { when: said.when, only: said.only, said, fault: fault(said as never) };
+    const fields = line as RawAction;
+    return { when: fields.when, only: fields.only, fields, fault: fault(fields as never) };
   });
 }
 

@@ -1,12 +1,12 @@
-/** When a fault strikes: tied to something that happens in the world or in the run, never to a guess about when. */
+/** Parses the `when` of a scenario action. A fault is always tied to an event of the world or the run, never to a guessed time. */
 import { traitsByStepKind } from '../../src/model/plan/step-traits.ts';
 import type { WorldEvent } from '../world/events.ts';
 
-/** `afterMs` after the moment that `matches` names; of the start when it names none. */
+/** The moment `afterMs` after the event that `of` describes. */
 export interface ActionTrigger {
   readonly text: string;
   readonly afterMs: number;
-  /** Whom the words speak of; a world without them never comes to that moment. */
+  /** The nodes and guests that the trigger names. It could never fire in a world without them. */
   readonly nodes: readonly string[];
   readonly guests: readonly string[];
   readonly of:
@@ -15,7 +15,7 @@ export interface ActionTrigger {
     | { readonly kind: 'run'; readonly says: string };
 }
 
-/** The groups `node`, `peer` and `guest` of a pattern are names that the world must have. */
+/** The named groups `node`, `peer` and `guest` capture names that must exist in the world. */
 type PhraseParser = readonly [example: string, pattern: RegExp, read: (...parts: string[]) => (event: WorldEvent) => boolean];
 
 const matchNodeEvent = (type: WorldEvent['type']) => (node: string) => (event: WorldEvent) =>
@@ -23,7 +23,7 @@ const matchNodeEvent = (type: WorldEvent['type']) => (node: string) => (event: W
 const matchGuestEvent = (type: WorldEvent['type']) => (vmid: string) => (event: WorldEvent) =>
   event.type === type && 'vmid' in event && event.vmid === Number(vmid);
 
-/** Every phrase about the world, with an example for the message that lists them. */
+/** Every supported phrase about the world, each with an example for the error message. */
 const phrases: readonly PhraseParser[] = [
   ['pve2 is asked to reboot', /^(?<node>\S+) is asked to reboot$/, matchNodeEvent('node.asked-to-reboot')],
   ['pve2 goes down', /^(?<node>\S+) goes down$/, matchNodeEvent('node.down')],
@@ -87,15 +87,15 @@ const phrases: readonly PhraseParser[] = [
   ],
 ];
 
-/** Steps of all nodes together belong to `cluster`. */
+/** Steps that apply to all nodes use `cluster` as their node name. */
 const nodeStepPattern = new RegExp(
   `^(?:pve|put-back)/(?:cluster|(?<node>[^/\\s]+))/(?:${Object.keys(traitsByStepKind).join('|')}) (?:started|retried|done)$`,
 );
-/** Of a machine that is no node; its name may have a blank in it. */
+/** This matches steps of guests and other machines, whose names may contain spaces. */
 const machineStepPattern = /^(?:guests|machines|unifi|certificates|exporters)\/[^/]+\/[a-z-]+ (?:started|retried|done)$/;
 const runEventPattern = /^run (began|paused|resumed|finished|abandoned)$/;
 
-/** All that `when` may say, for whoever said something else. */
+/** Returns examples of every supported trigger, for use in an error message. */
 export function formatTriggerExamples(): string {
   const examples = [
     'start',
@@ -108,14 +108,14 @@ export function formatTriggerExamples(): string {
   return `${examples.map((example) => `'${example}'`).join(', ')}; the steps are ${Object.keys(traitsByStepKind).join(', ')}`;
 }
 
-/** @returns undefined for a phrase that means nothing */
+/** Parses a trigger phrase. Returns `undefined` if it is not recognised. */
 export function parseActionTrigger(text: string): ActionTrigger | undefined {
   const delayed = /^\+(\d+)(ms|s|m|h)(?: after (.+))?$/.exec(text);
   const afterMs = delayed === null ? 0 : Number(delayed[1]) * ({ ms: 1, s: 1000, m: 60_000, h: 3_600_000 }[delayed[2] ?? 's'] ?? 1000);
   const phrase = delayed === null ? text : (delayed[3] ?? 'start');
   if (phrase === 'start') return { text, afterMs, ...extractNames(undefined), of: { kind: 'start' } };
-  const ofRun = nodeStepPattern.exec(phrase) ?? machineStepPattern.exec(phrase) ?? runEventPattern.exec(phrase);
-  if (ofRun !== null) return { text, afterMs, ...extractNames(ofRun.groups), of: { kind: 'run', says: phrase } };
+  const runMatch = nodeStepPattern.exec(phrase) ?? machineStepPattern.exec(phrase) ?? runEventPattern.exec(phrase);
+  if (runMatch !== null) return { text, afterMs, ...extractNames(runMatch.groups), of: { kind: 'run', says: phrase } };
   for (const [, pattern, read] of phrases) {
     const match = pattern.exec(phrase);
     if (match !== null) return { text, afterMs, ...extractNames(match.groups), of: { kind: 'fact', matches: read(...match.slice(1)) } };

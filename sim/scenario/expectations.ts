@@ -1,35 +1,37 @@
-/** Holding the world at the end of a scenario against what its `expect` says: states, true here and in the lab alike. */
+/** Compares the final state of the world with a scenario's `expect` section. The same states can be checked in the lab. */
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { ScenarioExpectations } from './scenario.ts';
 import type { World } from '../world/world.ts';
 
-/** A state, or nothing where nothing is demanded. */
+/** An observed or expected value. `undefined` means that nothing is expected. */
 type StateValue = string | number | boolean | undefined;
 
-/** @returns what is not as expected, a line each */
+/** Returns one line for each expectation that is not met. */
 export function listUnmetExpectations(
   world: World,
   ending: { readonly kind: string; readonly code?: string; readonly why?: string },
   expect: ScenarioExpectations,
 ): string[] {
   const problems: string[] = [];
-  const demand = (subject: string, what: string, seen: StateValue, wanted: StateValue): void => {
-    if (wanted !== undefined && seen !== wanted) problems.push(`${subject}: ${what} is ${String(seen)} and should be ${String(wanted)}`);
+  const check = (subject: string, what: string, actual: StateValue, expected: StateValue): void => {
+    if (expected !== undefined && actual !== expected)
+      problems.push(`${subject}: ${what} is ${String(actual)} and should be ${String(expected)}`);
   };
   if (ending.kind !== expect.run)
     problems.push(`run: the end is ${ending.kind}${ending.why === undefined ? '' : ` (${ending.why})`} and should be ${expect.run}`);
-  demand('run', 'the reason of the pause', ending.code, expect.pause);
+  check('run', 'the reason of the pause', ending.code, expect.pause);
   for (const node of world.nodes) {
-    const wanted = { ...expect.nodes?.['each'], ...expect.nodes?.[node.name] };
+    const expected = { ...expect.nodes?.['each'], ...expect.nodes?.[node.name] };
     for (const [key, value] of Object.entries(getNodeStates(world, node)))
-      demand(node.name, key, value, wanted[key as keyof typeof wanted]);
+      check(node.name, key, value, expected[key as keyof typeof expected]);
   }
   for (const guest of world.guests.all) {
-    const wanted = { ...expect.guests?.['each'], ...expect.guests?.[guest.vmid] };
-    for (const [key, value] of Object.entries(getGuestStates(guest))) demand(guest.title, key, value, wanted[key as keyof typeof wanted]);
+    const expected = { ...expect.guests?.['each'], ...expect.guests?.[guest.vmid] };
+    for (const [key, value] of Object.entries(getGuestStates(guest)))
+      check(guest.title, key, value, expected[key as keyof typeof expected]);
   }
-  demand('ceph', 'noout', world.ceph.nooutHosts.size > 0, expect.noout);
+  check('ceph', 'noout', world.ceph.nooutHosts.size > 0, expect.noout);
   return problems;
 }
 

@@ -1,4 +1,4 @@
-/** The person who is told why a run paused, and does what the pause asks for before resuming it. */
+/** A simulated operator, who reads why a run paused and follows the advice before resuming it. */
 import type { FaultContext } from '../faults/fault.ts';
 import { operatorFaults } from '../faults/operator.ts';
 import type { SimGuest } from '../guests/guest.ts';
@@ -6,72 +6,76 @@ import { getNewestKernel } from '../hosts/node.ts';
 import type { ScenarioEnding } from './runner-types.ts';
 import type { World } from '../world/world.ts';
 
-/** proxroll's configuration, as its file says it. */
+/** proxroll's configuration, in the form of its configuration file. */
 type RawConfig = Readonly<Record<string, unknown>>;
 
-/** Somebody who remembers what they have written into the configuration. @param config as it is at first */
-export function createSimOperator(config: RawConfig): (scene: FaultContext, ending: ScenarioEnding) => void {
+/**
+ * Creates an operator whose configuration edits accumulate across pauses.
+ *
+ * @param config The initial configuration.
+ */
+export function createSimOperator(config: RawConfig): (context: FaultContext, ending: ScenarioEnding) => void {
   let written = config;
-  return (scene, ending) => {
+  return (context, ending) => {
     const edit = 'code' in ending && ending.code !== undefined ? configEditsByPauseCode[ending.code] : undefined;
-    if (edit !== undefined) scene.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
-    followPauseAdvice(scene, ending);
+    if (edit !== undefined) context.person({ kind: 'edits-config', config: (written = { ...written, ...edit }) });
+    followPauseAdvice(context, ending);
   };
 }
 
-/** Where a pause asks for another setting. */
+/** The configuration changes that some pauses recommend. */
 const configEditsByPauseCode: Readonly<Record<string, RawConfig>> = {
-  // They have looked at it, and it is harmless.
+  // The operator has inspected the error and decided that it is harmless.
   'rejoin.kernel-error': { kernel_errors: 'warn' },
   'trial.failed': { new_kernel: 'boot' },
 };
 
-/** What sweeps and seeds can bring about: a full disk, a dpkg that was cut short, guests that were lost on their way. */
-function followPauseAdvice(scene: FaultContext, ending: ScenarioEnding): void {
-  const { world, agent } = scene;
+/** Repairs the damage that sweeps and seeds can cause, such as a full disk, an interrupted dpkg or a guest lost during a move. */
+function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void {
+  const { world, agent } = context;
   const code = 'code' in ending ? ending.code : undefined;
   agent.disk.freeBytes = Number.POSITIVE_INFINITY;
   for (const { apt, alive } of world.nodes) {
     if (!alive || apt.audit === '' || apt.failing.size > 0) continue;
-    // `dpkg --configure -a`, and what was being unpacked when the power went is installed anew.
-    apt.mend();
+    // This stands for `dpkg --configure -a` and for reinstalling any half-unpacked package.
+    apt.repair();
   }
-  // `ha-manager set SID --state disabled`, then `started`: what the manager has given up, whether or not it still runs.
-  const givenUp =
+  // This stands for `ha-manager set SID --state disabled` and then `started`, which clears the error state of a service.
+  const mayHaveHaErrors =
     ending.kind === 'blocked' ||
     (code !== undefined && /^(maintenance\.deadline|rejoin\.deadline|check\.blocked|drain\.refused)$/.test(code));
-  if (givenUp) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
+  if (mayHaveHaErrors) for (const { sid } of world.ha.services.all) world.ha.services.clearError(sid);
   if (code === 'reboot.old-kernel') bootNewestKernel(world);
-  // `pvesr run --id`: no replication runs by itself in these worlds.
+  // This stands for `pvesr run --id`, because replication does not catch up by itself in these worlds.
   if (code === 'check.blocked' || code === 'drain.no-target' || ending.kind === 'blocked')
     for (const guest of world.guests.all)
       guest.replicas = new Map([...guest.replicas].map(([node, replica]) => [node, { ...replica, syncedAtMs: world.timers.now() }]));
   for (const guest of world.guests.all) {
     const node = world.node(guest.node);
-    // A guest that ignores its shutdown is stopped by hand, when the pause asks for it.
+    // The operator forcibly stops a guest that ignores its shutdown if the pause names it.
     if (code === 'drain.refused' && (guest.shutdownMs === 'never' || guest.hangs) && guest.up && isNamedInEnding(guest, ending))
-      operatorFaults.killsGuest(guest.vmid).inject(scene);
-    // The HA manager cannot move a container that does not shut down: whoever looks at the node mends what keeps it.
+      operatorFaults.killsGuest(guest.vmid).inject(context);
+    // The HA manager cannot move a container that does not shut down, so the operator fixes the container.
     if (code === 'drain.deadline' && guest.kind === 'lxc' && world.ha.manages(guest) && guest.shutdownMs === 'never')
       guest.shutdownMs = undefined;
-    // `qm unlock`: somebody's migration was cut off, and the guest runs on.
+    // This stands for `qm unlock` on a running guest whose migration was interrupted.
     if (guest.up && guest.lock === 'migrate' && !hasRunningTask(guest, world)) guest.lock = undefined;
     if (!isLost(guest, code, isNamedInEnding(guest, ending)) || guest.up || !node.alive) continue;
-    // `qm unlock`, `qm start`, `pct start`: what a power cut left behind in mid-migration.
+    // This stands for `qm unlock` and `qm start` or `pct start` after a power failure during a migration.
     guest.lock = undefined;
     if (!world.ha.manages(guest)) void world.guests.start(guest, node);
     else {
       world.ha.services.clearError(guest.sid);
-      world.ha.kick();
+      world.ha.scheduleRound();
     }
   }
 }
 
-/** The newest kernel is chosen from the menu of the node that was to boot it, unless it hangs there. */
+/** Boots the affected node into its newest kernel from the boot menu, unless that kernel hangs. */
 function bootNewestKernel(world: World): void {
   const asked = world.log.entries.filter(({ event }) => event.type === 'node.asked-to-reboot').at(-1)?.subject;
   const behind = world.nodes.filter((node) => node.alive && node.runningKernel !== getNewestKernel(node));
-  // A node that lost its power before the order reached it was never asked.
+  // A node that lost power before the reboot command arrived has no such event.
   const node =
     behind.find(({ name }) => name === asked) ??
     behind.find(({ defaultKernel, runningKernel }) => defaultKernel === runningKernel) ??
@@ -92,11 +96,15 @@ function hasRunningTask({ vmid }: SimGuest, { tasks }: World): boolean {
   return tasks.all.some(({ id, status }) => id === String(vmid) && status === undefined);
 }
 
-/** What a pause may name as not running. @param isToldOf its own name stands there: they start it even where they had stopped it themselves */
-function isLost(guest: SimGuest, code: string | undefined, isToldOf: boolean): boolean {
+/**
+ * Returns whether the pause is about this guest being down.
+ *
+ * @param isNamed True if the pause names the guest. The operator then starts it even if they had stopped it themselves.
+ */
+function isLost(guest: SimGuest, code: string | undefined, isNamed: boolean): boolean {
   const why = guest.interruptions.at(-1)?.why ?? '';
   if (guest.lock === 'migrate' || why === 'restart migration') return true;
   const named = code === 'guest.lost' || (code === 'rejoin.deadline' && /lost power|rebooted|went down/.test(why));
-  // A guest that starts with its node has run since, though it did not when the world began.
-  return named && (guest.meantToRun || guest.onBoot) && guest.lock === undefined && (isToldOf || !/by hand/.test(why));
+  // An `onboot` guest may have run since its node rebooted, even if it was stopped initially.
+  return named && (guest.meantToRun || guest.onBoot) && guest.lock === undefined && (isNamed || !/by hand/.test(why));
 }

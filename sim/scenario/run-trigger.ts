@@ -10,13 +10,18 @@ import { discoverCluster } from '../../src/stages/pve/discovery/discover.ts';
 import type { AgentProcessContext } from './runner.ts';
 
 /**
- * Does what the operator does before a new run. An unfinished run is resumed by the boot unit or an operator, never by the timer.
+ * Does what the operator does before a new run. An unfinished run is resumed by the boot unit or an operator, never by the
+ * timer.
  *
- * @param log is called with a line for the transcript.
+ * @param log Receives each line for the transcript.
  */
-export async function prepareRunTrigger(site: Runtime, life: AgentProcessContext, log: (line: string) => void): Promise<RunTrigger> {
+export async function prepareRunTrigger(
+  site: Runtime,
+  processContext: AgentProcessContext,
+  log: (line: string) => void,
+): Promise<RunTrigger> {
   const { store, clock } = site.ports;
-  const { approved, only, trigger: kind = 'operator' } = life;
+  const { approved, only, trigger: kind = 'operator' } = processContext;
   if (approved === undefined && kind === 'operator') return { kind };
   if ((await findUnfinishedRun(store)) !== undefined) return { kind: 'operator' };
   if (approved === undefined) return { kind };
@@ -28,7 +33,7 @@ export async function prepareRunTrigger(site: Runtime, life: AgentProcessContext
     log(`plan ${digest} is shown and approved`);
     return kind === 'timer' ? { kind } : { kind, plan: digest };
   }
-  life.onApproval?.(plan);
+  processContext.onApproval?.(plan);
   await saveApproval(store, { digest, atMs: clock.now() });
   log(`plan ${digest} is approved for the timer`);
   return { kind };

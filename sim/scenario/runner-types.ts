@@ -1,40 +1,40 @@
-/** How a rehearsal may be told to go, and how it can end. */
+/** The options and outcomes of the scenario runner. */
 import type { FaultContext } from '../faults/fault.ts';
 import type { CallReplayCache } from '../runtime/replay-cache.ts';
 import type { ShellHooks } from '../runtime/shell.ts';
 
-/** How one life of the agent ended. `leaving`: it waits for its own node to go down. */
+/** How one agent process ended. `leaving` means that it is waiting for its own node to reboot. */
 export interface AgentExit {
   readonly kind: 'finished' | 'paused' | 'abandoned' | 'blocked' | 'busy' | 'leaving';
-  /** Why it paused. */
+  /** The pause code, if the run paused. */
   readonly code?: string;
-  /** What the pause says of it. */
+  /** The pause message, if the run paused. */
   readonly what?: string;
 }
 
-/** `failed`: the process ended with an error, as a service that systemd calls failed. `away`: its node is dark for good. */
+/** `failed` means that the process exited with an error. `away` means that its node never came back. */
 export type ScenarioEnding = AgentExit | { readonly kind: 'stuck' | 'failed' | 'away'; readonly why: string };
 
 export interface ScenarioRunOptions {
-  /** In front of the scenario's own faults: where a sweep kills and cuts. */
-  readonly hooks?: readonly ((scene: FaultContext) => ShellHooks)[];
+  /** Shell hooks that run before the scenario's own faults. Sweeps use them to kill the agent and cut links. */
+  readonly hooks?: readonly ((context: FaultContext) => ShellHooks)[];
   readonly limitMs?: number;
   readonly seed?: number;
-  /** When the world begins, in milliseconds since the epoch. */
+  /** The start time of the simulation, in milliseconds since the epoch. */
   readonly startMs?: number;
-  /** Of rehearsals that are the same but for the scenario's deeds. */
-  readonly beginning?: CallReplayCache;
-  /** A person who starts the agent again so long after it paused, failed or did not begin, and how often at most. */
-  readonly patience?: ResumePolicy;
-  /** How long the world goes on after the end before it is judged. */
+  /** A cache shared by runs that differ only in their faults. */
+  readonly replayCache?: CallReplayCache;
+  /** When and how often a simulated operator restarts the agent after it paused, failed or was blocked. */
+  readonly resumePolicy?: ResumePolicy;
+  /** How long the world keeps running after the end before it is checked. */
   readonly settleMs?: number;
 }
 
 export interface ResumePolicy {
   readonly afterMs: number;
   readonly times: number;
-  /** Until then nothing counts. */
-  readonly forgivesMs?: number;
-  /** What the person mends before starting it. */
-  readonly mends?: (scene: FaultContext, ending: ScenarioEnding) => void;
+  /** Restarts before this time do not count towards `times`. */
+  readonly gracePeriodMs?: number;
+  /** Repairs the cause of the failure before the restart. */
+  readonly repair?: (context: FaultContext, ending: ScenarioEnding) => void;
 }

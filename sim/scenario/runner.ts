@@ -1,4 +1,4 @@
-/** Running an agent through a scenario: the log as it is read, how it ended, and whatever should not have been so. */
+/** Runs an agent through a scenario and returns its log, its outcome and any problems. */
 import { configSchema } from '../../src/config/schema.ts';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
@@ -22,52 +22,53 @@ import type { ScenarioEnding, AgentExit, ResumePolicy, ScenarioRunOptions } from
 import { SimulationStuckError, VirtualClock } from '../runtime/virtual-clock.ts';
 import { World } from '../world/world.ts';
 
-/** The agent under rehearsal, given what a process of it is given. */
-export type AgentMain = (ports: Ports, life: AgentProcessContext) => Promise<AgentExit>;
+/** The program under test. It is called once for each agent process. */
+export type AgentMain = (ports: Ports, processContext: AgentProcessContext) => Promise<AgentExit>;
 
 export interface AgentProcessContext {
   readonly config: Readonly<Record<string, unknown>>;
-  /** The nodes a person asked for; empty means all. */
+  /** The nodes that the operator selected. An empty list means all nodes. */
   readonly only: readonly string[];
-  /** The plan as it is now is approved first. */
+  /** If set, the current plan is approved before the run starts. */
   readonly approved?: NonNullable<Scenario['approved']>;
   readonly trigger?: NonNullable<Scenario['trigger']>;
   /** Called with each plan that is approved for the timer. */
   readonly onApproval?: (plan: Plan) => void;
-  /** A line of its own, as the service writes where there is no run: why nothing was started. */
+  /** Logs a line that belongs to no run, such as the reason why none was started. */
   readonly say: (line: string) => void;
   readonly stop: AbortSignal;
-  /** Told every event the moment it is durable, with the line it is printed as. */
+  /** Receives every journal event as soon as it is durable, together with its log line. */
   readonly onEvent: (event: RunEvent, line: string) => void;
 }
 
 export interface ScenarioResult {
   readonly ending: ScenarioEnding;
-  /** How each life ended after which the patient person started another. */
-  readonly setbacks: readonly ScenarioEnding[];
-  /** The log, one line each, as a golden log has it. */
+  /** The outcome of each process after which the simulated operator started another. */
+  readonly earlierEndings: readonly ScenarioEnding[];
+  /** The lines of the log, in the format of a golden log. */
   readonly log: readonly string[];
-  /** What was not as expected, what was broken, and which trigger never fired. Empty when all is well. */
+  /** Unmet expectations, broken invariants and triggers that never fired. The list is empty if the scenario passed. */
   readonly problems: readonly string[];
   readonly world: World;
   readonly calls: number;
-  /** Writes to the state folder. */
+  /** The number of writes to the state folder. */
   readonly writes: number;
-  /** Virtual milliseconds. */
+  /** The duration in virtual time. */
   readonly tookMs: number;
 }
 
 const dayMs = 86_400_000;
 const controlRequestByAction = { pauses: 'pause', 'pauses-after-node': 'pause-between', stops: 'stop' } as const;
-/** Below `/etc/pve`. */
+/** The path of the cluster lock, relative to `/etc/pve`. */
 const lockPath = 'priv/lock/proxroll';
 
-export async function runScenario(scenario: Scenario, main: AgentMain, given: ScenarioRunOptions = {}): Promise<ScenarioResult> {
-  const acts = scenario.chance === undefined ? undefined : buildSwarmPhases(scenario.chance, given.seed ?? scenario.seed, scenario.config);
-  const options: ScenarioRunOptions = { ...acts, ...given, hooks: [...(acts?.hooks ?? []), ...(given.hooks ?? [])] };
+export async function runScenario(scenario: Scenario, main: AgentMain, overrides: ScenarioRunOptions = {}): Promise<ScenarioResult> {
+  const swarmPhases =
+    scenario.chance === undefined ? undefined : buildSwarmPhases(scenario.chance, overrides.seed ?? scenario.seed, scenario.config);
+  const options: ScenarioRunOptions = { ...swarmPhases, ...overrides, hooks: [...(swarmPhases?.hooks ?? []), ...(overrides.hooks ?? [])] };
   const clock = new VirtualClock(options.startMs === undefined ? {} : { startMs: options.startMs });
   const world = new World(scenario.world, clock, new SeededRandom(options.seed ?? scenario.seed));
-  world.beginning = options.beginning?.again();
+  world.replayer = options.replayCache?.createReplayer();
   const log: string[] = [];
   const journal: TimedJournalEvent[] = [];
   const holders = new Map<number, string | undefined>();
@@ -84,25 +85,25 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
   const triggers = new ActionScheduler(scenario.do);
   let stop = new AbortController();
   let { config } = scenario;
-  /** How the last life ended while a person is still to act. */
+  /** The outcome of the last process, while the scenario still has an operator action to come. */
   let waiting: ScenarioEnding | undefined;
-  const setbacks: ScenarioEnding[] = [];
-  let late = 0;
-  let patienceIsOver = false;
+  const earlierEndings: ScenarioEnding[] = [];
+  let resumeAttempts = 0;
+  let hasGivenUp = false;
   let hasFailed = false;
-  /** Its last life ended for the reboot of its node, which is still to come. */
+  /** True if the last process exited for a reboot of its own node that has not happened yet. */
   let away = false;
   const say = (line: string): void => print('agent', line);
 
-  const notTold = (error: unknown): void => say(`not told: ${String(error)}`);
+  const logRequestError = (error: unknown): void => say(`not told: ${String(error)}`);
 
-  const person = (act: OperatorAction): void => {
-    switch (act.kind) {
+  const person = (action: OperatorAction): void => {
+    switch (action.kind) {
       case 'pauses':
       case 'pauses-after-node':
       case 'stops':
-        // On a full disk nobody is told anything, and whoever typed it sees why.
-        void sendControlRequest(agent.disk.open(), controlRequestByAction[act.kind]).catch(notTold);
+        // If the disk is full, the request cannot be written and the operator sees the error.
+        void sendControlRequest(agent.disk.open(), controlRequestByAction[action.kind]).catch(logRequestError);
         return;
       case 'terminates':
         stop.abort();
@@ -114,17 +115,17 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
           waiting = undefined;
           agent.start();
         };
-        void (act.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(start, notTold);
+        void (action.kind === 'resumes' ? clearControlRequest(store) : sendControlRequest(store, 'cancel')).then(start, logRequestError);
         return;
       }
       case 'edits-config':
-        config = act.config;
+        config = action.config;
         return;
       case 'starts-another':
-        startAnother(act.node);
+        startAnother(action.node);
         return;
       default:
-        act satisfies never;
+        action satisfies never;
     }
   };
   const hooks: ShellHooks[] = [];
@@ -134,13 +135,14 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
     ownNode: scenario.ownNode,
     hooks,
     main: async (ports) => {
-      // It is not started again after its run has ended: it has no `unfinished` for the boot unit to find (systemd/proxroll-resume.service).
+      // The agent does not restart after its run has finished, because the boot unit finds no `unfinished` file
+      // (systemd/proxroll-resume.service).
       if (journal.some(({ by, event }) => by === scenario.ownNode && event.type === 'run.finished')) return { kind: 'finished' };
       stop = new AbortController();
       away = false;
       startsMs.push(clock.now());
       const { only, approved, trigger } = scenario;
-      const life: AgentProcessContext = {
+      const processContext: AgentProcessContext = {
         config,
         only,
         stop: stop.signal,
@@ -149,7 +151,7 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
         onApproval,
         ...omitUndefined({ approved, trigger }),
       };
-      const ending = await main(ports, life).catch((error: unknown): ScenarioEnding => {
+      const ending = await main(ports, processContext).catch((error: unknown): ScenarioEnding => {
         const why = error instanceof Error ? error.message : String(error);
         say(`ended with an error: ${why}`);
         return { kind: 'failed', why };
@@ -159,46 +161,50 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
     },
     isOver: (ending) => {
       if (ending.kind === 'finished' || ending.kind === 'abandoned') return true;
-      // What strikes once all tries are used up, in a life that the scenario itself began, is mended like all else.
-      const isNew = patienceIsOver && !hasFailed && ending.kind === 'failed';
-      if (options.patience !== undefined && (late < options.patience.times || isNew)) {
+      // The operator also repairs one failure that happens after all attempts are used up, in a process that the scenario
+      // itself started.
+      const isNew = hasGivenUp && !hasFailed && ending.kind === 'failed';
+      if (options.resumePolicy !== undefined && (resumeAttempts < options.resumePolicy.times || isNew)) {
         if (isNew) hasFailed = true;
-        patienceIsOver = false;
-        setbacks.push(ending);
-        startAgain(options.patience, ending);
+        hasGivenUp = false;
+        earlierEndings.push(ending);
+        startAgain(options.resumePolicy, ending);
         return false;
       }
-      patienceIsOver = true;
+      hasGivenUp = true;
       if (!triggers.waiting || (ending.kind !== 'paused' && ending.kind !== 'failed')) return true;
       waiting = ending;
       return false;
     },
   });
-  /** A person leaves an agent that is at work, and waits for a node that is dark; what ended later is waited for on its own. */
-  const startAgain = (patience: ResumePolicy, ending: ScenarioEnding): void => {
-    const ended = setbacks.length;
-    world.timers.after(patience.afterMs, () => {
-      if (patienceIsOver || setbacks.length !== ended) return;
+  /** The operator leaves a running agent alone and waits for a node that is down. A later failure schedules its own restart. */
+  const startAgain = (policy: ResumePolicy, ending: ScenarioEnding): void => {
+    const ended = earlierEndings.length;
+    world.timers.after(policy.afterMs, () => {
+      if (hasGivenUp || earlierEndings.length !== ended) return;
       if (!agent.alive) {
-        // Only their own tries wear them out: a fault may have its service started by others.
-        if (clock.elapsed() >= (patience.forgivesMs ?? 0)) late++;
-        patience.mends?.(scene, ending);
+        // Only the operator's own attempts count, because a fault may also restart the service.
+        if (clock.elapsed() >= (policy.gracePeriodMs ?? 0)) resumeAttempts++;
+        policy.repair?.(context, ending);
         agent.start();
       }
-      startAgain(patience, ending);
+      startAgain(policy, ending);
     });
   };
-  /** Peers say that its node is not back. Whoever finds that node up, with a reboot that never came, starts it again. */
-  const heedGuard = ({ afterMs }: ResumePolicy): void => {
+  /**
+   * Peers have reported that the agent's node is not back. If that node is up because its reboot never happened, the operator
+   * restarts the agent.
+   */
+  const reactToGuard = ({ afterMs }: ResumePolicy): void => {
     world.timers.after(afterMs, () => {
       if (!away || !world.node(scenario.ownNode).alive) return;
       agent.kill();
       agent.start();
     });
   };
-  /** It has a disk of its own, and nobody starts it again. */
+  /** Starts a second agent on another node. It has its own disk and is never restarted. */
   const startAnother = (node: string): void => {
-    const sayThere = (line: string): void => say(`(on ${node}) ${line}`);
+    const logOnOtherNode = (line: string): void => say(`(on ${node}) ${line}`);
     const other = new SimAgent({
       world,
       clock,
@@ -210,46 +216,46 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
               config,
               only: [],
               stop: new AbortController().signal,
-              say: sayThere,
+              say: logOnOtherNode,
               onEvent: (event, line) => {
-                sayThere(line);
-                journaled(node, event);
+                logOnOtherNode(line);
+                recordEvent(node, event);
               },
             }),
     });
     other.start();
   };
-  const scene: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person };
-  hooks.push(...(options.hooks ?? []).map((hook) => hook(scene)), calls);
-  /** Fallen due, and not struck before their delay is over. */
+  const context: FaultContext = { world, agent: agent as SimAgent<unknown>, calls, person };
+  hooks.push(...(options.hooks ?? []).map((hook) => hook(context)), calls);
+  /** These actions have been triggered, but their delay has not passed yet. */
   const delayed = new Set<ScenarioAction>();
-  const fire = (deeds: readonly ScenarioAction[]): void => {
-    for (const deed of deeds) {
-      const { when, fault } = deed;
+  const fire = (actions: readonly ScenarioAction[]): void => {
+    for (const action of actions) {
+      const { when, fault } = action;
       if (when.afterMs === 0) {
-        injectFault(scene, fault);
+        injectFault(context, fault);
         continue;
       }
-      delayed.add(deed);
+      delayed.add(action);
       world.timers.after(when.afterMs, () => {
-        delayed.delete(deed);
-        injectFault(scene, fault);
+        delayed.delete(action);
+        injectFault(context, fault);
       });
     }
   };
-  const journaled = (by: string, event: RunEvent): void =>
+  const recordEvent = (by: string, event: RunEvent): void =>
     void journal.push({ at: world.log.entries.length, atMs: clock.now(), wallMs: clock.now() + agent.clockAheadMs, by, event });
   const onEvent = (event: RunEvent, line: string): void => {
     print('agent', line);
-    journaled(scenario.ownNode, event);
-    fire(triggers.ofRun(event));
+    recordEvent(scenario.ownNode, event);
+    fire(triggers.onRunEvent(event));
   };
   world.log.listen((fact) => {
-    if (fact.told) print(fact.subject, fact.text);
+    if (fact.isPrinted) print(fact.subject, fact.text);
     if (getStepCausingEvent(fact.event) !== undefined) holders.set(fact.index, world.pmxcfs.made.get(lockPath)?.owner);
-    if (fact.event.type === 'guard.spoke' && fact.event.awaited === scenario.ownNode && options.patience !== undefined)
-      heedGuard(options.patience);
-    fire(triggers.ofFact(fact.event));
+    if (fact.event.type === 'guard.spoke' && fact.event.awaited === scenario.ownNode && options.resumePolicy !== undefined)
+      reactToGuard(options.resumePolicy);
+    fire(triggers.onWorldEvent(fact.event));
   });
 
   fire(triggers.atStart());
@@ -287,9 +293,9 @@ export async function runScenario(scenario: Scenario, main: AgentMain, given: Sc
     ...[...triggers.unfired, ...[...delayed].map(({ when }) => when.text)].map(
       (text) => `'${text}' never happened, so its fault proves nothing`,
     ),
-    ...calls.unstruck.map((title) => `'${title}' met no call, so it proves nothing`),
+    ...calls.untriggered.map((title) => `'${title}' met no call, so it proves nothing`),
   ];
-  return { ending, setbacks, log, problems, world, calls: agent.calls, writes: agent.disk.writes, tookMs: clock.elapsed() };
+  return { ending, earlierEndings, log, problems, world, calls: agent.calls, writes: agent.disk.writes, tookMs: clock.elapsed() };
 }
 
 function formatElapsedTime(ms: number): string {

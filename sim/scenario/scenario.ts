@@ -1,6 +1,6 @@
 /**
- * A scenario: a settled world with differences, what goes wrong in it and when, and what must be true in the end (house
- * style 3.2). An unknown word fails by its name with file and line.
+ * Parses a scenario file: a preset world with overrides, the faults and their triggers, and the expected final state. An
+ * unknown key is reported with its file and line.
  */
 import { z } from 'zod';
 import { coerceConfigValues } from '../../src/config/parsing/coerce-values.ts';
@@ -19,28 +19,28 @@ import { presetWorlds } from '../world/presets.ts';
 
 export interface Scenario {
   readonly file: string;
-  /** One, phrased with *must*: the title of its test. */
+  /** One sentence that contains the word "must". It is the title of the scenario's test. */
   readonly intent: string;
   readonly world: WorldSpec;
   readonly ownNode: string;
-  /** The nodes a person asked for (`proxroll run --node`); empty means all. */
+  /** The nodes selected with `proxroll run --node`. An empty list means all nodes. */
   readonly only: readonly string[];
-  /** The plan of the beginning was approved: `shown` as by `proxroll run --plan DIGEST`, `stored` as by `proxroll approve`. */
+  /** How the initial plan was approved: `shown` as with `proxroll run --plan DIGEST`, or `stored` as with `proxroll approve`. */
   readonly approved?: 'shown' | 'stored';
-  /** Who begins the run; an operator if missing. */
+  /** Who starts the run. The default is an operator. */
   readonly trigger?: 'timer' | 'operator';
   readonly seed: number;
-  /** proxroll's configuration, as its file would say it. */
+  /** proxroll's configuration, in the form of its configuration file. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly do: readonly ScenarioAction[];
-  /** Faults by chance besides, in two acts; drawn from `seed`. */
+  /** Additional random faults, drawn from `seed`. */
   readonly chance?: FaultSwarm;
   readonly expect: ScenarioExpectations;
 }
 
 export interface ScenarioAction {
   readonly when: ActionTrigger;
-  /** Strikes the how-manieth time, from 1. */
+  /** The occurrence of the trigger at which the fault is injected, counted from 1. */
   readonly nth: number;
   readonly fault: Fault;
 }
@@ -54,7 +54,7 @@ const nodeStateSchema = z.strictObject({
   up: z.boolean().optional(),
   member: z.boolean().optional(),
   kernel: z.string().optional(),
-  /** What it boots from now on, and whether anything is left for one boot only. */
+  /** These keys check the default kernel and any remaining one-time boot entry. */
   'default-kernel': z.string().optional(),
   'boots-once': z.string().optional(),
   whole: z.boolean().optional(),
@@ -70,7 +70,7 @@ const guestStateSchema = z.strictObject({
 });
 
 const expectationsSchema = z.strictObject({
-  /** `away`: its node does not come back, so nobody carries the run. */
+  /** `away` means that the node running proxroll never came back. */
   run: z.enum(['finished', 'paused', 'blocked', 'busy', 'abandoned', 'failed', 'away']),
   pause: z.string().optional(),
   nodes: z.record(z.string(), nodeStateSchema).optional(),
@@ -83,7 +83,7 @@ export const scenarioSchema = z.strictObject({
   intent: z.string().regex(/\bmust\b/, "must say with the word 'must' what has to hold"),
   world: z.string().refine((name) => presetWorlds[name] !== undefined, { error: `must be one of ${Object.keys(presetWorlds).join(', ')}` }),
   'own-node': z.string().optional(),
-  /** Where something is pending; the others have nothing to do. All of the world's when missing. */
+  /** The nodes that have pending updates. If omitted, all nodes keep the updates of the preset world. */
   due: z.array(z.string()).optional(),
   only: z.array(z.string()).default([]),
   approved: z.enum(['shown', 'stored']).optional(),
@@ -95,23 +95,41 @@ export const scenarioSchema = z.strictObject({
   expect: expectationsSchema,
 });
 
-/** @throws ScenarioFileError naming file, line and word */
+/**
+ * Parses and validates the text of a scenario file.
+ *
+ * @throws ScenarioFileError with the file, line and key of each problem.
+ */
 export function parseScenario(text: string, file: string): Scenario {
-  const { said, lineOf } = parseYamlWithLines(text, file, scenarioSchema);
-  const { intent, world, seed, only, approved, trigger, config: written, expect, do: deeds, chance, due, 'own-node': own, ...diff } = said;
+  const { said: fields, lineOf } = parseYamlWithLines(text, file, scenarioSchema);
+  const {
+    intent,
+    world,
+    seed,
+    only,
+    approved,
+    trigger,
+    config: written,
+    expect,
+    do: actionEntries,
+    chance,
+    due,
+    'own-node': own,
+    ...diff
+  } = fields;
   const spec = applyWorldOverrides(keepUpdatesOnDueNodes(presetWorlds[world] ?? { nodes: {} }, due), diff);
   const ownNode = own ?? Object.keys(spec.nodes)[0] ?? '';
   if (spec.nodes[ownNode] === undefined) throw new ScenarioFileError(`${file}: own-node: ${world} has no node ${ownNode}`);
   const config = coerceConfigValues(written) as Scenario['config'];
   const problems = [
-    ...listUnknownNames(spec, [...only, ...(due ?? [])], deeds, expect).map((problem) => `${file}: ${problem}`),
+    ...listUnknownNames(spec, [...only, ...(due ?? [])], actionEntries, expect).map((problem) => `${file}: ${problem}`),
     ...listConfigProblems(config, ['config'], lineOf),
-    ...deeds.flatMap(({ said }, index) =>
-      'config' in said ? listConfigProblems(said['config'], ['do', `${index}`, 'config'], lineOf) : [],
+    ...actionEntries.flatMap(({ fields }, index) =>
+      'config' in fields ? listConfigProblems(fields['config'], ['do', `${index}`, 'config'], lineOf) : [],
     ),
   ];
   if (problems.length > 0) throw new ScenarioFileError(problems.join('\n'));
-  const strikes = deeds.map(({ when, only: nth = '1', fault }): ScenarioAction => ({ when, nth: Number.parseInt(nth, 10), fault }));
+  const actions = actionEntries.map(({ when, only: nth = '1', fault }): ScenarioAction => ({ when, nth: Number.parseInt(nth, 10), fault }));
   return {
     file,
     intent,
@@ -120,7 +138,7 @@ export function parseScenario(text: string, file: string): Scenario {
     only,
     seed,
     config,
-    do: strikes,
+    do: actions,
     ...(chance === undefined ? {} : { chance }),
     ...(approved === undefined ? {} : { approved }),
     ...(trigger === undefined ? {} : { trigger }),
@@ -131,40 +149,44 @@ export function parseScenario(text: string, file: string): Scenario {
 function keepUpdatesOnDueNodes(world: WorldSpec, due: readonly string[] | undefined): WorldSpec {
   if (due === undefined) return world;
   const nodes = Object.entries(world.nodes).map(([name, node]): [string, NodeSpec] => {
-    const { pending: _pending, newKernel: _newKernel, ...settled } = node;
-    return [name, due.includes(name) ? node : settled];
+    const { pending: _pending, newKernel: _newKernel, ...upToDate } = node;
+    return [name, due.includes(name) ? node : upToDate];
   });
   return { ...world, nodes: Object.fromEntries(nodes) };
 }
 
-/** @param at where the configuration stands in the file */
+/**
+ * Validates a proxroll configuration inside a scenario.
+ *
+ * @param at The path of the configuration within the file.
+ */
 function listConfigProblems(config: unknown, at: readonly string[], lineOf: (path: readonly string[]) => string): readonly string[] {
   const issues = configSchema.safeParse(config).error?.issues ?? [];
   return describeSchemaIssues(issues, config).map(({ path, what }) => `${lineOf([...at, ...path])}: ${at.join('.')}: ${what}`);
 }
 
-/** Nodes, guests and storages that are spoken of and are not there: an expectation about nobody would always hold. */
+/** Lists the nodes, guests and storages that are mentioned but do not exist. An expectation about them would always pass. */
 function listUnknownNames(
   spec: WorldSpec,
   named: readonly string[],
-  deeds: readonly ParsedScenarioAction[],
+  actionEntries: readonly ParsedScenarioAction[],
   { nodes = {}, guests = {} }: ScenarioExpectations,
 ): string[] {
   const knownNodes = new Set(Object.keys(spec.nodes));
-  const appearing = deeds.flatMap(({ said }) => ('appears-on' in said ? [String(said['guest'])] : []));
+  const appearing = actionEntries.flatMap(({ fields }) => ('appears-on' in fields ? [String(fields['guest'])] : []));
   const knownGuests = new Set([...Object.keys(spec.guests ?? {}), ...appearing]);
-  // A guest that the world does not have yet may lack words that a guest needs.
+  // A guest that is not in the preset world may lack required keys.
   const placed: readonly (readonly [string, Partial<GuestSpec>])[] = Object.entries(spec.guests ?? {});
   const expected = (names: object): readonly string[] => Object.keys(names).filter((name) => name !== 'each');
-  const spokenNodes = [
+  const mentionedNodes = [
     ...named,
     ...expected(nodes),
-    ...deeds.flatMap((deed) => [...deed.when.nodes, ...listMentionedNodes(deed)]),
+    ...actionEntries.flatMap((action) => [...action.when.nodes, ...listMentionedNodes(action)]),
     ...placed.flatMap(([, { on }]) => on ?? []),
   ];
-  const spokenGuests = [
+  const mentionedGuests = [
     ...expected(guests),
-    ...deeds.flatMap((deed) => [...deed.when.guests, ...('guest' in deed.said ? [String(deed.said['guest'])] : [])]),
+    ...actionEntries.flatMap((action) => [...action.when.guests, ...('guest' in action.fields ? [String(action.fields['guest'])] : [])]),
   ];
   const systems = new Set([
     ...placed.map(([vmid, { kind, name }]) => `${kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name ?? ''})`),
@@ -175,16 +197,16 @@ function listUnknownNames(
   return [
     ...placed.filter(([, { on }]) => on === undefined).map(([vmid]) => `guests.${vmid}: on: must name its node`),
     ...[...new Set(storages)].filter((name) => !knownStorages.has(name)).map((name) => `this world has no storage ${name}`),
-    ...[...new Set(spokenNodes)]
+    ...[...new Set(mentionedNodes)]
       .filter((name) => !knownNodes.has(name) && !systems.has(name))
       .map((name) => `this world has no node ${name}`),
-    ...[...new Set(spokenGuests)].filter((vmid) => !knownGuests.has(vmid)).map((vmid) => `this world has no guest ${vmid}`),
+    ...[...new Set(mentionedGuests)].filter((vmid) => !knownGuests.has(vmid)).map((vmid) => `this world has no guest ${vmid}`),
   ];
 }
 
-function listMentionedNodes({ said: words }: ParsedScenarioAction): readonly string[] {
+function listMentionedNodes({ fields: words }: ParsedScenarioAction): readonly string[] {
   return ['node', 'on', 'host', 'is-moved-to', 'appears-on'].flatMap((word) => {
-    const said = words[word];
-    return typeof said === 'string' ? [said] : Array.isArray(said) ? said.map(String) : [];
+    const fields = words[word];
+    return typeof fields === 'string' ? [fields] : Array.isArray(fields) ? fields.map(String) : [];
   });
 }

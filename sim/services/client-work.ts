@@ -1,4 +1,4 @@
-/** Clients at work on a machine that serves others: they are cut off when it goes down. */
+/** Backup tasks and file writes of a server's clients. They are interrupted if the server goes down. */
 import type { SimNode } from '../hosts/node.ts';
 import type { SimFileWriter } from './server-state.ts';
 import type { ClientWorkSpec } from '../world/spec.ts';
@@ -7,7 +7,7 @@ import type { SimEnvironment } from '../world/environment.ts';
 export function startClientWork(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, work: readonly ClientWorkSpec[]): void {
   for (const { task, writer, of, afterMs, forMs } of work) {
     const begin = (): void => {
-      // What goes down takes no connection any more.
+      // A machine that is shutting down accepts no new connections.
       if (node.power !== 'up') return;
       if (task !== undefined) startBackupTask(world, node, task, of, forMs);
       if (writer !== undefined) startFileWriter(world, node, { user: writer, file: of }, forMs);
@@ -17,22 +17,26 @@ export function startClientWork(world: Pick<SimEnvironment, 'timers' | 'log'>, n
   }
 }
 
-/** In a datastore that is closed it fails at once. */
+/** A task on a datastore in maintenance mode fails immediately. */
 function startBackupTask(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, type: string, id: string, forMs: number): void {
   const store = id.split(':')[0] ?? '';
   if ((node.serving.stores.get(store) ?? '') !== '') return;
   const task = { pid: node.nextPid(), startedAtS: Math.floor(world.timers.now() / 1000), type, id };
   node.backupTasks = [...node.backupTasks, task];
-  world.timers.after(forMs, () => (node.backupTasks = node.backupTasks.filter((one) => one !== task)));
+  world.timers.after(forMs, () => (node.backupTasks = node.backupTasks.filter((other) => other !== task)));
 }
 
 function startFileWriter(world: Pick<SimEnvironment, 'timers' | 'log'>, node: SimNode, writer: SimFileWriter, forMs: number): void {
   if (!node.services.includes('smbd.service')) return;
   node.serving.writers = [...node.serving.writers, writer];
-  world.timers.after(forMs, () => (node.serving.writers = node.serving.writers.filter((one) => one !== writer)));
+  world.timers.after(forMs, () => (node.serving.writers = node.serving.writers.filter((other) => other !== writer)));
 }
 
-/** The machine goes down, or its file server ends. @param why as it is told of the machine */
+/**
+ * Interrupts the clients because the machine goes down or its file server stops.
+ *
+ * @param why The reason to log.
+ */
 export function interruptClientWork(
   world: Pick<SimEnvironment, 'timers' | 'log'>,
   node: SimNode,

@@ -1,4 +1,7 @@
-/** Exporters of Debian on simulated machines, as their recordings show them: what they are started with, where they listen, and how they fail. */
+/**
+ * Debian's Prometheus exporters on simulated machines, modelled on recordings: their arguments, their listening sockets and
+ * their failures.
+ */
 import { exporterNames, getExporterPackageName, getDefaultExporterPort, type ExporterName } from '../../src/model/packages/exporter.ts';
 import type { PackageSpec, PveMajor } from '../world/spec.ts';
 import type { SimAptState } from '../packages/apt-state.ts';
@@ -9,7 +12,7 @@ interface TimerWorld {
   readonly timers: SimTimers;
 }
 
-/** As much of a machine as an exporter has to do with. */
+/** The parts of a host that an exporter depends on. */
 interface ExporterHost {
   readonly pve: PveMajor;
   readonly apt: SimAptState;
@@ -23,7 +26,7 @@ interface ExporterHost {
   failedUnits: string[];
 }
 
-/** As they come with their package (recorded). */
+/** Returns the defaults file as the Debian package ships it (recorded). */
 const getPackagedDefaults = (kind: ExporterName): string => `# Set the command-line arguments to pass to the server.
 # Due to shell escaping, to pass backslashes for regexes, you need to double
 # them (\\\\d for \\d). If running under systemd, you need to double them again
@@ -41,29 +44,34 @@ export const getExporterDefaultsPath = (kind: ExporterName): string => `/etc/def
 export const getExporterUnitName = (kind: ExporterName): string => `${getExporterPackageName(kind)}.service`;
 const getDropInPath = (kind: ExporterName): string => `/etc/systemd/system/${getExporterUnitName(kind)}.d/proxroll.conf`;
 
-/** @param unit with its suffix or without */
+/**
+ * Returns the exporter that a unit runs.
+ *
+ * @param unit The unit name, with or without `.service`.
+ */
 export function findExporterByUnit(unit: string): ExporterName | undefined {
   return exporterNames.find((kind) => unit.replace(/\.service$/, '') === getExporterPackageName(kind));
 }
 
-/** What a machine can get by this name. */
-export function findExporterPackage(word: string, { pve }: Pick<ExporterHost, 'pve'>): PackageSpec | undefined {
-  if (word === 'qemu-guest-agent') return { name: word, to: '1:10.0.6+ds-0+deb13u2', origin: 'Debian:stable', bytes: 500_000 };
-  const kind = findExporterByUnit(word);
-  return kind === undefined ? undefined : { name: word, to: exporterVersions[kind][pve], origin: 'Debian:stable', bytes: 4_700_000 };
+/** Returns the exporter or guest agent package with this name, if the repository offers it. */
+export function findExporterPackage(packageName: string, { pve }: Pick<ExporterHost, 'pve'>): PackageSpec | undefined {
+  if (packageName === 'qemu-guest-agent')
+    return { name: packageName, to: '1:10.0.6+ds-0+deb13u2', origin: 'Debian:stable', bytes: 500_000 };
+  const kind = findExporterByUnit(packageName);
+  return kind === undefined ? undefined : { name: packageName, to: exporterVersions[kind][pve], origin: 'Debian:stable', bytes: 4_700_000 };
 }
 
-/** The boot in which its machine was when the world began, which gets its name later. */
+/** This placeholder stands for the initial boot, whose ID is assigned later. */
 const initialBootId = '';
 
 interface ExporterStart {
-  /** Its arguments, as its file had them then. */
+  /** The arguments that the defaults file contained at the start. */
   readonly args: string;
   readonly bootId: string;
   readonly atMs: number;
 }
 
-/** Those that run, or try to. */
+/** The exporters that are running or restarting on each host. */
 const startsByHost = new WeakMap<ExporterHost, Map<ExporterName, ExporterStart>>();
 
 function getExporterStarts(node: ExporterHost): Map<ExporterName, ExporterStart> {
@@ -76,7 +84,11 @@ export function readExporterArgs(node: ExporterHost, kind: ExporterName): string
   return /^ARGS="((?:\\.|[^"])*)"/m.exec(node.files.get(getExporterDefaultsPath(kind)) ?? '')?.[1]?.replaceAll('\\"', '"') ?? '';
 }
 
-/** Its package is set up: settings that are there stay, and its service runs. @param world missing for what was there when the world began */
+/**
+ * Simulates the package's postinst, which keeps existing settings and starts the service.
+ *
+ * @param world Omitted for an exporter that was installed before the simulation.
+ */
 export function setUpExporterPackage(node: ExporterHost, kind: ExporterName, world?: TimerWorld): void {
   if (!node.files.has(getExporterDefaultsPath(kind))) node.files.set(getExporterDefaultsPath(kind), getPackagedDefaults(kind));
   node.enabledServices = [...new Set([...node.enabledServices, getExporterUnitName(kind)])];
@@ -86,14 +98,16 @@ export function setUpExporterPackage(node: ExporterHost, kind: ExporterName, wor
   } else if (!node.services.includes(getExporterUnitName(kind))) startSimExporter(world, node, kind);
 }
 
-/** What keeps it from running, as it says it itself. */
+/** Returns the error that the exporter would print at startup, if any. */
 function findStartupError(node: ExporterHost, kind: ExporterName): string | undefined {
   const args = readExporterArgs(node, kind);
-  const odd = /(?:^|\s)-{1,2}(?!-)(?!(?:no-)?(?:collector|config|history|log|path|procnames|timeout|web)\b)([\w.-]+)/.exec(args)?.[1];
-  if (odd !== undefined) return `${getExporterPackageName(kind)}: error: unknown long flag '--${odd}', try --help`;
+  const unknownFlag = /(?:^|\s)-{1,2}(?!-)(?!(?:no-)?(?:collector|config|history|log|path|procnames|timeout|web)\b)([\w.-]+)/.exec(
+    args,
+  )?.[1];
+  if (unknownFlag !== undefined) return `${getExporterPackageName(kind)}: error: unknown long flag '--${unknownFlag}', try --help`;
   const { address, port } = parseListenAddress(kind, args);
-  const own = listListeningSockets(node).filter((one) => one.unit !== getExporterUnitName(kind));
-  const isTaken = own.some((one) => one.port === port && (one.address === '*' || address === '*' || one.address === address));
+  const own = listListeningSockets(node).filter((socket) => socket.unit !== getExporterUnitName(kind));
+  const isTaken = own.some((socket) => socket.port === port && (socket.address === '*' || address === '*' || socket.address === address));
   return isTaken ? `err="listen tcp ${address === '*' ? '' : address}:${port}: bind: address already in use"` : undefined;
 }
 
@@ -137,7 +151,7 @@ export function getSimExporterState(node: ExporterHost, kind: ExporterName): Sim
   return getExporterStarts(node).get(kind)?.bootId === node.bootId ? 'trying' : 'down';
 }
 
-/** With each start of its machine it reads its file anew. */
+/** An exporter rereads its defaults file at every boot. */
 function getCurrentStart(node: ExporterHost, kind: ExporterName): Pick<ExporterStart, 'args' | 'atMs'> {
   const first = getExporterStarts(node).get(kind);
   if (first?.bootId === initialBootId) getExporterStarts(node).set(kind, { ...first, bootId: node.bootId });
@@ -145,7 +159,7 @@ function getCurrentStart(node: ExporterHost, kind: ExporterName): Pick<ExporterS
   return started?.bootId === node.bootId ? started : { args: readExporterArgs(node, kind), atMs: node.bootedAtMs };
 }
 
-/** A service that was started before its file was changed runs on with the old settings. */
+/** Returns whether the running exporter uses the current defaults file. One that started before a change keeps its old settings. */
 export function isExporterConfigLoaded(node: ExporterHost, kind: ExporterName): boolean {
   return getCurrentStart(node, kind).args === readExporterArgs(node, kind);
 }
@@ -160,7 +174,7 @@ export function getExporterCommandLine(node: ExporterHost, kind: ExporterName): 
 
 interface ListeningSocket {
   readonly unit: string;
-  /** `*` for all. */
+  /** `*` means all addresses. */
   readonly address: string;
   readonly port: number;
   readonly sinceMs: number;

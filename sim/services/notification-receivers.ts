@@ -1,9 +1,9 @@
-/** Services that take messages, as strict as the real ones: Discord, ntfy and Gotify. */
+/** Simulated Discord, ntfy and Gotify services, which validate requests as strictly as the real ones. */
 import { z } from 'zod';
 import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
 import type { SimHttpService } from '../runtime/http.ts';
 
-/** What a service keeps of one message. */
+/** One message as the service has stored it. */
 export interface ReceivedNotification {
   readonly title: string;
   readonly text: string;
@@ -15,7 +15,7 @@ export interface SimNotificationReceiver {
   readonly kept: ReceivedNotification[];
 }
 
-/** Discord refuses names without a dot. */
+/** Discord rejects links whose host name has no dot. */
 const publicLink = z.url({ protocol: /^https?$/, hostname: /\.|^\[/ }).max(512);
 const linkButton = z.strictObject({ type: z.literal(2), style: z.literal(5), label: z.string().min(1).max(80), url: publicLink });
 
@@ -49,7 +49,11 @@ const discordBody = z.strictObject({
     .optional(),
 });
 
-/** @param path of the webhook: `/api/webhooks/ID/TOKEN` */
+/**
+ * Creates a simulated Discord webhook.
+ *
+ * @param path The webhook's path: `/api/webhooks/ID/TOKEN`.
+ */
 export function createSimDiscord(path: string): SimNotificationReceiver {
   const kept: ReceivedNotification[] = [];
   let recent: readonly number[] = [];
@@ -59,7 +63,7 @@ export function createSimDiscord(path: string): SimNotificationReceiver {
       const url = new URL(request.url);
       if (url.pathname !== path) return jsonResponse(404, { message: 'Unknown Webhook', code: 10015 });
       if (request.method === 'GET') return jsonResponse(200, { id: '1', type: 1, name: 'proxroll' });
-      recent = recent.filter((at) => nowMs - at < 2000);
+      recent = recent.filter((index) => nowMs - index < 2000);
       if (recent.length >= 5)
         return jsonResponse(429, { message: 'You are being rate limited.', retry_after: 1.337, global: false }, { 'retry-after': '2' });
       recent = [...recent, nowMs];
@@ -67,18 +71,18 @@ export function createSimDiscord(path: string): SimNotificationReceiver {
       if (!parsed.success) return jsonResponse(400, { message: 'Invalid Form Body', code: 50035, errors: parsed.error.issues });
       const { embeds, components, ...rest } = parsed.data;
       const shown = url.searchParams.get('with_components') === 'true' && components !== undefined ? { components } : {};
-      const size = embeds.reduce((sum, one) => sum + getEmbedLength(one), 0);
+      const size = embeds.reduce((sum, item) => sum + getEmbedLength(item), 0);
       if (size > 6000) return jsonResponse(400, { message: 'Invalid Form Body', code: 50035, errors: { embeds: `${size} characters` } });
       kept.push({ title: embeds[0]?.title ?? '', text: embeds[0]?.description ?? '', body: { embeds, ...rest, ...shown } });
-      // Without it nobody is told whether the message was kept.
+      // Without `wait=true`, Discord does not confirm that the message was stored.
       return url.searchParams.get('wait') === 'true' ? jsonResponse(200, { id: '2', type: 0 }) : { status: 204, headers: {}, body: '' };
     },
   };
 }
 
 function getEmbedLength({ title = '', description = '', fields = [], footer }: z.infer<typeof embed>): number {
-  const ofFields = fields.reduce((sum, field) => sum + field.name.length + field.value.length, 0);
-  return title.length + description.length + ofFields + (footer?.text.length ?? 0);
+  const fieldsLength = fields.reduce((sum, field) => sum + field.name.length + field.value.length, 0);
+  return title.length + description.length + fieldsLength + (footer?.text.length ?? 0);
 }
 
 const ntfyBody = z.strictObject({
@@ -94,7 +98,11 @@ const ntfyBody = z.strictObject({
     .optional(),
 });
 
-/** @param token its access token; without one it takes anybody's messages */
+/**
+ * Creates a simulated ntfy server.
+ *
+ * @param token The required access token. Without one, anybody may publish.
+ */
 export function createSimNtfy(token?: string): SimNotificationReceiver {
   const kept: ReceivedNotification[] = [];
   return {
@@ -102,7 +110,7 @@ export function createSimNtfy(token?: string): SimNotificationReceiver {
     answer: (request) => {
       const { pathname } = new URL(request.url);
       const login = request.headers?.['authorization'];
-      // Whatever is asked for: a login that is wrong is refused first, one that is missing only where a topic wants one.
+      // ntfy rejects a wrong token on every path, but a missing token only on protected topics.
       if (token !== undefined && login !== undefined && login !== `Bearer ${token}`)
         return jsonResponse(401, { code: 40101, http: 401, error: 'unauthorized', link: 'https://ntfy.sh/docs/publish/#authentication' });
       if (pathname === '/v1/health') return jsonResponse(200, { healthy: true });
@@ -110,7 +118,7 @@ export function createSimNtfy(token?: string): SimNotificationReceiver {
         return jsonResponse(403, { code: 40301, http: 403, error: 'forbidden', link: 'https://ntfy.sh/docs/publish/#authentication' });
       if (Buffer.byteLength(request.body ?? '') > 8192)
         return jsonResponse(413, { code: 41303, http: 413, error: 'JSON body too large', link: 'https://ntfy.sh/docs/publish/#as-json' });
-      // To a topic's address the very text would be the message, braces and all.
+      // A JSON body that is posted to a topic's URL becomes the literal message text.
       if (pathname !== '/') return jsonResponse(200, { event: 'message', message: request.body });
       const parsed = ntfyBody.safeParse(parseJsonBody(request));
       if (!parsed.success) return jsonResponse(400, { code: 40017, http: 400, error: 'invalid request: body must be message JSON' });
@@ -129,7 +137,11 @@ const gotifyBody = z.strictObject({
   extras: z.record(z.string(), z.unknown()).optional(),
 });
 
-/** @param token of the application */
+/**
+ * Creates a simulated Gotify server.
+ *
+ * @param token The application token.
+ */
 export function createSimGotify(token: string): SimNotificationReceiver {
   const kept: ReceivedNotification[] = [];
   return {

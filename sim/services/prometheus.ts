@@ -1,4 +1,4 @@
-/** A simulated Prometheus: it asks its targets every now and then, and tells whether it got something (recorded from 2.42). */
+/** A simulated Prometheus that scrapes its targets periodically and reports their health (recorded from version 2.42). */
 import { exporterNames } from '../../src/model/packages/exporter.ts';
 import type { HttpResponse, HttpRequest } from '../../src/ports/http.ts';
 import { findExporterSocket } from './exporters.ts';
@@ -12,7 +12,7 @@ interface ScrapeWorld extends SimHosts {
 
 const defaultScrapeIntervalMs = 15_000;
 
-/** @returns nothing for requests to somebody else */
+/** Returns the API response, or `undefined` if the request is for another host. */
 export function handlePrometheusRequest({ url }: HttpRequest, world: ScrapeWorld): HttpResponse | undefined {
   const { prometheus } = world.spec;
   const { host, pathname } = new URL(url);
@@ -26,7 +26,7 @@ function buildTargetRow(target: string, { everyMs = defaultScrapeIntervalMs }: P
   const scrapeUrl = `http://${target}/metrics`;
   const lastMs = Math.floor(world.timers.now() / everyMs) * everyMs;
   const [, address = '', port = ''] = /^(.*):(\d+)$/.exec(target) ?? [];
-  const machine = [...world.nodes, ...world.allMachines].find((one) => one.address === address);
+  const machine = [...world.nodes, ...world.allMachines].find((host) => host.address === address);
   const isUp = machine !== undefined && isScrapeSuccessful(machine, address, Number(port), lastMs);
   return {
     discoveredLabels: { __address__: target, __metrics_path__: '/metrics', __scheme__: 'http', job: 'node' },

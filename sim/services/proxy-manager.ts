@@ -1,6 +1,6 @@
 /**
- * Nginx Proxy Manager as it was recorded (2.15.1): an upload is taken whatever it holds and is shown only once a host is saved, and a pair that does not
- * match lets no host be saved any more.
+ * Nginx Proxy Manager, modelled on recordings of version 2.15.1. An upload is accepted without validation and is served only
+ * after a host is saved. A mismatched key and certificate make every later save fail.
  */
 import { parseCertificateChain, findKeyPairProblem } from '../../src/stages/certificates/x509.ts';
 import { compareVersions } from '../../src/model/packages/version.ts';
@@ -22,29 +22,29 @@ interface CertificateEntry {
   readonly name: string;
   readonly provider: string;
   readonly meta: CertificateMeta;
-  /** What lies in its folder, which nginx reads. */
+  /** The content of the certificate file that nginx reads. */
   file: string;
 }
 
-/** What can use a certificate, by the name of the relation, and since when that can be asked for. */
+/** The kinds of host that can use a certificate, with the first version whose API can expand that relation. */
 const relations = { proxy_hosts: '2.12.3', redirection_hosts: '2.12.3', dead_hosts: '2.12.3', streams: '2.13.0' } as const;
 type Relation = keyof typeof relations;
 
 interface ProxyHost {
   readonly kind: Relation;
   readonly id: number;
-  /** Of a stream its port. */
+  /** The domain name of a host, or the port of a stream. */
   readonly name: string;
   certificate: number;
-  /** Saving a 404 host writes its configuration without the certificate, which it keeps on its pages. */
+  /** Saving a 404 host writes its nginx configuration without the certificate, although the UI still shows it. */
   withoutTls?: true;
 }
 
 export class SimProxyManager implements SimTlsServer {
   readonly entries: CertificateEntry[] = [];
   readonly hosts: readonly ProxyHost[];
-  /** What nginx has read, by the number of the certificate. */
-  #shown = new Map<number, string>();
+  /** The certificates that nginx has loaded, by certificate ID. */
+  #loaded = new Map<number, string>();
   readonly #names: readonly string[];
   readonly #tokens = new Set<string>();
   #ignores: number;
@@ -74,17 +74,21 @@ export class SimProxyManager implements SimTlsServer {
     this.hosts = [...hosted('proxy_hosts', spec.hosts), ...hosted('dead_hosts', spec.deadHosts), ...hosted('streams', spec.streams)];
     this.#ignores = spec.ignoresReloads ?? 0;
     this.#read();
-    this.#names = this.hosts.flatMap((host) => (host.kind !== 'streams' && this.shows(host.name) !== undefined ? [host.name] : []));
+    this.#names = this.hosts.flatMap((host) =>
+      host.kind !== 'streams' && this.getServedCertificate(host.name) !== undefined ? [host.name] : [],
+    );
   }
 
-  shows(name: string, port = this.#sitesPort): string | undefined {
-    const stream = this.hosts.find((one) => one.kind === 'streams' && one.name === `${port}`);
-    if (stream !== undefined) return this.#shown.get(stream.certificate);
+  getServedCertificate(name: string, port = this.#sitesPort): string | undefined {
+    const stream = this.hosts.find((proxyHost) => proxyHost.kind === 'streams' && proxyHost.name === `${port}`);
+    if (stream !== undefined) return this.#loaded.get(stream.certificate);
     const host = this.hosts.find(
-      (one) => one.kind !== 'streams' && (one.name === name || (one.name.startsWith('*.') && name.endsWith(one.name.slice(1)))),
+      (proxyHost) =>
+        proxyHost.kind !== 'streams' &&
+        (proxyHost.name === name || (proxyHost.name.startsWith('*.') && name.endsWith(proxyHost.name.slice(1)))),
     );
     const isServed = port === this.#sitesPort && host !== undefined && host.withoutTls !== true && this.#isOnline(host);
-    return isServed ? this.#shown.get(host.certificate) : undefined;
+    return isServed ? this.#loaded.get(host.certificate) : undefined;
   }
 
   get #sitesPort(): number {
@@ -99,12 +103,12 @@ export class SimProxyManager implements SimTlsServer {
     return this.#names;
   }
 
-  fault(): string | undefined {
-    return this.#isWhole() ? undefined : 'nginx does not accept its configuration';
+  findRestartError(): string | undefined {
+    return this.#isNginxConfigValid() ? undefined : 'nginx does not accept its configuration';
   }
 
   reload(): void {
-    if (this.#isWhole() && this.#ignores-- <= 0) this.#read();
+    if (this.#isNginxConfigValid() && this.#ignores-- <= 0) this.#read();
   }
 
   answer({ method, url, headers = {}, body = '' }: HttpRequest): HttpResponse {
@@ -119,20 +123,23 @@ export class SimProxyManager implements SimTlsServer {
     if (!this.#tokens.has((headers['authorization'] ?? '').replace('Bearer ', '')))
       return jsonResponse(500, { error: { code: 500, message: 'Internal Error' }, debug: { stack: ['JsonWebTokenError: jwt malformed'] } });
     const id = Number(/\/(\d+)(?:\/|$)/.exec(path)?.[1] ?? '0');
-    const entry = this.entries.find((one) => one.id === id);
+    const entry = this.entries.find((entry) => entry.id === id);
     const expand = (searchParams.get('expand') ?? '').split(',').filter((relation) => relation !== '');
     if (path === '/users/me')
       return jsonResponse(200, { id: 2, permissions: { visibility: seesOwn ? 'user' : 'all', proxy_hosts: 'manage' } });
     if (this.spec.readOnly === true) return notFoundResponse(path);
-    if (path.startsWith('/nginx/certificates') && expand.some((one) => compareVersions(version, relations[one as Relation]) < 0))
+    if (
+      path.startsWith('/nginx/certificates') &&
+      expand.some((candidate) => compareVersions(version, relations[candidate as Relation]) < 0)
+    )
       return jsonResponse(500, { error: { code: 500, message: 'Internal Error' } });
     if (method === 'GET' && path === '/nginx/certificates')
       return jsonResponse(
         200,
-        (seesOwn ? [] : this.entries).map((one) => this.#row(one, expand)),
+        (seesOwn ? [] : this.entries).map((entry) => this.#row(entry, expand)),
       );
     if (method === 'POST' && path === '/nginx/certificates') return this.#create(body);
-    const kind = (Object.keys(relations) as readonly Relation[]).find((one) => path.startsWith(`/nginx/${one.replace('_', '-')}`));
+    const kind = (Object.keys(relations) as readonly Relation[]).find((item) => path.startsWith(`/nginx/${item.replace('_', '-')}`));
     if (method === 'GET' && kind !== undefined)
       return jsonResponse(
         200,
@@ -186,20 +193,20 @@ export class SimProxyManager implements SimTlsServer {
       text,
     ]);
     if (parts.length === 0) return jsonResponse(400, { error: 'No files were uploaded' });
-    // A part that is missing stays as it was.
+    // A part that is missing from the upload keeps its old value.
     Object.assign(meta, Object.fromEntries(parts));
     entry.file = [meta.certificate, meta.intermediate_certificate].filter((text) => text !== undefined).join('\n');
     return jsonResponse(200, meta);
   }
 
   #save(kind: Relation, id: number, body: string): HttpResponse {
-    const host = this.hosts.find((one) => one.kind === kind && one.id === id);
+    const host = this.hosts.find((proxyHost) => proxyHost.kind === kind && proxyHost.id === id);
     if (host === undefined) return notFoundResponse(`/nginx/${kind.replace('_', '-')}/${id}`);
     host.certificate = (JSON.parse(body) as { readonly certificate_id?: number }).certificate_id ?? host.certificate;
-    if (!this.#isWhole()) return jsonResponse(500, { error: { code: 500, message: 'Internal Error' } });
+    if (!this.#isNginxConfigValid()) return jsonResponse(500, { error: { code: 500, message: 'Internal Error' } });
     if (kind === 'dead_hosts') host.withoutTls = true;
     this.reload();
-    const entry = this.entries.find((one) => one.id === host.certificate);
+    const entry = this.entries.find((entry) => entry.id === host.certificate);
     return jsonResponse(200, { ...this.#hostRow(host), certificate: entry === undefined ? null : { ...this.#row(entry, []), meta: {} } });
   }
 
@@ -215,8 +222,8 @@ export class SimProxyManager implements SimTlsServer {
     };
   }
 
-  /** `nginx -t`. */
-  #isWhole(): boolean {
+  /** Returns whether `nginx -t` would pass. */
+  #isNginxConfigValid(): boolean {
     return this.#used().every(({ meta }) => findKeyPairProblem(meta.certificate_key ?? '', meta.certificate ?? '') === undefined);
   }
 
@@ -225,7 +232,7 @@ export class SimProxyManager implements SimTlsServer {
   }
 
   #read(): void {
-    this.#shown = new Map(this.#used().map(({ id, file }) => [id, file]));
+    this.#loaded = new Map(this.#used().map(({ id, file }) => [id, file]));
   }
 }
 

@@ -1,4 +1,4 @@
-/** What others need a machine for: a backup server's datastores, a file server's files. */
+/** The state of a machine that serves clients: a backup server's datastores or a file server's open files. */
 
 export interface SimFileWriter {
   readonly user: string;
@@ -7,19 +7,19 @@ export interface SimFileWriter {
 
 export class SimServerState {
   product: 'pbs' | 'omv' | undefined;
-  /** Datastores with the maintenance mode that they are in; empty for none. */
+  /** The maintenance mode of each datastore. An empty string means that the datastore is online. */
   readonly stores = new Map<string, string>();
   writers: readonly SimFileWriter[] = [];
-  /** Parts whose settings were changed and are not in use. */
+  /** The OpenMediaVault modules with unapplied changes. */
   settings: readonly string[] = [];
-  /** What an upgrade adds to them. */
+  /** The modules that an upgrade adds to `settings`. */
   changedByUpgrade: readonly string[] = [];
   renamesLinks = false;
   alsoAt: readonly string[] = [];
   oldSamba = false;
-  /** The version that its daemon runs; that which is installed when missing. */
+  /** The version of the running daemon. `undefined` means the installed version. */
   daemon: string | undefined;
 }
 
-/** Files by which a product is told. */
+/** proxroll recognises each product by the presence of this file. */
 export const productMarkerFiles = { pbs: '/usr/sbin/proxmox-backup-manager', omv: '/usr/sbin/omv-salt' } as const;

@@ -1,9 +1,9 @@
-/** The port on which a service of a simulated machine listens, by its unit. */
+/** The port on which each simulated service listens, by unit name. */
 export const portsByService: Readonly<Record<string, number>> = {
   'apt-cacher-ng.service': 3142,
   'grafana-server.service': 3000,
   'nginx.service': 80,
-  // Not Debian's, but as its makers offer it.
+  // This is the upstream exporter, not the one packaged by Debian.
   'node_exporter.service': 9100,
   'pihole-FTL.service': 53,
   'proxmox-backup-proxy.service': 8007,

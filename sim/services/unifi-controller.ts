@@ -1,6 +1,6 @@
 /**
- * Networks under a controller of UniFi, as strict and as late as the real ones: an order is accepted at once and followed later, and a
- * device is as it was when it was last heard of. A switch that restarts takes whoever hangs on it from the others.
+ * A simulated UniFi controller with the strictness and delays of a real one. A command is accepted immediately and executed
+ * later, and a device's data is as old as its last report. A restarting switch disconnects everything plugged into it.
  */
 import { listUnifiControllers } from '../../src/config/machine-settings.ts';
 import type { CredentialsByConfigKey } from '../../src/model/network/credentials.ts';
@@ -15,35 +15,43 @@ import type { SimEnvironment } from '../world/environment.ts';
 
 interface NetworkWorld extends SimEnvironment {
   findNode(name: string): SimNode | undefined;
-  /** Cuts the node's link, or mends it. */
+  /** Disconnects or reconnects the node's network link. */
   cut(name: string, cut: boolean): void;
 }
 
-/** Of the simulated API key, and of the account. */
+/** The simulated controller accepts this API key and this account. */
 export const simulatedUnifiKey = 'simulated-unifi-key';
 export const simulatedUnifiAccount = { user: 'proxroll', password: 'simulated-unifi-password' } as const;
 
-/** What opens all that the configuration names. @param own in place of what opens the simulated ones */
+/**
+ * Returns working credentials for every service that the configuration names.
+ *
+ * @param own Credentials that override the simulated ones.
+ */
 export function buildSimulatedLogins(config: Config, own: CredentialsByConfigKey = {}): CredentialsByConfigKey {
-  const ofControllers = listUnifiControllers(config).map(([name, { login }]) => [
+  const controllerLogins = listUnifiControllers(config).map(([name, { login }]) => [
     `machines.${name}`,
     login === undefined ? { key: simulatedUnifiKey } : simulatedUnifiAccount,
   ]);
-  const ofDevices = listUnifiControllers(config).flatMap(([name, { ssh }]) =>
+  const deviceLogins = listUnifiControllers(config).flatMap(([name, { ssh }]) =>
     ssh?.password === undefined ? [] : [[`machines.${name}.ssh`, simulatedUnifiAccount]],
   );
-  const ofManagers = Object.keys(config.certificates).map((name) => [`certificates.${name}`, { ...simulatedProxyManagerAccount }]);
-  // The simulated Prometheus answers without a login.
-  return { prometheus: {}, ...(Object.fromEntries([...ofControllers, ...ofDevices, ...ofManagers]) as CredentialsByConfigKey), ...own };
+  const managerLogins = Object.keys(config.certificates).map((name) => [`certificates.${name}`, { ...simulatedProxyManagerAccount }]);
+  // The simulated Prometheus needs no login.
+  return {
+    prometheus: {},
+    ...(Object.fromEntries([...controllerLogins, ...deviceLogins, ...managerLogins]) as CredentialsByConfigKey),
+    ...own,
+  };
 }
 
-/** A device reports so often, unless the world says otherwise. */
+/** Devices report at this interval unless the spec sets another. */
 const defaultReportIntervalMs = 25_000;
-/** It is called lost when so many of its reports are missing. */
+/** The controller shows a device as offline after this many missed reports. */
 const lostAfterMissedReports = 2.5;
 const maxLoginsPerMinute = 5;
 const sessionMs = 2 * 3_600_000;
-/** A link of corosync that goes over nothing of this controller. */
+/** This marks a corosync link that does not pass through any device of this controller. */
 const otherNetwork = '-';
 
 interface DeviceBoot {
@@ -53,7 +61,7 @@ interface DeviceBoot {
 
 class SimUnifiDevice {
   readonly starts: DeviceBoot[];
-  /** From when until when it was off, or had no way out. */
+  /** The periods in which the device was off or had no uplink. */
   readonly silences: { readonly fromMs: number; untilMs: number }[] = [];
   on = true;
   installs = false;
@@ -72,8 +80,8 @@ class SimUnifiDevice {
     return this.spec.name ?? this.mac;
   }
 
-  /** When its controller last heard of it. */
-  heardMs(nowMs: number, everyMs: number): number {
+  /** Returns the time of the last report that reached the controller. */
+  getLastReportMs(nowMs: number, everyMs: number): number {
     let heard = Math.floor(nowMs / everyMs) * everyMs;
     for (const { fromMs, untilMs } of [...this.silences].reverse())
       if (heard >= fromMs && heard < untilMs) heard = Math.floor((fromMs - 1) / everyMs) * everyMs;
@@ -91,11 +99,11 @@ class SimUnifiDevice {
 
 export class SimUnifiController {
   readonly devices: readonly SimUnifiDevice[];
-  /** Cuts a node off, or connects it again. */
+  /** Disconnects or reconnects a node. */
   cut: (node: string, isCut: boolean) => void;
-  /** By which hardware address it knows a link of a node. */
+  /** Returns the MAC address by which the controller knows a node's link. */
   macOf = getNodeMacAddress;
-  /** The address of a device: its last three bytes. */
+  /** Returns a device's IP address, which is derived from the last three bytes of its MAC address. */
   addressOf = (mac: string): string =>
     [
       '10',
@@ -104,13 +112,13 @@ export class SimUnifiController {
         .slice(-3)
         .map((byte) => Number.parseInt(byte, 16)),
     ].join('.');
-  /** The MD5 fingerprint of the ssh host key of each device. */
+  /** The MD5 fingerprint of the SSH host key, which all devices share. */
   hostKey = '9b:5e:00:12:34:56:78:9a:bc:de:f0:12:34:56:78:9a';
   #logins: number[] = [];
   #sessions = new Map<string, { readonly token: string; readonly untilMs: number }>();
   readonly #backupMs: number;
   readonly #everyMs: number;
-  /** It answers with a page while it starts. */
+  /** The controller is starting until this time and responds with an HTML error page. */
   #readyMs = 0;
 
   constructor(
@@ -119,25 +127,25 @@ export class SimUnifiController {
     readonly spec: UnifiControllerSpec,
   ) {
     const nowMs = world.timers.now();
-    this.devices = Object.entries(spec.devices).map(([mac, one]) => new SimUnifiDevice(mac, one, nowMs));
+    this.devices = Object.entries(spec.devices).map(([mac, item]) => new SimUnifiDevice(mac, item, nowMs));
     this.#everyMs = spec.reportsEveryMs ?? defaultReportIntervalMs;
     this.#backupMs = nowMs - (spec.backupAgeMs ?? 3_600_000);
     this.cut = (node, isCut) => world.cut(node, isCut);
     this.#connect();
   }
 
-  /** Whether a program on that node gets through to it. */
+  /** Returns whether a program on the node can reach the controller. */
   reaches(node: SimNode): boolean {
     const here = this.spec.cables?.[node.name];
-    return this.#console?.on !== false && (here === undefined || here.some((mac) => this.#reachesOut(mac)));
+    return this.#console?.on !== false && (here === undefined || here.some((mac) => this.#hasUplink(mac)));
   }
 
-  /** Whether a link of corosync connects the two now: each has a network of its own. */
-  joins(one: SimNode, other: SimNode, link: number): boolean {
-    const [from, to] = [one, other].map(({ name }) => this.spec.cables?.[name]?.[link]);
+  /** Returns whether one corosync link currently connects two nodes. Each link is a separate network. */
+  joins(host: SimNode, other: SimNode, link: number): boolean {
+    const [from, to] = [host, other].map(({ name }) => this.spec.cables?.[name]?.[link]);
     if (from === undefined || to === undefined) return true;
-    return this.#reached(one.name, [
-      [one.name, [from]],
+    return this.#reached(host.name, [
+      [host.name, [from]],
       [other.name, [to]],
     ]).has(other.name);
   }
@@ -147,33 +155,33 @@ export class SimUnifiController {
     const nowMs = world.timers.now();
     if (nowMs < this.#readyMs) return { status: 502, headers: { 'content-type': 'text/html' }, body: '<html><body>502</body></html>' };
     const { pathname } = new URL(url);
-    const given = (body === undefined ? {} : JSON.parse(body)) as Readonly<Record<string, unknown>>;
+    const fields = (body === undefined ? {} : JSON.parse(body)) as Readonly<Record<string, unknown>>;
     const { classic = false } = this.spec;
     if (pathname === '/') return { status: classic ? 302 : 200, headers: { 'content-type': 'text/html' }, body: '<html></html>' };
-    if (pathname === (classic ? '/api/login' : '/api/auth/login')) return this.#login(given, nowMs);
-    const refused = this.#refused(headers, method, nowMs);
+    if (pathname === (classic ? '/api/login' : '/api/auth/login')) return this.#login(fields, nowMs);
+    const refused = this.#checkAuthentication(headers, method, nowMs);
     if (refused !== undefined) return refused;
-    if (pathname === '/api/system/reboot') return this.#ordered(this.#console, 'restart');
+    if (pathname === '/api/system/reboot') return this.#handleCommand(this.#console, 'restart');
     const prefix = classic ? '' : '/proxy/network';
     const own = this.spec.site ?? 'default';
     if (pathname === `${prefix}/api/self/sites`)
       return rowsResponse([{ name: own, desc: 'Default', role: this.spec.readOnly === true ? 'readonly' : 'admin' }]);
     const [, site, path = ''] = pathname.startsWith(prefix) ? (/^\/api\/s\/([^/]+)\/(.*)$/.exec(pathname.slice(prefix.length)) ?? []) : [];
     if (site !== own) return errorResponse(401, 'api.err.NoSiteContext');
-    if (path === 'stat/device') return rowsResponse(this.devices.map((device, at) => this.#row(device, at, nowMs)));
+    if (path === 'stat/device') return rowsResponse(this.devices.map((device, index) => this.#row(device, index, nowMs)));
     if (path === 'stat/sta') return rowsResponse(this.#clients());
-    if (path === 'cmd/backup') return this.#backup(given);
+    if (path === 'cmd/backup') return this.#backup(fields);
     if (path !== 'cmd/devmgr') return errorResponse(404, 'api.err.NotFound');
     if (this.spec.readOnly === true) return errorResponse(403, 'api.err.NoPermission');
-    const device = this.devices.find(({ mac }) => mac === given['mac']);
+    const device = this.devices.find(({ mac }) => mac === fields['mac']);
     if (device === undefined) return errorResponse(400, 'api.err.UnknownDevice');
-    return this.#ordered(device, given['cmd'] === 'upgrade' ? 'upgrade' : 'restart');
+    return this.#handleCommand(device, fields['cmd'] === 'upgrade' ? 'upgrade' : 'restart');
   }
 
-  /** What a command prints on a device, whose shell is that of a small Linux; nothing if nobody gets in. */
-  typed(address: string, argv: Argv): Omit<CommandResult, 'tookMs'> | undefined {
+  /** Runs a command in a device's minimal shell. Returns `undefined` if the device cannot be reached over SSH. */
+  runDeviceCommand(address: string, argv: Argv): Omit<CommandResult, 'tookMs'> | undefined {
     const device = this.devices.find(({ mac }) => this.addressOf(mac) === address);
-    if (device === undefined || device.spec.withoutSsh === true || !this.#reachesOut(device.mac)) return undefined;
+    if (device === undefined || device.spec.withoutSsh === true || !this.#hasUplink(device.mac)) return undefined;
     const line = argv.join(' ');
     const upS = (this.world.timers.now() - (device.starts.at(-1)?.atMs ?? 0)) / 1000;
     if (line === 'reboot') this.#restart(device, undefined);
@@ -220,7 +228,7 @@ export class SimUnifiController {
     return { ...answer, headers: { ...answer.headers, 'set-cookie': cookie, 'x-csrf-token': token } };
   }
 
-  #refused(headers: Readonly<Record<string, string>>, method: string, nowMs: number): HttpResponse | undefined {
+  #checkAuthentication(headers: Readonly<Record<string, string>>, method: string, nowMs: number): HttpResponse | undefined {
     if (headers['x-api-key'] !== undefined && this.spec.classic !== true)
       return headers['x-api-key'] === simulatedUnifiKey ? undefined : jsonResponse(401, { error: { code: 401, message: 'Unauthorized' } });
     const session = this.#sessions.get(/(?:^|; )(?:TOKEN|unifises)=([^;]+)/.exec(headers['cookie'] ?? '')?.[1] ?? '');
@@ -230,7 +238,7 @@ export class SimUnifiController {
     return undefined;
   }
 
-  #ordered(device: SimUnifiDevice | undefined, what: 'restart' | 'upgrade'): HttpResponse | HttpFault {
+  #handleCommand(device: SimUnifiDevice | undefined, what: 'restart' | 'upgrade'): HttpResponse | HttpFault {
     if (device === undefined) return jsonResponse(404, { error: { code: 404, message: 'Not Found' } });
     device.orders++;
     const isLost = device.orders <= (device.spec.losesOrders ?? 0);
@@ -240,7 +248,7 @@ export class SimUnifiController {
     return isLost || device.orders <= (device.spec.losesAnswers ?? 0) ? { fails: 'no-answer' } : rowsResponse([]);
   }
 
-  /** It hears of the order when it reports, and restarts in its own time. */
+  /** The device picks up the command with its next report, and restarts after any download. */
   #begin(device: SimUnifiDevice, version: string | undefined): void {
     const { timers } = this.world;
     device.installs = version !== undefined;
@@ -265,29 +273,29 @@ export class SimUnifiController {
     });
   }
 
-  /** Who is heard of now, and which nodes still have each other. */
+  /** Recomputes which devices reach the controller and which nodes reach each other. */
   #connect(): void {
     const nowMs = this.world.timers.now();
     for (const device of this.devices) {
-      const isOut = !this.#reachesOut(device.mac);
+      const isOut = !this.#hasUplink(device.mac);
       const last = device.silences.at(-1);
       if (isOut && !device.isSilent) device.silences.push({ fromMs: nowMs, untilMs: Number.POSITIVE_INFINITY });
       if (!isOut && last !== undefined && device.isSilent) last.untilMs = nowMs;
     }
     const groups = this.#groups();
-    const largest = [...groups].sort((one, other) => other.length - one.length)[0] ?? [];
+    const largest = [...groups].sort((item, other) => other.length - item.length)[0] ?? [];
     for (const node of groups.flat()) this.cut(node, !largest.includes(node));
   }
 
-  /** Nodes that reach each other over devices that are on. */
+  /** Groups the nodes that reach each other through running devices. */
   #groups(): readonly (readonly string[])[] {
     const cables = Object.entries(this.spec.cables ?? {}).filter(([name]) => this.world.findNode(name) !== undefined);
-    const left = new Set(cables.map(([name]) => name));
+    const ungrouped = new Set(cables.map(([name]) => name));
     const groups: string[][] = [];
-    for (const name of left) {
+    for (const name of ungrouped) {
       const near = this.#reached(name, cables);
-      const group = [...left].filter((other) => near.has(other));
-      for (const one of group) left.delete(one);
+      const group = [...ungrouped].filter((other) => near.has(other));
+      for (const candidate of group) ungrouped.delete(candidate);
       groups.push(group);
     }
     return groups;
@@ -311,15 +319,15 @@ export class SimUnifiController {
     return found;
   }
 
-  #reachesOut(mac: string): boolean {
-    const device = this.devices.find((one) => one.mac === mac);
+  #hasUplink(mac: string): boolean {
+    const device = this.devices.find((device) => device.mac === mac);
     if (device === undefined) return mac === otherNetwork;
-    return device.on && (device.spec.uplink === undefined || this.#reachesOut(device.spec.uplink));
+    return device.on && (device.spec.uplink === undefined || this.#hasUplink(device.spec.uplink));
   }
 
-  #row(device: SimUnifiDevice, at: number, nowMs: number): object {
+  #row(device: SimUnifiDevice, index: number, nowMs: number): object {
     const { mac, spec, starts, installs } = device;
-    const heardMs = device.heardMs(nowMs, this.#everyMs);
+    const heardMs = device.getLastReportMs(nowMs, this.#everyMs);
     const start = starts.filter(({ atMs }) => atMs <= heardMs).at(-1) ?? starts[0];
     const isLost = device.isDeaf || nowMs - heardMs > lostAfterMissedReports * this.#everyMs;
     const uptime = Math.floor((heardMs - (start?.atMs ?? 0)) / 1000);
@@ -342,8 +350,8 @@ export class SimUnifiController {
       rollupgrade: false,
       last_seen: Math.floor(heardMs / 1000),
       next_interval: this.#everyMs / 1000,
-      // Older ones only tell how long they run, and nothing of that is left while they are lost.
-      ...(isLost ? {} : { uptime, ...(at % 2 === 0 ? { startup_timestamp: Math.floor((start?.atMs ?? 0) / 1000) } : {}) }),
+      // Older devices report only their uptime, and that field disappears while they are offline.
+      ...(isLost ? {} : { uptime, ...(index % 2 === 0 ? { startup_timestamp: Math.floor((start?.atMs ?? 0) / 1000) } : {}) }),
       ...(spec.uplink === undefined ? {} : { uplink: { type: spec.mesh === true ? 'wireless' : 'wire', uplink_mac: spec.uplink } }),
     };
   }
@@ -368,13 +376,13 @@ export class SimUnifiController {
   }
 
   #backup({ cmd }: Readonly<Record<string, unknown>>): HttpResponse {
-    // A backup that is made on order is for download, and not in the list, which has those of the schedule.
+    // A manual backup is only offered for download. The list contains only scheduled backups.
     if (cmd === 'list-backups') return rowsResponse([{ filename: 'autobackup.unf', type: 'primary', time: this.#backupMs, size: 1 }]);
     return rowsResponse([{ url: '/dl/backup/now.unf' }]);
   }
 }
 
-/** The hardware address of a node, by the link of corosync that it is for. */
+/** Returns the MAC address of a node's interface for one corosync link. */
 export function getNodeMacAddress({ id }: SimNode, link: number): string {
   return `02:00:00:00:${`0${link}`.slice(-2)}:${`0${id.toString(16)}`.slice(-2)}`;
 }

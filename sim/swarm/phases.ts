@@ -1,6 +1,7 @@
 /**
- * The two acts of a run by chance. Safety: faults at will for two virtual hours, the run may pause, nothing may break. Liveness: all
- * faults heal, a person who does what each pause asks for resumes, and the run must come to its end.
+ * A run with random faults has two phases. In the safety phase, faults are injected for two virtual hours; the run may pause,
+ * but no invariant may break. In the liveness phase, all faults heal, a simulated operator follows the advice of each pause and
+ * resumes, and the run must finish.
  */
 import { agentFaults } from '../faults/agent.ts';
 import { injectFault, type FaultContext } from '../faults/fault.ts';
@@ -14,40 +15,46 @@ import type { FaultSwarm } from './swarm.ts';
 const chaosPhaseMs = 2 * 3_600_000;
 const dayMs = 86_400_000;
 const settleMs = 300_000;
-/** In the first act a person looks so often; the second leaves time for the longest deadlines. */
+/** The operator checks on the run at this interval. The number of checks leaves time for the longest timeouts. */
 const checkIntervalMs = 900_000;
 const maxChecks = 6;
 
-/** @param seed of the streams that say when which fault strikes whom @param config of which the person edits what a pause asks for */
+/**
+ * Builds the runner options for both phases.
+ *
+ * @param seed Seeds the random streams that choose each fault, its time and its target.
+ * @param config The configuration that the operator edits when a pause asks for it.
+ */
 export function buildSwarmPhases(
   swarm: FaultSwarm,
   seed: number,
   config: Readonly<Record<string, unknown>>,
-): Required<Pick<ScenarioRunOptions, 'hooks' | 'patience' | 'settleMs' | 'limitMs'>> {
+): Required<Pick<ScenarioRunOptions, 'hooks' | 'resumePolicy' | 'settleMs' | 'limitMs'>> {
   const random = new SeededRandom(seed);
-  const loose = (scene: FaultContext): ShellHooks => {
-    const absenceLeftMs = scheduleAbsence(scene, swarm, random.stream('absence'));
-    scene.world.timers.after(chaosPhaseMs, () => {
-      healAllFaults(scene);
-      scene.agent.startAfter(Math.max(settleMs, absenceLeftMs()));
+  const startFaults = (context: FaultContext): ShellHooks => {
+    const absenceLeftMs = scheduleAbsence(context, swarm, random.stream('absence'));
+    context.world.timers.after(chaosPhaseMs, () => {
+      healAllFaults(context);
+      context.agent.startAfter(Math.max(settleMs, absenceLeftMs()));
     });
-    return startFaultSwarm(scene, swarm, random.stream('faults'), random.stream('call-faults'), chaosPhaseMs);
+    return startFaultSwarm(context, swarm, random.stream('faults'), random.stream('call-faults'), chaosPhaseMs);
   };
   return {
     limitMs: dayMs + (swarm.absenceMs ?? 0),
-    hooks: [loose],
-    patience: { afterMs: checkIntervalMs, times: maxChecks, forgivesMs: chaosPhaseMs, mends: createSimOperator(config) },
+    hooks: [startFaults],
+    resumePolicy: { afterMs: checkIntervalMs, times: maxChecks, gracePeriodMs: chaosPhaseMs, repair: createSimOperator(config) },
     settleMs,
   };
 }
 
 /**
- * Kills the agent for hours or days while a guest is between its snapshot and its verification. Other faults may start it earlier.
+ * Kills the agent for hours or days while a guest is between its snapshot and its verification. Other faults may restart it
+ * earlier.
  *
- * @returns a function that tells how much of the absence is left.
+ * @returns A function that returns the remaining time of the absence.
  */
-function scheduleAbsence(scene: FaultContext, { absenceMs }: FaultSwarm, stream: RandomStream): () => number {
-  const { log, timers, guests } = scene.world;
+function scheduleAbsence(context: FaultContext, { absenceMs }: FaultSwarm, stream: RandomStream): () => number {
+  const { log, timers, guests } = context.world;
   let isScheduled = false;
   let endsAtMs = 0;
   log.listen(({ event }) => {
@@ -56,7 +63,7 @@ function scheduleAbsence(scene: FaultContext, { absenceMs }: FaultSwarm, stream:
     isScheduled = true;
     timers.after(1 + stream.int(120_000), () => {
       endsAtMs = timers.now() + absenceMs;
-      injectFault(scene, agentFaults.kill(absenceMs));
+      injectFault(context, agentFaults.kill(absenceMs));
     });
   });
   return () => endsAtMs - timers.now();

@@ -1,6 +1,6 @@
 /**
- * Faults by chance. A seed enables some kinds and leaves others out, so that every seed has a character of its own; each kind
- * knows how to strike and how to end by itself. What is still there when the faults are over, `heal` mends.
+ * Random faults (swarm testing). Each seed enables only some kinds of fault, so different seeds explore different behaviour.
+ * Most faults end by themselves, and `healAllFaults` repairs whatever remains.
  */
 import { z } from 'zod';
 import { omitUndefined } from '../../src/model/omit-undefined.ts';
@@ -18,128 +18,131 @@ import { GiB } from '../world/spec.ts';
 
 export interface FaultSwarm {
   readonly kinds: readonly string[];
-  /** Between two faults, on average. */
+  /** The mean time between two faults. */
   readonly everyMs: number;
-  /** That a call across the shell fails, or that the agent dies at it. */
+  /** The probability that a shell call fails or that the agent is killed during it. */
   readonly callChance: number;
-  /** The agent is gone for this long, once, shortly after a guest with a snapshot has begun its upgrade. */
+  /** The agent is down for this long, once, shortly after a guest with a snapshot has started its upgrade. */
   readonly absenceMs?: number;
 }
 
-type FaultDraw = (scene: FaultContext, stream: RandomStream) => readonly { readonly fault: Fault; readonly afterMs: number }[];
+type FaultDraw = (context: FaultContext, stream: RandomStream) => readonly { readonly fault: Fault; readonly afterMs: number }[];
 
 const immediately = (fault: Fault): { fault: Fault; afterMs: number }[] => [{ fault, afterMs: 0 }];
 const temporarily = (begin: Fault, end: Fault, afterMs: number) => [...immediately(begin), { fault: end, afterMs }];
 const pickNode = ({ world }: FaultContext, stream: RandomStream): string => stream.pick(world.nodes).name;
-const pickDurationMs = (stream: RandomStream, most: number): number => Math.ceil(60_000 * most * stream.next());
+const pickDurationMs = (stream: RandomStream, maxMinutes: number): number => Math.ceil(60_000 * maxMinutes * stream.next());
 
 const faultDraws: Readonly<Record<string, FaultDraw>> = {
   kill: (_scene, stream) => immediately(agentFaults.kill(pickDurationMs(stream, 10))),
-  'power cycle': (scene, stream) => immediately(nodeFaults.powerCycles(pickNode(scene, stream))),
-  'power off': (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'power cycle': (context, stream) => immediately(nodeFaults.powerCycles(pickNode(context, stream))),
+  'power off': (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(nodeFaults.goesDown(node), nodeFaults.isSwitchedOn(node), pickDurationMs(stream, 30));
   },
-  link: (scene, stream) => {
-    const node = pickNode(scene, stream);
+  link: (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(nodeFaults.losesLink(node), nodeFaults.getsLink(node), pickDurationMs(stream, 5));
   },
-  flapping: (scene, stream) => immediately(nodeFaults.flaps(pickNode(scene, stream), 5_000 + stream.int(20_000), 3)),
-  hang: (scene, stream) => {
-    const node = pickNode(scene, stream);
+  flapping: (context, stream) => immediately(nodeFaults.flaps(pickNode(context, stream), 5_000 + stream.int(20_000), 3)),
+  hang: (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(nodeFaults.hangs(node), nodeFaults.thaws(node), pickDurationMs(stream, 5));
   },
-  'slow boot': (scene, stream) => immediately(nodeFaults.returnsAfter(pickNode(scene, stream), pickDurationMs(stream, 40))),
-  login: (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'slow boot': (context, stream) => immediately(nodeFaults.returnsAfter(pickNode(context, stream), pickDurationMs(stream, 40))),
+  login: (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(nodeFaults.refusesLogin(node), nodeFaults.acceptsLogin(node), pickDurationMs(stream, 10));
   },
-  'apt lock': (scene, stream) => immediately(aptFaults.locked(pickNode(scene, stream), pickDurationMs(stream, 10))),
-  storage: (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'apt lock': (context, stream) => immediately(aptFaults.locked(pickNode(context, stream), pickDurationMs(stream, 10))),
+  storage: (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(nodeFaults.losesStorage(node, 'shared'), nodeFaults.findsStorage(node, 'shared'), pickDurationMs(stream, 10));
   },
-  'guest lock': (scene, stream) => {
-    const vmid = pickGuest(scene, stream);
+  'guest lock': (context, stream) => {
+    const vmid = pickGuest(context, stream);
     return vmid === undefined ? [] : temporarily(guestFaults.isLocked(vmid, 'snapshot'), unlockGuestFault(vmid), pickDurationMs(stream, 5));
   },
-  backup: (scene, stream) => {
-    const vmid = pickGuest(scene, stream);
+  backup: (context, stream) => {
+    const vmid = pickGuest(context, stream);
     return vmid === undefined ? [] : immediately(operatorFaults.startsBackup(vmid, pickDurationMs(stream, 15)));
   },
-  'guest moved': (scene, stream) => {
-    const vmid = pickGuest(scene, stream);
-    return vmid === undefined ? [] : immediately(guestFaults.isMoved(vmid, pickNode(scene, stream)));
+  'guest moved': (context, stream) => {
+    const vmid = pickGuest(context, stream);
+    return vmid === undefined ? [] : immediately(guestFaults.isMoved(vmid, pickNode(context, stream)));
   },
-  'guest appears': (scene, stream) => {
-    const on = pickNode(scene, stream);
-    const appeared = scene.world.log.entries.filter(({ event }) => getFaultEffect(event, 'brings-guest') !== undefined).length;
-    // So many find room on any of these clusters; with more of them a run has every reason to refuse.
+  'guest appears': (context, stream) => {
+    const on = pickNode(context, stream);
+    const appeared = context.world.log.entries.filter(({ event }) => getFaultEffect(event, 'brings-guest') !== undefined).length;
+    // Eight extra guests fit on every generated cluster. With more, a run could rightly refuse to start.
     if (appeared >= 8) return [];
     return immediately(guestFaults.appears(900 + appeared, { on, memoryBytes: GiB }));
   },
-  'guest deleted': (scene, stream) => {
-    const vmid = pickGuest(scene, stream);
-    // A guest that the config names would have to be taken out there first.
-    return vmid === undefined || scene.world.guest(vmid).disks[0]?.storage === 'local' ? [] : immediately(guestFaults.isDeleted(vmid));
+  'guest deleted': (context, stream) => {
+    const vmid = pickGuest(context, stream);
+    // Guests on local storage are named in the configuration, so deleting one would also need a configuration change.
+    return vmid === undefined || context.world.guest(vmid).disks[0]?.storage === 'local' ? [] : immediately(guestFaults.isDeleted(vmid));
   },
   'disk full': (_scene, stream) => temporarily(agentFaults.diskFull(), agentFaults.diskRoomy(), pickDurationMs(stream, 10)),
   clock: (_scene, stream) => immediately(agentFaults.clockJumps((stream.int(120) - 60) * 60_000)),
-  qdevice: (scene, stream) =>
-    scene.world.corosync.qdeviceVotes === 0
+  qdevice: (context, stream) =>
+    context.world.corosync.qdeviceVotes === 0
       ? []
       : temporarily(nodeFaults.qdevice(false), nodeFaults.qdevice(true), pickDurationMs(stream, 20)),
   person: () => immediately(operatorFaults.acts({ kind: 'pauses' })),
   service: () => immediately(operatorFaults.acts({ kind: 'terminates' })),
 };
 
-/** Each is drawn by itself, so that one more of them changes none of the others. */
+/** Each of these kinds is drawn from its own random stream, so adding one does not change the draws for the others. */
 const independentFaultDraws: Readonly<Record<string, FaultDraw>> = {
-  'new kernel hangs': (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'new kernel hangs': (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(nodeFaults.hangsInNewKernel(node), powerOnFault(node), pickDurationMs(stream, 40));
   },
-  'old kernel': (scene, stream) => immediately(nodeFaults.bootsOldKernel(pickNode(scene, stream))),
-  'no fast restart': (scene, stream) => immediately(nodeFaults.panicsInstead(pickNode(scene, stream))),
-  'kernel error': (scene, stream) =>
-    immediately(nodeFaults.returnsWithKernelError(pickNode(scene, stream), 'nvme nvme0: I/O 12 QID 3 timeout, aborting')),
-  'boots without storage': (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'old kernel': (context, stream) => immediately(nodeFaults.bootsOldKernel(pickNode(context, stream))),
+  'no fast restart': (context, stream) => immediately(nodeFaults.panicsInstead(pickNode(context, stream))),
+  'kernel error': (context, stream) =>
+    immediately(nodeFaults.returnsWithKernelError(pickNode(context, stream), 'nvme nvme0: I/O 12 QID 3 timeout, aborting')),
+  'boots without storage': (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(
       nodeFaults.returnsWithoutStorage(node, 'shared'),
       nodeFaults.findsStorage(node, 'shared'),
       pickDurationMs(stream, 40),
     );
   },
-  'boots without guests': (scene, stream) => immediately(nodeFaults.returnsWithoutGuests(pickNode(scene, stream))),
-  'boots without a link': (scene, stream) => immediately(nodeFaults.returnsWithoutCorosyncLink(pickNode(scene, stream), 1)),
-  'next boot': (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'boots without guests': (context, stream) => immediately(nodeFaults.returnsWithoutGuests(pickNode(context, stream))),
+  'boots without a link': (context, stream) => immediately(nodeFaults.returnsWithoutCorosyncLink(pickNode(context, stream), 1)),
+  'next boot': (context, stream) => {
+    const node = pickNode(context, stream);
     const { losesDisk, needsNoDisk, losesName, findsName } = nodeFaults;
     const [begins, ends] = stream.pick([[losesDisk, needsNoDisk] as const, [losesName, findsName] as const]);
     return temporarily(begins(node), ends(node), pickDurationMs(stream, 40));
   },
-  'lists locked': (scene, stream) => immediately(aptFaults.listsLocked(pickNode(scene, stream), pickDurationMs(stream, 5))),
-  'archives locked': (scene, stream) => immediately(aptFaults.archivesLocked(pickNode(scene, stream), pickDurationMs(stream, 5))),
+  'lists locked': (context, stream) => immediately(aptFaults.listsLocked(pickNode(context, stream), pickDurationMs(stream, 5))),
+  'archives locked': (context, stream) => immediately(aptFaults.archivesLocked(pickNode(context, stream), pickDurationMs(stream, 5))),
   'repository moves': (scene, stream) => {
     const { nodes, log } = scene.world;
     const moves = (): number => log.entries.filter(({ event }) => getFaultEffect(event, 'publishes') !== undefined).length;
     const newest = (on: readonly string[]): Fault =>
       aptFaults.published(on, [{ name: 'pve-manager', to: `${nodes[0]?.pve === 8 ? '8.4' : '9.1'}.${20 + moves()}` }]);
-    // A mirror follows the others before long.
-    const late: Fault = { title: 'the mirrors are alike again', inject: (inIt) => newest(nodes.map(({ name }) => name)).inject(inIt) };
+    // The other mirrors catch up after a short time.
+    const late: Fault = {
+      title: 'the mirrors are alike again',
+      inject: (context) => newest(nodes.map(({ name }) => name)).inject(context),
+    };
     return temporarily(newest([pickNode(scene, stream)]), late, stream.chance(0.7) ? 1 : pickDurationMs(stream, 20));
   },
-  'failing postinst': (scene, stream) => {
-    const node = pickNode(scene, stream);
+  'failing postinst': (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(aptFaults.failingPostinst(node, 'pve-manager'), aptFaults.mended(node), pickDurationMs(stream, 30));
   },
-  hold: (scene, stream) => {
-    const node = pickNode(scene, stream);
+  hold: (context, stream) => {
+    const node = pickNode(context, stream);
     return temporarily(operatorFaults.holdsNode(node, 'replacing a disk'), operatorFaults.releasesNode(node), pickDurationMs(stream, 30));
   },
-  'guest refuses': (scene, stream) => {
-    const vmid = pickGuest(scene, stream);
+  'guest refuses': (context, stream) => {
+    const vmid = pickGuest(context, stream);
     return vmid === undefined
       ? []
       : temporarily(guestFaults.refusesMigration(vmid), ifGuestExists(vmid, guestFaults.agreesToMigrate), pickDurationMs(stream, 20));
@@ -149,13 +152,13 @@ const independentFaultDraws: Readonly<Record<string, FaultDraw>> = {
 
 const allFaultDraws = { ...faultDraws, ...independentFaultDraws };
 
-/** The push of a button on a node that may run by now. */
+/** Returns a fault that powers the node on, unless it is already running. */
 function powerOnFault(node: string): Fault {
   const fault = nodeFaults.isSwitchedOn(node);
   return {
     title: fault.title,
-    inject: (scene) => {
-      if (scene.world.node(node).power === 'off') fault.inject(scene);
+    inject: (context) => {
+      if (context.world.node(node).power === 'off') fault.inject(context);
     },
   };
 }
@@ -164,26 +167,26 @@ function unlockGuestFault(vmid: number): Fault {
   return ifGuestExists(vmid, guestFaults.isUnlocked);
 }
 
-/** If it is still there by then. */
+/** Returns a fault that does nothing if the guest has been deleted in the meantime. */
 function ifGuestExists(vmid: number, kind: (vmid: number) => Fault): Fault {
   const fault = kind(vmid);
   return {
     title: fault.title,
-    inject: (scene) => {
-      if (scene.world.guests.find(vmid) !== undefined) fault.inject(scene);
+    inject: (context) => {
+      if (context.world.guests.find(vmid) !== undefined) fault.inject(context);
     },
   };
 }
 
-/** Of those there are; a stopped one may be struck too. */
+/** Picks any existing guest, including stopped ones. */
 function pickGuest({ world }: FaultContext, stream: RandomStream): number | undefined {
   return world.guests.all.length === 0 ? undefined : stream.pick(world.guests.all).vmid;
 }
 
-/** The maintenance windows of seeds are on Sundays, so an absence ends on the same day or a week later. */
+/** Generated maintenance windows are on Sundays, so an absence ends on the same day or a week later. */
 const absenceHours = [1, 3, 8, 7 * 24];
 
-/** Few kinds often, or many kinds seldom. */
+/** Draws the enabled kinds of fault and their frequency from the seed. */
 export function drawFaultSwarm(random: SeededRandom): FaultSwarm {
   const stream = random.stream('swarm');
   const count = 1 + stream.int(6);
@@ -203,7 +206,7 @@ export function formatFaultSwarm({ kinds: names, everyMs, callChance, absenceMs 
   return `${names.join(', ')}, every ${everyMs / 1000} s; ${callChance * 100} % of the calls fail${absence}`;
 }
 
-/** As a scenario says it. */
+/** Parses the `chance` key of a scenario file. */
 export const faultSwarmSchema = z
   .strictObject({
     kinds: z.array(z.enum(Object.keys(allFaultDraws) as [string, ...string[]])).min(1),
@@ -211,11 +214,11 @@ export const faultSwarmSchema = z
     'calls-fail': z.number().min(0).max(1).default(0),
     absence: timeSpanSchema.optional(),
   })
-  .transform((words): FaultSwarm => ({
-    kinds: words.kinds,
-    everyMs: words.every,
-    callChance: words['calls-fail'],
-    ...omitUndefined({ absenceMs: words.absence }),
+  .transform((fields): FaultSwarm => ({
+    kinds: fields.kinds,
+    everyMs: fields.every,
+    callChance: fields['calls-fail'],
+    ...omitUndefined({ absenceMs: fields.absence }),
   }));
 
 export function serializeFaultSwarm({ kinds: names, everyMs, callChance, absenceMs }: FaultSwarm): z.input<typeof faultSwarmSchema> {
@@ -227,38 +230,42 @@ export function serializeFaultSwarm({ kinds: names, everyMs, callChance, absence
   };
 }
 
-/** Lets the swarm loose until `getSpanEndMs` of virtual time. @returns what sits in front of the shell meanwhile */
+/**
+ * Injects random faults until `untilMs` of virtual time has passed.
+ *
+ * @returns Shell hooks that make random calls fail during that time.
+ */
 export function startFaultSwarm(
-  scene: FaultContext,
+  context: FaultContext,
   swarm: FaultSwarm,
   stream: RandomStream,
   calls: RandomStream,
   untilMs: number,
 ): ShellHooks {
-  const { timers } = scene.world;
+  const { timers } = context.world;
   const beganMs = timers.now();
-  const over = (): boolean => timers.now() - beganMs >= untilMs;
+  const isOver = (): boolean => timers.now() - beganMs >= untilMs;
   const next = (): void => {
     timers.after(-Math.log(1 - stream.next()) * swarm.everyMs, () => {
-      if (over()) return;
-      for (const { fault, afterMs } of allFaultDraws[stream.pick(swarm.kinds)]?.(scene, stream) ?? [])
-        if (afterMs === 0) injectFault(scene, fault);
-        else timers.after(afterMs, () => injectFault(scene, fault));
+      if (isOver()) return;
+      for (const { fault, afterMs } of allFaultDraws[stream.pick(swarm.kinds)]?.(context, stream) ?? [])
+        if (afterMs === 0) injectFault(context, fault);
+        else timers.after(afterMs, () => injectFault(context, fault));
       next();
     });
   };
   next();
-  // Where something changes is where it hurts: there it is ten times likelier.
-  const hit = ({ commands }: ShellCall): boolean =>
-    !over() && calls.chance(Math.min(0.5, swarm.callChance * (commands.some(({ effect }) => effect === 'changes') ? 10 : 1)));
+  // Commands that change something fail ten times as often, because a failure there is more dangerous.
+  const shouldFail = ({ commands }: ShellCall): boolean =>
+    !isOver() && calls.chance(Math.min(0.5, swarm.callChance * (commands.some(({ effect }) => effect === 'changes') ? 10 : 1)));
   return {
-    before: (call) => (hit(call) ? drawVerdictBeforeCall(scene, call, calls) : undefined),
-    after: (call) => (hit(call) ? drawVerdictAfterCall(scene, call, calls) : undefined),
+    before: (call) => (shouldFail(call) ? drawVerdictBeforeCall(context, call, calls) : undefined),
+    after: (call) => (shouldFail(call) ? drawVerdictAfterCall(context, call, calls) : undefined),
   };
 }
 
-function drawVerdictBeforeCall(scene: FaultContext, call: ShellCall, stream: RandomStream): ShellHookVerdict {
-  if (stream.chance(0.3)) return killAgent(scene, stream);
+function drawVerdictBeforeCall(context: FaultContext, call: ShellCall, stream: RandomStream): ShellHookVerdict {
+  if (stream.chance(0.3)) return killAgent(context, stream);
   return call.own
     ? {
         do: 'answer',
@@ -267,18 +274,18 @@ function drawVerdictBeforeCall(scene: FaultContext, call: ShellCall, stream: Ran
     : { do: 'fail', kind: stream.pick(['unreachable', 'no-answer']), detail: 'the simulator refused it' };
 }
 
-function drawVerdictAfterCall(scene: FaultContext, _call: ShellCall, stream: RandomStream): ShellHookVerdict {
-  return stream.chance(0.3) ? killAgent(scene, stream) : { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
+function drawVerdictAfterCall(context: FaultContext, _call: ShellCall, stream: RandomStream): ShellHookVerdict {
+  return stream.chance(0.3) ? killAgent(context, stream) : { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
 }
 
-function killAgent(scene: FaultContext, stream: RandomStream): ShellHookVerdict {
-  injectFault(scene, agentFaults.kill(pickDurationMs(stream, 5)));
+function killAgent(context: FaultContext, stream: RandomStream): ShellHookVerdict {
+  injectFault(context, agentFaults.kill(pickDurationMs(stream, 5)));
   return { do: 'never' };
 }
 
-/** The end of all trouble: what was cut is whole, what is off is switched on, what is broken is mended by somebody who knows how. */
+/** Ends all faults: restores network links, powers nodes on and repairs what an administrator could repair. */
 export function healAllFaults({ world, agent }: FaultContext): void {
-  world.log.record({ type: 'fault', text: 'all faults heal', did: { kind: 'heals-all' } });
+  world.log.record({ type: 'fault', text: 'all faults heal', effect: { kind: 'heals-all' } });
   agent.disk.freeBytes = Number.POSITIVE_INFINITY;
   world.corosync.setQdevice(true);
   for (const node of world.nodes) {

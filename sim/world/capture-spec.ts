@@ -1,11 +1,14 @@
-/** A simulated world in the middle of a run as the spec of another that begins there, for rehearsals of what comes after. */
+/** Captures a world in the middle of a run as a spec, so that later turns can be rehearsed from that point. */
 import type { SimGuest } from '../guests/guest.ts';
 import type { SimNode } from '../hosts/node.ts';
 import { saveReplicationTimes } from '../cluster/replication.ts';
 import type { GuestSpec, NodeSpec, WorldSpec } from './spec.ts';
 import type { World } from './world.ts';
 
-/** Between two turns nothing is on its way, so places, packages and kernels are all there is to carry over. */
+/**
+ * Returns a spec of the world's current state. Nothing is in progress between two turns, so guest placement, packages and
+ * kernels are enough.
+ */
 export function captureWorldSpec(world: World): WorldSpec {
   saveReplicationTimes(world);
   return {
@@ -20,8 +23,8 @@ export function captureWorldSpec(world: World): WorldSpec {
 function captureNodeSpec(node: SimNode, { storages }: World): NodeSpec {
   const { newKernel: _newKernel, pinnedKernel: _pinned, ...spec } = node.spec;
   const { apt } = node;
-  const room = storages.changedOn(node).map((id) => {
-    const { totalBytes, usedBytes } = storages.roomOn(id, node);
+  const storageUsage = storages.changedOn(node).map((id) => {
+    const { totalBytes, usedBytes } = storages.getUsage(id, node);
     return [id, { totalBytes, freeBytes: totalBytes - usedBytes }] as const;
   });
   return {
@@ -36,7 +39,7 @@ function captureNodeSpec(node: SimNode, { storages }: World): NodeSpec {
     rebootRequired: node.rebootRequired,
     sickUnits: Object.fromEntries(node.sickUnits),
     missingStorages: [...node.missingStorages],
-    ...(room.length === 0 ? {} : { storageRoom: { ...spec.storageRoom, ...Object.fromEntries(room) } }),
+    ...(storageUsage.length === 0 ? {} : { storageRoom: { ...spec.storageRoom, ...Object.fromEntries(storageUsage) } }),
     off: node.power === 'off',
   };
 }

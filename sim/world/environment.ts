@@ -1,4 +1,4 @@
-/** What most parts of the simulated cluster need of it, so that none has to know the whole: time, chance, what is told, and the hosts. */
+/** The small part of the world that most components need: time, randomness, the event log and the hosts. */
 import type { WorldLog } from './events.ts';
 import type { SimNode } from '../hosts/node.ts';
 import type { SeededRandom } from '../runtime/random.ts';
@@ -11,15 +11,19 @@ export interface SimEnvironment {
   readonly random: SeededRandom;
   readonly latencies: SimLatencies;
   readonly log: WorldLog;
-  /** Nothing that a clock drives has happened before. */
+  /** The time at which the simulation started. No scheduled event happens earlier. */
   readonly beganMs: number;
-  /** A duration near `nominalMs`, from the named stream. */
+  /** Returns a random duration near `nominalMs`, drawn from the named stream. */
   around(stream: string, nominalMs: number): number;
 }
 
 export interface SimHosts extends SimEnvironment {
   readonly nodes: readonly SimNode[];
   findNode(name: string): SimNode | undefined;
-  /** Or the system inside of a guest. @throws when there is none */
+  /**
+   * Returns the node, guest system or standalone machine with this name.
+   *
+   * @throws If there is none.
+   */
   node(name: string): SimNode;
 }

@@ -1,11 +1,11 @@
-/** What happened in the world, for golden logs, for faults that wait for something, and for the invariants. */
+/** The log of simulated events. Golden logs print it, scenario triggers wait on it, and invariants check it. */
 import { pluralize } from '../../src/model/text/format.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 
 export type WorldEvent =
   /**
-   * With the votes that will be left, those that are needed, the guests that still run there, the kernel that is its default, and why it
-   * would not come back.
+   * This event records the remaining and required votes, the guests still running, the default kernel and any reason why the
+   * node cannot boot.
    */
   | {
       readonly type: 'node.asked-to-reboot';
@@ -15,11 +15,11 @@ export type WorldEvent =
       readonly needed: number;
       readonly guests: readonly number[];
       readonly hinderedBy?: string;
-      /** Only its programs are to start anew. */
+      /** True for a soft reboot, which restarts only user space. */
       readonly soft?: boolean;
     }
   | { readonly type: 'node.down'; readonly node: string; readonly how: 'reboot' | 'shutdown' | 'power' | 'fenced' }
-  /** `fallback`: the kernel that is its default, whichever it was told to take once. */
+  /** `fallback` is the default kernel, regardless of any one-time boot entry. */
   | {
       readonly type: 'node.up';
       readonly node: string;
@@ -27,10 +27,10 @@ export type WorldEvent =
       readonly kernel: string;
       readonly fallback: string;
       readonly soft?: boolean;
-      /** Its kernel was started by the one before. */
+      /** True if the kernel was started with kexec. */
       readonly quick?: boolean;
     }
-  /** Its boot does not end until somebody comes to its console. */
+  /** The boot hangs until somebody intervenes at the console. */
   | { readonly type: 'node.hung'; readonly node: string; readonly why: string }
   | { readonly type: 'node.left'; readonly node: string }
   | { readonly type: 'node.rejoined'; readonly node: string }
@@ -38,8 +38,8 @@ export type WorldEvent =
   | { readonly type: 'quorum'; readonly quorate: boolean; readonly votes: number; readonly needed: number }
   | { readonly type: 'guest.runs'; readonly vmid: number; readonly title: string; readonly node: string; readonly how: 'started' | 'moved' }
   | { readonly type: 'guest.stopped'; readonly vmid: number; readonly title: string; readonly node: string; readonly why: string }
-  /** `wasWell`: nothing was missing in it, so what was written since its snapshot is lost for nothing. */
-  /** `giveUpAfterMs`: from the snapshot to the last moment at which the guest ran. */
+  /** `wasWell` means that the guest was healthy, so the rollback discarded data for no reason. */
+  /** `lostMs` is the time from the snapshot to the last moment at which the guest ran. */
   | { readonly type: 'guest.went-back'; readonly vmid: number; readonly title: string; readonly wasWell: boolean; readonly lostMs: number }
   | { readonly type: 'guest.moved'; readonly vmid: number; readonly title: string; readonly node: string; readonly from: string }
   | { readonly type: 'migration.started'; readonly vmid: number; readonly title: string; readonly from: string; readonly to: string }
@@ -62,20 +62,20 @@ export type WorldEvent =
   | { readonly type: 'ha.master'; readonly node: string }
   | { readonly type: 'ceph.noout'; readonly host: string; readonly on: boolean }
   | { readonly type: 'crs'; readonly crs: string }
-  /** A peer's guard said that the awaited node is not back. `told`: how many receivers of messages it told besides. */
+  /** A peer's reboot guard reported that the awaited node has not returned. `told` is the number of receivers that it also notified. */
   | { readonly type: 'guard.spoke'; readonly node: string; readonly awaited: string; readonly run: string; readonly told: number }
-  /** A machine outside of the cluster restarts by itself. */
+  /** A machine outside the cluster goes down or comes up. */
   | { readonly type: 'machine'; readonly machine: string; readonly up: boolean }
-  /** Others are let in there, or kept out. */
+  /** A datastore or file share starts or stops accepting clients. */
   | { readonly type: 'door'; readonly machine: string; readonly door: string; readonly open: boolean }
-  /** Somebody was at work there as it went down. */
+  /** A client's work was interrupted because the machine went down. */
   | { readonly type: 'cut-off'; readonly machine: string; readonly what: string; readonly why: string }
-  /** The text is for people; whoever asks what it was asks for `did`. */
-  | { readonly type: 'fault'; readonly text: string; readonly did?: FaultEffect };
+  /** The text is only for people. Code that needs to know what the fault did reads the structured effect. */
+  | { readonly type: 'fault'; readonly text: string; readonly effect?: FaultEffect };
 
-/** What a fault did, as far as anybody asks for it afterwards. */
+/** The effect of a fault, for the effects that invariants and other faults need to know about. */
 export type FaultEffect =
-  /** The next boot would not come to its end, or not without somebody's help. */
+  /** The next boot would not finish without manual intervention. */
   | { readonly kind: 'hinders-boot'; readonly node: string }
   | { readonly kind: 'hangs'; readonly node: string }
   | { readonly kind: 'goes-on'; readonly node: string }
@@ -85,7 +85,7 @@ export type FaultEffect =
   | { readonly kind: 'takes-qdevice' }
   | { readonly kind: 'deletes-guest'; readonly vmid: number }
   | { readonly kind: 'brings-guest'; readonly vmid: number; readonly node: string }
-  /** By hand, as the others that a person does. */
+  /** This effect and the following ones are manual actions of an operator. */
   | { readonly kind: 'moves-guest'; readonly vmid: number; readonly node: string }
   | { readonly kind: 'shuts-down'; readonly node: string }
   | { readonly kind: 'holds'; readonly node: string }
@@ -95,24 +95,24 @@ export type FaultEffect =
   | { readonly kind: 'publishes' }
   | { readonly kind: 'heals-all' };
 
-/** What a fault did, if it did that. */
+/** Returns the effect of a fault event if it is of the given kind. */
 export function getFaultEffect<Kind extends FaultEffect['kind']>(
   event: WorldEvent,
   kind: Kind,
 ): Extract<FaultEffect, { kind: Kind }> | undefined {
-  return event.type === 'fault' && event.did?.kind === kind ? (event.did as Extract<FaultEffect, { kind: Kind }>) : undefined;
+  return event.type === 'fault' && event.effect?.kind === kind ? (event.effect as Extract<FaultEffect, { kind: Kind }>) : undefined;
 }
 
 export interface WorldLogEntry {
   readonly atMs: number;
-  /** Position in the log; facts of one moment keep their order. */
+  /** The position in the log. Events with the same timestamp keep their order. */
   readonly index: number;
-  /** Who it is about, as printed in the second column: `pve1`, `vm 101`, `!`. */
+  /** The second column of a golden log, such as `pve1`, `vm 101` or `!`. */
   readonly subject: string;
-  /** What happened, as printed. */
+  /** The description that a golden log prints. */
   readonly text: string;
-  /** Whether a golden log shows it; the others are for invariants and triggers. */
-  readonly told: boolean;
+  /** True if golden logs show the event. Other events exist only for invariants and triggers. */
+  readonly isPrinted: boolean;
   readonly event: WorldEvent;
 }
 
@@ -125,7 +125,11 @@ export class WorldLog {
     this.#timers = timers;
   }
 
-  /** Called for every fact from now on, in the moment it happens. @returns a function that ends it */
+  /**
+   * Calls the listener for every future event as it happens.
+   *
+   * @returns A function that removes the listener.
+   */
   listen(listener: (fact: WorldLogEntry) => void): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
@@ -143,70 +147,70 @@ function formatNodeUp({ soft, quick }: { readonly soft?: boolean; readonly quick
   return quick === true ? 'up, new boot without its firmware' : 'up, new boot';
 }
 
-function describeEvent(event: WorldEvent): { subject: string; text: string; told: boolean } {
+function describeEvent(event: WorldEvent): { subject: string; text: string; isPrinted: boolean } {
   switch (event.type) {
     case 'node.asked-to-reboot':
-      return { subject: event.node, text: 'shutting down', told: false };
+      return { subject: event.node, text: 'shutting down', isPrinted: false };
     case 'node.down':
-      return { subject: event.node, text: nodeDownTexts[event.how], told: true };
+      return { subject: event.node, text: nodeDownTexts[event.how], isPrinted: true };
     case 'node.up':
-      return { subject: event.node, text: formatNodeUp(event), told: true };
+      return { subject: event.node, text: formatNodeUp(event), isPrinted: true };
     case 'node.hung':
-      return { subject: event.node, text: event.why, told: true };
+      return { subject: event.node, text: event.why, isPrinted: true };
     case 'node.left':
-      return { subject: event.node, text: 'left the cluster', told: false };
+      return { subject: event.node, text: 'left the cluster', isPrinted: false };
     case 'node.rejoined':
-      return { subject: event.node, text: 'rejoined the cluster', told: true };
+      return { subject: event.node, text: 'rejoined the cluster', isPrinted: true };
     case 'node.cut':
-      return { subject: event.node, text: event.cut ? 'lost its link' : 'got its link back', told: true };
+      return { subject: event.node, text: event.cut ? 'lost its link' : 'got its link back', isPrinted: true };
     case 'quorum':
-      return { subject: 'cluster', text: event.quorate ? 'quorate again' : 'lost quorum', told: true };
+      return { subject: 'cluster', text: event.quorate ? 'quorate again' : 'lost quorum', isPrinted: true };
     case 'guest.runs':
-      return { subject: event.title, text: event.how === 'moved' ? `runs on ${event.node}` : `started on ${event.node}`, told: true };
+      return { subject: event.title, text: event.how === 'moved' ? `runs on ${event.node}` : `started on ${event.node}`, isPrinted: true };
     case 'guest.stopped':
-      return { subject: event.title, text: `stopped (${event.why})`, told: true };
+      return { subject: event.title, text: `stopped (${event.why})`, isPrinted: true };
     case 'guest.went-back':
-      return { subject: event.title, text: 'goes back to a snapshot', told: false };
+      return { subject: event.title, text: 'goes back to a snapshot', isPrinted: false };
     case 'guest.moved':
-      return { subject: event.title, text: `is now on ${event.node}, stopped`, told: true };
+      return { subject: event.title, text: `is now on ${event.node}, stopped`, isPrinted: true };
     case 'migration.started':
-      return { subject: event.title, text: `starts moving to ${event.to}`, told: false };
+      return { subject: event.title, text: `starts moving to ${event.to}`, isPrinted: false };
     case 'migration.half':
-      return { subject: event.title, text: 'half migrated', told: false };
+      return { subject: event.title, text: 'half migrated', isPrinted: false };
     case 'migration.failed':
-      return { subject: event.title, text: `was not moved (${event.why})`, told: true };
+      return { subject: event.title, text: `was not moved (${event.why})`, isPrinted: true };
     case 'package.changed':
       return {
         subject: event.node,
         text: event.to === undefined ? `${event.name} removed` : `${event.name} is now ${event.to}`,
-        told: false,
+        isPrinted: false,
       };
     case 'apt.started':
-      return { subject: event.node, text: `apt begins (${event.what})`, told: false };
+      return { subject: event.node, text: `apt begins (${event.what})`, isPrinted: false };
     case 'apt.ended':
-      return { subject: event.node, text: `apt ended with ${event.exitCode} (${event.what})`, told: false };
+      return { subject: event.node, text: `apt ended with ${event.exitCode} (${event.what})`, isPrinted: false };
     case 'ha.maintenance':
-      return { subject: event.node, text: event.on ? 'in HA maintenance' : 'out of HA maintenance', told: true };
+      return { subject: event.node, text: event.on ? 'in HA maintenance' : 'out of HA maintenance', isPrinted: true };
     case 'ha.master':
-      return { subject: event.node, text: 'is HA master', told: false };
+      return { subject: event.node, text: 'is HA master', isPrinted: false };
     case 'crs':
-      return { subject: 'cluster', text: `crs is ${event.crs}`, told: true };
+      return { subject: 'cluster', text: `crs is ${event.crs}`, isPrinted: true };
     case 'ceph.noout':
-      return { subject: event.host, text: event.on ? 'noout set' : 'noout unset', told: true };
+      return { subject: event.host, text: event.on ? 'noout set' : 'noout unset', isPrinted: true };
     case 'guard.spoke':
       return {
         subject: event.node,
         text: `says that ${event.awaited} is not back${event.told === 0 ? '' : `, to ${pluralize(event.told, 'receiver')} too`}`,
-        told: true,
+        isPrinted: true,
       };
     case 'machine':
-      return { subject: event.machine, text: event.up ? 'started' : 'went down', told: true };
+      return { subject: event.machine, text: event.up ? 'started' : 'went down', isPrinted: true };
     case 'door':
-      return { subject: event.machine, text: `${event.door} ${event.open ? 'is open again' : 'is closed'}`, told: true };
+      return { subject: event.machine, text: `${event.door} ${event.open ? 'is open again' : 'is closed'}`, isPrinted: true };
     case 'cut-off':
-      return { subject: event.machine, text: `cuts off ${event.what}`, told: true };
+      return { subject: event.machine, text: `cuts off ${event.what}`, isPrinted: true };
     case 'fault':
-      return { subject: '!', text: event.text, told: true };
+      return { subject: '!', text: event.text, isPrinted: true };
     default: {
       const unknownEvent: never = event;
       return unknownEvent;

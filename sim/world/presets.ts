@@ -1,8 +1,8 @@
-/** Settled worlds to start from. Scenarios and the demo name them and say only what differs. */
+/** Preset clusters. Scenarios and the demo name one of them and list only what differs. */
 import { GiB } from './spec.ts';
 import type { GuestSpec, NodeSpec, PackageSpec, WorldSpec } from './spec.ts';
 
-/** What a month leaves to be installed on a PVE 9 host. */
+/** The updates that accumulate on a Proxmox VE 9 host in a typical month. */
 const monthlyUpdatesPve9: readonly PackageSpec[] = [
   { name: 'libc6', to: '2.41-12+deb13u1', origin: 'Debian-Security:13/stable-security', bytes: 2_800_000 },
   { name: 'openssh-server', to: '1:10.0p1-7+deb13u1', origin: 'Debian-Security:13/stable-security', bytes: 600_000 },
@@ -23,7 +23,7 @@ const monthlyUpdatesPve8: readonly PackageSpec[] = [
   { name: 'qemu-server', to: '8.4.5', bytes: 400_000 },
 ];
 
-/** Sets of pending packages that a world file can name. */
+/** Sets of pending packages that a world file can refer to by name. */
 export const packageSets: Readonly<Record<string, readonly PackageSpec[]>> = {
   'month-9': monthlyUpdatesPve9,
   'month-8': monthlyUpdatesPve8,
@@ -35,22 +35,22 @@ function withPendingUpdates(node: NodeSpec = {}): NodeSpec {
     : { pending: monthlyUpdatesPve9, newKernel: '6.17.4-2-pve', ...node };
 }
 
-function buildVmSpec(name: string, on: string, gib: number, more: Partial<GuestSpec> = {}): GuestSpec {
-  return { kind: 'qemu', name, on, memoryBytes: gib * GiB, ...more };
+function buildVmSpec(name: string, on: string, gib: number, overrides: Partial<GuestSpec> = {}): GuestSpec {
+  return { kind: 'qemu', name, on, memoryBytes: gib * GiB, ...overrides };
 }
 
-function buildContainerSpec(name: string, on: string, gib: number, more: Partial<GuestSpec> = {}): GuestSpec {
-  return { kind: 'lxc', name, on, memoryBytes: gib * GiB, ...more };
+function buildContainerSpec(name: string, on: string, gib: number, overrides: Partial<GuestSpec> = {}): GuestSpec {
+  return { kind: 'lxc', name, on, memoryBytes: gib * GiB, ...overrides };
 }
 
-/** Three nodes, three VMs on shared storage, everything due. */
+/** Three nodes with pending updates, and three VMs on shared storage. */
 export const threeNodeWorld: WorldSpec = {
   name: 'prod',
   nodes: { pve1: withPendingUpdates(), pve2: withPendingUpdates(), pve3: withPendingUpdates() },
   guests: { 101: buildVmSpec('web', 'pve1', 8), 102: buildVmSpec('db', 'pve2', 16), 103: buildVmSpec('mail', 'pve3', 4) },
 };
 
-/** Five nodes with VMs, containers, shared and local storage and HA: the demo. */
+/** Five nodes with VMs, containers, HA, and both shared and local storage. The demo uses this cluster. */
 export const fiveNodeWorld: WorldSpec = {
   name: 'prod',
   nodes: {
@@ -77,20 +77,20 @@ export const fiveNodeWorld: WorldSpec = {
   },
 };
 
-/** Two nodes and nothing that keeps quorum while one of them is away. */
+/** Two nodes without a QDevice, so the cluster loses quorum while either of them is down. */
 export const twoNodeWorld: WorldSpec = {
   name: 'small',
   nodes: { pve1: withPendingUpdates(), pve2: withPendingUpdates() },
   guests: { 101: buildVmSpec('web', 'pve1', 4), 102: buildVmSpec('db', 'pve2', 4) },
 };
 
-/** One node without a cluster. */
+/** A single node that is not part of a cluster. */
 export const singleNodeWorld: WorldSpec = {
   nodes: { pve1: withPendingUpdates({ memoryBytes: 32 * GiB }) },
   guests: { 101: buildVmSpec('home', 'pve1', 4, { storage: 'local' }), 120: buildContainerSpec('dns', 'pve1', 1, { storage: 'local' }) },
 };
 
-/** Three small nodes at home: every guest is on the disk of its node, and nothing is shared. */
+/** Three small home lab nodes without shared storage. Every guest is on a local disk. */
 export const homeLabWorld: WorldSpec = {
   name: 'home',
   nodes: {
@@ -109,14 +109,14 @@ export const homeLabWorld: WorldSpec = {
   },
 };
 
-/** Three nodes of PVE 8. */
+/** Three nodes that run Proxmox VE 8. */
 const threeNodePve8World: WorldSpec = {
   name: 'prod',
   nodes: { pve1: withPendingUpdates({ pve: 8 }), pve2: withPendingUpdates({ pve: 8 }), pve3: withPendingUpdates({ pve: 8 }) },
   guests: { 101: buildVmSpec('web', 'pve1', 8), 102: buildVmSpec('db', 'pve2', 16), 120: buildContainerSpec('dns', 'pve3', 1) },
 };
 
-/** For a file that says its whole world, such as a saved rehearsal. */
+/** The base for a file that defines its whole world, such as a saved rehearsal. */
 export const emptyWorld: WorldSpec = { nodes: {} };
 
 export const presetWorlds: Readonly<Record<string, WorldSpec>> = {

@@ -1,21 +1,21 @@
 /**
- * What a simulated world starts as: plain data that can be written down, compared and varied. Sizes are bytes, durations
- * milliseconds. Everything left out has a settled, healthy default, so that a spec says only what is special about it.
+ * The initial state of a simulated world, as plain data that can be saved, compared and varied. Sizes are in bytes and
+ * durations in milliseconds. Every omitted field has a healthy default, so a spec lists only what is special.
  */
 
 export interface WorldSpec {
   /** The cluster's name. */
   readonly name?: string;
-  /** Defaults to true with two nodes or more; a single node without a cluster has no quorum and no membership. */
+  /** The default is true with two or more nodes. A standalone node has no quorum and no membership. */
   readonly clustered?: boolean;
   readonly nodes: Readonly<Record<string, NodeSpec>>;
   readonly guests?: Readonly<Record<number, GuestSpec>>;
   readonly storages?: Readonly<Record<string, StorageSpec>>;
-  /** Machines outside of the cluster, by their address. */
+  /** Machines outside the cluster, by IP address. */
   readonly machines?: Readonly<Record<string, MachineSpec>>;
-  /** Controllers of networks, by their address. */
+  /** UniFi controllers, by IP address. */
   readonly controllers?: Readonly<Record<string, UnifiControllerSpec>>;
-  /** Who asks exporters. */
+  /** The Prometheus server that scrapes the exporters. */
   readonly prometheus?: PrometheusSpec;
   readonly quorum?: QuorumSpec;
   readonly ha?: HaSpec;
@@ -25,15 +25,15 @@ export interface WorldSpec {
   readonly mappings?: Readonly<
     Record<string, { readonly kind: 'pci' | 'usb' | 'dir'; readonly nodes: readonly string[]; readonly live?: boolean }>
   >;
-  /** SDN networks that only some nodes have, by name. */
+  /** SDN networks that exist on only some nodes, by name. */
   readonly networks?: Readonly<Record<string, readonly string[]>>;
-  /** Backups of guests that are planned: to which storage, and how long after the world has begun. */
+  /** Scheduled backup jobs, each with its target storage and its start time relative to the start of the simulation. */
   readonly backupJobs?: readonly { readonly storage: string; readonly afterMs: number }[];
-  /** `crs` of datacenter.cfg. */
+  /** The `crs` option of datacenter.cfg. */
   readonly crs?: string;
-  /** The network of `migration` in datacenter.cfg. */
+  /** The network in the `migration` option of datacenter.cfg. */
   readonly migrationNetwork?: string;
-  /** `max_workers` of datacenter.cfg. */
+  /** The `max_workers` option of datacenter.cfg. */
   readonly maxWorkers?: number;
 }
 
@@ -41,99 +41,105 @@ export type PveMajor = 8 | 9;
 
 export interface NodeSpec {
   readonly address?: string;
-  /** Further addresses, in other networks. */
+  /** Additional addresses in other networks. */
   readonly addresses?: readonly string[];
-  /** Of its second link of corosync. */
+  /** The address of the second corosync link. */
   readonly secondAddress?: string;
   readonly votes?: number;
   readonly pve?: PveMajor;
   readonly memoryBytes?: number;
-  /** Memory in use besides what its guests take; 2 GiB when missing. */
+  /** The memory that the host uses apart from its guests. The default is 2 GiB. */
   readonly otherMemoryBytes?: number;
-  /** What ZFS keeps in memory of its pools as long as nobody else wants it; nothing is known of ZFS's cache when missing. */
+  /** The size that the ZFS ARC grows to while memory is free. If omitted, the node reports no ARC. */
   readonly arcBytes?: number;
   readonly cpus?: number;
   readonly cpuModel?: string;
-  /** What apt would install, in its order. */
+  /** The packages that apt would install, in apt's order. */
   readonly pending?: readonly PackageSpec[];
-  /** Version of a kernel that waits among the pending packages, as `uname -r` will say: `6.17.4-1-pve`. */
+  /** The release of a kernel among the pending packages, as `uname -r` will print it: `6.17.4-1-pve`. */
   readonly newKernel?: string;
-  /** The kernel that runs. */
+  /** The running kernel. */
   readonly kernel?: string;
-  /** Further installed kernels; a newer one than the running makes a reboot due. */
+  /** Other installed kernels. If one is newer than the running kernel, a reboot is due. */
   readonly kernels?: readonly string[];
   readonly pinnedKernel?: string;
-  /** The kernel that somebody has chosen in `/etc/default/grub`, which proxmox-boot-tool knows nothing of. */
+  /** The default kernel set in `/etc/default/grub`, which proxmox-boot-tool does not know about. */
   readonly grubDefault?: string;
-  /** Block devices besides the disk and the volume group of `/`, with their type in lsblk: `{ 'data-dump': 'lvm', md0: 'raid1' }`. */
+  /** Block devices other than the root disk and its volume group, with their lsblk type: `{ 'data-dump': 'lvm', md0: 'raid1' }`. */
   readonly blockDevices?: Readonly<Record<string, string>>;
-  /** EFI partitions that proxmox-boot-tool manages, by UUID; plain GRUB when missing. With `staleEsp` all but the first keep only the running kernel. */
+  /**
+   * The UUIDs of the EFI partitions that proxmox-boot-tool manages. If omitted, the node uses plain GRUB. With `staleEsp`, all
+   * but the first contain only the running kernel.
+   */
   readonly esps?: readonly string[];
-  /** systemd-boot where there are EFI partitions, else GRUB. */
+  /** The default is systemd-boot if the node has EFI partitions, and GRUB otherwise. */
   readonly loader?: 'systemd-boot' | 'grub';
-  /** Its firmware lets nobody write its variables. */
+  /** The firmware rejects writes to EFI variables. */
   readonly readOnlyFirmware?: boolean;
-  /** What `/boot/grub` lies on: a logical volume of ext4, as Proxmox VE's installer makes it, or a plain partition such as `/dev/sda2`. */
+  /**
+   * The device that holds `/boot/grub`: an ext4 logical volume, as the Proxmox VE installer creates, or a plain partition such
+   * as `/dev/sda2`.
+   */
   readonly grubOn?: string;
   readonly staleEsp?: boolean;
-  /** Packages apt is told to keep back. */
+  /** Packages that are on hold in apt. */
   readonly held?: readonly string[];
-  /** Packages that would be removed by a dist-upgrade. */
+  /** Packages that a dist-upgrade would remove. */
   readonly removals?: readonly string[];
-  /** Installed packages that nobody needs any more: `apt-get autoremove` would remove them. */
+  /** Packages that `apt-get autoremove` would remove. */
   readonly unused?: readonly string[];
-  /** Versions of installed packages that differ from the usual ones; an empty one for a package that is not installed. */
+  /** Overrides for the default package versions. An empty version means that the package is not installed. */
   readonly installed?: Readonly<Record<string, string>>;
   readonly repositories?: readonly RepositorySpec[];
   readonly subscribed?: boolean;
-  /** Text of `dpkg --audit` when something was left half done. */
+  /** The output of `dpkg --audit` if packages were left half-installed. */
   readonly dpkgAudit?: string;
   readonly fileSystems?: Readonly<Record<string, FileSystemSpec>>;
   readonly zfs?: 'absent' | 'healthy' | 'degraded';
-  /** Ids of the Ceph OSDs on it. */
+  /** The IDs of the node's Ceph OSDs. */
   readonly osds?: readonly number[];
   readonly failedUnits?: readonly string[];
-  /** Interfaces and bridges; `eno1` and `vmbr0` when missing. */
+  /** Network interfaces and bridges. The default is `eno1` and `vmbr0`. */
   readonly links?: readonly string[];
-  /** How many links corosync has. */
+  /** The number of corosync links. */
   readonly corosyncLinks?: number;
-  /** What its kernel complains of at every boot. */
+  /** Errors that the kernel logs at every boot. */
   readonly kernelErrors?: readonly string[];
-  /** Units of Proxmox VE that are not active, with what they are instead; a boot starts them. */
+  /** The state of each Proxmox VE unit that is not active. A reboot starts these units again. */
   readonly sickUnits?: Readonly<Record<string, string>>;
-  /** Storages that it cannot reach until its next boot. */
+  /** Storages that the node cannot reach until its next boot. */
   readonly missingStorages?: readonly string[];
-  /** How large and how full its own storages are, where that differs from other nodes. */
+  /** The size and usage of local storages, where they differ from other nodes. */
   readonly storageRoom?: Readonly<Record<string, FileSystemSpec>>;
   readonly rebootRequired?: readonly string[];
   /** Packages that were installed after the last boot. */
   readonly installedAfterBoot?: readonly string[];
-  /** What proxroll remembers of its earlier boots. */
+  /** The result of earlier kexec reboots, as recorded in proxroll's state folder. */
   readonly quickBoots?: 'earned' | 'lost';
-  /** How long ago a backup of its guests ended before it began, because the storage was away. */
+  /** How long ago a backup job on this node failed to start because its storage was unavailable. */
   readonly backupJobFailedMs?: number;
-  /** Text of `/etc/proxroll/hold`. */
+  /** The content of `/etc/proxroll/hold`. */
   readonly hold?: string;
-  /** Further files outside of `/etc/pve` that commands read: text by path. */
+  /** The contents of additional files outside `/etc/pve`, by path. */
   readonly files?: Readonly<Record<string, string>>;
   readonly proxlb?: boolean;
-  /** Whether its clock is synchronised, and how far it is off. */
+  /** Whether the clock is synchronised, and its offset from the real time. */
   readonly clock?: { readonly synchronised?: boolean; readonly offsetMs?: number };
-  /** What ssh to it meets. */
+  /** The outcome of an SSH login. */
   readonly login?: 'works' | 'host-key' | 'refused';
   readonly off?: boolean;
-  /** Its web interface, or who signs there. */
+  /** The certificate authority on this node. `tls` describes its web interface. */
   readonly authority?: CertificateAuthoritySpec;
   readonly tls?: TlsServerSpec;
-  /** Nominal time from power to ssh. */
+  /** The nominal time from power-on until SSH responds. */
   readonly bootMs?: number;
-  /** Nominal time from the last guest's stop to darkness. */
+  /** The nominal time from the last guest's shutdown until the node is off. */
   readonly shutdownMs?: number;
 }
 
 export interface PackageSpec {
   readonly name: string;
-  /** Missing when it is not installed yet. */
+  /** The installed version. It is omitted for a package that is not installed yet. */
   readonly from?: string;
   readonly to: string;
   readonly origin?: string;
@@ -144,9 +150,9 @@ export interface RepositorySpec {
   readonly uri: string;
   readonly suite: string;
   readonly component: string;
-  /** False for one whose signature apt could not check, and that it takes all the same. */
+  /** False if apt uses the repository although it could not verify the signature. */
   readonly trusted?: boolean;
-  /** Who made it, as its release file says; Debian or Proxmox at their own addresses, else nobody. */
+  /** The `Origin` field of the release file. The default is Debian or Proxmox for their official addresses, and none otherwise. */
   readonly origin?: string;
 }
 
@@ -172,77 +178,77 @@ export interface OsSpec extends Pick<
   | 'rebootRequired'
   | 'address'
 > {
-  /** Debian when missing. */
+  /** The default is Debian. */
   readonly system?: OsName;
-  /** Services that run, without those of every Debian. */
+  /** Running services, in addition to those that every Debian system has. */
   readonly services?: readonly string[];
-  /** Containers of Docker that run in it; a new `containerd.io` leaves them stopped. */
+  /** Running Docker containers. Upgrading `containerd.io` leaves them stopped. */
   readonly containers?: readonly string[];
-  /** Those of them without a restart policy: they end with the guest. */
+  /** Containers that have no restart policy and therefore stay stopped after a reboot. */
   readonly startedByHand?: readonly string[];
   /** Packages whose post-installation script fails. */
   readonly failing?: readonly string[];
-  /** Those whose script never ends. */
+  /** Packages whose post-installation script never finishes. */
   readonly hanging?: readonly string[];
-  /** Those of them that do not come up with a restart. */
+  /** Services that fail to start when the system restarts after an upgrade. */
   readonly losesServices?: readonly string[];
-  /** How long after its start nobody gets in yet. */
+  /** The time from the start of the guest until it accepts connections. */
   readonly answersAfterMs?: number;
-  /** Its kernel hangs at the first start after something was installed. */
+  /** The kernel hangs at the first boot after a package was installed. */
   readonly hangsOnceUpgraded?: boolean;
-  /** Proxmox Backup Server or OpenMediaVault. */
+  /** The installed product: Proxmox Backup Server or OpenMediaVault. */
   readonly product?: 'pbs' | 'omv';
-  /** Its datastores, with the maintenance mode that they are in; empty for one that is open. */
+  /** The maintenance mode of each datastore. An empty string means that the datastore is online. */
   readonly stores?: Readonly<Record<string, string>>;
-  /** Who is at work there. */
+  /** The backup tasks and file writes of this machine's clients. */
   readonly work?: readonly ClientWorkSpec[];
-  /** Parts of OpenMediaVault with settings that a person has changed and not applied, and those that an upgrade changes. */
+  /** OpenMediaVault modules with unapplied changes. `changesSettings` lists the modules that an upgrade changes. */
   readonly settings?: readonly string[];
   readonly changesSettings?: readonly string[];
-  /** Its Samba is older than 4.17. */
+  /** Samba is older than 4.17. */
   readonly oldSamba?: boolean;
-  /** Its interface gets another name once something was installed. */
+  /** The network interface gets a different name after a package was installed. */
   readonly renamesLinks?: boolean;
-  /** Further addresses that it has, or says that it has. */
+  /** Additional addresses that the machine has or claims to have. */
   readonly alsoAt?: readonly string[];
   readonly authority?: CertificateAuthoritySpec;
   readonly tls?: TlsServerSpec;
   readonly manager?: ProxyManagerSpec;
 }
 
-/** Who signs certificates on a machine, with the files of a user. */
+/** A certificate authority whose files belong to one user of the machine. */
 export interface CertificateAuthoritySpec {
-  /** `ca` when missing. */
+  /** The default is `ca`. */
   readonly user?: string;
-  /** From the home folder of that user on; `ca.crt` and `ca.key` when missing. */
+  /** The paths are relative to the user's home folder. The defaults are `ca.crt` and `ca.key`. */
   readonly certificate?: string;
   readonly key?: string;
-  /** It is the one of smallstep. */
+  /** The authority is a smallstep CA. */
   readonly step?: boolean;
-  /** It leaves all names out but the first, as openssl does unless told otherwise. */
+  /** The authority drops every name but the first, as openssl does by default. */
   readonly dropsNames?: boolean;
-  /** It signs for these as well, whatever it is asked for. */
+  /** The authority adds these names to every certificate, whatever was requested. */
   readonly addsNames?: readonly string[];
-  /** How long it lives from the beginning of the world on; years when missing. */
+  /** The remaining validity at the start of the simulation. The default is several years. */
   readonly leftMs?: number;
-  /** Its key is another one than that which has signed the certificates in use. */
+  /** The authority's key differs from the one that signed the certificates in use. */
   readonly isNew?: boolean;
 }
 
-/** A server that reads its certificate from files when it is told to. */
+/** A server that loads its certificate from files when it is reloaded. */
 export interface TlsServerSpec {
   readonly certificate: string;
   readonly key: string;
-  /** Of the certificate that it has when the world begins; none when missing. */
+  /** The names in the initial certificate. If omitted, the server starts without a certificate. */
   readonly names?: readonly string[];
   readonly leftMs?: number;
-  /** How often it is told and goes on with what it had. */
+  /** The number of reloads after which the server still serves its old certificate. */
   readonly ignoresReloads?: number;
-  /** Names that its machine puts into every request beside those that it is told. */
+  /** Names that the machine adds to every signing request. */
   readonly requestsAlso?: readonly string[];
 }
 
-/** Nginx Proxy Manager: its certificates by their names, and which of them each host has. */
+/** An Nginx Proxy Manager instance, with its certificates by name and the certificate that each host uses. */
 export interface ProxyManagerSpec {
   readonly certificates?: Readonly<
     Record<
@@ -251,73 +257,76 @@ export interface ProxyManagerSpec {
         readonly names?: readonly string[];
         readonly leftMs?: number;
         readonly provider?: string;
-        /** Somebody has put another one into its folder, which lives as long. */
+        /** The remaining validity of a certificate that somebody has put into the folder by hand. */
         readonly replacedLeftMs?: number;
       }
     >
   >;
   readonly hosts?: Readonly<Record<string, string>>;
-  /** 404 hosts. */
+  /** The hosts that the manager calls "404 hosts". */
   readonly deadHosts?: Readonly<Record<string, string>>;
-  /** By the port on which they are served. */
+  /** The certificate of each stream, by port. */
   readonly streams?: Readonly<Record<string, string>>;
-  /** Names of hosts whose configuration nginx does not accept. */
+  /** The hosts whose configuration nginx rejects. */
   readonly offline?: readonly string[];
-  /** 2.15.1 when missing. */
+  /** The default is 2.15.1. */
   readonly version?: string;
-  /** The port of its hosts; 443 when missing. */
+  /** The port on which the hosts are served. The default is 443. */
   readonly sitesPort?: number;
-  /** The account sees only what it has made itself, which is nothing. */
+  /** The account can see only the items that it created, and it has created none. */
   readonly seesOwn?: boolean;
   readonly ignoresReloads?: number;
   readonly secondFactor?: boolean;
   readonly readOnly?: boolean;
 }
 
-/** Somebody at work on a machine, from some moment on and for some time. */
+/** A client's backup task or file write, with its start time and duration. */
 export interface ClientWorkSpec {
-  /** A task of a backup server: `backup`, `verificationjob`. */
+  /** The type of a backup server task, such as `backup` or `verificationjob`. */
   readonly task?: string;
   /** A user who writes a file over SMB. */
   readonly writer?: string;
-  /** `tank:vm/105`, or the path of the file. */
+  /** The target of the work: a backup ID such as `tank:vm/105`, or a file path. */
   readonly of: string;
   readonly afterMs?: number;
   readonly forMs: number;
 }
 
-/** A machine outside of the cluster, by its address. */
+/** A machine outside the cluster. */
 export interface MachineSpec extends OsSpec, Pick<NodeSpec, 'bootMs' | 'shutdownMs' | 'login' | 'off'> {
   readonly name?: string;
 }
 
 export interface PrometheusSpec {
-  /** `192.0.2.9:9090` */
+  /** The address of the server, such as `192.0.2.9:9090`. */
   readonly at: string;
-  /** `192.0.2.5:9100` */
+  /** The scrape targets, such as `192.0.2.5:9100`. */
   readonly targets: readonly string[];
-  /** How often it asks them. */
+  /** The scrape interval. */
   readonly everyMs?: number;
 }
 
 export interface UnifiControllerSpec {
-  /** By their hardware address. */
+  /** The devices, by MAC address. */
   readonly devices: Readonly<Record<string, UnifiDeviceSpec>>;
-  /** On which device each link of a node hangs, by the node's name; of another machine by its address. `-`: on none of these. */
+  /** The device that each link of a host is plugged into, by node name or machine address. `-` means a device of another network. */
   readonly cables?: Readonly<Record<string, readonly string[]>>;
-  /** So many links of each node are on its list of clients; it has dropped the others, whose ports are up. All when missing. */
+  /**
+   * How many links of each node appear in the client list. The others are missing although their ports are up. The default is
+   * all links.
+   */
   readonly listedLinks?: number;
   readonly site?: string;
-  /** How often its devices report, and how long they fetch a firmware. */
+  /** The interval at which devices report. `downloadMs` is the duration of a firmware download. */
   readonly reportsEveryMs?: number;
   readonly downloadMs?: number;
-  /** How old its newest backup is when the world begins; an hour when missing. */
+  /** The age of the newest controller backup at the start of the simulation. The default is one hour. */
   readonly backupAgeMs?: number;
-  /** Its account may only look. */
+  /** The account has read-only access. */
   readonly readOnly?: boolean;
-  /** It is no console but the application alone, with an API of its own. */
+  /** The controller is the standalone Network application, whose API differs from that of a UniFi OS console. */
   readonly classic?: boolean;
-  /** Its account wants a second factor. */
+  /** The account requires two-factor authentication. */
   readonly secondFactor?: boolean;
 }
 
@@ -325,37 +334,37 @@ export interface UnifiDeviceSpec {
   readonly type: 'udm' | 'ugw' | 'usw' | 'uap';
   readonly name?: string;
   readonly model?: string;
-  /** The device between it and the way out. */
+  /** The upstream device. */
   readonly uplink?: string;
-  /** It reaches that by radio. */
+  /** The uplink is wireless. */
   readonly mesh?: boolean;
   readonly version?: string;
-  /** The firmware that its controller offers. */
+  /** The firmware version that the controller offers. */
   readonly newer?: string;
-  /** As its controller calls it, whatever happens. */
+  /** A fixed state code that the controller always reports for this device. */
   readonly state?: number;
   readonly bootMs?: number;
   readonly neverReturns?: boolean;
-  /** Its agent hangs: nothing is heard of it until it starts anew. */
+  /** The device's agent hangs, so it does not report until it restarts. */
   readonly isDeaf?: boolean;
-  /** Nobody gets in over ssh. */
+  /** The device refuses SSH logins. */
   readonly withoutSsh?: boolean;
-  /** How many of the first orders are accepted and not followed. */
+  /** The number of upgrade commands that are accepted but ignored. */
   readonly ignoresOrders?: number;
-  /** How many are never heard, and of how many that are followed the answer is lost. */
+  /** The number of upgrade commands that never arrive. `losesAnswers` counts those that are executed but whose response is lost. */
   readonly losesOrders?: number;
   readonly losesAnswers?: number;
 }
 
 export interface GuestSpec {
-  /** The Debian inside it; nobody gets in where it is missing. */
+  /** The guest's operating system. If omitted, proxroll cannot run commands in the guest. */
   readonly inside?: OsSpec;
   readonly kind?: 'qemu' | 'lxc';
   readonly name?: string;
-  /** Its node. */
+  /** The node that the guest is on. */
   readonly on: string;
   readonly memoryBytes?: number;
-  /** What it takes of its memory while it runs; all when missing. */
+  /** The memory that the guest really uses while it runs. The default is all of its memory. */
   readonly takesBytes?: number;
   readonly cores?: number;
   readonly status?: 'running' | 'stopped' | 'paused';
@@ -363,43 +372,43 @@ export interface GuestSpec {
   readonly tags?: readonly string[];
   readonly lock?: string;
   readonly onBoot?: boolean;
-  /** Storage of its disk; `shared` and `local` exist in every world. */
+  /** The storage of the main disk. `shared` and `local` exist in every world. */
   readonly storage?: string;
   readonly diskBytes?: number;
-  /** Further lines of its config, by key: `hostpci0`, `ide2`, `mp0`, … */
+  /** Additional lines of the guest's configuration, by key, such as `hostpci0`, `ide2` or `mp0`. */
   readonly config?: Readonly<Record<string, string>>;
   readonly ha?: HaResourceSpec;
-  /** How long it takes to shut down when asked; `never` for one that ignores ACPI. */
+  /** The duration of a shutdown. `never` means that the guest ignores ACPI requests. */
   readonly shutdownMs?: number | 'never';
   readonly startMs?: number;
-  /** Its last backup; of the last night, and made, when missing. */
+  /** The guest's last backup. The default is a successful backup from the previous night. */
   readonly backup?:
     | 'none'
     | {
         readonly ageMs?: number;
         readonly failed?: boolean;
         readonly storage?: string;
-        /** It was removed from its storage; its log is still there. */
+        /** The backup was removed from its storage, but its log still exists. */
         readonly deleted?: boolean;
-        /** It was made of a guest of this kind that had the same VMID and has been destroyed since. */
+        /** The backup belongs to a destroyed guest of this kind that had the same VMID. */
         readonly ofDestroyed?: 'qemu' | 'lxc';
       };
-  /** How long it has run when the world begins; a day when missing. */
+  /** The guest's uptime at the start of the simulation. The default is one day. */
   readonly upForMs?: number;
-  /** Replicas of its volumes, by node. */
+  /** The replicas of the guest's volumes, by node. */
   readonly replicas?: Readonly<Record<string, ReplicaSpec>>;
-  /** A line stands in its config file that belongs in none. */
+  /** The guest's configuration file contains an invalid line. */
   readonly damaged?: boolean;
-  /** Storages that Proxmox VE itself finds unavailable for it, by node, although they are broadcast as available. */
+  /** Storages that the migration check reports as unavailable, by node, although the node broadcasts them as available. */
   readonly unavailable?: Readonly<Record<string, readonly string[]>>;
-  /** Names of snapshots, without memory. */
+  /** The names of existing snapshots, which do not include memory. */
   readonly snapshots?: readonly string[];
-  /** Its disks lie where no snapshots can be made. */
+  /** The guest's storage does not support snapshots. */
   readonly withoutSnapshots?: boolean;
 }
 
 export interface ReplicaSpec {
-  /** How long ago it was synced when the world begins; missing for never. */
+  /** The time since the last sync, at the start of the simulation. If omitted, the replica was never synced. */
   readonly ageMs?: number;
   readonly error?: string;
   readonly disabled?: boolean;
@@ -409,33 +418,36 @@ export interface StorageSpec {
   readonly type?: string;
   readonly shared?: boolean;
   readonly content?: string;
-  /** The nodes that may use it; all when missing. */
+  /** The nodes that may use the storage. The default is all nodes. */
   readonly nodes?: readonly string[];
   readonly totalBytes?: number;
   readonly usedBytes?: number;
-  /** The guest that serves it: nobody sees it while that does not run. */
+  /** The guest that serves the storage. The storage is unavailable while that guest is down. */
   readonly servedBy?: number;
-  /** The server that storage.cfg names for it. */
+  /** The `server` option in storage.cfg. */
   readonly server?: string;
 }
 
 export interface QuorumSpec {
   readonly twoNode?: boolean;
-  /** `on`: the guest that it runs in; a machine at 10.99.0.250 unless given. */
+  /** `on` is the guest that runs the QDevice. By default it runs on a machine at 10.99.0.250. */
   readonly qdevice?: { readonly votes?: number; readonly connected?: boolean; readonly on?: number };
 }
 
 export interface HaSpec {
-  /** Who is master at the start; the first node otherwise. */
+  /** The initial HA master. The default is the first node. */
   readonly master?: string;
   readonly rules?: readonly HaRuleSpec[];
 }
 
-/** A node-affinity rule (PVE 9), or a group that is restricted when `strict` (PVE 8); with `affinity` a rule between services, without nodes. */
+/**
+ * A node affinity rule (PVE 9) or an HA group (PVE 8), which is restricted if `strict` is set. With `affinity` it is a resource
+ * affinity rule and has no nodes.
+ */
 export interface HaRuleSpec {
   readonly services: readonly string[];
   readonly nodes?: readonly string[];
-  /** By node, 0 where missing: the manager takes those with the highest as long as one of them is there. */
+  /** The priority of each node, 0 by default. The HA manager uses the available nodes with the highest priority. */
   readonly priorities?: Readonly<Record<string, number>>;
   readonly strict?: boolean;
   readonly affinity?: 'positive' | 'negative';
@@ -448,53 +460,53 @@ export interface HaResourceSpec {
 }
 
 export interface CephSpec {
-  /** Health checks that are raised from the start, by code. */
+  /** Health checks that are active from the start, by code. */
   readonly checks?: Readonly<Record<string, { readonly severity?: string; readonly message?: string }>>;
   readonly nooutHosts?: readonly string[];
-  /** Set for the whole cluster: `noout`, `norebalance`, … */
+  /** Cluster-wide OSD flags, such as `noout` or `norebalance`. */
   readonly flags?: readonly string[];
-  /** Nodes with a monitor, and with a manager, the active one first; all with OSDs when missing. */
+  /** The nodes with a monitor. In `managers` the active manager comes first. Both default to all nodes with OSDs. */
   readonly monitors?: readonly string[];
   readonly managers?: readonly string[];
-  /** How many hosts may be down before data cannot be reached. */
+  /** The number of hosts that can be down before data becomes unavailable. */
   readonly spareHosts?: number;
-  /** How long it takes to copy what a host has missed; 20 s when missing. */
+  /** The duration of recovery after a host returns. The default is 20 seconds. */
   readonly healingMs?: number;
 }
 
-/** Nominal durations, as measured on real hosts where somebody has. */
+/** Nominal durations, measured on real hosts where measurements exist. */
 export interface SimLatencies {
   readonly sshMs: number;
   readonly localMs: number;
-  /** An ssh connection to a host that is off: `No route to host`. */
+  /** The time until SSH to a powered-off host fails with `No route to host`. */
   readonly unreachableMs: number;
   readonly pveshMs: number;
   readonly qmMs: number;
-  /** `qm migrate`, `start`, `stop` of a guest that the HA manager has in hand. */
+  /** The duration of `qm migrate`, `start` or `stop` for a guest that HA manages. */
   readonly haRequestMs: number;
   readonly aptUpdateMs: number;
   readonly aptSimulateMs: number;
   readonly downloadBytesPerS: number;
-  /** Unpack and set up one package. */
+  /** The time to unpack and configure one package. */
   readonly packageMs: number;
   readonly kernelPackageMs: number;
   readonly migrationBytesPerS: number;
   readonly diskCopyBytesPerS: number;
-  /** A live migration before its first byte: target process, tunnel. */
+  /** The setup time of a live migration, which starts the target process and opens the tunnel. */
   readonly migrationStartMs: number;
   readonly migrationEndMs: number;
   readonly bootMs: number;
-  /** The same without firmware and boot loader. */
+  /** The boot time with kexec, which skips the firmware and the boot loader. */
   readonly kexecMs: number;
-  /** From the end of a soft reboot's shutdown to ssh. */
+  /** The time from the end of a soft reboot's shutdown until SSH responds. */
   readonly programsMs: number;
   readonly shutdownMs: number;
-  /** From ssh to membership, after a boot. */
+  /** The time after a boot from SSH responding until the node has joined the cluster. */
   readonly rejoinMs: number;
   readonly leaveMs: number;
-  /** Until corosync gives up a node that went silent. */
+  /** The time until corosync drops a node that has stopped responding. */
   readonly silentMs: number;
-  /** pvestatd's first broadcast after the membership. */
+  /** The time from joining the cluster until pvestatd's first broadcast. */
   readonly firstMetricsMs: number;
   readonly metricsMs: number;
   readonly staleMs: number;
@@ -510,7 +522,7 @@ export interface SimLatencies {
   readonly haRecoverMs: number;
   readonly haMasterLostMs: number;
   readonly watchdogMs: number;
-  /** pmxcfs takes away a lock folder that was not refreshed for so long. */
+  /** pmxcfs removes a lock folder that has not been refreshed for this long. */
   readonly lockLifeMs: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The simulated cluster. Things take time here, not in the calls that ask for them: a migration goes on when the agent is
- * dead, and a node that was asked to reboot answers for a while. One engine for tests, `demo`, `rehearse` and the lab.
+ * The simulated cluster, shared by the tests, `demo`, `rehearse` and the lab. Operations run in the world rather than in the
+ * calls that start them: a migration continues after the agent dies, and a rebooting node keeps responding for a while.
  */
 import type { Argv } from '../../src/ports/shell.ts';
 import { BootSimulator } from '../hosts/boot.ts';
@@ -29,7 +29,7 @@ import { hangForever } from '../runtime/store.ts';
 import { SimTasks } from '../cluster/tasks.ts';
 import type { SimTimers } from '../runtime/timers.ts';
 
-/** Programs that a system does not have. */
+/** The programs that each operating system lacks. */
 const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
   debian: /^(apk|dnf|netstat|pacman|rpm|zypper)$/,
   fedora: /^(apk|apt-.*|dpkg.*|netstat|pacman|zypper)$/,
@@ -38,10 +38,10 @@ const missingPrograms: Readonly<Record<SimNode['system'], RegExp>> = {
   suse: /^(apk|apt-.*|dnf|dpkg.*|netstat|pacman)$/,
 };
 
-/** What a Debian has only as a node of Proxmox VE. */
+/** These programs exist only on Proxmox VE nodes, not on plain Debian. */
 const proxmoxOnlyPrograms = /^(ceph|corosync-.*|ha-manager|pct|proxmox-.*|pve.*|qm|zpool)$/;
 
-/** Tools of a backup server; a node may be one too. */
+/** Returns whether the program belongs to a Proxmox Backup Server installed on this host, which may also be a node. */
 function isBackupServerTool({ serving }: SimNode, program: string): boolean {
   return serving.product === 'pbs' && program.startsWith('proxmox-backup-');
 }
@@ -54,7 +54,7 @@ function lacksProduct(node: SimNode, program: string): boolean {
 export class World {
   readonly name: string;
   readonly clustered: boolean;
-  /** `crs` of datacenter.cfg. */
+  /** The `crs` option of datacenter.cfg. */
   crs: string | undefined;
   readonly latencies: SimLatencies;
   readonly nodes: readonly SimNode[];
@@ -69,14 +69,14 @@ export class World {
   readonly boot: BootSimulator;
   readonly machines: SimMachines;
   readonly controllers: readonly SimUnifiController[];
-  /** Nothing that a clock drives has happened before. */
+  /** The time at which the simulation started. No scheduled event happens earlier. */
   readonly beganMs: number;
   readonly migrations = new Set<SimMigration>();
-  /** Told the name of a node in the moment it goes dark, or answers again. */
+  /** These listeners receive a node's name at the moment it goes down or comes up. */
   readonly onNodeDown = new Set<(node: string) => void>();
   readonly onNodeUp = new Set<(node: string) => void>();
-  /** Set while this world goes the way of others. */
-  beginning: CallReplayer | undefined;
+  /** Replays cached command results while this world still matches an earlier rehearsal. */
+  replayer: CallReplayer | undefined;
   readonly #byName: ReadonlyMap<string, SimNode>;
 
   constructor(
@@ -87,7 +87,7 @@ export class World {
     this.name = spec.name ?? 'testclu';
     this.beganMs = timers.now();
     this.latencies = { ...defaultLatencies, ...spec.latencies };
-    this.nodes = Object.entries(spec.nodes).map(([name, node], at) => new SimNode(name, at + 1, node, this.latencies));
+    this.nodes = Object.entries(spec.nodes).map(([name, node], index) => new SimNode(name, index + 1, node, this.latencies));
     this.#byName = new Map(this.nodes.map((node) => [node.name, node]));
     this.clustered = spec.clustered ?? this.nodes.length > 1;
     this.crs = spec.crs;
@@ -97,29 +97,29 @@ export class World {
     this.pmxcfs = new SimPmxcfs(this);
     this.guests = new SimGuests(
       this,
-      Object.entries(spec.guests ?? {}).map(([vmid, guest]) => this.#guest(Number(vmid), guest)),
+      Object.entries(spec.guests ?? {}).map(([vmid, guest]) => this.#createGuest(Number(vmid), guest)),
     );
     this.storages.isUp = (vmid) => this.guests.find(vmid)?.up === true;
     for (const node of this.nodes) {
-      this.#settle(node);
+      this.#initializeNode(node);
       setUpTlsOnHost(this, node, node.spec);
     }
     this.corosync = new SimCorosync(this);
-    this.corosync.followItsMachine();
+    this.corosync.trackQdeviceHost();
     this.ceph = new SimCeph(this);
     this.ha = new SimHaManager(this);
     this.boot = new BootSimulator(this);
     this.machines = new SimMachines(this, spec.machines ?? {});
     this.controllers = Object.entries(spec.controllers ?? {}).map(([host, controller]) => new SimUnifiController(this, host, controller));
-    if (this.nodes.some(({ spec: { off } }) => off === true)) this.ha.kick();
+    if (this.nodes.some(({ spec: { off } }) => off === true)) this.ha.scheduleRound();
   }
 
-  /** What happened so far, and a way to hear of more. */
+  /** The log of all events so far, which also accepts listeners. */
   get facts(): WorldLog {
     return this.log;
   }
 
-  /** Somebody wrote `crs` of datacenter.cfg. */
+  /** Changes the `crs` option of datacenter.cfg. */
   setCrs(crs: string): void {
     if (this.crs === crs) return;
     this.crs = crs;
@@ -130,24 +130,32 @@ export class World {
     return this.#byName.get(name);
   }
 
-  /** Or the system inside of a guest. @throws when there is none */
+  /**
+   * Returns the node, guest system or standalone machine with this name.
+   *
+   * @throws If there is none.
+   */
   node(name: string): SimNode {
-    const node = this.#byName.get(name) ?? this.machineCalled(name);
+    const node = this.#byName.get(name) ?? this.findMachine(name);
     if (node === undefined) throw new Error(`this world has no node ${name}; it has ${[...this.#byName.keys()].join(', ')}`);
     return node;
   }
 
-  /** The system inside of a guest, or of a machine outside of the cluster, as reports call it. */
-  machineCalled(name: string): SimNode | undefined {
+  /** Finds a guest's operating system or a standalone machine by the name that reports use for it. */
+  findMachine(name: string): SimNode | undefined {
     return this.allMachines.find((machine) => machine.name === name);
   }
 
-  /** All of them. */
+  /** The operating systems of all guests, and all machines outside the cluster. */
   get allMachines(): readonly SimNode[] {
     return [...this.guests.all.flatMap(({ inside }) => inside ?? []), ...this.machines.all];
   }
 
-  /** @throws when there is no such guest */
+  /**
+   * Returns the guest with this VMID.
+   *
+   * @throws If there is no such guest.
+   */
   guest(vmid: number): SimGuest {
     const guest = this.guests.find(vmid);
     if (guest === undefined) throw new Error(`this world has no guest ${vmid}`);
@@ -155,36 +163,37 @@ export class World {
   }
 
   /**
-   * A guest appears, as if somebody had just made it. It runs where that is possible: once a node has its order to go down, systemd refuses
-   * the scope of a VM and the service of a container.
+   * Adds a guest as if somebody had just created it. It stays stopped on a node that is shutting down, because systemd then
+   * refuses to start a VM's scope or a container's service.
    */
   addGuest(vmid: number, spec: GuestSpec): SimGuest {
     const { power, alive } = this.node(spec.on);
-    const guest = this.#guest(vmid, power === 'up' && alive ? spec : { ...spec, status: 'stopped' });
+    const guest = this.#createGuest(vmid, power === 'up' && alive ? spec : { ...spec, status: 'stopped' });
     this.guests.add(guest);
     return guest;
   }
 
-  /** Whether a program on `from` can open an ssh connection to `to`. */
+  /** Returns whether a program on `from` can open an SSH connection to `to`. */
   reaches(from: SimNode, to: SimNode): boolean {
     return to.alive && (from === to || (!from.cut && !to.cut));
   }
 
   /**
-   * Runs one command on a host. @param started is given the process before it does anything
-   * @returns never, when the host is or goes dark first
+   * Runs one command on a host. The promise never settles if the host is down or goes down first.
+   *
+   * @param started Receives the process before it does anything.
    */
   execute(node: SimNode, argv: Argv, stdin = '', started?: (process: SimProcess) => void): Promise<SimCommandResult> {
     return Promise.resolve(this.start(node, argv, stdin, started));
   }
 
-  /** The same, but a program that takes no time has its result at once: most of them only look. */
+  /** Like `execute`, but returns the result synchronously if the program takes no time, as most read-only programs do. */
   start(node: SimNode, argv: Argv, stdin = '', started?: (process: SimProcess) => void): SimCommandResult | Promise<SimCommandResult> {
     if (!node.alive) return hangForever();
     const process = new SimProcess(this, node, argv, stdin);
     started?.(process);
     const { boots } = node;
-    // From its first moment on: what it does there may take the node's power.
+    // The process is registered before it runs, because its first action may already power off the node.
     node.processes.add(process);
     const isMissing =
       (node.isPlain && !isBackupServerTool(node, argv[0]) && proxmoxOnlyPrograms.test(argv[0])) ||
@@ -204,23 +213,23 @@ export class World {
     });
   }
 
-  /** The host is dark: called by the lab, where hosts are real; the world's own reboots call it themselves. */
+  /** Marks a node as down. The lab calls this when one of its real hosts goes down. */
   nodeWentDown(name: string, how: 'reboot' | 'power' = 'reboot'): void {
     this.boot.wentDown(this.node(name), how);
   }
 
-  /** The host answers again. */
+  /** Marks a node as up again. */
   nodeCameUp(name: string, options: { readonly bootId?: string } = {}): void {
     const node = this.node(name);
     if (node.power === 'off') this.boot.cameUp(node, options.bootId);
   }
 
-  /** Every file below `/etc/pve` as a node sees it, by path relative to it. */
+  /** Returns every file under `/etc/pve` as one node sees it, by relative path. */
   pmxcfsFiles(from: string = this.nodes[0]?.name ?? ''): Map<string, string> {
     return this.pmxcfs.files(this.node(from));
   }
 
-  /** Cuts the node's link, or mends it. */
+  /** Disconnects or reconnects the node's network link. */
   cut(name: string, cut: boolean): void {
     const node = this.node(name);
     if (node.cut === cut) return;
@@ -228,52 +237,52 @@ export class World {
     this.log.record({ type: 'node.cut', node: name, cut });
     for (const migration of this.migrations) migration.linkChanged(name);
     if (cut) this.corosync.leave(node, this.latencies.silentMs);
-    else this.#back(node);
+    else this.#rejoinCluster(node);
     this.corosync.changed();
   }
 
-  /** Freezes the node, or thaws it: it takes connections, and answers nothing meanwhile. */
+  /** Freezes or unfreezes the node. A frozen node accepts connections but never responds. */
   hang(name: string, hung: boolean): void {
     const node = this.node(name);
     if (node.power === 'off' || node.hung === hung) return;
     node.hung = hung;
     if (hung) this.corosync.leave(node, this.latencies.silentMs);
     else {
-      this.#back(node);
-      for (const begin of node.heldBack.splice(0)) begin();
+      this.#rejoinCluster(node);
+      for (const begin of node.deferredTimers.splice(0)) begin();
     }
     this.corosync.changed();
   }
 
-  /** corosync restarts with its package: the node is away for a moment. */
+  /** Restarts corosync as its package upgrade does, so the node briefly leaves the cluster. */
   restartCorosync(node: SimNode): void {
     if (!this.clustered || !node.joined) return;
     this.corosync.leave(node, 0);
     this.corosync.join(node, 2_000);
   }
 
-  /** A duration near `nominalMs`, from the named stream. */
+  /** Returns a random duration near `nominalMs`, drawn from the named stream. */
   around(stream: string, nominalMs: number): number {
     return this.random.stream(stream).around(nominalMs);
   }
 
-  /** `2026-11-21 09:55:05`: how task logs are stamped. */
+  /** Formats a time as task logs do: `2026-11-21 09:55:05`. */
   dateTime(ms: number): string {
     return new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
   }
 
-  /** `Sat Nov 21 10:06:35 2026`: how status commands print a time. */
+  /** Formats a time as status commands do: `Sat Nov 21 10:06:35 2026`. */
   longTime(ms: number): string {
     const [day, date, month, year, time] = new Date(ms).toUTCString().replace(',', '').split(' ');
     return `${day ?? ''} ${month ?? ''} ${(date ?? '').replace(/^0/, ' ')} ${time ?? ''} ${year ?? ''}`;
   }
 
-  #back(node: SimNode): void {
-    if (this.corosync.stay(node)) node.lostAtMs = undefined;
+  #rejoinCluster(node: SimNode): void {
+    if (this.corosync.cancelLeave(node)) node.lostAtMs = undefined;
     else this.corosync.join(node, 3_000);
   }
 
-  #guest(vmid: number, spec: GuestSpec): SimGuest {
+  #createGuest(vmid: number, spec: GuestSpec): SimGuest {
     const guest = new SimGuest(vmid, spec);
     if (spec.inside !== undefined) {
       guest.inside = createPlainHost(
@@ -287,7 +296,7 @@ export class World {
       setUpTlsOnHost(this, guest.inside, spec.inside);
     }
     if (!this.#byName.has(spec.on)) throw new Error(`guest ${vmid} is on ${spec.on}, and this world has no such node`);
-    guest.worldBegins(this.timers.now());
+    guest.initializeTimes(this.timers.now());
     if (guest.up) {
       guest.startedAtMs = this.timers.now() - (spec.upForMs ?? 86_400_000);
       guest.pid = this.node(spec.on).nextPid();
@@ -295,16 +304,16 @@ export class World {
     return guest;
   }
 
-  /** Every node has been up for days, but those that are off. */
-  #settle(node: SimNode): void {
+  /** Sets a node's initial state. Unless the spec says that it is off, it has been up for a month. */
+  #initializeNode(node: SimNode): void {
     node.bootId = this.random.stream('boot-ids').uuid();
-    node.onBootDoneFor = node.bootId;
+    node.onBootStartedInBootId = node.bootId;
     for (const { kind, inside } of this.guests.on(node.name)) if (kind === 'lxc' && inside !== undefined) inside.bootId = node.bootId;
     node.bootedAtMs = this.timers.now() - 30 * 86_400_000 - node.id * 3_600_000;
     for (const name of node.spec.installedAfterBoot ?? []) node.apt.installedAtMs.set(name, this.timers.now());
     if (this.clustered && node.sickUnits.has('corosync')) {
       node.joined = false;
-      node.heardOfCluster = false;
+      node.hasReachedCorosync = false;
     }
     if (node.spec.off !== true) return;
     node.power = 'off';

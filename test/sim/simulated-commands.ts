@@ -1,6 +1,6 @@
 /**
- * Makes `simulated-commands.md` beside it: `node --import tsx test/sim/simulated-commands.ts`. Which simulated commands there are is seen in runs on
- * all worlds; what vouches for each is read off the situations of `recorded-situations.ts`. A test fails when the page is behind.
+ * Generates `simulated-commands.md`: run `node --import tsx test/sim/simulated-commands.ts`. The commands are collected from
+ * runs on all preset worlds, and their recordings from `recorded-situations.ts`. A test fails if the page is out of date.
  */
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -52,7 +52,7 @@ interface CommandRow {
   readonly recordings: readonly string[];
 }
 
-/** @returns one for each form of a command, sorted */
+/** Returns one row for each form of a command, sorted by form. */
 export async function listCommandRows(): Promise<readonly CommandRow[]> {
   const recordings = new Map<string, string[]>();
   const row = (argv: Argv): string[] => {
@@ -73,7 +73,7 @@ export async function listCommandRows(): Promise<readonly CommandRow[]> {
 
 const withCeph: WorldSpec = { ...threeNodeWorld, ceph: { monitors: ['pve1', 'pve2', 'pve3'], managers: ['pve1', 'pve2'] } };
 
-/** What whole runs on all worlds give to their hosts, and what runs there in units. */
+/** Returns the commands that complete runs issue on all preset worlds, including those started in units. */
 async function listIssuedCommands(): Promise<readonly Argv[]> {
   const all: Argv[] = [];
   for (const world of [...Object.values(presetWorlds), withCeph].filter(({ nodes }) => Object.keys(nodes).length > 0)) {
@@ -87,7 +87,7 @@ async function listIssuedCommands(): Promise<readonly Argv[]> {
   return all;
 }
 
-/** The words that say what is asked, without those that say of whom. */
+/** Returns the program and its subcommand, without arguments that name a particular node or guest. */
 function getCommandForm([program, ...words]: Argv): string {
   const plain = words.filter((word) => !word.startsWith('-') && word !== '');
   const [first = '', second = ''] = plain;
@@ -133,7 +133,10 @@ function getCommandForm([program, ...words]: Argv): string {
   }
 }
 
-/** Programs that the lab's hosts have from Debian. Proxmox's own, what looks at hardware, its file system and its logs are stand-ins there, or missing. */
+/**
+ * The lab's hosts have the real Debian programs. Proxmox VE's tools, files and logs, and hardware queries, are stubbed or
+ * missing there.
+ */
 function isRealInLab(form: string): boolean {
   const [program = ''] = form.split(' ');
   const fromDebian =

@@ -1,4 +1,4 @@
-/** A world for a test, with its clock. */
+/** A simulated world for a test, together with its clock. */
 import { SeededRandom } from '../../sim/runtime/random.ts';
 import type { WorldSpec } from '../../sim/world/spec.ts';
 import { VirtualClock } from '../../sim/runtime/virtual-clock.ts';
@@ -10,11 +10,11 @@ import type { SimCommandResult } from '../../sim/hosts/process-types.ts';
 export interface TestWorld {
   readonly world: World;
   readonly clock: VirtualClock;
-  /** Runs a command, its words separated by blanks, and lets time pass until it has ended. */
+  /** Runs a command, with its arguments separated by spaces, and advances time until it has finished. */
   run(host: string, command: string | Argv): Promise<SimCommandResult>;
-  /** The same, and its output as JSON. */
+  /** Runs a command and parses its output as JSON. */
   json(host: string, command: string): Promise<never>;
-  /** What happened so far, one `subject text` for each fact. */
+  /** Returns the events so far, each as `subject text`. */
   told(): string[];
 }
 

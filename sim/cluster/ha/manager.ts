@@ -1,6 +1,6 @@
 /**
- * The HA manager with its clocks (recorded: `ha-`, `fence-`). It works in rounds, and a round is scheduled only
- * while something is unfinished: a settled cluster costs nothing.
+ * The HA manager and its timing (recordings `ha-` and `fence-`). It works in rounds. A round is scheduled only while something
+ * is unfinished, so a stable cluster costs no CPU time.
  */
 import type { SimGuest } from '../../guests/guest.ts';
 import type { SimHaCommand, SimHaNode } from './state.ts';
@@ -13,7 +13,7 @@ interface FencingWorld extends HaWorld {
   readonly boot: { cutPower(node: SimNode, how: 'fenced', returns: boolean): void };
 }
 
-/** 60 rounds without a service. */
+/** An LRM becomes idle after 60 rounds without a service. */
 const idleAfterMs = 600_000;
 
 export class SimHaManager {
@@ -22,9 +22,9 @@ export class SimHaManager {
   master: string | undefined;
   readonly #world: FencingWorld;
   readonly #commands: SimHaCommand[] = [];
-  readonly #empties: { node: string; resolve: () => void }[] = [];
+  readonly #shutdownWaiters: { node: string; resolve: () => void }[] = [];
   #scheduled = false;
-  /** Woken by a command although there is no resource. */
+  /** True once the manager is active, even if it has no resources. */
   #woken = false;
 
   constructor(world: FencingWorld) {
@@ -38,21 +38,21 @@ export class SimHaManager {
         requestedAtMs: 0,
         lrmMode: 'active',
         lrmModeAtMs: 0,
-        cleanAway: false,
+        shutDownCleanly: false,
         known: power !== 'off',
         busyAtMs: Number.NEGATIVE_INFINITY,
         lastResult: undefined,
         noQuorumSinceMs: undefined,
-        begins: false,
+        isLrmStarting: false,
       });
     }
     this.services = new SimHaServices(world, this.nodes);
-    // What it was asked for outlives its last resource, and so does what it says of its nodes.
+    // The manager keeps its requests and node states after its last resource is removed.
     if (this.used) this.#woken = true;
     if (this.used) this.master = world.spec.ha?.master ?? world.nodes[0]?.name;
   }
 
-  /** Whether there is anything for it to do: a resource that is not ignored, or a command that woke it. */
+  /** True if the manager is active, because it has a resource that is not ignored or has received a command. */
   get used(): boolean {
     return this.#woken || this.services.all.some(({ requested }) => requested !== 'ignored');
   }
@@ -68,18 +68,18 @@ export class SimHaManager {
     return node;
   }
 
-  /** Puts a command into the queue, as `ha-manager crm-command` does: it answers before anything has happened. */
-  ask(command: SimHaCommand): void {
+  /** Queues a command and returns before it takes effect, as `ha-manager crm-command` does. */
+  queueCommand(command: SimHaCommand): void {
     this.#commands.push(command);
     if (!this.used) {
       this.#woken = true;
       this.master ??= this.#world.nodes.find((node) => node.alive && this.#world.corosync.quorate(node))?.name;
     }
-    this.kick();
+    this.scheduleRound();
   }
 
-  /** Something changed that a round should look at. */
-  kick(): void {
+  /** Schedules a round, because something has changed that the manager must react to. */
+  scheduleRound(): void {
     if (this.#scheduled || !this.used) return;
     this.#scheduled = true;
     this.#world.timers.after(this.#world.latencies.haTickMs, () => {
@@ -88,47 +88,50 @@ export class SimHaManager {
     });
   }
 
-  /** What pve-ha-lrm does when its node is asked to go down; resolves when the node may. */
+  /** Does what pve-ha-lrm does when its node shuts down. Resolves when the shutdown may continue. */
   async beforeShutdown(node: SimNode): Promise<void> {
-    const own = this.node(node.name);
-    own.cleanAway = true;
+    const haNode = this.node(node.name);
+    haNode.shutDownCleanly = true;
     if (!this.used) return;
-    if (own.requested) {
+    if (haNode.requested) {
       if (this.services.runningOn(node.name).length > 0)
-        await new Promise<void>((resolve) => this.#empties.push({ node: node.name, resolve }));
+        await new Promise<void>((resolve) => this.#shutdownWaiters.push({ node: node.name, resolve }));
       return;
     }
-    own.lrmMode = 'reboot';
-    own.lrmModeAtMs = this.#world.timers.now();
+    haNode.lrmMode = 'reboot';
+    haNode.lrmModeAtMs = this.#world.timers.now();
     await this.services.freeze(node);
   }
 
   nodeDown(node: SimNode): void {
-    const waiting = this.#empties.filter((one) => one.node === node.name);
-    for (const one of waiting) this.#empties.splice(this.#empties.indexOf(one), 1);
-    this.kick();
+    const waiting = this.#shutdownWaiters.filter((waiter) => waiter.node === node.name);
+    for (const waiter of waiting) this.#shutdownWaiters.splice(this.#shutdownWaiters.indexOf(waiter), 1);
+    this.scheduleRound();
   }
 
   nodeBack(node: SimNode): void {
-    const own = this.node(node.name);
-    own.cleanAway = false;
-    own.known = true;
-    own.noQuorumSinceMs = undefined;
+    const haNode = this.node(node.name);
+    haNode.shutDownCleanly = false;
+    haNode.known = true;
+    haNode.noQuorumSinceMs = undefined;
     const chance = this.#world.random.stream('lrm-begins');
-    own.begins = own.requested && !chance.quiet && chance.chance(0.5);
-    own.lrmMode = own.requested && !own.begins ? 'maintenance' : 'active';
-    own.lrmModeAtMs = this.#world.timers.now() - this.#world.latencies.haNodeStatusMs;
-    this.kick();
+    haNode.isLrmStarting = haNode.requested && !chance.quiet && chance.chance(0.5);
+    haNode.lrmMode = haNode.requested && !haNode.isLrmStarting ? 'maintenance' : 'active';
+    haNode.lrmModeAtMs = this.#world.timers.now() - this.#world.latencies.haNodeStatusMs;
+    this.scheduleRound();
   }
 
-  /** Its LRM is active, so its watchdog bites when it loses quorum. In maintenance and empty it is not. */
+  /**
+   * Returns whether the LRM is active, so that its watchdog resets the node if quorum is lost. An empty node in maintenance is
+   * not armed.
+   */
   armed(name: string): boolean {
     if (this.services.runningOn(name).length > 0) return true;
     const { lrmMode, busyAtMs } = this.node(name);
     return lrmMode === 'active' && this.#world.timers.now() - busyAtMs < idleAfterMs;
   }
 
-  /** Whether a working master reads the queue. */
+  /** True if a quorate master is processing the command queue. */
   get masterWorks(): boolean {
     const node = this.#world.findNode(this.master ?? '');
     return node !== undefined && node.alive && node.joined && this.#world.corosync.quorate(node);
@@ -142,22 +145,22 @@ export class SimHaManager {
     }
     if (this.masterWorks) {
       this.#readQueue();
-      for (const node of this.#world.nodes) this.#judge(node);
+      for (const node of this.#world.nodes) this.#updateNodeStatus(node);
       this.services.round();
     }
-    for (const one of [...this.#empties]) {
-      if (this.services.runningOn(one.node).length > 0) continue;
-      this.#empties.splice(this.#empties.indexOf(one), 1);
-      one.resolve();
+    for (const waiter of [...this.#shutdownWaiters]) {
+      if (this.services.runningOn(waiter.node).length > 0) continue;
+      this.#shutdownWaiters.splice(this.#shutdownWaiters.indexOf(waiter), 1);
+      waiter.resolve();
     }
-    if (this.#busy()) this.kick();
+    if (this.#busy()) this.scheduleRound();
   }
 
   #electMaster(): void {
     if (this.masterWorks) return;
     const old = this.#world.findNode(this.master ?? '');
     const lostMs = old?.lostAtMs === undefined ? 0 : this.#world.timers.now() - old.lostAtMs;
-    const clean = old !== undefined && this.node(old.name).cleanAway;
+    const clean = old !== undefined && this.node(old.name).shutDownCleanly;
     if (old !== undefined && lostMs < (clean ? 2 * this.#world.latencies.haTickMs : this.#world.latencies.haMasterLostMs)) return;
     const next = this.#world.nodes.find((node) => node.alive && node.joined && this.#world.corosync.quorate(node));
     if (next === undefined) return;
@@ -166,15 +169,15 @@ export class SimHaManager {
   }
 
   #readQueue(): void {
-    const ripe = this.#world.timers.now() - this.#world.latencies.haAcceptMs;
-    while (this.#commands[0] !== undefined && this.#commands[0].atMs <= ripe) {
+    const acceptedUntilMs = this.#world.timers.now() - this.#world.latencies.haAcceptMs;
+    while (this.#commands[0] !== undefined && this.#commands[0].atMs <= acceptedUntilMs) {
       const command = this.#commands.shift();
-      if (command?.kind === 'move') this.services.askMove(command.sid, command.node);
+      if (command?.kind === 'move') this.services.requestMove(command.sid, command.node);
       if (command?.kind === 'maintenance') this.#request(this.node(command.node), command.on);
     }
   }
 
-  /** Accepted only for a node that is online or already in maintenance; otherwise dropped without a word to whoever asked. */
+  /** A maintenance request is accepted only for a node that is online or already in maintenance. Otherwise it is silently dropped. */
   #request(node: SimHaNode, on: boolean): void {
     if (node.requested === on || (on && node.status !== 'online')) return;
     node.requested = on;
@@ -183,51 +186,53 @@ export class SimHaManager {
 
   #lrm(node: SimNode): void {
     const { latencies, corosync, timers } = this.#world;
-    const own = this.node(node.name);
+    const haNode = this.node(node.name);
     if (!node.alive) return;
     if (!corosync.quorate(node)) {
-      own.noQuorumSinceMs ??= timers.now();
-      if (this.armed(node.name) && timers.now() - own.noQuorumSinceMs >= latencies.watchdogMs)
+      haNode.noQuorumSinceMs ??= timers.now();
+      if (this.armed(node.name) && timers.now() - haNode.noQuorumSinceMs >= latencies.watchdogMs)
         this.#world.boot.cutPower(node, 'fenced', true);
       return;
     }
-    own.noQuorumSinceMs = undefined;
-    const mode = own.requested ? 'maintenance' : 'active';
-    if (node.power === 'stopping' || own.lrmMode === mode) return;
-    if (own.begins) {
-      own.begins = false;
+    haNode.noQuorumSinceMs = undefined;
+    const mode = haNode.requested ? 'maintenance' : 'active';
+    if (node.power === 'stopping' || haNode.lrmMode === mode) return;
+    if (haNode.isLrmStarting) {
+      haNode.isLrmStarting = false;
       return;
     }
-    if (timers.now() - own.requestedAtMs < latencies.haLrmModeMs - latencies.haAcceptMs) return;
-    own.lrmMode = mode;
-    own.lrmModeAtMs = timers.now();
+    if (timers.now() - haNode.requestedAtMs < latencies.haLrmModeMs - latencies.haAcceptMs) return;
+    haNode.lrmMode = mode;
+    haNode.lrmModeAtMs = timers.now();
   }
 
-  /** The master makes up its mind about a node. */
-  #judge(node: SimNode): void {
+  /** Updates the master's view of a node, and fences the node if necessary. */
+  #updateNodeStatus(node: SimNode): void {
     const { latencies, timers } = this.#world;
-    const own = this.node(node.name);
+    const haNode = this.node(node.name);
     const now = timers.now();
     if (node.joined) {
-      const status = own.lrmMode === 'maintenance' ? 'maintenance' : 'online';
+      const status = haNode.lrmMode === 'maintenance' ? 'maintenance' : 'online';
       const settled =
-        own.status === 'unknown' || own.status === 'fence' || now - own.lrmModeAtMs >= latencies.haNodeStatusMs - latencies.haLrmModeMs;
-      if (status !== own.status && settled) this.#setStatus(own, status);
+        haNode.status === 'unknown' ||
+        haNode.status === 'fence' ||
+        now - haNode.lrmModeAtMs >= latencies.haNodeStatusMs - latencies.haLrmModeMs;
+      if (status !== haNode.status && settled) this.#setStatus(haNode, status);
       return;
     }
     const lost = this.services.lostOn(node.name);
-    // A node in maintenance is not missed, unless services were still there (next_state_started in PVE::HA::Manager).
-    if (own.lrmMode === 'maintenance' && lost.length === 0) return;
+    // A node in maintenance is not fenced unless it still had services (next_state_started in PVE::HA::Manager).
+    if (haNode.lrmMode === 'maintenance' && lost.length === 0) return;
     const awayMs = now - (node.lostAtMs ?? now);
-    if (own.status === 'online' && awayMs >= latencies.haUnknownMs) this.#setStatus(own, 'unknown');
-    if (own.cleanAway || lost.length === 0) return;
-    if ((own.status === 'unknown' || own.status === 'maintenance') && awayMs >= latencies.haFenceMs) {
-      this.#setStatus(own, 'fence');
-      for (const service of lost) this.services.become(service, 'fence');
+    if (haNode.status === 'online' && awayMs >= latencies.haUnknownMs) this.#setStatus(haNode, 'unknown');
+    if (haNode.shutDownCleanly || lost.length === 0) return;
+    if ((haNode.status === 'unknown' || haNode.status === 'maintenance') && awayMs >= latencies.haFenceMs) {
+      this.#setStatus(haNode, 'fence');
+      for (const service of lost) this.services.setState(service, 'fence');
     }
-    if (own.status === 'fence' && awayMs >= latencies.haRecoverMs) {
-      this.#setStatus(own, 'unknown');
-      for (const service of lost) this.services.become(service, 'recovery');
+    if (haNode.status === 'fence' && awayMs >= latencies.haRecoverMs) {
+      this.#setStatus(haNode, 'unknown');
+      for (const service of lost) this.services.setState(service, 'recovery');
     }
   }
 
@@ -239,19 +244,20 @@ export class SimHaManager {
       this.#world.log.record({ type: 'ha.maintenance', node: node.name, on: status === 'maintenance' });
   }
 
-  /** Whether another round could change anything without anybody doing something first. */
+  /** Returns whether another round could change anything without further input. */
   #busy(): boolean {
-    if (this.#commands.length > 0 || this.#empties.length > 0 || !this.masterWorks) return this.#world.nodes.some(({ alive }) => alive);
+    if (this.#commands.length > 0 || this.#shutdownWaiters.length > 0 || !this.masterWorks)
+      return this.#world.nodes.some(({ alive }) => alive);
     if (this.services.busy) return true;
     return this.#world.nodes.some((node) => {
-      const own = this.node(node.name);
+      const haNode = this.node(node.name);
       if (!node.joined)
         return (
           (node.alive && this.armed(node.name)) ||
-          (!own.cleanAway && (own.status === 'online' || this.services.lostOn(node.name).length > 0))
+          (!haNode.shutDownCleanly && (haNode.status === 'online' || this.services.lostOn(node.name).length > 0))
         );
-      const mode = own.requested ? 'maintenance' : 'active';
-      return node.power === 'up' && (own.lrmMode !== mode || own.status !== (mode === 'maintenance' ? 'maintenance' : 'online'));
+      const mode = haNode.requested ? 'maintenance' : 'active';
+      return node.power === 'up' && (haNode.lrmMode !== mode || haNode.status !== (mode === 'maintenance' ? 'maintenance' : 'online'));
     });
   }
 }

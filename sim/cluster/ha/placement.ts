@@ -1,4 +1,4 @@
-/** Where the HA manager may run a service, and which of those nodes it takes: rules, priorities and load. */
+/** Decides on which nodes the HA manager may run a service and which one it picks, based on rules, priorities and load. */
 import { isBasicHaScheduler, isDynamicHaScheduler } from '../../../src/stages/pve/clients/ha-scheduler.ts';
 import type { SimHaNode, SimHaService } from './state.ts';
 import { getArcSizeBytes, getUsedMemoryBytes } from '../../hosts/memory.ts';
@@ -7,11 +7,11 @@ import type { SimHosts } from '../../world/environment.ts';
 
 interface PlacementWorld extends SimHosts {
   readonly guests: SimGuests;
-  /** `crs` of datacenter.cfg. */
+  /** The `crs` option of datacenter.cfg. */
   readonly crs: string | undefined;
 }
 
-/** What the manager goes by. */
+/** The state on which the HA manager bases its placement. */
 export interface HaPlacementView {
   readonly world: PlacementWorld;
   readonly nodes: ReadonlyMap<string, SimHaNode>;
@@ -19,8 +19,8 @@ export interface HaPlacementView {
 }
 
 /**
- * Of the allowed online nodes with the highest priority the one with the fewest services, by name among equals; where `crs` says so, the
- * one with the least memory in use.
+ * Chooses among the allowed online nodes with the highest priority. The node with the fewest services wins, and ties are broken
+ * by name. If `crs` says so, memory usage is compared first.
  */
 export function chooseHaNode(service: SimHaService, view: HaPlacementView): string | undefined {
   const { world, nodes, services } = view;
@@ -38,7 +38,7 @@ export function chooseHaNode(service: SimHaService, view: HaPlacementView): stri
   return candidates.sort((a, b) => a.memory - b.memory || a.count - b.count || (a.name < b.name ? -1 : 1))[0]?.name;
 }
 
-/** Nodes that the strict rules leave it, whatever state those are in. */
+/** Returns the nodes that the strict rules allow for the service, regardless of their state. */
 export function listAllowedHaNodes(service: SimHaService, view: HaPlacementView): readonly string[] {
   const { world } = view;
   const rule = listServiceRules(service, world).find(({ strict }) => strict === true);
@@ -46,7 +46,7 @@ export function listAllowedHaNodes(service: SimHaService, view: HaPlacementView)
   return nodes.filter((name) => satisfiesNegativeAffinity(service, name, view) && satisfiesPositiveAffinity(service, name, view));
 }
 
-/** Services that a rule keeps together with it (`positive`) or apart from it, as far as they should run. */
+/** Returns the started services that an affinity rule keeps together with (`positive`) or apart from (`negative`) this one. */
 export function listAffinityPartners(
   service: SimHaService,
   affinity: 'positive' | 'negative',
@@ -56,19 +56,22 @@ export function listAffinityPartners(
   return services.filter((other) => other !== service && sids.has(other.sid) && other.requested === 'started');
 }
 
-/** With what is on its way there. Where it goes by load it believes what nodes broadcast (`get_dynamic_node_stats` in PVE::HA::Env::PVE2), and there ZFS's cache is in use. */
+/**
+ * Returns the share of memory in use, including incoming services. Load-based scheduling uses the broadcast values, which count
+ * the ZFS ARC as used (`get_dynamic_node_stats` in PVE::HA::Env::PVE2).
+ */
 function getMemoryShare(name: string, { world, services }: HaPlacementView): number {
   const node = world.node(name);
-  const coming = services.filter(({ target, guest }) => target === name && guest.node !== name);
+  const incoming = services.filter(({ target, guest }) => target === name && guest.node !== name);
   const used = getUsedMemoryBytes(world, node) + (isDynamicHaScheduler(world.crs) ? getArcSizeBytes(world, node) : 0);
-  return (used + coming.reduce((sum, { guest }) => sum + guest.memoryBytes, 0)) / node.memoryBytes;
+  return (used + incoming.reduce((sum, { guest }) => sum + guest.memoryBytes, 0)) / node.memoryBytes;
 }
 
 function listServiceRules(service: SimHaService, world: PlacementWorld) {
   return (world.spec.ha?.rules ?? []).filter(({ services }) => services.includes(service.sid));
 }
 
-/** Nodes that a rule leaves out come after all that it names: there only when none of those can. */
+/** Nodes that a rule does not list rank below all listed nodes, so they are only a fallback. */
 function getNodePriority(service: SimHaService, node: string, world: PlacementWorld): number {
   const rule = listServiceRules(service, world).find(({ affinity }) => affinity === undefined);
   if (rule === undefined) return 0;
@@ -79,7 +82,7 @@ function satisfiesNegativeAffinity(service: SimHaService, node: string, view: Ha
   return listAffinityPartners(service, 'negative', view).every((other) => (other.target ?? other.node) !== node);
 }
 
-/** The first to leave chooses for all; whoever is on another node already has chosen. */
+/** The first service to leave determines the target for all its partners. */
 function satisfiesPositiveAffinity(service: SimHaService, node: string, view: HaPlacementView): boolean {
   return listAffinityPartners(service, 'positive', view).every((other) => {
     const at = other.target ?? other.node;
@@ -87,7 +90,7 @@ function satisfiesPositiveAffinity(service: SimHaService, node: string, view: Ha
   });
 }
 
-/** What does not run is no load (recompute_online_node_usage in PVE::HA::Manager). */
+/** Services that are not running do not count as load (recompute_online_node_usage in PVE::HA::Manager). */
 function countsAsLoad({ state }: SimHaService): boolean {
   return state !== 'stopped' && state !== 'request_start';
 }

@@ -1,21 +1,21 @@
-/** What the HA manager does with its services: starting, moving, freezing and recovering them. Where they may run is in `placement.ts`. */
+/** The HA manager's service state machine: starting, migrating, freezing and recovering services. `placement.ts` decides where they run. */
 import { listAllowedHaNodes, chooseHaNode, listAffinityPartners, type HaPlacementView } from './placement.ts';
 import type { SimGuest } from '../../guests/guest.ts';
 import type { SimHaNode, SimHaService } from './state.ts';
 import { SimMigration, type MigrationWorld } from '../../guests/migration.ts';
 import type { SimNode } from '../../hosts/node.ts';
 
-/** What the manager's services need around them. */
+/** The parts of the world that HA services depend on. */
 export interface HaWorld extends MigrationWorld {
   readonly crs: string | undefined;
   readonly pmxcfs: { touchGuests(): void };
-  readonly ha: { kick(): void };
+  readonly ha: { scheduleRound(): void };
 }
 
-/** `max_workers` of datacenter.cfg when nobody set it. */
+/** The default of `max_workers` in datacenter.cfg. */
 const workersPerNode = 4;
 
-/** When nobody set them: so often it is tried once more on the same node, and then on so many others. */
+/** These are the defaults of `max_restart` (retries on the same node) and `max_relocate` (other nodes to try). */
 const [maxRestart, maxRelocate] = [1, 1];
 
 export class SimHaServices {
@@ -43,7 +43,7 @@ export class SimHaServices {
           target: undefined,
           maintenanceNode: undefined,
           work: 'none',
-          inVain: 0,
+          failedStarts: 0,
           failedNodes: [],
           uid: this.#uid(),
         },
@@ -57,12 +57,12 @@ export class SimHaServices {
     return this.#bySid.get(sid);
   }
 
-  /** Those in HA's hands that have a process on the node. */
+  /** Returns the managed services whose guest is running on the node. */
   runningOn(node: string): SimHaService[] {
     return this.all.filter(({ guest, requested }) => requested !== 'ignored' && guest.node === node && guest.up);
   }
 
-  /** Those that were lost with the node and wait to be recovered. */
+  /** Returns the services that need recovery if the node is down. */
   lostOn(node: string): SimHaService[] {
     return this.all.filter(
       (service) =>
@@ -71,69 +71,72 @@ export class SimHaServices {
   }
 
   get busy(): boolean {
-    return this.all.some((service) => this.#unsettled(service));
+    return this.all.some((service) => this.#hasPendingWork(service));
   }
 
-  /** Somebody wants it elsewhere; ignored when the node may not have it. */
-  askMove(sid: string, node: string): void {
+  /** Handles a request to move a service. It is ignored if the target node is not allowed. */
+  requestMove(sid: string, node: string): void {
     const service = this.find(sid);
     if (service === undefined || service.state !== 'started' || service.node === node) return;
     if (this.#nodes.get(node)?.status !== 'online' || !listAllowedHaNodes(service, this.#view).includes(node)) return;
     this.#send(service, node);
-    // Services that are kept together with it come along.
+    // Services with a positive affinity to this one move with it.
     for (const partner of listAffinityPartners(service, 'positive', this.#view))
       if (partner.state === 'started' && partner.node !== node) this.#send(partner, node);
   }
 
-  /** A change of state forgets everything that belonged to the state before (change_service_state in PVE::HA::Manager), the target too. */
-  become(service: SimHaService, state: SimHaService['state'], target?: string): void {
+  /**
+   * Changes the state and clears everything that belonged to the old state, including the target (change_service_state in
+   * PVE::HA::Manager).
+   */
+  setState(service: SimHaService, state: SimHaService['state'], target?: string): void {
     service.state = state;
     service.target = target;
     if (service.work === 'asked') service.work = 'none';
-    // Where it lies is learnt from the cluster's files only while it is stopped.
+    // The manager rereads a guest's location from the cluster's files only while the service is stopped.
     if (state === 'stopped') service.node = service.guest.node;
   }
 
-  /** `ha-manager set SID --state …`. Whoever was ignored is taken up where it is, as a new service. */
+  /** Simulates `ha-manager set SID --state …`. A previously ignored service is adopted as a new one on its current node. */
   request(service: SimHaService, state: SimHaService['requested']): void {
     if (service.requested === 'ignored' && state !== 'ignored') {
-      this.become(service, 'request_start');
+      this.setState(service, 'request_start');
       service.node = service.guest.node;
       service.maintenanceNode = undefined;
     }
     service.requested = state;
-    this.#world.ha.kick();
+    this.#world.ha.scheduleRound();
   }
 
-  /** `ha-manager remove SID`: the guest goes on as it is. */
+  /** Simulates `ha-manager remove SID`, which leaves the guest in its current state. */
   remove(sid: string): void {
-    const at = this.all.findIndex((service) => service.sid === sid);
-    if (at >= 0) this.all.splice(at, 1);
+    const index = this.all.findIndex((service) => service.sid === sid);
+    if (index >= 0) this.all.splice(index, 1);
     this.#bySid.delete(sid);
   }
 
-  /** `ha-manager set SID --state disabled`, and `--state started` as soon as that is done. */
+  /** Simulates `ha-manager set SID --state disabled`, followed by `--state started`. */
   clearError(sid: string): void {
     const service = this.find(sid);
     if (service?.state !== 'error') return;
     service.failedNodes.length = 0;
-    this.become(service, 'stopped');
-    this.#world.ha.kick();
+    this.setState(service, 'stopped');
+    this.#world.ha.scheduleRound();
   }
 
-  /** The LRM stops its services and leaves them to their node's return. */
+  /** The LRM stops the node's services, which stay frozen until the node returns. */
   async freeze(node: SimNode): Promise<void> {
     const own = this.runningOn(node.name);
-    for (const service of own) this.become(service, 'freeze');
+    for (const service of own) this.setState(service, 'freeze');
     await Promise.all(
       own.map(({ guest }) => this.#world.guests.shutdown(guest, node, 60_000, 'its node was rebooted without HA maintenance', true)),
     );
   }
 
   round(): void {
-    // Deleting a guest takes it out of HA.
+    // Deleting a guest also removes its HA resource.
     for (const { sid } of this.all.filter(({ guest }) => !guest.exists)) this.remove(sid);
-    // In the order of their names, as the manager goes through them.
+    // The real manager also processes services in the order of their IDs.
     for (const service of [...this.all].sort((a, b) => (a.sid < b.sid ? -1 : 1))) if (service.requested !== 'ignored') this.#round(service);
   }
 
@@ -145,17 +148,17 @@ export class SimHaServices {
         this.#moving(service);
         return;
       case 'freeze':
-        if (node?.joined === true && node.power === 'up') this.become(service, 'started');
+        if (node?.joined === true && node.power === 'up') this.setState(service, 'started');
         return;
       case 'recovery':
         this.#recover(service);
         return;
       case 'fence':
-        if (node?.joined === true) this.become(service, 'started');
+        if (node?.joined === true) this.setState(service, 'started');
         return;
       case 'stopped':
       case 'request_start':
-        if (service.requested === 'started' && node?.joined === true) this.become(service, 'started');
+        if (service.requested === 'started' && node?.joined === true) this.setState(service, 'started');
         return;
       case 'started':
       case 'request_stop':
@@ -164,7 +167,7 @@ export class SimHaServices {
       case 'error':
         if (service.requested === 'disabled') {
           service.failedNodes.length = 0;
-          this.become(service, 'stopped');
+          this.setState(service, 'stopped');
         }
         return;
       default: {
@@ -179,12 +182,13 @@ export class SimHaServices {
     if (service.requested !== 'started') {
       if (service.guest.up && service.work === 'none')
         this.#work(service, this.#world.guests.shutdown(service.guest, node, 60_000, 'HA was told to stop it', true));
-      if (!service.guest.up) this.become(service, 'stopped');
+      if (!service.guest.up) this.setState(service, 'stopped');
       return;
     }
-    // Its LRM finds no config on its node, and cannot do anything about it (EWRONG_NODE of PVE::HA; from its code, there is no recording).
+    // The LRM cannot find the guest's configuration on its node and gives up (EWRONG_NODE in PVE::HA; taken from the source,
+    // not from a recording).
     if (!service.guest.up && service.guest.node !== service.node) {
-      this.become(service, 'error');
+      this.setState(service, 'error');
       return;
     }
     const home = service.maintenanceNode;
@@ -194,32 +198,33 @@ export class SimHaServices {
         service.maintenanceNode ??= service.node;
         this.#send(service, target);
       }
-    } else if (home !== undefined && this.#goesHome(service, home)) {
+    } else if (home !== undefined && this.#shouldFailBack(service, home)) {
       service.maintenanceNode = undefined;
       if (home !== service.node) this.#send(service, home);
     } else if (!service.guest.up && service.work === 'none' && service.guest.lock === undefined && node.power === 'up') {
       this.#work(
         service,
-        this.#world.guests.start(service.guest, node).then((ending) => {
-          if (ending !== 'OK' && node.alive) this.#startedInVain(service);
+        this.#world.guests.start(service.guest, node).then((status) => {
+          if (status !== 'OK' && node.alive) this.#handleFailedStart(service);
         }),
       );
     } else if (!service.guest.up && service.guest.lock === 'migrate' && node.power === 'up') {
-      // A lock that a power cut left behind.
+      // A power failure has left this lock behind.
       service.work = 'none';
-      this.#startedInVain(service);
+      this.#handleFailedStart(service);
     } else if (service.work === 'over') service.work = 'none';
     if (service.guest.up) {
-      service.inVain = 0;
+      service.failedStarts = 0;
       service.failedNodes.length = 0;
     }
   }
 
   /**
-   * A service that is not to fail back stays, and so does one whose partners run elsewhere: a rule that keeps them together comes first, and each of
-   * them holds the others (select_service_node in PVE::HA::Manager; there is no recording). What stands in `maintenance_node` stays there.
+   * Returns whether a service moves back after maintenance. It stays if failback is disabled, or if its positive-affinity
+   * partners run elsewhere, because that rule takes precedence (select_service_node in PVE::HA::Manager; not recorded).
+   * `maintenance_node` then stays set.
    */
-  #goesHome(service: SimHaService, home: string): boolean {
+  #shouldFailBack(service: SimHaService, home: string): boolean {
     if (this.#nodes.get(home)?.status !== 'online' || this.#world.findNode(home)?.joined !== true) return false;
     if (home === service.node) return true;
     return (
@@ -228,16 +233,17 @@ export class SimHaServices {
   }
 
   /**
-   * After so many attempts, on the spot and elsewhere, the manager gives up (recorded: `ha-103-manager_status`). Whoever is sent on from a node
-   * that was not its own loses its way home (next_state_started in PVE::HA::Manager, "dropping maintenance fallback node").
+   * Handles a failed start. The manager retries on the same node, then on another, and then gives up (recording
+   * `ha-103-manager_status`). A service that is relocated from a temporary node forgets its original node ("dropping
+   * maintenance fallback node" in next_state_started of PVE::HA::Manager).
    */
-  #startedInVain(service: SimHaService): void {
-    service.inVain++;
-    if (service.inVain <= maxRestart) return;
-    service.inVain = 0;
+  #handleFailedStart(service: SimHaService): void {
+    service.failedStarts++;
+    if (service.failedStarts <= maxRestart) return;
+    service.failedStarts = 0;
     service.failedNodes.push(service.node);
     if (service.failedNodes.length > maxRelocate) {
-      this.become(service, 'error');
+      this.setState(service, 'error');
       return;
     }
     const target = chooseHaNode(service, this.#view);
@@ -247,18 +253,21 @@ export class SimHaServices {
   }
 
   #send(service: SimHaService, target: string): void {
-    this.become(service, service.guest.kind === 'qemu' ? 'migrate' : 'relocate', target);
+    this.setState(service, service.guest.kind === 'qemu' ? 'migrate' : 'relocate', target);
     service.work = 'asked';
     service.uid = this.#uid();
   }
 
-  /** One round after it was asked the LRM begins; one round after it is over the master knows. A failed move is tried again. */
+  /**
+   * The LRM starts a move one round after the request, and the master sees the result one round after it ends. A failed move is
+   * retried.
+   */
   #moving(service: SimHaService): void {
     const from = this.#world.findNode(service.node);
     const to = this.#world.findNode(service.target ?? '');
     if (from === undefined || to === undefined || !from.alive) return;
     if (service.work === 'asked') {
-      if (service.guest.lock === 'migrate') this.become(service, 'started');
+      if (service.guest.lock === 'migrate') this.setState(service, 'started');
       if (service.guest.lock !== undefined) return;
       this.#work(service, this.#relocate(service.guest, from, to));
     } else if (service.work === 'over') {
@@ -267,19 +276,19 @@ export class SimHaServices {
       if (left !== undefined) left.lastResult = { uid: service.uid, sid: service.sid, state: service.state };
       service.uid = this.#uid();
       service.node = service.guest.node;
-      this.become(service, 'started');
+      this.setState(service, 'started');
       if (service.node === service.maintenanceNode) service.maintenanceNode = undefined;
     }
   }
 
   /**
-   * A container is shut down before anybody looks whether it can move, and started by its new node's LRM (migrate of PVE::HA::Resources::PVECT;
-   * there is no recording). One that stays is started again only where its node is not in maintenance.
+   * A container is shut down before the migration is checked, and the LRM on the target starts it (migrate in
+   * PVE::HA::Resources::PVECT; not recorded). If the move fails, it is restarted only if its node is not in maintenance.
    */
   async #relocate(guest: SimGuest, from: SimNode, to: SimNode): Promise<void> {
     if (guest.kind === 'lxc' && guest.up) {
-      const ending = await this.#world.guests.shutdown(guest, from, 60_000, 'restart migration');
-      if (ending !== 'OK' || !from.alive) return;
+      const status = await this.#world.guests.shutdown(guest, from, 60_000, 'restart migration');
+      if (status !== 'OK' || !from.alive) return;
     }
     await new SimMigration(this.#world, { guest, from, to, withLocalDisks: true, force: true, out: () => undefined }).done;
   }
@@ -292,15 +301,15 @@ export class SimHaServices {
     this.#world.pmxcfs.touchGuests();
     service.node = target;
     service.work = 'none';
-    this.become(service, 'started');
+    this.setState(service, 'started');
   }
 
   #work(service: SimHaService, work: Promise<unknown>): void {
     service.work = 'running';
     void work.then(() => {
-      // A service that would not start may have been sent elsewhere.
+      // A service that failed to start may have been relocated in the meantime.
       if (service.work === 'running') service.work = 'over';
-      this.#world.ha.kick();
+      this.#world.ha.scheduleRound();
     });
   }
 
@@ -308,7 +317,7 @@ export class SimHaServices {
     return this.all.filter((service) => service.node === node && service.target !== undefined).length;
   }
 
-  #unsettled(service: SimHaService): boolean {
+  #hasPendingWork(service: SimHaService): boolean {
     const { state, requested, work, guest, maintenanceNode } = service;
     if (requested === 'ignored') return false;
     if (state === 'error') return requested === 'disabled';
@@ -322,7 +331,7 @@ export class SimHaServices {
       return here?.joined === true && here.power === 'up' && (guest.lock === undefined || guest.lock === 'migrate');
     if (requested !== 'started' && (guest.up || state !== 'stopped')) return true;
     if (this.#nodes.get(service.node)?.status === 'maintenance' && guest.up) return chooseHaNode(service, this.#view) !== undefined;
-    return maintenanceNode !== undefined && this.#goesHome(service, maintenanceNode);
+    return maintenanceNode !== undefined && this.#shouldFailBack(service, maintenanceNode);
   }
 
   #uid(): string {

@@ -1,28 +1,28 @@
-/** What the HA manager knows: its nodes and its services. */
+/** The state that the HA manager keeps about nodes and services. */
 import type { SimGuest } from '../../guests/guest.ts';
 
 export interface SimHaNode {
   readonly name: string;
-  /** The master's view of it. */
+  /** The node's status as the master sees it. */
   status: 'online' | 'maintenance' | 'unknown' | 'fence';
   statusAtMs: number;
-  /** Somebody asked for maintenance. */
+  /** True if maintenance mode has been requested. */
   requested: boolean;
   requestedAtMs: number;
   lrmMode: 'active' | 'maintenance' | 'reboot';
   lrmModeAtMs: number;
-  /** It went down in good order, so nobody fences it. */
-  cleanAway: boolean;
-  /** Whether it ever wrote a status; one that was off from the start did not. */
+  /** True if the node shut down cleanly, so that it is not fenced. */
+  shutDownCleanly: boolean;
+  /** True if the node has ever written a status. A node that was off from the start has not. */
   known: boolean;
-  /** When its LRM last had a service; it lets go of its lock and its watchdog ten minutes later. */
+  /** The last time at which the LRM had a service. It releases its lock and its watchdog ten minutes later. */
   busyAtMs: number;
-  /** What its LRM did last for a service that is no longer there. */
+  /** The LRM's last result for a service that has since left the node. */
   lastResult: { readonly uid: string; readonly sid: string; readonly state: string } | undefined;
-  /** Since when it has been alive without quorum. */
+  /** The time since which the node has been running without quorum. */
   noQuorumSinceMs: number | undefined;
-  /** Its LRM has begun anew and says `active` once before it reads what was asked of it. */
-  begins: boolean;
+  /** True if the LRM has just restarted. It then reports `active` once before it reads the maintenance request. */
+  isLrmStarting: boolean;
 }
 
 export type SimHaServiceState =
@@ -46,13 +46,13 @@ export interface SimHaService {
   state: SimHaServiceState;
   node: string;
   target: string | undefined;
-  /** Where it goes back to when maintenance ends. */
+  /** The node that the service returns to when maintenance ends. */
   maintenanceNode: string | undefined;
-  /** Work of the LRM in progress: asked for, running, or over and not yet noticed by the master. */
+  /** The state of the LRM's current job: requested, running, or finished but not yet seen by the master. */
   work: 'none' | 'asked' | 'running' | 'over';
-  /** Attempts to start it on its node that failed, one after the other. */
-  inVain: number;
-  /** Nodes where it would not start. */
+  /** The number of consecutive failed starts on the current node. */
+  failedStarts: number;
+  /** The nodes on which the service failed to start. */
   readonly failedNodes: string[];
   uid: string;
 }

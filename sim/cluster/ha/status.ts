@@ -1,4 +1,4 @@
-/** What the HA manager says of itself, in the forms of its status commands (recorded: `ha-`, `fence-`). */
+/** The HA manager's status in the formats of its commands and files (recordings `ha-` and `fence-`). */
 import type { SimHaNode, SimHaService } from './state.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimCorosync } from '../corosync.ts';
@@ -8,14 +8,14 @@ import type { SimHosts } from '../../world/environment.ts';
 export interface HaStatusWorld extends SimHosts {
   readonly corosync: SimCorosync;
   readonly ha: SimHaManager;
-  /** How status commands print a time. */
+  /** Formats a time as status commands do. */
   longTime(ms: number): string;
 }
 
-/** A status older than that is taken for dead. */
+/** A node whose status is older than this is shown as dead. */
 const staleAfterS = 30;
 
-/** `GET /cluster/ha/status/manager_status`, keys in PVE's order: sorted. */
+/** Returns `GET /cluster/ha/status/manager_status`, with the keys sorted as Proxmox VE sorts them. */
 export function buildHaManagerStatus(world: HaStatusWorld, from: SimNode): Record<string, unknown> {
   const quorum = { node: from.name, quorate: world.corosync.quorate(from) ? '1' : '' };
   if (!world.ha.used) return { manager_status: { node_status: {} }, quorum };
@@ -43,18 +43,21 @@ function listKnownNodes(world: HaStatusWorld): readonly SimHaNode[] {
   return [...world.ha.nodes.values()].filter(({ known }) => known);
 }
 
-/** `/etc/pve/ha/manager_status`: one line without an end; not there before HA is used (recorded: `pmxcfs-ha-manager-status`). */
+/**
+ * Returns `/etc/pve/ha/manager_status`, a single line without a newline. The file does not exist until HA is used (recording
+ * `pmxcfs-ha-manager-status`).
+ */
 export function formatHaManagerStatusFile(world: HaStatusWorld): string | undefined {
   return world.ha.used ? JSON.stringify(buildManagerSection(world)) : undefined;
 }
 
-/** `/etc/pve/nodes/NODE/lrm_status`, which every LRM writes, used or not. */
+/** Returns `/etc/pve/nodes/NODE/lrm_status`, which every LRM writes even if HA is unused. */
 export function formatLrmStatusFile(world: HaStatusWorld, name: string): string | undefined {
   const node = world.ha.nodes.get(name);
   return node?.known === true ? JSON.stringify(buildLrmStatus(world, node)) : undefined;
 }
 
-/** `GET /cluster/ha/resources`. */
+/** Returns `GET /cluster/ha/resources`. */
 export function listHaResourceRows(world: HaStatusWorld): Record<string, unknown>[] {
   return world.ha.services.all.map(({ sid, guest, comment, failback, requested }) => ({
     ...(comment === undefined ? {} : { comment }),
@@ -68,7 +71,7 @@ export function listHaResourceRows(world: HaStatusWorld): Record<string, unknown
   }));
 }
 
-/** `GET /cluster/ha/status/current`. */
+/** Returns `GET /cluster/ha/status/current`. */
 export function listHaStatusRows(world: HaStatusWorld, from: SimNode): Record<string, unknown>[] {
   const quorate = world.corosync.quorate(from);
   const rows: Record<string, unknown>[] = [
@@ -123,19 +126,19 @@ export function listHaStatusRows(world: HaStatusWorld, from: SimNode): Record<st
   return rows;
 }
 
-/** The lines of `ha-manager status`. */
+/** Returns the lines of `ha-manager status`. */
 export function formatHaStatusLines(world: HaStatusWorld, from: SimNode): string[] {
   return listHaStatusRows(world, from).map((row) => `${String(row['type'])} ${String(row['status'])}`);
 }
 
-/** What the HA manager says of a guest in `/cluster/resources`; undefined when it has nothing to do with it. */
+/** Returns a guest's `hastate` in `/cluster/resources`, or `undefined` if it is not an HA resource. */
 export function getGuestHaState(world: HaStatusWorld, sid: string): string | undefined {
   const service = world.ha.services.find(sid);
   if (service === undefined) return undefined;
   return service.requested === 'ignored' ? 'ignored' : service.state;
 }
 
-/** When the node last wrote its status, in seconds: it does so every few seconds while it is alive and quorate. */
+/** Returns when the node last wrote its status, in seconds. A running, quorate node does so every few seconds. */
 function getLastStatusTimeS(world: HaStatusWorld, name: string): number {
   const node = world.findNode(name);
   const heardMs = Math.min(world.timers.now(), node?.lostAtMs ?? Number.POSITIVE_INFINITY, node?.lrmSilentAtMs ?? Number.POSITIVE_INFINITY);
@@ -171,7 +174,7 @@ function buildServiceStatus(
   world: HaStatusWorld,
   { guest, maintenanceNode, node, state, target, uid }: SimHaService,
 ): Record<string, unknown> {
-  // A node that is gone did not say that its guests are.
+  // A node that went down never reported that its guests stopped, so they still appear to be running.
   const running = guest.up || world.findNode(node)?.lostAtMs !== undefined;
   return {
     ...(maintenanceNode === undefined ? {} : { maintenance_node: maintenanceNode }),

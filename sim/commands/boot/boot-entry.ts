@@ -1,4 +1,4 @@
-/** `bootctl set-oneshot`, `grub-reboot` and `grub-editenv`: which entry the boot loader takes once. */
+/** Simulates `bootctl set-oneshot`, `grub-reboot` and `grub-editenv`, which select a boot entry for the next boot only. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateBootctl(process: SimProcess): number {

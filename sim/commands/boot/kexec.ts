@@ -1,4 +1,4 @@
-/** `kexec`: loads a kernel that the running one can start, or forgets it. */
+/** Simulates `kexec --load` and `kexec --unload`. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateKexec(process: SimProcess): number {

@@ -1,4 +1,4 @@
-/** `proxmox-boot-tool kernel list`, `kernel pin`, `kernel unpin`, `status` and `refresh`. */
+/** Simulates `proxmox-boot-tool` with `kernel list`, `kernel pin`, `kernel unpin`, `status` and `refresh`. */
 import { compareKernelsNaturally } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -9,7 +9,7 @@ export function simulateProxmoxBootTool(process: SimProcess): number {
     case 'kernel':
       return runKernelSubcommand(process, managed);
     case 'refresh':
-      // Without a terminal nobody is asked; without EFI partitions its hooks have nothing to do.
+      // The tool does not prompt without a terminal, and its hooks do nothing without EFI partitions.
       if (managed) node.defaultKernel = node.pinnedKernel ?? (node.loader === 'grub' ? node.spec.grubDefault : undefined);
       process.out("Running hook script 'proxmox-auto-removal'..", "Running hook script 'zz-proxmox-boot'..");
       return 0;
@@ -62,10 +62,10 @@ function printStatus(process: SimProcess): number {
     `System currently booted with ${node.loader === 'grub' ? 'legacy bios' : 'uefi'}`,
   );
   const versions = [...node.kernels].sort(compareKernelsNaturally);
-  for (const [at, uuid] of (node.spec.esps ?? []).entries()) {
-    const stale = node.spec.staleEsp === true && at > 0;
-    const there = stale ? versions.filter((version) => version === node.runningKernel) : versions;
-    process.out(`${uuid} is configured with: ${node.loader === 'grub' ? 'grub' : 'uefi'} (versions: ${there.join(', ')})`);
+  for (const [index, uuid] of (node.spec.esps ?? []).entries()) {
+    const stale = node.spec.staleEsp === true && index > 0;
+    const present = stale ? versions.filter((version) => version === node.runningKernel) : versions;
+    process.out(`${uuid} is configured with: ${node.loader === 'grub' ? 'grub' : 'uefi'} (versions: ${present.join(', ')})`);
   }
   return 0;
 }

@@ -1,4 +1,4 @@
-/** `corosync-cfgtool -s`: the links to every member (recorded: `corosync-cfgtool-s`). */
+/** Simulates `corosync-cfgtool -s`, which shows the links to every member (recording `corosync-cfgtool-s`). */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateCorosyncCfgtool(process: SimProcess): number {
@@ -10,7 +10,8 @@ export function simulateCorosyncCfgtool(process: SimProcess): number {
     process.out(`LINK ID ${link} udp`, `\taddr\t= ${node.address}`, '\tstatus:');
     for (const other of world.nodes) {
       const isDead = node.deadCorosyncLinks.has(link) || other.deadCorosyncLinks.has(link);
-      const reached = view.members.includes(other) && !isDead && world.controllers.every((one) => one.joins(node, other, link));
+      const reached =
+        view.members.includes(other) && !isDead && world.controllers.every((controller) => controller.joins(node, other, link));
       const state = other === node ? 'localhost' : reached ? 'connected' : 'disconnected';
       process.out(`\t\tnodeid:${`${other.id}`.padStart(11)}:\t${state}`);
     }

@@ -1,4 +1,4 @@
-/** `corosync-quorumtool -s` (recorded: `corosync-quorumtool-`, `q-`, `corostop-`). */
+/** Simulates `corosync-quorumtool -s` (recordings `corosync-quorumtool-`, `q-` and `corostop-`). */
 import type { QuorumView } from '../../cluster/corosync.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -12,7 +12,7 @@ export function simulateCorosyncQuorumtool(process: SimProcess): number {
   return view.quorate ? 0 : 2;
 }
 
-/** The part that `pvecm status` prints too, there with the ids in hexadecimal. */
+/** Formats the quorum report. `pvecm status` prints the same report with hexadecimal node IDs. */
 export function formatVotequorumInfo(
   world: SimCluster,
   node: SimNode,

@@ -1,9 +1,9 @@
-/** `ha-manager`: status, config, and commands that are only put into a queue (recorded: `ha-`, `q-noquorum-ha-`). */
+/** Simulates `ha-manager`: its status, its configuration and its queued commands (recordings `ha-` and `q-noquorum-ha-`). */
 import { formatHaStatusLines } from '../../cluster/ha/status.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { failIfPmxcfsDown } from './pmxcfs-down.ts';
 
-/** Without quorum the cluster lock is tried for so long. */
+/** Without quorum, the command waits this long for the cluster lock. */
 const lockTimeoutMs = 10_000;
 
 export function simulateHaManagerCommand(process: SimProcess): number | Promise<number> {
@@ -34,14 +34,14 @@ async function runCrmCommand(process: SimProcess, [what, ...rest]: readonly stri
     const [verb, name = ''] = rest;
     if (world.findNode(name) === undefined) return process.fail(255, `no such cluster node '${name}'`);
     if (!world.corosync.quorate(node)) return failWithoutQuorum(process);
-    world.ha.ask({ kind: 'maintenance', node: name, on: verb === 'enable', atMs });
+    world.ha.queueCommand({ kind: 'maintenance', node: name, on: verb === 'enable', atMs });
     return 0;
   }
   if (what === 'migrate' || what === 'relocate') {
     const [sid = '', target = ''] = rest;
     if (world.ha.services.find(sid) === undefined) return process.fail(2, `resource '${sid}' is not HA managed`);
     if (!world.corosync.quorate(node)) return failWithoutQuorum(process);
-    world.ha.ask({ kind: 'move', sid, node: target, atMs });
+    world.ha.queueCommand({ kind: 'move', sid, node: target, atMs });
     return 0;
   }
   return process.fail(255, `ERROR: unknown command 'ha-manager crm-command ${what ?? ''}'`);

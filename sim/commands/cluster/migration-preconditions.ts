@@ -1,11 +1,18 @@
-/** `pvesh get /nodes/N/qemu/ID/migrate` and its twin for containers (recorded: `migrate-precond-`, `pvesh-lxc-migrate-precond`). */
+/**
+ * Simulates `pvesh get /nodes/N/qemu/ID/migrate` and its equivalent for containers (recordings `migrate-precond-` and
+ * `pvesh-lxc-migrate-precond`).
+ */
 import type { SimProcess } from '../../hosts/process.ts';
 import type { SimGuest } from '../../guests/guest.ts';
 import { MiB } from '../../world/spec.ts';
 import { compareVersions } from '../../../src/model/packages/version.ts';
 import { findLocalGuestOrFail, failIfGuestActionRefused } from '../guests/guest-command.ts';
 
-/** Only about the own node, as nobody asks from another one. @returns the exit code; nothing for a path that is no such question */
+/**
+ * Handles only guests of the local node, because proxroll never queries another one.
+ *
+ * @returns The exit code, or `undefined` if the path is not a precondition query.
+ */
 export function printMigrationPreconditions(process: SimProcess, path: string): number | undefined {
   const [, node, kind, vmid] = /^\/nodes\/([^/]+)\/(qemu|lxc)\/(\d+)\/migrate$/.exec(path) ?? [];
   const owner = process.node;
@@ -14,8 +21,8 @@ export function printMigrationPreconditions(process: SimProcess, path: string): 
   if (kind === 'lxc' && !installed('pve-container', '6.0.8')) return undefined;
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
-  const no = failIfGuestActionRefused(process, guest, 255);
-  if (no !== undefined) return no;
+  const refusalCode = failIfGuestActionRefused(process, guest, 255);
+  if (refusalCode !== undefined) return refusalCode;
   process.out(
     JSON.stringify(
       kind === 'qemu'
@@ -30,7 +37,7 @@ function buildVmPreconditions({ world, node }: SimProcess, guest: SimGuest, list
   const others = world.nodes.filter((other) => other !== node);
   const mappings = world.spec.mappings ?? {};
   const mapped = [...guest.mapped];
-  const against = others.map((other) => {
+  const obstacles = others.map((other) => {
     const storages = [...new Set(guest.disks.map(({ storage }) => storage))].filter((id) => !world.storages.availableOn(id, other));
     const missing = mapped.filter(([, name]) => mappings[name]?.nodes.includes(other.name) !== true).map(([key]) => key);
     const seen = guest.unavailable[other.name] ?? [];
@@ -43,11 +50,11 @@ function buildVmPreconditions({ world, node }: SimProcess, guest: SimGuest, list
       },
     };
   });
-  const raw = [...guest.localDevices, ...(guest.up ? guest.heldWhileRunning : [])];
+  const raw = [...guest.localDevices, ...(guest.up ? guest.liveMigrationBlockers : [])];
   const held = mapped.filter(([key, name]) => !key.startsWith('hostpci') || (guest.up && mappings[name]?.live !== true));
   const listed = lists || !guest.up;
   return {
-    ...(listed ? { allowed_nodes: against.filter(({ why }) => Object.keys(why).length === 0).map(({ node: name }) => name) } : {}),
+    ...(listed ? { allowed_nodes: obstacles.filter(({ why }) => Object.keys(why).length === 0).map(({ node: name }) => name) } : {}),
     ...(lists ? { 'has-dbus-vmstate': 1 } : {}),
     local_disks: listLocalDisks(world.storages.isShared.bind(world.storages), guest),
     local_resources: [...raw, ...held.map(([key]) => key)],
@@ -55,7 +62,7 @@ function buildVmPreconditions({ world, node }: SimProcess, guest: SimGuest, list
       ? { 'mapped-resource-info': Object.fromEntries(mapped.map(([key, name]) => [key, buildMappingInfo(name, mappings[name]?.live)])) }
       : {}),
     'mapped-resources': mapped.map(([key]) => key),
-    ...(listed ? { not_allowed_nodes: Object.fromEntries(against.map(({ node: name, why }) => [name, why])) } : {}),
+    ...(listed ? { not_allowed_nodes: Object.fromEntries(obstacles.map(({ node: name, why }) => [name, why])) } : {}),
     running: guest.up ? 1 : 0,
   };
 }

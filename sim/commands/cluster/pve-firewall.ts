@@ -1,4 +1,4 @@
-/** `pve-firewall status`, where the firewall is off, as it is by default. Source: PVE/Service/pve_firewall.pm of pve-firewall. */
+/** Simulates `pve-firewall status` with the firewall disabled, which is the default (PVE/Service/pve_firewall.pm in pve-firewall). */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulatePveFirewall(process: SimProcess): number {

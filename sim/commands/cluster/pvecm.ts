@@ -1,4 +1,4 @@
-/** `pvecm status` and `pvecm nodes` (recorded: `pvecm-`, `q-`). */
+/** Simulates `pvecm status` and `pvecm nodes` (recordings `pvecm-` and `q-`). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { formatVotequorumInfo } from './corosync-quorumtool.ts';
 

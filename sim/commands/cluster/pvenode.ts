@@ -1,4 +1,4 @@
-/** `pvenode cert set`: the web interface of the node has its certificate from these files (PVE::API2::Certificates). */
+/** Simulates `pvenode cert set`, which installs the certificate of the node's web interface (PVE::API2::Certificates). */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulatePvenode(process: SimProcess): number {

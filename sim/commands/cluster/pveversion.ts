@@ -1,4 +1,4 @@
-/** `pveversion`: the installed pve-manager and the running kernel (recorded: pveversion). */
+/** Simulates `pveversion`, which prints the pve-manager version and the running kernel (recording `pveversion`). */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulatePveversion(process: SimProcess): number {

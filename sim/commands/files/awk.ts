@@ -1,4 +1,4 @@
-/** `awk`, for the one script that reads what apt has told (`stages/debian/tools/apt-status.ts`). */
+/** Simulates `awk` for the single script that proxroll uses to read apt's progress file. */
 import { aptStatusAwkScript } from '../../../src/stages/debian/clients/apt-status.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -8,7 +8,7 @@ export function simulateAwk(process: SimProcess): number {
   const text = process.node.files.get(path);
   if (text === undefined) return process.fail(2, `awk: cannot open "${path}" (No such file or directory)`);
   const lines = text.split('\n').filter((line) => /^(pm|dl)status:/.test(line) && !line.startsWith('pmstatus:dpkg-exec:'));
-  const told = (form: RegExp): number => lines.filter((line) => form.test(line)).length;
-  process.out(`${told(/:Preparing \S+( \(|$)/)} ${told(/:Preparing to configure /)} ${lines.at(-1) ?? ''}`);
+  const countLines = (form: RegExp): number => lines.filter((line) => form.test(line)).length;
+  process.out(`${countLines(/:Preparing \S+( \(|$)/)} ${countLines(/:Preparing to configure /)} ${lines.at(-1) ?? ''}`);
   return 0;
 }

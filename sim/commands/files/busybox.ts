@@ -1,12 +1,15 @@
-/** `ls`, `netstat` and `tail` inside a guest, as BusyBox has them. */
+/** Simulates the BusyBox versions of `ls`, `netstat` and `tail` in a guest. */
 import { simulatedDiskUuid } from '../../hosts/boot-blockers.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { listServicePorts } from '../../services/service-ports.ts';
 
-/** `-1 /run/openrc/started`: a link for each service. `-1 /etc/runlevels/…`: a link for each that is started with the system. `-d PATH…`: those that are there. */
+/**
+ * Lists OpenRC's running services (`/run/openrc/started`), its enabled services (`/etc/runlevels/…`), or whichever of the given
+ * paths exist.
+ */
 export function simulateLs(process: SimProcess): number {
   const { node, argv } = process;
-  const paths = argv.filter((word) => word.startsWith('/'));
+  const paths = argv.filter((arg) => arg.startsWith('/'));
   if (node.system === 'alpine' && paths[0] === '/run/openrc/started') {
     process.out(...node.services.map((name) => name.replace(/\.service$/, '')));
     return 0;
@@ -20,9 +23,9 @@ export function simulateLs(process: SimProcess): number {
     process.out(simulatedDiskUuid);
     return 0;
   }
-  const isThere = (path: string) => node.files.has(path) || (path === '/usr/sbin/qemu-ga' && node.apt.installed.has('qemu-guest-agent'));
-  process.out(...paths.filter(isThere));
-  const missing = paths.filter((path) => !isThere(path));
+  const exists = (path: string) => node.files.has(path) || (path === '/usr/sbin/qemu-ga' && node.apt.installed.has('qemu-guest-agent'));
+  process.out(...paths.filter(exists));
+  const missing = paths.filter((path) => !exists(path));
   for (const path of missing) process.err(`ls: cannot access '${path}': No such file or directory`);
   return missing.length === 0 ? 0 : 2;
 }
@@ -35,7 +38,7 @@ export function simulateNetstat(process: SimProcess): number {
   return 0;
 }
 
-/** `-c N FOLDER/log`: what a job printed. */
+/** Simulates `tail -c N FOLDER/log`, which prints the output of a background job. */
 export function simulateTail(process: SimProcess): number {
   const path = process.argv.at(-1) ?? '';
   const job = process.node.jobs.get(path.replace(/\/log$/, ''));

@@ -1,4 +1,4 @@
-/** `cat`: the files that clients read, from `/etc/pve`, `/proc`, `/etc` and `/run`. */
+/** Simulates `cat` for the files that proxroll reads from `/etc/pve`, `/proc`, `/etc` and `/run`. */
 import type { SimProcess } from '../../hosts/process.ts';
 import { readSimHostFile } from './host-files.ts';
 

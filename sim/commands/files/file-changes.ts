@@ -1,4 +1,4 @@
-/** `mkdir`, `rmdir`, `touch`, `rm`, `tee` below `/etc/pve`, where the cluster's lock and its holder are written. */
+/** Simulates the commands that change files, mainly under `/etc/pve`, where proxroll writes its cluster lock. */
 import type { SimProcess } from '../../hosts/process.ts';
 import { getNodeClockSeconds, type ErrnoMessage } from '../../cluster/pmxcfs.ts';
 
@@ -16,7 +16,7 @@ export function simulateRmdir(process: SimProcess): number {
   );
 }
 
-/** `touch PATH`; with `-r FILE` it takes that file's time, with `-d @SECONDS` that one; `-c` makes nothing new. */
+/** Simulates `touch PATH`. `-r FILE` and `-d @SECONDS` set the time, and `-c` does not create a missing file. */
 export function simulateTouch(process: SimProcess): number {
   const { argv, world, node } = process;
   const { pmxcfs, timers } = world;
@@ -36,17 +36,17 @@ export function simulateTouch(process: SimProcess): number {
 }
 
 function getOptionValue(argv: readonly string[], option: string): string | undefined {
-  const at = argv.indexOf(option);
-  return at === -1 ? undefined : argv[at + 1];
+  const index = argv.indexOf(option);
+  return index === -1 ? undefined : argv[index + 1];
 }
 
 export function simulateRm(process: SimProcess): number {
-  const force = process.argv.some((word) => /^-r?f$/.test(word));
+  const force = process.argv.some((arg) => /^-r?f$/.test(arg));
   for (const path of process.argv.slice(1)) process.node.jobs.delete(path);
   return forEachPath(process, (path) => {
     if (!isInPmxcfs(path)) {
-      const there = process.node.files.delete(path);
-      return there || force ? undefined : formatErrno('rm: cannot remove', path, 'No such file or directory');
+      const present = process.node.files.delete(path);
+      return present || force ? undefined : formatErrno('rm: cannot remove', path, 'No such file or directory');
     }
     if (!force && !process.world.pmxcfs.made.has(toPmxcfsPath(path)))
       return formatErrno('rm: cannot remove', path, 'No such file or directory');
@@ -54,13 +54,13 @@ export function simulateRm(process: SimProcess): number {
   });
 }
 
-/** `install -m MODE /dev/null PATH`: an empty file. */
+/** Simulates `install -m MODE /dev/null PATH`, which creates an empty file. */
 export function simulateInstallCommand(process: SimProcess): number {
   process.node.files.set(process.argv.at(-1) ?? '', '');
   return 0;
 }
 
-/** `mv -f FROM TO` */
+/** Simulates `mv -f FROM TO`. */
 export function simulateMv(process: SimProcess): number {
   const [from = '', to = ''] = process.argv.slice(-2);
   const text = process.node.files.get(from);
@@ -70,7 +70,7 @@ export function simulateMv(process: SimProcess): number {
   return 0;
 }
 
-/** Writes its input to the files and prints it. */
+/** Simulates `tee`, which writes stdin to each file and to stdout. */
 export function simulateTee(process: SimProcess): number {
   process.write(process.stdin);
   return forEachPath(process, (path) => {
@@ -80,12 +80,12 @@ export function simulateTee(process: SimProcess): number {
   });
 }
 
-function forEachPath(process: SimProcess, act: (path: string) => string | undefined): number {
+function forEachPath(process: SimProcess, action: (path: string) => string | undefined): number {
   let exitCode = 0;
-  const words = process.argv.slice(1);
-  for (const [at, path] of words.entries()) {
-    if (path.startsWith('-') || /^-[dr]$/.test(words[at - 1] ?? '')) continue;
-    const error = act(path);
+  const args = process.argv.slice(1);
+  for (const [index, path] of args.entries()) {
+    if (path.startsWith('-') || /^-[dr]$/.test(args[index - 1] ?? '')) continue;
+    const error = action(path);
     if (error !== undefined) exitCode = process.fail(1, error);
   }
   return exitCode;

@@ -1,6 +1,6 @@
 /**
- * `find /boot -maxdepth 1 ( -name vmlinuz-* -o -name initrd.img-* ) -printf %f\n`: the installed kernels; `find /etc ... -printf '%p %C@\n'`: new
- * versions of conffiles beside the administrator's own; `find /etc/apt /var/lib/apt ... -printf '%i %C@\n'`: what apt reads; `find /var/cache/apt/archives ... -printf %f\t%T@\n`: what apt has downloaded.
+ * Simulates the `find` commands that proxroll runs. They list installed kernels, new conffile versions, apt's input files,
+ * cached archives, DKMS modules, backup logs and outdated QEMU processes.
  */
 import { createHash } from 'node:crypto';
 import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
@@ -22,7 +22,7 @@ export function simulateFind(process: SimProcess): number {
     return 0;
   }
   if (process.argv[1] === '/var/lib/dpkg/info') {
-    const asked = process.argv.flatMap((word, at) => (process.argv[at - 1] === '-name' ? [globToRegExp(word)] : []));
+    const asked = process.argv.flatMap((arg, index) => (process.argv[index - 1] === '-name' ? [globToRegExp(arg)] : []));
     for (const [name, atMs] of process.node.apt.installedAtMs)
       if (asked.some((pattern) => pattern.test(`${name}.list`))) process.out(`${name}.list ${(atMs / 1000).toFixed(10)}`);
     return 0;
@@ -46,7 +46,7 @@ export function simulateFind(process: SimProcess): number {
   return 0;
 }
 
-/** What dpkg knows, and what the lists offer: each file was changed at another moment whenever its content is another one. */
+/** Lists dpkg's status file and the package lists. Each change time is a hash of the content, so it changes whenever the content does. */
 function printAptFiles(process: SimProcess): number {
   const { pending, removals, held, installed, states } = process.node.apt;
   for (const [inode, content] of [[installed, states, held].map((all) => [...all]), [pending, removals]].entries()) {
@@ -56,10 +56,10 @@ function printAptFiles(process: SimProcess): number {
   return 0;
 }
 
-/** Always the same few are asked for. */
+/** The same few globs are used in every call, so they are compiled once. */
 const globCache = new Map<string, RegExp>();
 
-/** A glob with `*` and sets such as `[0-9]`. */
+/** Compiles a glob that may contain `*` and sets such as `[0-9]`. */
 function globToRegExp(glob: string): RegExp {
   const known = globCache.get(glob);
   if (known !== undefined) return known;
@@ -68,7 +68,7 @@ function globToRegExp(glob: string): RegExp {
   return pattern;
 }
 
-/** With the time of their publication: six in the evening, two days before. */
+/** Lists the cached archives. Their modification time is the publication time, 18:00 two days earlier. */
 function printArchives(process: SimProcess): number {
   const publishedS = (Math.floor(process.world.timers.now() / dayMs) * dayMs - 30 * 3_600_000) / 1000;
   for (const archive of process.node.apt.fetched) {

@@ -1,4 +1,7 @@
-/** `grep -sH '' PATH...`, `grep -H . PATH...` for all lines that hold anything, and `grep -rsH '' /etc/pve/nodes --include=*.conf`: whole files with their names before every line. */
+/**
+ * Simulates `grep` as proxroll uses it, mostly to print whole files with the file name before every line: `grep -sH ''
+ * PATH...`, `grep -H . PATH...` and `grep -rsH '' /etc/pve/nodes --include=*.conf`.
+ */
 import { vzdumpLogFolder, buildVzdumpLogs } from '../../cluster/backup-logs.ts';
 import type { SimGuest } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -8,11 +11,11 @@ export function simulateGrep(process: SimProcess): number {
   const operands: string[] = [];
   const flags = new Set<string>();
   const included: string[] = [];
-  for (const word of process.argv.slice(1)) {
-    if (word.startsWith('--include=')) included.push(word.slice('--include='.length));
-    if (word.startsWith('--')) continue;
-    if (word.startsWith('-') && word.length > 1) for (const letter of word.slice(1)) flags.add(letter);
-    else operands.push(word);
+  for (const arg of process.argv.slice(1)) {
+    if (arg.startsWith('--include=')) included.push(arg.slice('--include='.length));
+    if (arg.startsWith('--')) continue;
+    if (arg.startsWith('-') && arg.length > 1) for (const letter of arg.slice(1)) flags.add(letter);
+    else operands.push(arg);
   }
   const [pattern = '', ...paths] = operands;
   let matched = false;
@@ -31,7 +34,7 @@ export function simulateGrep(process: SimProcess): number {
       process.write(found);
     }
   }
-  // Without -q an unreadable file outweighs a match (grep's own rule).
+  // Without -q, real grep also exits with 2 for an unreadable file even if there was a match.
   return failed ? 2 : matched ? 0 : 1;
 }
 
@@ -61,7 +64,7 @@ function readFolder(process: SimProcess, path: string, included: readonly string
   return new Map([...configs, ...world.nodes.flatMap(({ name }) => named(`${path}/${name}`))]);
 }
 
-/** A VM with a TPM has two more processes: the one that emulates it, and the storage daemon where its state is a qcow2 image. */
+/** A VM with a TPM has up to two more processes: the emulator and, if its state is a qcow2 image, the storage daemon. */
 function listPidFiles(folder: string, up: readonly SimGuest[]): ReadonlyMap<string, string> {
   return new Map(
     up
@@ -78,7 +81,7 @@ function listPidFiles(folder: string, up: readonly SimGuest[]): ReadonlyMap<stri
   );
 }
 
-/** What was found last in a file of that name: configs are read again and again, and seldom change. */
+/** The last result for each file is cached, because configurations are read often and rarely change. */
 const matchCache = new Map<string, { readonly text: string; readonly found: string }>();
 
 function searchCached(name: string, text: string, pattern: string, withName: boolean): string {
@@ -90,7 +93,7 @@ function searchCached(name: string, text: string, pattern: string, withName: boo
   return found;
 }
 
-/** POSIX's word for a blank, which JavaScript does not know. */
+/** JavaScript does not support this POSIX character class, so it is translated. */
 const posixSpaceClass = '[[:space:]]';
 
 function searchText(name: string, text: string, pattern: string, withName: boolean): string {

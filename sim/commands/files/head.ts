@@ -1,4 +1,4 @@
-/** `head -v -c N -- PATH...`: the beginnings of files, each under its name; a missing one is told on stderr and makes the exit code 1. */
+/** Simulates `head -v -c N -- PATH...`, which prints each file under a header. A missing file prints an error and sets exit code 1. */
 import type { SimProcess } from '../../hosts/process.ts';
 import { readSimHostFile } from './host-files.ts';
 

@@ -1,4 +1,4 @@
-/** The files of a simulated host, whoever reads them: `cat`, `stat`, `grep`. */
+/** The file contents of a simulated host, shared by `cat`, `stat` and `grep`. */
 import { formatTaskIndex } from '../../cluster/backup-logs.ts';
 import { formatGrubConfig } from '../../hosts/boot-loader.ts';
 import { formatProcModules } from '../../packages/dkms.ts';
@@ -27,13 +27,13 @@ function foundFile(text: string | undefined): HostFileResult {
 
 const generatedFiles: Readonly<Record<string, ((node: SimNode, world: SimCluster) => string | undefined) | undefined>> = {
   '/proc/sys/kernel/random/boot_id': (node) => `${node.bootId.split('+')[0] ?? ''}\n`,
-  // Field 22 is when it began, in ticks since the kernel's boot (proc_pid_stat(5)).
+  // Field 22 is the start time, in clock ticks since the kernel booted (proc_pid_stat(5)).
   '/proc/1/stat': (node, world) =>
     `1 (systemd) S ${'0 '.repeat(18)}${Math.round((node.bootedAtMs - world.beganMs) / 10) + 1e9} ${'0 '.repeat(30)}\n`,
-  // softdog, which watchdog-mux feeds on every node.
+  // This is softdog, which watchdog-mux feeds on every node.
   '/sys/class/watchdog/watchdog0/dev': ({ isPlain }) => (isPlain ? undefined : '247:0\n'),
   '/sys/class/watchdog/watchdog0/nowayout': ({ isPlain }) => (isPlain ? undefined : '0\n'),
-  // Seen with GRUB under EFI, and with kexec.
+  // These values were seen with kexec and with GRUB under EFI.
   '/proc/sys/kernel/bootloader_type': ({ cameByKexec }) => (cameByKexec ? '208\n' : '33\n'),
   '/proc/sys/kernel/panic': () => '0\n',
   '/proc/sys/kernel/kexec_load_disabled': () => '0\n',
@@ -69,14 +69,14 @@ const generatedFiles: Readonly<Record<string, ((node: SimNode, world: SimCluster
     node.rebootRequired.length === 0 ? undefined : node.rebootRequired.map((name) => `${name}\n`).join(''),
 };
 
-/** As the kernel writes it (arp_format_neigh_entry in net/ipv4/arp.c). */
+/** Formats `/proc/net/arp` as the kernel does (arp_format_neigh_entry in net/ipv4/arp.c). */
 function formatArpTable(node: SimNode, { corosync, spec, storages }: SimCluster): string {
   const vmid = spec.quorum?.qdevice?.on;
   const device =
     corosync.qdeviceVotes === 0
       ? []
       : [[corosync.qdeviceAddress, vmid === undefined ? '52:54:00:00:00:fa' : getGuestMacAddress(vmid).toLowerCase()]];
-  // The entry of a server that is down expires.
+  // The ARP entry of a server that is down expires.
   const servers = storages
     .allowedOn(node)
     .flatMap(({ id, server, servedBy }) =>
@@ -92,7 +92,7 @@ function formatArpTable(node: SimNode, { corosync, spec, storages }: SimCluster)
     .join('');
 }
 
-/** Made by Proxmox VE for the VLAN of a guest. */
+/** Proxmox VE creates these interfaces for the VLANs of guests. */
 const vlanInterfacePattern = /v\d+$/;
 
 function formatInterfaces(links: readonly string[]): string {
@@ -123,12 +123,12 @@ function formatMeminfo(node: SimNode, world: SimCluster): string {
   );
 }
 
-/** There only where the kernel has the module of ZFS: a line of numbers, the heading, then one figure a line (OpenZFS 2.2). */
+/** Formats arcstats as OpenZFS 2.2 does: a header, the column names and one value per line. The file exists only if ZFS is loaded. */
 function formatArcStats(node: SimNode, world: SimCluster): string | undefined {
   const { arcBytes } = node.spec;
   if (arcBytes === undefined) return undefined;
   const size = getArcSizeBytes(world, node);
-  const figures = {
+  const stats = {
     hits: 8_500_000,
     iohits: 37_116,
     misses: 1_462_884,
@@ -138,7 +138,7 @@ function formatArcStats(node: SimNode, world: SimCluster): string | undefined {
     size,
   };
   const row = ([name, value]: readonly [string, number]): string => `${name.padEnd(31)} 4    ${value}\n`;
-  return `13 1 0x01 ${Object.keys(figures).length} ${Object.keys(figures).length * 272} 4155734327 9293912832147\n${'name'.padEnd(31)} type data\n${Object.entries(figures).map(row).join('')}`;
+  return `13 1 0x01 ${Object.keys(stats).length} ${Object.keys(stats).length * 272} 4155734327 9293912832147\n${'name'.padEnd(31)} type data\n${Object.entries(stats).map(row).join('')}`;
 }
 
 const cpuinfoCache = new WeakMap<SimNode, string>();
@@ -147,9 +147,9 @@ function formatCpuinfo(node: SimNode): string {
   let text = cpuinfoCache.get(node);
   if (text === undefined) {
     const vendor = /AMD/.test(node.cpuModel) ? 'AuthenticAMD' : 'GenuineIntel';
-    const one = (at: number): string =>
-      `processor\t: ${at}\nvendor_id\t: ${vendor}\ncpu family\t: 6\nmodel\t\t: 106\nmodel name\t: ${node.cpuModel}\ncpu cores\t: ${node.cpus}\nflags\t\t: fpu vme de pse tsc msr pae\n\n`;
-    text = Array.from({ length: node.cpus }, (_, at) => one(at)).join('');
+    const one = (index: number): string =>
+      `processor\t: ${index}\nvendor_id\t: ${vendor}\ncpu family\t: 6\nmodel\t\t: 106\nmodel name\t: ${node.cpuModel}\ncpu cores\t: ${node.cpus}\nflags\t\t: fpu vme de pse tsc msr pae\n\n`;
+    text = Array.from({ length: node.cpus }, (_, index) => one(index)).join('');
     cpuinfoCache.set(node, text);
   }
   return text;
@@ -199,8 +199,7 @@ ID=debian
 HOME_URL="https://www.debian.org/"
 `;
 
-/** The last one is that of the boot, which has started guests. */
-/** What `tools/tasks.ts` reads. */
+/** Returns `/var/log/pve/tasks/active`. Its last line is the `startall` task of the current boot. */
 export function formatActiveTasksFile(node: SimNode, world: SimCluster): string | undefined {
   if (node.isPlain) return undefined;
   const lines = world.tasks.told([node.name]).map(({ upid, endedAtS, status }) => {

@@ -1,4 +1,4 @@
-/** `od -An -v -tx1 FILE` of EFI variables, as bytes: what the boot loader and the system tell each other (systemd's boot loader interface). */
+/** Simulates `od -An -v -tx1 FILE` for the EFI variables of systemd's boot loader interface. */
 import { readEfiVariable } from '../../hosts/boot-loader.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -7,10 +7,10 @@ export function simulateOd(process: SimProcess): number {
   const name = /^\/sys\/firmware\/efi\/efivars\/(\w+)-[0-9a-f-]{36}$/.exec(path)?.[1];
   const bytes = name === undefined ? undefined : readEfiVariable(process.node, name);
   if (bytes === undefined) return process.fail(1, `od: ${path}: No such file or directory`);
-  for (let at = 0; at < bytes.length; at += 16)
+  for (let index = 0; index < bytes.length; index += 16)
     process.out(
       bytes
-        .slice(at, at + 16)
+        .slice(index, index + 16)
         .map((byte) => ` ${byte.toString(16).padStart(2, '0')}`)
         .join(''),
     );

@@ -1,4 +1,4 @@
-/** `stat -c FORMAT PATH...` for the formats that clients ask for: size and name, or mode and name. */
+/** Simulates `stat -c FORMAT PATH...` for the formats that proxroll uses. */
 import type { SimProcess } from '../../hosts/process.ts';
 import { getFileMode } from '../../hosts/paths.ts';
 import { readSimHostFile } from './host-files.ts';
@@ -27,7 +27,7 @@ export function simulateStat(process: SimProcess): number {
   return exitCode;
 }
 
-/** `stat -L -c '%f %n' -- PATH...`: the mode in hexadecimal, links followed. */
+/** Handles `stat -L -c '%f %n' -- PATH...`, which follows links and prints each mode in hexadecimal. */
 function printFileModes(process: SimProcess): number {
   let exitCode = 0;
   for (const path of process.argv.slice(5)) {
@@ -38,7 +38,7 @@ function printFileModes(process: SimProcess): number {
   return exitCode;
 }
 
-/** The link that tells by its write bit whether the cluster file system can be written to. */
+/** The write bit of `/etc/pve/local` shows whether the cluster file system is writable. */
 function printLocalLinkMode(process: SimProcess): number {
   const { world, node } = process;
   if (!world.pmxcfs.mounted(node)) return process.fail(1, "stat: cannot statx '/etc/pve/local': No such file or directory");

@@ -1,4 +1,4 @@
-/** The parts of `qm migrate`, `pct migrate`, `start` and `shutdown` that are twins; what they print follows the recordings. */
+/** The subcommands that work alike in `qm` and `pct`, such as `migrate`, `start` and `shutdown`. Their output follows the recordings. */
 import type { SimGuest } from '../../guests/guest.ts';
 import { SimMigration } from '../../guests/migration.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -23,10 +23,10 @@ export async function simulateGuestMigrate(
   if (to === undefined) return process.fail(2, `no such cluster node '${target}'`);
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
-  const handed = delegateToHaManager(process, guest, 'migration', target);
-  if (handed !== undefined) return handed;
-  const no = failIfGuestActionRefused(process, guest, 2) ?? failWithoutRunningOption(process, guest, options);
-  if (no !== undefined) return no;
+  const haExitCode = delegateToHaManager(process, guest, 'migration', target);
+  if (haExitCode !== undefined) return haExitCode;
+  const refusalCode = failIfGuestActionRefused(process, guest, 2) ?? failWithoutRunningOption(process, guest, options);
+  if (refusalCode !== undefined) return refusalCode;
   const missing = guest.disks.find(({ storage }) => !world.storages.availableOn(storage, to));
   if (missing !== undefined) return process.fail(255, `storage '${missing.storage}' is not available on node '${target}'`);
   return runAsGuestTask(process, undefined, async () => {
@@ -39,12 +39,12 @@ export async function simulateGuestMigrate(
       out: (line) => process.out(line),
     });
     process.onKill = (by) => migration.kill(by);
-    const ending = await migration.done;
-    return ending.ok ? 'OK' : ending.error;
+    const result = await migration.done;
+    return result.ok ? 'OK' : result.error;
   });
 }
 
-/** Moving a running guest takes the option that says how. */
+/** A running VM needs `--online`, and a running container needs `--restart`. */
 function failWithoutRunningOption(process: SimProcess, guest: SimGuest, options: GuestCommandArgs['options']): number | undefined {
   if (guest.kind === 'lxc')
     return guest.up && options['restart'] !== '1'
@@ -62,10 +62,10 @@ export async function simulateGuestStart(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
-  const handed = delegateToHaManager(process, guest, 'start');
-  if (handed !== undefined) return handed;
-  const no = failIfGuestActionRefused(process, guest, 2);
-  if (no !== undefined) return no;
+  const haExitCode = delegateToHaManager(process, guest, 'start');
+  if (haExitCode !== undefined) return haExitCode;
+  const refusalCode = failIfGuestActionRefused(process, guest, 2);
+  if (refusalCode !== undefined) return refusalCode;
   if (guest.template) return process.fail(255, "you can't start a vm if it's a template");
   if (guest.up) return process.fail(255, `${kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid} already running`);
   return runAsGuestTask(process, kind === 'qemu' ? `start VM ${guest.vmid}` : `starting CT ${guest.vmid}`, () =>
@@ -80,25 +80,25 @@ export async function simulateGuestShutdown(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
-  const handed = delegateToHaManager(process, guest, 'stop');
-  if (handed !== undefined) return handed;
+  const haExitCode = delegateToHaManager(process, guest, 'stop');
+  if (haExitCode !== undefined) return haExitCode;
   if (guest.lock !== undefined) return process.fail(255, `${kind === 'qemu' ? 'VM' : 'CT'} is locked (${guest.lock})`);
   if (!guest.up)
     return kind === 'qemu' ? process.fail(0, `VM ${guest.vmid} not running\n`) : process.fail(255, `CT ${guest.vmid} not running`);
   const timeoutMs = Number(options['timeout'] ?? '60') * 1000;
   return runAsGuestTask(process, `shutdown ${kind === 'qemu' ? 'VM' : 'CT'} ${guest.vmid}`, async () => {
-    const ending = await process.world.guests.shutdown(
+    const result = await process.world.guests.shutdown(
       guest,
       process.node,
       timeoutMs,
       'it was asked to shut down',
       options['forceStop'] === '1',
     );
-    return ending === 'OK' || kind === 'qemu' ? ending : 'command failed: received interrupt';
+    return result === 'OK' || kind === 'qemu' ? result : 'command failed: received interrupt';
   });
 }
 
-/** A shutdown, and a start once it is down. The HA manager does not take it over. */
+/** Simulates `qm reboot` as a shutdown followed by a start. It is not passed to the HA manager. */
 export async function simulateGuestReboot(process: SimProcess, { operands: [vmid], options }: GuestCommandArgs): Promise<number> {
   const guest = findLocalGuestOrFail(process, 'qemu', vmid);
   if (guest === undefined) return 2;
@@ -106,21 +106,21 @@ export async function simulateGuestReboot(process: SimProcess, { operands: [vmid
   if (guest.lock !== undefined) return process.fail(255, `VM is locked (${guest.lock})`);
   const { guests } = process.world;
   return runAsGuestTask(process, `reboot VM ${guest.vmid}`, async () => {
-    const ending = await guests.shutdown(guest, process.node, Number(options['timeout'] ?? '60') * 1000, 'it was asked to restart');
-    return ending === 'OK' ? guests.start(guest, process.node) : ending;
+    const result = await guests.shutdown(guest, process.node, Number(options['timeout'] ?? '60') * 1000, 'it was asked to restart');
+    return result === 'OK' ? guests.start(guest, process.node) : result;
   });
 }
 
 export function simulateGuestStop(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 255;
-  const handed = delegateToHaManager(process, guest, 'stop');
-  if (handed !== undefined) return handed;
+  const haExitCode = delegateToHaManager(process, guest, 'stop');
+  if (haExitCode !== undefined) return haExitCode;
   process.world.guests.halt(guest, 'it was stopped');
   return 0;
 }
 
-/** Only a container's tool minds that there is no lock. */
+/** Only `pct unlock` fails if the guest has no lock. */
 export function simulateGuestUnlock(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
@@ -133,6 +133,6 @@ export function simulateGuestUnlock(process: SimProcess, kind: SimGuest['kind'],
 export function printGuestConfig(process: SimProcess, kind: SimGuest['kind'], { operands: [vmid] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
-  process.write(guest.configToCome);
+  process.write(guest.configWithPending);
   return 0;
 }

@@ -1,4 +1,4 @@
-/** `pct`: the containers of this node (recorded: `pct-`). */
+/** Simulates `pct` for the containers of this node (recordings `pct-`). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { findLocalGuestOrFail, parseGuestCommandArgs } from './guest-command.ts';
 import type { GuestCommandArgs } from './guest-command.ts';
@@ -16,41 +16,41 @@ import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 export function simulatePct(process: SimProcess): number | Promise<number> {
   const down = failIfPmxcfsDown(process);
   if (down !== undefined) return down;
-  const words = parseGuestCommandArgs(process.argv);
-  switch (words.verb) {
+  const args = parseGuestCommandArgs(process.argv);
+  switch (args.verb) {
     case 'status':
-      return printStatus(process, words);
+      return printStatus(process, args);
     case 'list':
       return printList(process);
     case 'config':
-      return printGuestConfig(process, 'lxc', words);
+      return printGuestConfig(process, 'lxc', args);
     case 'migrate':
-      return simulateGuestMigrate(process, 'lxc', words);
+      return simulateGuestMigrate(process, 'lxc', args);
     case 'start':
-      return simulateGuestStart(process, 'lxc', words);
+      return simulateGuestStart(process, 'lxc', args);
     case 'shutdown':
-      return simulateGuestShutdown(process, 'lxc', words);
+      return simulateGuestShutdown(process, 'lxc', args);
     case 'stop':
-      return simulateGuestStop(process, 'lxc', words);
+      return simulateGuestStop(process, 'lxc', args);
     case 'snapshot':
-      return simulateSnapshotCreate(process, 'lxc', words);
+      return simulateSnapshotCreate(process, 'lxc', args);
     case 'delsnapshot':
-      return simulateSnapshotDelete(process, 'lxc', words);
+      return simulateSnapshotDelete(process, 'lxc', args);
     case 'rollback':
-      return simulateSnapshotRollback(process, 'lxc', words);
+      return simulateSnapshotRollback(process, 'lxc', args);
     case 'listsnapshot':
-      return simulateSnapshotList(process, 'lxc', words);
+      return simulateSnapshotList(process, 'lxc', args);
     case 'unlock':
-      return simulateGuestUnlock(process, 'lxc', words);
+      return simulateGuestUnlock(process, 'lxc', args);
     default:
-      return process.fail(255, `ERROR: unknown command 'pct ${words.verb}'`);
+      return process.fail(255, `ERROR: unknown command 'pct ${args.verb}'`);
   }
 }
 
-function printStatus(process: SimProcess, words: GuestCommandArgs): number {
-  const guest = findLocalGuestOrFail(process, 'lxc', words.operands[0]);
+function printStatus(process: SimProcess, args: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, 'lxc', args.operands[0]);
   if (guest === undefined) return 2;
-  if (words.options['verbose'] === undefined) {
+  if (args.options['verbose'] === undefined) {
     process.out(`status: ${guest.status}`);
     return 0;
   }

@@ -1,4 +1,4 @@
-/** `qm`: the VMs of this node (recorded: `qm-`, `midmig-`, `killmig-`). */
+/** Simulates `qm` for the VMs of this node (recordings `qm-`, `midmig-` and `killmig-`). */
 import type { SimGuest } from '../../guests/guest.ts';
 import { MiB } from '../../world/spec.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -19,46 +19,46 @@ import { failIfPmxcfsDown } from '../cluster/pmxcfs-down.ts';
 export function simulateQm(process: SimProcess): number | Promise<number> {
   const down = failIfPmxcfsDown(process);
   if (down !== undefined) return down;
-  const words = parseGuestCommandArgs(process.argv);
-  switch (words.verb) {
+  const args = parseGuestCommandArgs(process.argv);
+  switch (args.verb) {
     case 'agent':
-      return pingAgent(process, words);
+      return pingAgent(process, args);
     case 'set':
-      return setVmOptions(process, words);
+      return setVmOptions(process, args);
     case 'status':
-      return printStatus(process, words);
+      return printStatus(process, args);
     case 'list':
       return printList(process);
     case 'config':
-      return printGuestConfig(process, 'qemu', words);
+      return printGuestConfig(process, 'qemu', args);
     case 'migrate':
-      return simulateGuestMigrate(process, 'qemu', words);
+      return simulateGuestMigrate(process, 'qemu', args);
     case 'start':
-      return simulateGuestStart(process, 'qemu', words);
+      return simulateGuestStart(process, 'qemu', args);
     case 'shutdown':
-      return simulateGuestShutdown(process, 'qemu', words);
+      return simulateGuestShutdown(process, 'qemu', args);
     case 'reboot':
-      return simulateGuestReboot(process, words);
+      return simulateGuestReboot(process, args);
     case 'stop':
-      return simulateGuestStop(process, 'qemu', words);
+      return simulateGuestStop(process, 'qemu', args);
     case 'snapshot':
-      return simulateSnapshotCreate(process, 'qemu', words);
+      return simulateSnapshotCreate(process, 'qemu', args);
     case 'delsnapshot':
-      return simulateSnapshotDelete(process, 'qemu', words);
+      return simulateSnapshotDelete(process, 'qemu', args);
     case 'rollback':
-      return simulateSnapshotRollback(process, 'qemu', words);
+      return simulateSnapshotRollback(process, 'qemu', args);
     case 'listsnapshot':
-      return simulateSnapshotList(process, 'qemu', words);
+      return simulateSnapshotList(process, 'qemu', args);
     case 'unlock':
-      return simulateGuestUnlock(process, 'qemu', words);
+      return simulateGuestUnlock(process, 'qemu', args);
     case '':
       return process.fail(255, 'ERROR: no command specified', 'USAGE: qm <COMMAND> [ARGS] [OPTIONS]');
     default:
-      return process.fail(255, `ERROR: unknown command 'qm ${words.verb}'`);
+      return process.fail(255, `ERROR: unknown command 'qm ${args.verb}'`);
   }
 }
 
-/** `qm agent VMID ping` (recorded as `qm-agent-ping-`). */
+/** Handles `qm agent VMID ping` (recordings `qm-agent-ping-`). */
 function pingAgent(process: SimProcess, { operands: [vmid] }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, 'qemu', vmid);
   if (guest === undefined) return 2;
@@ -69,7 +69,7 @@ function pingAgent(process: SimProcess, { operands: [vmid] }: GuestCommandArgs):
   return answers ? 0 : process.fail(255, 'QEMU guest agent is not running');
 }
 
-/** Takes settings, and tells them (recorded as `qm-set-agent-running`). */
+/** Handles `qm set`, which applies the options and prints them (recording `qm-set-agent-running`). */
 function setVmOptions(process: SimProcess, { operands: [vmid], options }: GuestCommandArgs): number {
   const guest = findLocalGuestOrFail(process, 'qemu', vmid);
   if (guest === undefined) return 2;
@@ -84,15 +84,15 @@ function setVmOptions(process: SimProcess, { operands: [vmid], options }: GuestC
   return 0;
 }
 
-function printStatus(process: SimProcess, words: GuestCommandArgs): number {
-  const guest = findLocalGuestOrFail(process, 'qemu', words.operands[0]);
+function printStatus(process: SimProcess, args: GuestCommandArgs): number {
+  const guest = findLocalGuestOrFail(process, 'qemu', args.operands[0]);
   if (guest === undefined) return 2;
-  if (words.options['verbose'] === undefined) process.out(`status: ${guest.status}`);
+  if (args.options['verbose'] === undefined) process.out(`status: ${guest.status}`);
   else process.write(formatVerboseStatus(process, guest));
   return 0;
 }
 
-/** A paused VM is `running` here, with the truth in `qmpstatus` (measured). */
+/** A paused VM has the status `running` here, and only `qmpstatus` shows the truth (seen on real hosts). */
 function formatVerboseStatus(process: SimProcess, guest: SimGuest): string {
   const { up } = guest;
   const memory = up ? Math.round(guest.memoryBytes * 0.8) : 0;

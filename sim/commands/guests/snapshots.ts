@@ -1,4 +1,7 @@
-/** `snapshot`, `delsnapshot`, `rollback` and `listsnapshot` of `qm` and `pct` (recordings `qm-snapshot`, `qm-delsnapshot`, `qm-rollback-not-last`, `qm-listsnapshot`). */
+/**
+ * Simulates `snapshot`, `delsnapshot`, `rollback` and `listsnapshot` of `qm` and `pct` (recordings `qm-snapshot`,
+ * `qm-delsnapshot`, `qm-rollback-not-last` and `qm-listsnapshot`).
+ */
 import type { SimGuest } from '../../guests/guest.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { captureSystemState } from '../../hosts/system-state.ts';
@@ -13,8 +16,8 @@ export async function simulateSnapshotCreate(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
-  const no = failIfGuestActionRefused(process, guest, 2);
-  if (no !== undefined) return no;
+  const refusalCode = failIfGuestActionRefused(process, guest, 2);
+  if (refusalCode !== undefined) return refusalCode;
   if (guest.snapshots.includes(name)) return process.fail(255, `snapshot name '${name}' already used`);
   if (guest.withoutSnapshots) return process.fail(255, 'snapshot feature is not available');
   const [disk] = guest.disks;
@@ -25,12 +28,12 @@ export async function simulateSnapshotCreate(
   return runWithGuestLock(process, guest, 'snapshot', () => {
     guest.incomplete.delete(name);
     guest.snapshotTakenAtMs.set(name, process.world.timers.now());
-    const back = guest.keepSystem?.() ?? (guest.inside === undefined ? undefined : captureSystemState(guest.inside));
-    if (back !== undefined) guest.saved.set(name, back);
+    const restore = guest.keepSystem?.() ?? (guest.inside === undefined ? undefined : captureSystemState(guest.inside));
+    if (restore !== undefined) guest.saved.set(name, restore);
   });
 }
 
-/** An incomplete one goes by force only: part of what is to be removed is not there. */
+/** Deletes a snapshot. An incomplete one needs `--force`, because some of its volumes are missing. */
 export async function simulateSnapshotDelete(
   process: SimProcess,
   kind: Kind,
@@ -38,8 +41,8 @@ export async function simulateSnapshotDelete(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
-  const no = failIfGuestActionRefused(process, guest, 2);
-  if (no !== undefined) return no;
+  const refusalCode = failIfGuestActionRefused(process, guest, 2);
+  if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
   if (guest.incomplete.has(name) && options['force'] === undefined) {
     guest.lock = 'snapshot-delete';
@@ -52,7 +55,7 @@ export async function simulateSnapshotDelete(
   });
 }
 
-/** A guest that runs is stopped, and stays so. */
+/** Rolls a guest back. A running guest is stopped and stays stopped. */
 export async function simulateSnapshotRollback(
   process: SimProcess,
   kind: Kind,
@@ -60,38 +63,38 @@ export async function simulateSnapshotRollback(
 ): Promise<number> {
   const guest = findLocalGuestOrFail(process, kind, vmid);
   if (guest === undefined) return 2;
-  const no = failIfGuestActionRefused(process, guest, 2);
-  if (no !== undefined) return no;
+  const refusalCode = failIfGuestActionRefused(process, guest, 2);
+  if (refusalCode !== undefined) return refusalCode;
   if (!guest.snapshots.includes(name)) return process.fail(255, `snapshot '${name}' does not exist`);
   if (guest.incomplete.has(name)) return process.fail(255, 'unable to rollback to incomplete snapshot (snapstate = prepare)');
   const { title } = guest;
   const lastRanMs = guest.up ? process.world.timers.now() : guest.changedAtMs;
   const lostMs = lastRanMs - (guest.snapshotTakenAtMs.get(name) ?? 0);
-  // Nothing has been written since it lies there.
+  // Repeating a rollback loses nothing if the guest has not run since the last one.
   process.world.log.record({
     type: 'guest.went-back',
     vmid: guest.vmid,
     title,
-    wasWell: guest.liesAt !== name && isGuestHealthy(guest),
+    wasWell: guest.rolledBackTo !== name && isGuestHealthy(guest),
     lostMs,
   });
   process.world.guests.halt(guest, 'it went back to a snapshot');
   return runWithGuestLock(process, guest, 'rollback', () => {
     guest.saved.get(name)?.();
-    guest.liesAt = name;
+    guest.rolledBackTo = name;
   });
 }
 
-/** As it ran last: its services, its containers, its packages. */
+/** Returns whether the guest's services, containers and packages were all healthy when it last ran. */
 function isGuestHealthy({ inside, hangs, spec, failsToStart }: SimGuest): boolean {
   if (inside === undefined || hangs || failsToStart) return false;
   const { services, enabledServices, startedByHand, containers = [], apt } = inside;
   const restarted = (spec.inside?.containers ?? []).filter((name) => !startedByHand.includes(name));
-  const isWhole = apt.states.size === 0 && !apt.interrupted;
-  return isWhole && enabledServices.every((name) => services.includes(name)) && containers.length >= restarted.length;
+  const isDpkgHealthy = apt.states.size === 0 && !apt.interrupted;
+  return isDpkgHealthy && enabledServices.every((name) => services.includes(name)) && containers.length >= restarted.length;
 }
 
-/** The guest is locked meanwhile. What is cut off by the power of its node is half done, and leaves the lock behind. */
+/** Locks the guest during the change. If its node loses power, the change stays incomplete and the lock remains. */
 function runWithGuestLock(process: SimProcess, guest: SimGuest, lock: string, change: () => void): Promise<number> {
   const { timers, latencies } = process.world;
   const { node } = process;

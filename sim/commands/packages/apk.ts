@@ -1,4 +1,4 @@
-/** `apk` of an Alpine Linux inside a guest (recordings `apk3-*`). */
+/** Simulates `apk` in an Alpine Linux guest (recordings `apk3-*`). */
 import { applyPackageInstall } from '../../packages/apt.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -11,11 +11,11 @@ export function simulateApk(process: SimProcess): number | Promise<number> {
   };
   if (argv.includes('update')) return process.wait(world.latencies.aptUpdateMs).then((alive) => (alive ? ended() : 143));
   if (!argv.includes('upgrade')) return process.fail(1, `ERROR: '${argv.at(-1) ?? ''}' is not an apk command. See 'apk --help'.`);
-  const all = node.apt.upgradable.map((pending, at, { length }) => {
+  const all = node.apt.upgradable.map((pending, index, { length }) => {
     const { name, from, to } = pending;
     return {
       pending,
-      line: `(${at + 1}/${length}) ${from === undefined ? `Installing ${name} (${to})` : `Upgrading ${name} (${from} -> ${to})`}`,
+      line: `(${index + 1}/${length}) ${from === undefined ? `Installing ${name} (${to})` : `Upgrading ${name} (${from} -> ${to})`}`,
     };
   });
   if (argv.includes('-s')) {

@@ -1,4 +1,4 @@
-/** `apt-config dump Acquire::http::Proxy`: nothing where none is set (seen with apt 2.6). */
+/** Simulates `apt-config dump` for the proxy and for unattended upgrades. It prints nothing for an unset option (seen with apt 2.6). */
 import type { SimProcess } from '../../hosts/process.ts';
 import { readSimHostFile } from '../files/host-files.ts';
 

@@ -1,4 +1,7 @@
-/** `apt-get`: `update`, `-s dist-upgrade`, `dist-upgrade`, `--download-only dist-upgrade`, `--print-uris dist-upgrade`, `indextargets`, `autoclean`, `autoremove`, `remove`. */
+/**
+ * Simulates `apt-get` with `update`, `dist-upgrade` (also with `-s`, `--download-only` and `--print-uris`), `install`,
+ * `indextargets`, `autoclean`, `autoremove` and `remove`.
+ */
 import {
   getArchiveFileName,
   downloadArchives,
@@ -38,22 +41,22 @@ function finishUpdate(process: SimProcess): number {
   const { node } = process;
   const { apt } = node;
   if (apt.listsLockedBy !== undefined) return failWithHeldLock(process, '/var/lib/apt/lists/', apt.listsLockedBy);
-  for (const [at, { uri, suite }] of node.repositories.entries()) {
+  for (const [index, { uri, suite }] of node.repositories.entries()) {
     const broken = apt.brokenRepositories.get(uri);
-    if (broken === undefined || releaseChangedPattern.test(broken)) process.out(`Hit:${at + 1} ${uri} ${suite} InRelease`);
-    else process.out(`Err:${at + 1} ${uri} ${suite} InRelease`, `  ${broken}`);
+    if (broken === undefined || releaseChangedPattern.test(broken)) process.out(`Hit:${index + 1} ${uri} ${suite} InRelease`);
+    else process.out(`Err:${index + 1} ${uri} ${suite} InRelease`, `  ${broken}`);
   }
   refreshPackageLists(apt);
   process.out('Reading package lists...');
   if (apt.brokenRepositories.size === 0) return 0;
   const strict = process.argv.includes('--error-on=any');
   for (const { uri, suite } of node.repositories) {
-    const told = apt.brokenRepositories.get(uri) ?? '';
-    // As apt 2.6 and 3.0 say it (acquire-item.cc); the lists stay as they were.
-    if (releaseChangedPattern.test(told))
+    const error = apt.brokenRepositories.get(uri) ?? '';
+    // This is the wording of apt 2.6 and 3.0 (acquire-item.cc). The old package lists stay in place.
+    if (releaseChangedPattern.test(error))
       return process.fail(
         100,
-        `E: Repository '${uri} ${suite} InRelease' ${told}`,
+        `E: Repository '${uri} ${suite} InRelease' ${error}`,
         'N: This must be accepted explicitly before updates for this repository can be applied. See apt-secure(8) manpage for details.',
       );
   }
@@ -67,7 +70,7 @@ function finishUpdate(process: SimProcess): number {
 
 const releaseChangedPattern = /^changed its '/;
 
-/** Of these two locks apt says at once that somebody else has them, whatever `DPkg::Lock::Timeout` is (samples). */
+/** apt fails immediately on the list and archive locks, regardless of `DPkg::Lock::Timeout` (seen in recordings). */
 function failWithHeldLock(
   process: SimProcess,
   folder: string,
@@ -80,71 +83,71 @@ function failWithHeldLock(
   );
 }
 
-/** Only of one that takes the lock: a simulation does not, and goes through (seen with apt 2.6). */
+/** Only commands that take the lock print this error. A simulation with `-s` still succeeds (seen with apt 2.6). */
 const dpkgInterruptedMessage = "E: dpkg was interrupted, you must manually run 'dpkg --configure -a' to correct the problem. ";
 
-/** What this call is about: everything that would be upgraded, or the packages that it names, with the new ones that they bring. */
+/** Returns the packages that the call affects: all upgrades, or the named packages with their new dependencies. */
 function listRequestedPackages({ node, argv }: SimProcess): readonly SimPendingPackage[] {
   const { apt } = node;
   const all = apt.upgradable;
-  // Packages that are named behind dist-upgrade come with all the others; a first version that was being unpacked only so.
+  // Packages named after `dist-upgrade` are added to the set. A half-unpacked new package can only be installed this way.
   const again = argv.includes('--reinstall')
-    ? apt.pending.filter((one) => !all.includes(one) && argv.includes(getArchiveFileName(one)))
+    ? apt.pending.filter((candidate) => !all.includes(candidate) && argv.includes(getArchiveFileName(candidate)))
     : [];
-  const at = argv.indexOf('install');
-  if (at === -1) return [...again, ...all];
-  const words = argv.slice(at + 1);
-  // A package that was being unpacked for the first time counts as installed.
-  const wanted = words
-    .flatMap((word) => findExporterPackage(word, node) ?? [])
+  const index = argv.indexOf('install');
+  if (index === -1) return [...again, ...all];
+  const args = argv.slice(index + 1);
+  // A half-unpacked new package counts as installed.
+  const wanted = args
+    .flatMap((arg) => findExporterPackage(arg, node) ?? [])
     .filter(({ name }) => !apt.installed.has(name) || argv.includes('--reinstall'));
-  if (wanted.length > 0) return wanted.map((one) => toSimPendingPackage(one, new Map()));
+  if (wanted.length > 0) return wanted.map((packageSpec) => toSimPendingPackage(packageSpec, new Map()));
   return [...again, ...all].filter(
     ({ name, to, from }) =>
-      words.includes(`${name}=${to}`) || (from === undefined && words.some((word) => word.startsWith('proxmox-default-kernel='))),
+      args.includes(`${name}=${to}`) || (from === undefined && args.some((arg) => arg.startsWith('proxmox-default-kernel='))),
   );
 }
 
 function runSimulation(process: SimProcess): number {
   const { apt } = process.node;
-  const set = listRequestedPackages(process);
+  const packages = listRequestedPackages(process);
   printSummary(process);
   for (const name of apt.removals) process.out(`Remv ${name} [${apt.installed.get(name) ?? '0'}]`);
-  for (const pending of set)
+  for (const pending of packages)
     process.out(`Inst ${pending.name} ${pending.from === undefined ? '' : `[${pending.from}] `}(${formatCandidate(pending)})`);
-  for (const pending of set) process.out(`Conf ${pending.name} (${formatCandidate(pending)})`);
+  for (const pending of packages) process.out(`Conf ${pending.name} (${formatCandidate(pending)})`);
   return 0;
 }
 
-/** As where none is to be had (seen with apt 2.6). */
+/** Fails as apt does when no changelog is available (seen with apt 2.6). */
 function runChangelog(process: SimProcess): number {
   const wanted = process.argv.at(-1) ?? '';
   return process.fail(100, `E: Failed to fetch changelog:/${wanted}  Changelog unavailable for ${wanted}`);
 }
 
-/** Archives of what is not offered any more go; what is pending stays. */
+/** Deletes the cached archives that are no longer offered, and keeps those of pending packages. */
 function runAutoclean(process: SimProcess): number {
   const { apt } = process.node;
   const holder = apt.archivesLockedBy ?? apt.lockedBy;
   if (holder !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', holder);
   const offered = new Set(apt.pending.map(getArchiveFileName));
-  for (const archive of [...apt.fetched].filter((one) => !offered.has(one))) {
+  for (const archive of [...apt.fetched].filter((candidate) => !offered.has(candidate))) {
     apt.fetched.delete(archive);
     process.out(`Del ${archive.replace('=', ' ')} [1,500 kB]`);
   }
   return 0;
 }
 
-/** `-s autoremove`, `-s remove NAME …` and `remove NAME …`. */
+/** Handles `-s autoremove`, `-s remove NAME …` and `remove NAME …`. */
 function runRemove(process: SimProcess): number | Promise<number> {
   const { node, argv } = process;
   const { apt } = node;
-  const at = argv.indexOf('remove');
-  const kept = argv.flatMap((word) => /^APT::NeverAutoRemove::=(.*)$/.exec(word)?.[1] ?? []).map((pattern) => new RegExp(pattern));
+  const index = argv.indexOf('remove');
+  const kept = argv.flatMap((arg) => /^APT::NeverAutoRemove::=(.*)$/.exec(arg)?.[1] ?? []).map((pattern) => new RegExp(pattern));
   const names =
-    at === -1
+    index === -1
       ? apt.unused.filter((name) => !kept.some((pattern) => pattern.test(name)))
-      : argv.slice(at + 1).filter((name) => apt.installed.has(name));
+      : argv.slice(index + 1).filter((name) => apt.installed.has(name));
   process.out('Reading package lists...', 'Building dependency tree...', 'Reading state information...');
   printPackageList(process, 'The following packages will be REMOVED:', names);
   process.out(`0 upgraded, 0 newly installed, ${names.length} to remove and ${apt.pending.length} not upgraded.`);
@@ -169,7 +172,7 @@ async function removePackages(process: SimProcess, names: readonly string[]): Pr
   }
 }
 
-/** Needs no lock, so it says what it says while somebody else is at work or dpkg was interrupted. */
+/** `--print-uris` takes no lock, so it also works while apt is busy or dpkg was interrupted. */
 function printUris(process: SimProcess): number {
   const { apt } = process.node;
   const missing = listRequestedPackages(process).filter((pending) => !apt.fetched.has(getArchiveFileName(pending)));
@@ -183,7 +186,7 @@ function printUris(process: SimProcess): number {
   return 0;
 }
 
-/** As apt writes sizes: three digits at most, and a unit. */
+/** Formats a size as apt does, with at most three digits and a unit prefix. */
 function formatAptSize(bytes: number): string {
   const unit = bytes < 1000 ? 0 : bytes < 1e6 ? 1 : bytes < 1e9 ? 2 : 3;
   const number = bytes / 1000 ** unit;
@@ -196,12 +199,12 @@ function formatCandidate({ to, origin }: SimPendingPackage): string {
 
 function printSummary(process: SimProcess): void {
   const { apt } = process.node;
-  const set = listRequestedPackages(process);
-  const fresh = set.filter(({ from }) => from === undefined);
-  const kept = apt.pending.filter((pending) => !set.includes(pending));
-  // What stays behind is listed only of an upgrade of everything; of packages that are named it is only counted.
+  const packages = listRequestedPackages(process);
+  const fresh = packages.filter(({ from }) => from === undefined);
+  const kept = apt.pending.filter((pending) => !packages.includes(pending));
+  // apt lists kept-back packages only for a full upgrade. For named packages it only counts them.
   const everything = /^(dist-upgrade|full-upgrade|upgrade)$/.test(
-    process.argv.find((word) => !word.startsWith('-') && word !== 'apt-get' && !word.includes('=')) ?? '',
+    process.argv.find((arg) => !arg.startsWith('-') && arg !== 'apt-get' && !arg.includes('=')) ?? '',
   );
   process.out('Reading package lists...', 'Building dependency tree...', 'Reading state information...');
   if (everything) process.out('Calculating upgrade...');
@@ -215,10 +218,10 @@ function printSummary(process: SimProcess): void {
   printPackageList(
     process,
     'The following packages will be upgraded:',
-    set.filter(({ from }) => from !== undefined).map(({ name }) => name),
+    packages.filter(({ from }) => from !== undefined).map(({ name }) => name),
   );
   process.out(
-    `${set.length - fresh.length} upgraded, ${fresh.length} newly installed, ${apt.removals.length} to remove and ${kept.length} not upgraded.`,
+    `${packages.length - fresh.length} upgraded, ${fresh.length} newly installed, ${apt.removals.length} to remove and ${kept.length} not upgraded.`,
   );
 }
 
@@ -239,8 +242,8 @@ function printPackageList(process: SimProcess, title: string, names: readonly st
 async function runDistUpgrade(process: SimProcess): Promise<number> {
   const { world, node, argv } = process;
   const fetchOnly = argv.includes('--download-only') || argv.includes('-d');
-  const one = argv.at(-1) === 'qemu-guest-agent' ? 'agent' : 'install';
-  const what = fetchOnly ? 'fetch' : argv.includes('--no-install-recommends') ? one : 'upgrade';
+  const installKind = argv.at(-1) === 'qemu-guest-agent' ? 'agent' : 'install';
+  const what = fetchOnly ? 'fetch' : argv.includes('--no-install-recommends') ? installKind : 'upgrade';
   world.log.record({ type: 'apt.started', node: node.name, what, guests: world.guests.upOn(node.name).map(({ vmid }) => vmid) });
   const exitCode = process.killed ? 143 : await upgradeUnderLock(process, fetchOnly);
   world.log.record({ type: 'apt.ended', node: node.name, what, exitCode });
@@ -261,41 +264,41 @@ async function upgradeUnderLock(process: SimProcess, fetchOnly: boolean): Promis
         'E: The package lists or status file could not be parsed or opened.',
       );
     printSummary(process);
-    const set = listRequestedPackages(process);
+    const packages = listRequestedPackages(process);
     if (apt.archivesLockedBy !== undefined) return failWithHeldLock(process, '/var/cache/apt/archives/', apt.archivesLockedBy);
     if (apt.removals.includes('proxmox-ve') && !fetchOnly) return failInPveAptHook(process);
-    for (const one of set.filter((pending) => !apt.fetched.has(getArchiveFileName(pending)))) {
-      const says = findMirrorError(process, one);
-      if (says !== undefined) return failDownload(process, one, says);
+    for (const candidate of packages.filter((pending) => !apt.fetched.has(getArchiveFileName(pending)))) {
+      const error = findMirrorError(process, candidate);
+      if (error !== undefined) return failDownload(process, candidate, error);
     }
-    if (!(await downloadArchives(process, set))) return 143;
+    if (!(await downloadArchives(process, packages))) return 143;
     if (fetchOnly) {
       process.out('Download complete and in download only mode');
       return 0;
     }
-    const asking = set.find(({ name }) => apt.askingConffile.has(name));
+    const asking = packages.find(({ name }) => apt.askingConffile.has(name));
     if (asking !== undefined && !process.argv.join(' ').includes('--force-conf')) return failAtConffilePrompt(process, asking);
-    const exitCode = await installPackages(process, set);
+    const exitCode = await installPackages(process, packages);
     return exitCode === 0 ? runPostInvokeHook(process) : exitCode;
   } finally {
     apt.unlock();
   }
 }
 
-/** @returns what apt says of its repository, where that cannot be fetched */
+/** Returns apt's error if the package's repository cannot be reached. */
 function findMirrorError({ node }: SimProcess, { origin }: SimPendingPackage): string | undefined {
-  const ofDebian = /^Debian-Security/.test(origin) ? /debian-security/ : /debian\.org\/debian\b(?!-)/;
-  const address = node.isPlain || origin.startsWith('Debian') ? ofDebian : /proxmox/;
-  return [...node.apt.brokenRepositories].find(([uri, says]) => address.test(uri) && !releaseChangedPattern.test(says))?.[1];
+  const debianUriPattern = /^Debian-Security/.test(origin) ? /debian-security/ : /debian\.org\/debian\b(?!-)/;
+  const address = node.isPlain || origin.startsWith('Debian') ? debianUriPattern : /proxmox/;
+  return [...node.apt.brokenRepositories].find(([uri, error]) => address.test(uri) && !releaseChangedPattern.test(error))?.[1];
 }
 
-/** As apt 2.6 and 3.0 say it; nothing is installed then. */
-function failDownload(process: SimProcess, { name, to }: SimPendingPackage, says: string): number {
+/** Fails with the wording of apt 2.6 and 3.0. Nothing is installed after a failed download. */
+function failDownload(process: SimProcess, { name, to }: SimPendingPackage, error: string): number {
   const uri = `http://deb.debian.org/debian/pool/main/${name.slice(0, 1)}/${name}/${name}_${to.replaceAll(':', '%3a')}_amd64.deb`;
-  process.out(`Err:1 http://deb.debian.org/debian trixie/main amd64 ${name} amd64 ${to}`, `  ${says}`);
+  process.out(`Err:1 http://deb.debian.org/debian trixie/main amd64 ${name} amd64 ${to}`, `  ${error}`);
   return process.fail(
     100,
-    `E: Failed to fetch ${uri}  ${says}`,
+    `E: Failed to fetch ${uri}  ${error}`,
     'E: Unable to fetch some archives, maybe run apt-get update or try with --fix-missing?',
   );
 }
@@ -307,13 +310,13 @@ function runPostInvokeHook(process: SimProcess): number {
   return process.fail(100, "E: Problem executing scripts DPkg::Post-Invoke 'false'", 'E: Sub-process returned an error code');
 }
 
-/** The hook that comes with proxmox-ve refuses before dpkg has touched anything. */
+/** The apt hook of proxmox-ve aborts before dpkg has changed anything. */
 function failInPveAptHook(process: SimProcess): number {
   process.err('W: (pve-apt-hook) !! WARNING !!', "W: (pve-apt-hook) You are attempting to remove the meta-package 'proxmox-ve'!");
   return process.fail(100, 'E: Sub-process /usr/share/proxmox-ve/pve-apt-hook returned an error code (1)');
 }
 
-/** A question about a conffile meets the end of stdin. */
+/** Fails as dpkg does when a conffile prompt reaches the end of stdin. */
 function failAtConffilePrompt(process: SimProcess, { name }: SimPendingPackage): number {
   process.node.apt.states.set(name, 'iU ');
   process.err(
@@ -325,8 +328,8 @@ function failAtConffilePrompt(process: SimProcess, { name }: SimPendingPackage):
 }
 
 /**
- * One line for each list of packages, in the format asked for. A repository that never let the node in is only told without what its
- * release says, and then of none more than its configuration (seen with apt 2.6).
+ * Prints one line per package list in the requested format. A repository that has always denied access appears only with
+ * `--no-release-info`, which limits every line to the configured fields (seen with apt 2.6).
  */
 function printIndexTargets(process: SimProcess): number {
   const { node, argv } = process;

@@ -1,4 +1,4 @@
-/** `apt-mark showhold`: packages apt is told to keep back. */
+/** Simulates `apt-mark showhold`, which lists the packages on hold. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateAptMark(process: SimProcess): number {

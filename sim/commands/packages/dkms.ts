@@ -1,4 +1,4 @@
-/** `dkms status`, as 3.0.10 and 3.2.2 print it. */
+/** Simulates `dkms status` in the format of versions 3.0.10 and 3.2.2. */
 import { listDkmsModules } from '../../packages/dkms.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 

@@ -1,4 +1,4 @@
-/** `dnf` and `rpm` of a Fedora inside a guest (recordings `dnf5-*`, `rpm-dnf5`). */
+/** Simulates `dnf` and `rpm` in a Fedora guest (recordings `dnf5-*` and `rpm-dnf5`). */
 import { applyPackageInstall } from '../../packages/apt.ts';
 import type { SimPendingPackage } from '../../packages/apt-state.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -19,7 +19,7 @@ export function simulateDnf(process: SimProcess): number | Promise<number> {
   return 0;
 }
 
-/** The package is installed, whatever its script says. */
+/** A package counts as installed even if its scriptlet fails. */
 async function runUpgrade(process: SimProcess, wanted: readonly SimPendingPackage[]): Promise<number> {
   const { node, world } = process;
   for (const pending of wanted) {
@@ -37,7 +37,7 @@ export function simulateRpm(process: SimProcess): number {
   return 0;
 }
 
-/** With an epoch and a release, which Debian's versions may lack. */
+/** Adds the epoch and release that an RPM version has and a Debian version may lack. */
 function withEpoch(version: string): string {
   const whole = version.includes('-') ? version : `${version}-1`;
   return /^\d+:/.test(whole) ? whole : `0:${whole}`;

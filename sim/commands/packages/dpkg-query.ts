@@ -1,11 +1,11 @@
-/** `dpkg-query -W -f=${db:Status-Abbrev}\t${Package}\t${Version}\n [PACKAGE...]`. */
+/** Simulates `dpkg-query -W -f=FORMAT [PACKAGE...]` and `dpkg-query --search`. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDpkgQuery(process: SimProcess): number {
   const { apt } = process.node;
   if (process.argv[1] === '--search') return runSearch(process);
-  const parts = parseFormat(process.argv.find((word) => word.startsWith('-f='))?.slice(3) ?? '${Package}\\t${Version}\\n');
-  const names = process.argv.slice(1).filter((word) => !word.startsWith('-'));
+  const parts = parseFormat(process.argv.find((arg) => arg.startsWith('-f='))?.slice(3) ?? '${Package}\\t${Version}\\n');
+  const names = process.argv.slice(1).filter((arg) => !arg.startsWith('-'));
   let exitCode = 0;
   let text = '';
   for (const name of names.length > 0 ? names : [...apt.installed.keys()].sort()) {
@@ -21,12 +21,12 @@ export function simulateDpkgQuery(process: SimProcess): number {
   return exitCode;
 }
 
-/** Packages that only depend on a kernel, such as `linux-image-amd64`, have no file in /boot. */
+/** Metapackages such as `linux-image-amd64` are excluded, because they have no file in /boot. */
 const kernelPackagePattern = /^(linux-image-(?!(amd64|arm64|generic|virtual|cloud|rpi)\b)|(proxmox|pve)-kernel-\d)/;
 
 /**
- * `--search PATTERN…`: the kernels in /boot, the units of services and the programs that packages are called after. Each pattern without a file is
- * told, and makes it end with 1 (seen with dpkg 1.21).
+ * Handles `--search PATTERN…` for kernels, service units and programs that are named after their package. Each pattern without
+ * a match prints an error and sets exit code 1 (seen with dpkg 1.21).
  */
 function runSearch(process: SimProcess): number {
   const { installed } = process.node.apt;
@@ -45,7 +45,7 @@ function runSearch(process: SimProcess): number {
   return process.fail(missing.length === 0 ? 0 : 1, ...missing.map((pattern) => `dpkg-query: no path found matching pattern ${pattern}`));
 }
 
-/** Texts, and for each field its place among status, name and version. */
+/** A part of the format is literal text or the index of a field: status, name or version. */
 type FormatPart = string | 0 | 1 | 2;
 
 const fields: Readonly<Record<string, FormatPart | undefined>> = {

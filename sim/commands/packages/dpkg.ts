@@ -1,4 +1,4 @@
-/** `dpkg --audit`, empty when everything is whole, and `dpkg --configure -a` (seen with dpkg 1.21). */
+/** Simulates `dpkg --audit`, which prints nothing on a healthy system, and `dpkg --configure -a` (seen with dpkg 1.21). */
 import { configureUnpackedPackages, printDpkgFailure } from '../../packages/apt.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -9,7 +9,7 @@ export function simulateDpkg(process: SimProcess): number {
     return failed.length > 0 ? 1 : 0;
   }
   if (process.argv[1] !== '--audit') return process.fail(2, `dpkg: error: unknown option ${process.argv[1] ?? ''}`);
-  // What somebody is at is told like what was left half done, below a warning (seen in the lab).
+  // Packages that another process is installing are listed as broken too, below a warning (seen in the lab).
   process.write(`${apt.lockedBy === undefined || apt.states.size === 0 ? '' : lockedMessage}${apt.audit}`);
   return 0;
 }

@@ -1,4 +1,7 @@
-/** `needrestart -b`: who runs with libraries from before, as its README.batch.md has it. Only called where it is installed. */
+/**
+ * Simulates `needrestart -b`, which lists services that use outdated libraries, following its README.batch.md. proxroll calls
+ * it only if it is installed.
+ */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateNeedrestart(process: SimProcess): number {

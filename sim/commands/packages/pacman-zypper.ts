@@ -1,4 +1,4 @@
-/** `pacman -Qu` and `zypper -q lu` inside a guest (recordings `pacman-updates*`, `zypper-updates*`). */
+/** Simulates `pacman -Qu` and `zypper -q lu` in a guest (recordings `pacman-updates*` and `zypper-updates*`). */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulatePacman(process: SimProcess): number {
@@ -13,10 +13,10 @@ export function simulateZypper(process: SimProcess): number {
   const { upgradable } = process.node.apt;
   if (upgradable.length === 0) return 0;
   const rows = [zypperColumns, ...upgradable.map(({ name, from, to }) => ['v ', 'update', name, from ?? '', to, 'noarch'])];
-  const widths = zypperColumns.map((_, at) => Math.max(...rows.map((row) => (row[at] ?? '').length)));
+  const widths = zypperColumns.map((_, index) => Math.max(...rows.map((row) => (row[index] ?? '').length)));
   const [head = '', ...rest] = rows.map((row) =>
     row
-      .map((cell, at) => cell.padEnd(widths[at] ?? 0))
+      .map((cell, index) => cell.padEnd(widths[index] ?? 0))
       .join(' | ')
       .trimEnd(),
   );

@@ -1,11 +1,11 @@
-/** `docker ps --format {{.Names}}` (`man docker-ps`), `docker inspect --format … NAME…`, `docker info --format {{.Swarm.Nodes}}`. */
+/** Simulates `docker ps --format {{.Names}}`, `docker inspect --format … NAME…` and `docker info --format {{.Swarm.Nodes}}`. */
 import { isSwarmTask } from '../../../src/stages/os-patching/clients/autostart.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDocker(process: SimProcess): number {
   const { containers = [], startedByHand } = process.node;
   const [, verb, , , ...names] = process.argv;
-  // A Swarm gives its tasks no policy: it sees to them itself.
+  // Swarm tasks have no restart policy, because Swarm restarts them itself.
   const policy = (name: string) => (isSwarmTask(name) || startedByHand.includes(name) ? 'no' : 'unless-stopped');
   if (verb === 'info') process.out(containers.some(isSwarmTask) ? '1' : '0');
   else if (verb === 'inspect') process.out(...names.filter((name) => containers.includes(name)).map((name) => `/${name} ${policy(name)}`));

@@ -1,4 +1,7 @@
-/** What is asked and told of exporters on their machines: their services, their metrics, their command lines (recorded from Debian 12 and 13). */
+/**
+ * Simulates the commands that inspect and control exporters: their services, metrics and command lines (recorded from Debian 12
+ * and 13).
+ */
 import { fetchMetricsScript } from '../../../src/stages/exporters/clients/exporter-service.ts';
 import { exporterNames, getExporterPackageName, type ExporterName } from '../../../src/model/packages/exporter.ts';
 import {
@@ -12,7 +15,7 @@ import {
 } from '../../services/exporters.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
-/** `systemctl` for the service of an exporter. */
+/** Handles `systemctl` for an exporter's service. */
 export function simulateExporterSystemctl(process: SimProcess, verb: string, kind: ExporterName): number {
   const { world, node } = process;
   const unit = getExporterUnitName(kind);
@@ -20,7 +23,7 @@ export function simulateExporterSystemctl(process: SimProcess, verb: string, kin
   if (verb === 'show') return showExporterUnit(process, kind);
   if (state === 'absent') return process.fail(5, `Failed to ${verb} ${unit}: Unit ${unit} not found.`);
   if (verb === 'restart' || (verb === 'start' && state !== 'running')) startSimExporter(world, node, kind);
-  // What has failed is still told as failed.
+  // Stopping a failed unit leaves it in the failed state.
   if (verb === 'stop' && state !== 'failed') stopSimExporter(node, kind);
   if (verb === 'reset-failed' && state === 'failed') stopSimExporter(node, kind);
   if (verb === 'enable') node.enabledServices = [...new Set([...node.enabledServices, unit])];
@@ -36,7 +39,7 @@ const unitStates = {
   absent: ['inactive', 'dead'],
 } as const;
 
-/** In systemd's own order. */
+/** Prints the properties in the order that systemd uses. */
 function showExporterUnit(process: SimProcess, kind: ExporterName): number {
   const { node } = process;
   const state = getSimExporterState(node, kind);
@@ -51,7 +54,7 @@ function showExporterUnit(process: SimProcess, kind: ExporterName): number {
   return 0;
 }
 
-/** `ps -o args= -p PID` */
+/** Returns the output of `ps -o args= -p PID` for an exporter. */
 export function listExporterCommandLines({ node, argv }: SimProcess): readonly string[] {
   const pid = Number(argv.at(-1));
   return exporterNames.flatMap((kind) =>
@@ -59,7 +62,7 @@ export function listExporterCommandLines({ node, argv }: SimProcess): readonly s
   );
 }
 
-/** Lines of `ss -H -l -t -n -p`. */
+/** Returns the exporters' lines in the output of `ss -H -l -t -n -p`. */
 export function formatExporterSockets({ node }: SimProcess): readonly string[] {
   return exporterNames.flatMap((kind) => {
     const listening = findExporterSocket(node, kind);
@@ -71,18 +74,18 @@ export function formatExporterSockets({ node }: SimProcess): readonly string[] {
   });
 }
 
-/** `timeout 10 bash -c SCRIPT metrics ADDRESS PORT NAME` */
+/** Simulates `timeout 10 bash -c SCRIPT metrics ADDRESS PORT NAME`, which fetches an exporter's metrics. */
 export function simulateMetricsProbe(process: SimProcess): number {
   const [, , shell, , script, , address = '', port = '', name = ''] = process.argv;
   if (shell !== 'bash' || script !== fetchMetricsScript) return process.fail(2, 'bash: this world knows other scripts only');
-  const there = exporterNames.find((kind) => {
+  const present = exporterNames.find((kind) => {
     const listening = findExporterSocket(process.node, kind);
     return listening?.port === Number(port) && [address, '*'].includes(listening.address);
   });
-  if (there === undefined)
+  if (present === undefined)
     return process.fail(7, `metrics: connect: Connection refused`, `metrics: line 1: /dev/tcp/${address}/${port}: Connection refused`);
   process.out('HTTP/1.0 200 OK\r');
-  const own = `${there}_exporter_build_info`;
+  const own = `${present}_exporter_build_info`;
   if (own === name) process.out(`${own}{branch="debian/sid",goarch="amd64",goos="linux",goversion="go1.24.4",tags="unknown"} 1`);
   return 0;
 }

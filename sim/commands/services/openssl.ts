@@ -1,4 +1,4 @@
-/** `openssl` as far as keys and requests go, and the scripts around it that proxroll gives to others (`clients/key-files.ts`, `clients/authority.ts`). */
+/** Simulates the key and signing request commands of `openssl`, and proxroll's scripts that wrap them. */
 import { isIP } from 'node:net';
 import {
   opensslRootScript,
@@ -27,19 +27,19 @@ interface SigningRequest {
   readonly publicKey: string;
 }
 
-/** `openssl req -new -newkey …`, behind the file for its key. */
+/** Simulates the script that creates a key file and runs `openssl req -new -newkey …`. */
 function createSigningRequest(process: SimProcess): number {
   const { argv, node, world } = process;
-  const valueOf = (option: string): string => argv[argv.indexOf(option) + 1] ?? '';
+  const getOption = (option: string): string => argv[argv.indexOf(option) + 1] ?? '';
   const key = generatePrivateKey(world);
   node.files.set(argv[4] ?? '', key);
-  const names = valueOf('-addext')
+  const names = getOption('-addext')
     .replace('subjectAltName=', '')
     .split(',')
     .map((name) => name.replace(/^(DNS|IP):/, ''));
   const request: SigningRequest = {
-    subject: valueOf('-subj').slice(1),
-    names: [...names, ...node.requestsAlso],
+    subject: getOption('-subj').slice(1),
+    names: [...names, ...node.extraCsrNames],
     publicKey: derivePublicKey(key),
   };
   process.out(csrHeader, Buffer.from(JSON.stringify(request)).toString('base64'), '-----END CERTIFICATE REQUEST-----');
@@ -47,7 +47,7 @@ function createSigningRequest(process: SimProcess): number {
   return 0;
 }
 
-/** `openssl req -text` and `openssl pkey -pubout`. */
+/** Simulates `openssl req` and `openssl pkey -pubout`. */
 export function simulateOpenssl(process: SimProcess): number {
   const { argv, node } = process;
   if (argv[1] === 'req') return printSigningRequest(process);
@@ -64,7 +64,7 @@ export function simulateOpenssl(process: SimProcess): number {
   return 0;
 }
 
-/** `openssl req`, which prints a request again, and `openssl req -noout -text`, without the parts that `-reqopt` leaves out. */
+/** `openssl req` prints the request again. With `-noout -text` it prints the parts that `-reqopt` does not suppress. */
 function printSigningRequest(process: SimProcess): number {
   const { stdin } = process;
   if (!stdin.startsWith(csrHeader)) return process.fail(1, 'Unable to load X509 request');
@@ -88,16 +88,16 @@ function parseSigningRequest(stdin: string): SigningRequest {
   return JSON.parse(Buffer.from(stdin.split('\n')[1] ?? '', 'base64').toString()) as SigningRequest;
 }
 
-/** `runuser -u USER -- COMMAND`, for authorities: each has a user of its own. */
+/** Simulates `runuser -u USER -- COMMAND`, which runs the signing scripts as the authority's own user. */
 export function simulateRunuser(process: SimProcess): number {
-  const [, , user = '', , , , script, , ...words] = process.argv;
+  const [, , user = '', , , , script, , ...args] = process.argv;
   const { authority } = process.node;
   if (authority === undefined || user !== (authority.user ?? 'ca'))
     return process.fail(1, `runuser: user ${user} does not exist or the user entry does not contain all the required fields`);
   if (script === stepCaSignScript && authority.step !== true)
     return process.fail(1, 'step is missing, or another program than the one of smallstep');
   if (script === opensslRootScript || script === stepCaRootScript) {
-    const file = getAuthorityFilePath({ user, ...(words[0] === undefined ? {} : { certificate: words[0] }) }, 'certificate');
+    const file = getAuthorityFilePath({ user, ...(args[0] === undefined ? {} : { certificate: args[0] }) }, 'certificate');
     const found =
       script === stepCaRootScript ? createSimAuthorities(process.world, authority).root.certificate : process.node.files.get(file);
     if (found === undefined) return process.fail(1, `cat: ${file}: No such file or directory`);
@@ -105,7 +105,7 @@ export function simulateRunuser(process: SimProcess): number {
     return 0;
   }
   if (script !== opensslSignScript && script !== stepCaSignScript) return process.fail(2, 'sh: 0: this world knows other scripts only');
-  const [certificate = '', key = '', days = '397'] = words;
+  const [certificate = '', key = '', days = '397'] = args;
   const named = script === opensslSignScript ? { certificate, key } : {};
   const missing = (['certificate', 'key'] as const)
     .map((which) => getAuthorityFilePath({ user, ...named }, which))
@@ -119,7 +119,7 @@ function signRequest(process: SimProcess, days: number, authority: CertificateAu
   const { stdin, world } = process;
   if (!stdin.startsWith(csrHeader)) return process.fail(1, 'Unable to load X509 request');
   const { names, publicKey } = parseSigningRequest(stdin);
-  const { root, between } = createSimAuthorities(world, authority);
+  const { root, intermediate: between } = createSimAuthorities(world, authority);
   const fromMs = world.timers.now();
   const wanted = {
     names: [...(dropsNames === true ? names.slice(0, 1) : names), ...addsNames],
@@ -134,7 +134,7 @@ function signRequest(process: SimProcess, days: number, authority: CertificateAu
   return 0;
 }
 
-/** Run by `sh -c`. */
+/** The implementations of the key file scripts that `sh -c` runs, by script text. */
 export const simulatedKeyScripts: ReadonlyMap<string, SimProgram> = new Map<string, SimProgram>([
   [
     printCertificatesScript,
@@ -157,10 +157,10 @@ export const simulatedKeyScripts: ReadonlyMap<string, SimProgram> = new Map<stri
   [restoreKeyPairScript, (process) => replaceFiles(process, 4, 2)],
 ]);
 
-/** Files take the place of others, which are kept where a third word says so. */
-function replaceFiles({ node: { files }, argv }: SimProcess, first: number, words: 2 | 3): number {
-  for (let at = first; at < argv.length; at += words) {
-    const [file = '', from = '', before] = argv.slice(at, at + words);
+/** Replaces files. The arguments come in groups of target and source, with an optional third path for a backup. */
+function replaceFiles({ node: { files }, argv }: SimProcess, first: number, args: 2 | 3): number {
+  for (let index = first; index < argv.length; index += args) {
+    const [file = '', from = '', before] = argv.slice(index, index + args);
     const next = files.get(from);
     if (next === undefined) continue;
     const old = files.get(file);

@@ -1,8 +1,11 @@
-/** `proxmox-backup-manager` and `proxmox-backup-debug api get`: tasks, datastores and certificate of a backup server (its API types of 2026). */
+/**
+ * Simulates `proxmox-backup-manager` and `proxmox-backup-debug api get` for tasks, datastores and the certificate, following
+ * the API types of 2026.
+ */
 import type { SimBackupTask, SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
-/** What most of them have besides. */
+/** Most real datastores have these additional fields. */
 const defaultDatastoreFields = {
   comment: 'second',
   'gc-schedule': 'daily',
@@ -10,7 +13,7 @@ const defaultDatastoreFields = {
   'notification-mode': 'notification-system',
 };
 
-/** With its proxy down it cannot say what it works on; what stands in files it can. */
+/** While the proxy is down, commands that need the API fail with this error. Commands that only read files still work. */
 const proxyDownMessage = 'Error: error trying to connect: tcp connect error: Connection refused (os error 111)';
 
 export function simulateProxmoxBackupManager(process: SimProcess): number {
@@ -88,7 +91,7 @@ function countActiveOperations({ backupTasks }: SimNode, store: string): object 
   return { read: 0, write: backupTasks.filter(({ id }) => id.startsWith(store)).length };
 }
 
-/** The node is always called `localhost` there, whatever its name. */
+/** The API always calls the node `localhost`, whatever its host name is. */
 function buildTaskRow(node: string, { pid, startedAtS, type, id }: SimBackupTask): object {
   const hex = (value: number): string => value.toString(16).toUpperCase().padStart(8, '0');
   const escaped = id.replaceAll(':', '\\x3a').replaceAll('-', '\\x2d').replaceAll('/', '-');

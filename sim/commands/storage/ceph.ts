@@ -1,10 +1,10 @@
-/** `ceph`: health, OSDs by host, and noout for one host. */
+/** Simulates the `ceph` command: health, OSDs by host, and the per-host noout flag. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateCephCommand(process: SimProcess): number {
   const { world } = process;
   const conf = process.argv[process.argv.indexOf('-c') + 1];
-  const found = world.ceph.present && (conf === '/etc/pve/ceph.conf' || world.ceph.takesPart(process.node));
+  const found = world.ceph.present && (conf === '/etc/pve/ceph.conf' || world.ceph.hasDaemons(process.node));
   if (!found)
     return process.fail(1, "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')");
   if (world.ceph.config?.includes('mon_host') !== true)
@@ -13,15 +13,15 @@ export function simulateCephCommand(process: SimProcess): number {
       'unable to get monitor info from DNS SRV with service name: ceph-mon',
       '[errno 2] RADOS object not found (error connecting to the cluster)',
     );
-  const words = listOperands(process.argv.slice(1));
-  const command = words.join(' ');
+  const args = listOperands(process.argv.slice(1));
+  const command = args.join(' ');
   if (command === '' || command === 'status') return printJson(process, world.ceph.status());
   if (command === 'osd tree') return printJson(process, world.ceph.tree());
   if (command === 'osd dump') return printJson(process, world.ceph.dump());
   if (command === 'mgr dump') return printJson(process, world.ceph.managers());
   if (command === 'health' || command === 'health detail') return printJson(process, world.ceph.status()['health']);
   if (command.startsWith('osd ok-to-stop')) {
-    const answer = world.ceph.okToStop(words.slice(2).map(Number));
+    const answer = world.ceph.okToStop(args.slice(2).map(Number));
     printJson(process, answer);
     return answer.ok_to_stop ? 0 : process.fail(16, 'Error EBUSY: unsafe to stop osd(s) at this time');
   }
@@ -32,13 +32,13 @@ export function simulateCephCommand(process: SimProcess): number {
   return 0;
 }
 
-/** The words that are neither options nor their values; `-s` is the status. */
-function listOperands(words: readonly string[]): string[] {
+/** Returns the arguments that are neither options nor option values. `ceph -s` has none and means `status`. */
+function listOperands(args: readonly string[]): string[] {
   const kept: string[] = [];
-  for (let at = 0; at < words.length; at++) {
-    const word = words[at] ?? '';
-    if (word === '-c' || word === '-f' || word === '--format' || word === '--connect-timeout') at++;
-    else if (!word.startsWith('-')) kept.push(word);
+  for (let index = 0; index < args.length; index++) {
+    const arg = args[index] ?? '';
+    if (arg === '-c' || arg === '-f' || arg === '--format' || arg === '--connect-timeout') index++;
+    else if (!arg.startsWith('-')) kept.push(arg);
   }
   return kept;
 }

@@ -1,4 +1,7 @@
-/** `df --block-size=1 --output=target,size,avail PATH...`: a path that is no mount point is told as the one it lies on. `df -P -k PATH...` as POSIX has it. */
+/**
+ * Simulates `df --block-size=1 --output=target,size,avail PATH...` and the POSIX form `df -P -k PATH...`. Each path is reported
+ * as the mount point that contains it.
+ */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDf(process: SimProcess): number {
@@ -32,7 +35,7 @@ function findMountPoint(path: string, mountPoints: readonly string[]): string {
 function printPortableFormat(process: SimProcess): number {
   const { fileSystems } = process.node;
   process.out('Filesystem           1024-blocks    Used Available Capacity Mounted on');
-  for (const path of process.argv.filter((word) => word.startsWith('/'))) {
+  for (const path of process.argv.filter((arg) => arg.startsWith('/'))) {
     const target = findMountPoint(path, Object.keys(fileSystems));
     const { totalBytes = 0, freeBytes = 0 } = fileSystems[target] ?? {};
     const [total, free] = [totalBytes, freeBytes].map((bytes) => Math.floor(bytes / 1024)) as [number, number];

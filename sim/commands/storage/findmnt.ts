@@ -1,4 +1,7 @@
-/** `findmnt --json --output FSTYPE,SOURCE,OPTIONS --target /boot/grub`: what GRUB's files lie on. `findmnt --fstab --noheadings --raw --output SOURCE,TARGET,OPTIONS`: what is mounted at boot. */
+/**
+ * Simulates `findmnt --target /boot/grub`, which shows the file system under GRUB's files, and `findmnt --fstab`, which lists
+ * the mounts needed at boot.
+ */
 import { parseSimFstab } from '../../hosts/boot-blockers.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { readSimHostFile } from '../files/host-files.ts';

@@ -1,4 +1,4 @@
-/** `lsblk --raw --noheadings --output NAME,TYPE,MOUNTPOINTS`: the installer's LVM layout, and the host's further devices. */
+/** Simulates `lsblk --raw --noheadings --output NAME,TYPE,MOUNTPOINTS` with the installer's LVM layout and any additional devices. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateLsblk(process: SimProcess): number {

@@ -1,4 +1,4 @@
-/** `zpool status -x`: whether all pools are well. */
+/** Simulates `zpool status -x`, which reports whether all pools are healthy. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateZpool(process: SimProcess): number {

@@ -1,4 +1,4 @@
-/** `dmesg --kernel --notime --level=emerg,alert,crit,err`: what the kernel has complained of since the boot. */
+/** Simulates `dmesg --kernel --notime --level=emerg,alert,crit,err`, which prints the kernel errors of this boot. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateDmesg(process: SimProcess): number {

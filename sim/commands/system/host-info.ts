@@ -1,4 +1,4 @@
-/** Small programs that tell one thing about their host: `uname`, `date`, `timedatectl`, `hostname`, `busctl`, `true`. */
+/** Simulates small programs that report one fact about their host: `uname`, `date`, `timedatectl`, `hostname`, `busctl` and `true`. */
 import type { SimProcess } from '../../hosts/process.ts';
 
 export function simulateUname(process: SimProcess): number {
@@ -7,7 +7,7 @@ export function simulateUname(process: SimProcess): number {
   return 0;
 }
 
-/** `date +%s%3N`: milliseconds since the epoch, by the host's own clock. */
+/** Simulates `date +%s%3N`, which prints the milliseconds since the epoch by the host's own clock. */
 export function simulateDateCommand(process: SimProcess): number {
   const now = process.world.timers.now() + process.node.clockOffsetMs;
   const format = process.argv[1];
@@ -22,7 +22,7 @@ export function simulateTimedatectl(process: SimProcess): number {
   return 0;
 }
 
-/** No timer starts anything here, so the one it is asked about has no date: the greatest number, as systemd says it. */
+/** No systemd timer is scheduled in the simulator, so this prints the maximum value, which systemd uses for "never". */
 export function simulateBusctl(process: SimProcess): number {
   process.out('t 18446744073709551615');
   return 0;

@@ -1,4 +1,7 @@
-/** `ip -details -json link show` and `ip -o address show`: interfaces, bridges, networks of SDN zones that the node is in, and one tap for each VM that runs (recorded from iproute2 6.1). */
+/**
+ * Simulates `ip link show` and `ip address show`. The links include the node's SDN networks and one tap device per running VM
+ * (recorded from iproute2 6.1).
+ */
 import { getNodeMacAddress } from '../../services/unifi-controller.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -10,10 +13,10 @@ export function simulateIpCommand(process: SimProcess): number {
   if (!argv.includes('-json') || !argv.includes('link')) return process.fail(255, `Object "${argv[1] ?? ''}" is unknown, try "ip help".`);
   const taps = world.guests.upOn(node.name).map(({ vmid }) => `tap${vmid}i0`);
   const networks = Object.entries(world.spec.networks ?? {}).flatMap(([name, nodes]) => (nodes.includes(node.name) ? [name] : []));
-  const rows = ['lo', ...new Set([...node.links, ...networks]), ...taps].map((ifname, at) => {
+  const rows = ['lo', ...new Set([...node.links, ...networks]), ...taps].map((ifname, index) => {
     const up = !node.downLinks.has(ifname);
     return {
-      ifindex: at + 1,
+      ifindex: index + 1,
       ifname,
       flags: [ifname === 'lo' ? 'LOOPBACK' : 'BROADCAST', ...(up ? ['UP', 'LOWER_UP'] : [])],
       mtu: 1500,
@@ -26,13 +29,13 @@ export function simulateIpCommand(process: SimProcess): number {
   return 0;
 }
 
-/** `ip -json address show`, as far as anybody reads it. */
+/** Prints the fields of `ip -json address show` that proxroll reads. */
 function printAddressesAsJson(process: SimProcess): number {
   const { node } = process;
   const [first = 'vmbr0'] = node.links.filter((name) => name.startsWith('vmbr'));
-  const told = [...new Set([node.address, ...(node.spec.addresses ?? [])])];
-  const infoOf = (local: string) => ({ family: local.includes(':') ? 'inet6' : 'inet', local, prefixlen: 24, scope: 'global' });
-  const infos = told.map(infoOf);
+  const addresses = [...new Set([node.address, ...(node.spec.addresses ?? [])])];
+  const buildAddressInfo = (local: string) => ({ family: local.includes(':') ? 'inet6' : 'inet', local, prefixlen: 24, scope: 'global' });
+  const infos = addresses.map(buildAddressInfo);
   const { secondAddress: second } = node.spec;
   process.out(
     JSON.stringify([
@@ -61,7 +64,7 @@ function printAddressesAsJson(process: SimProcess): number {
               flags: ['BROADCAST', 'UP', 'LOWER_UP'],
               link_type: 'ether',
               address: getNodeMacAddress(node, 1),
-              addr_info: [infoOf(second)],
+              addr_info: [buildAddressInfo(second)],
             },
           ]),
     ]),
@@ -69,14 +72,14 @@ function printAddressesAsJson(process: SimProcess): number {
   return 0;
 }
 
-/** `ip -o address show`, a line for each (recorded from iproute2 6.1). */
+/** Prints `ip -o address show`, with one line per address (recorded from iproute2 6.1). */
 function printAddressLines(process: SimProcess): number {
-  const forEver = '\\       valid_lft forever preferred_lft forever';
+  const lifetimeSuffix = '\\       valid_lft forever preferred_lft forever';
   const { address, serving } = process.node;
   process.out(
-    `1: lo    inet 127.0.0.1/8 scope host lo${forEver}`,
-    `2: eth0    inet ${address}/24 brd 10.98.255.255 scope global eth0${forEver}`,
-    ...serving.alsoAt.map((other) => `2: eth0    inet ${other}/32 scope global eth0${forEver}`),
+    `1: lo    inet 127.0.0.1/8 scope host lo${lifetimeSuffix}`,
+    `2: eth0    inet ${address}/24 brd 10.98.255.255 scope global eth0${lifetimeSuffix}`,
+    ...serving.alsoAt.map((other) => `2: eth0    inet ${other}/32 scope global eth0${lifetimeSuffix}`),
   );
   return 0;
 }

@@ -1,6 +1,6 @@
 /**
- * `journalctl --unit=UNIT --output=cat --no-pager --lines=N`: what a unit printed, and what systemd said of it; with `--dmesg --priority=err`
- * what the kernel complained of.
+ * Simulates `journalctl --unit=UNIT --output=cat`, which prints a unit's output and systemd's messages about it, and
+ * `journalctl --dmesg`, which prints kernel errors.
  */
 import type { SimProcess } from '../../hosts/process.ts';
 
@@ -9,10 +9,10 @@ export function simulateJournalctl(process: SimProcess): number {
     process.out(...process.node.kernelErrors);
     return 0;
   }
-  const valueOf = (name: string): string | undefined => process.argv.find((word) => word.startsWith(`${name}=`))?.slice(name.length + 1);
-  const name = valueOf('--unit') ?? '';
+  const getOption = (name: string): string | undefined => process.argv.find((arg) => arg.startsWith(`${name}=`))?.slice(name.length + 1);
+  const name = getOption('--unit') ?? '';
   const lines = process.node.unitJournals.get(name.endsWith('.service') ? name : `${name}.service`) ?? [];
   if (lines.length === 0) process.out('-- No entries --');
-  else process.out(...lines.slice(-Number(valueOf('--lines') ?? lines.length)));
+  else process.out(...lines.slice(-Number(getOption('--lines') ?? lines.length)));
   return 0;
 }

@@ -1,4 +1,4 @@
-/** `ps -e -w -w -o pid=,ppid=,cgroup=`: whose each process is; `ps -e -w -w -o etimes=,args=`: how long each program has run, in seconds, and its command line (seen with procps 4.0). */
+/** Simulates `ps` for the columns that proxroll reads: each process's cgroup, age and command line (seen with procps 4.0). */
 import { exporterNames } from '../../../src/model/packages/exporter.ts';
 import { getSimExporterState, getExporterPid, getExporterUnitName } from '../../services/exporters.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -23,7 +23,7 @@ export function simulatePs(process: SimProcess): number {
   return 0;
 }
 
-/** The first process goes on with a new program, so it is as old as the kernel. */
+/** PID 1 re-executes itself in a soft reboot, so it stays as old as the kernel. */
 function printPrograms(process: SimProcess): number {
   const { world, node } = process;
   const kernelMs = node.kernelAtMs ?? node.bootedAtMs;
@@ -33,16 +33,17 @@ function printPrograms(process: SimProcess): number {
     row(1, 0, kernelMs, 'systemd'),
     row(2, 0, kernelMs, 'kthreadd'),
     row(3, 2, kernelMs, 'kworker/0:0'),
-    ...node.services.map((name, at) => row(300 + at, 1, node.bootedAtMs, name.replace(/\.service$/, ''))),
-    ...[...node.survivors].map((path, at) => row(900 + at, 1, kernelMs, path.replace(/^.*\//, ''))),
+    ...node.services.map((name, index) => row(300 + index, 1, node.bootedAtMs, name.replace(/\.service$/, ''))),
+    ...[...node.survivors].map((path, index) => row(900 + index, 1, kernelMs, path.replace(/^.*\//, ''))),
   );
   return 0;
 }
 
-/** The numbers are those that `ss` tells. */
+/** The PIDs match those that the simulated `ss` prints. */
 function printProcessOwners(process: SimProcess): number {
   process.out('      1       0 0::/init.scope');
-  for (const [at, name] of process.node.services.entries()) process.out(`${300 + at}`.padStart(7) + `       1 0::/system.slice/${name}`);
+  for (const [index, name] of process.node.services.entries())
+    process.out(`${300 + index}`.padStart(7) + `       1 0::/system.slice/${name}`);
   for (const kind of exporterNames)
     if (getSimExporterState(process.node, kind) === 'running')
       process.out(`${getExporterPid(kind)}`.padStart(7) + `       1 0::/system.slice/${getExporterUnitName(kind)}`);

@@ -1,4 +1,7 @@
-/** `sh -c`, for the scripts that proxroll gives to others: the guard on a peer (`clients/guard.ts`), the restart of a container (`clients/guest-tool.ts`), files of keys (`openssl.ts`), the wait for a unit and the end of its log (`clients/systemd.ts`), apt that tells what it does (`stages/debian/tools/apt-status.ts`), and long work without systemd (`clients/plain-job.ts`). */
+/**
+ * Simulates `sh -c` for proxroll's own scripts: the reboot guard on a peer, container restarts, key file handling, waiting for
+ * a unit and reading its log, apt with a progress file, and background jobs on systems without systemd.
+ */
 import { aptStatusWrapperScript } from '../../../src/stages/debian/clients/apt-status.ts';
 import { cephBaseArgv } from '../../../src/clients/proxmox/ceph.ts';
 import { rebootGuardScript } from '../../../src/stages/pve/clients/reboot-guard.ts';
@@ -21,8 +24,8 @@ import { simulateSystemctl } from './systemctl.ts';
 
 export async function simulateShellScript(process: SimProcess): Promise<number> {
   const [, flag, script, , awaited = '', run = '', ha, noout] = process.argv;
-  const ofKeys = simulatedKeyScripts.get(script ?? '');
-  if (flag === '-c' && ofKeys !== undefined) return ofKeys(process);
+  const keyScript = simulatedKeyScripts.get(script ?? '');
+  if (flag === '-c' && keyScript !== undefined) return keyScript(process);
   if (flag === '-c' && script === containerRestartScript) return restartContainer(process);
   if (flag === '-c' && script === snapshotRepairScripts['remove-and-start'])
     return unlockGuestAndRun(process, (tool, vmid, name) => [
@@ -32,7 +35,8 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === snapshotRepairScripts['roll-back'])
     return unlockGuestAndRun(process, (tool, vmid, name) => [[tool, 'rollback', vmid, name]]);
   if (flag === '-c' && script === waitForUnitScript) return waitForUnit(process);
-  // It finds its options among the words of the script, and prints less than `tail` lets through.
+  // The simulated journalctl finds its options among the script's arguments, and its output is always below the limit of
+  // `tail`.
   if (flag === '-c' && script === unitLogScript) return simulateJournalctl(process);
   if (flag === '-c' && script === newUnitLogLinesScript) return printLogPart(process);
   if (flag === '-c' && script === aptStatusWrapperScript) return runAptWithStatusFile(process);
@@ -43,11 +47,11 @@ export async function simulateShellScript(process: SimProcess): Promise<number> 
   if (flag === '-c' && script === detachedJobStateScript) return printJobStatus(process);
   if (flag !== '-c' || script !== rebootGuardScript) return process.fail(2, 'sh: 0: this world knows other scripts only');
   const { world, node } = process;
-  // What curl is given has an address for each whom it tells.
+  // The curl configuration has one URL for each receiver.
   const messages = `/run/${guardUnitName(run)}`;
-  const told = node.files.get(messages)?.match(/^url = /gm)?.length ?? 0;
+  const receivers = node.files.get(messages)?.match(/^url = /gm)?.length ?? 0;
   node.files.delete(messages);
-  world.log.record({ type: 'guard.spoke', node: node.name, awaited, run, told });
+  world.log.record({ type: 'guard.spoke', node: node.name, awaited, run, told: receivers });
   const inside = (...argv: readonly [string, ...string[]]): SimProcess => Object.assign(Object.create(process) as SimProcess, { argv });
   if (ha === 'ha') await simulateHaManagerCommand(inside('ha-manager', 'crm-command', 'node-maintenance', 'disable', awaited));
   if (noout === 'noout') simulateCephCommand(inside(...cephBaseArgv, 'osd', 'unset-group', 'noout', awaited));
@@ -66,7 +70,7 @@ function printUnitStart(process: SimProcess, file: string, properties: string): 
   return simulateSystemctl(Object.assign(process, { argv: ['systemctl', 'show', `--property=${properties}`] as const }));
 }
 
-/** `exec`: apt takes the place of the shell. */
+/** The script uses `exec`, so apt replaces the shell process. */
 function runAptWithStatusFile(process: SimProcess): number | Promise<number> {
   const [, , , , statusFile = '', ...argv] = process.argv;
   process.node.files.set(statusFile, '\n');
@@ -94,7 +98,7 @@ async function unlockGuestAndRun(
   return 0;
 }
 
-/** The minute of `timeout`; `tail` looks ten times a second, counted from its start. */
+/** The script waits for up to a minute (`timeout`), and `tail` polls ten times per second from its start. */
 async function waitForUnit(process: SimProcess): Promise<number> {
   const { node, argv, world } = process;
   const beganMs = world.timers.now();

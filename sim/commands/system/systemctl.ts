@@ -1,4 +1,4 @@
-/** `systemctl`: transient units, PVE's own units, `reboot` and its like. */
+/** Simulates `systemctl` for transient units, Proxmox VE's own units, and the reboot verbs. */
 import { findExporterByUnit } from '../../services/exporters.ts';
 import type { SimNode } from '../../hosts/node.ts';
 import type { SimProcess } from '../../hosts/process.ts';
@@ -9,9 +9,9 @@ import type { SimUnit } from '../../hosts/process-types.ts';
 import type { SimCluster } from '../../cluster/cluster.ts';
 
 export function simulateSystemctl(process: SimProcess): number {
-  const words = process.argv.slice(1);
-  const verb = words.find((word) => !word.startsWith('-'));
-  const operands = words.filter((word) => !word.startsWith('-') && word !== verb);
+  const args = process.argv.slice(1);
+  const verb = args.find((arg) => !arg.startsWith('-'));
+  const operands = args.filter((arg) => !arg.startsWith('-') && arg !== verb);
   const exporter = findExporterByUnit(operands[0] ?? '');
   if (exporter !== undefined) return simulateExporterSystemctl(process, verb ?? '', exporter);
   switch (verb) {
@@ -25,9 +25,9 @@ export function simulateSystemctl(process: SimProcess): number {
       process.out(...process.node.enabledServices.map((name) => `${name} enabled enabled`));
       return 0;
     case 'list-units':
-      return listUnits(process, words, operands);
+      return listUnits(process, args, operands);
     case 'show':
-      return showUnit(process, words, operands);
+      return showUnit(process, args, operands);
     case 'stop':
       return stopUnits(process, operands);
     case 'start':
@@ -44,7 +44,7 @@ export function simulateSystemctl(process: SimProcess): number {
       if (verb === 'soft-reboot' && process.node.pve === 8) return process.fail(1, 'Unknown command verb soft-reboot.');
       if (verb === 'kexec' && process.node.loadedKernel === undefined)
         return process.fail(1, 'No kexec kernel loaded and autodetection failed.');
-      // Root too is refused since systemd 257 (its news, "block inhibitor locks").
+      // Since systemd 257, a block inhibitor also stops root (see "block inhibitor locks" in its release notes).
       if (process.node.rebootBlocked && process.node.pve === 9)
         return process.fail(1, `Call to ${logindCallByVerb[verb]} failed: Operation denied due to active block inhibitor`);
       if (process.node.isPlain) process.world.machines.restart(process.node);
@@ -57,7 +57,7 @@ export function simulateSystemctl(process: SimProcess): number {
 
 const logindCallByVerb = { reboot: 'Reboot', 'soft-reboot': 'Reboot', kexec: 'Reboot', poweroff: 'PowerOff' } as const;
 
-/** Units of every PVE host, whatever runs on it. */
+/** These units exist on every Proxmox VE host. */
 const pveUnits = [
   'pve-cluster',
   'corosync',
@@ -76,7 +76,7 @@ function runIsActive(process: SimProcess, names: readonly string[]): number {
   const states = names.map((name) => getActiveState(process.world, process.node, name));
   process.out(...states.map((state) => state ?? 'inactive'));
   if (states.includes('active')) return 0;
-  // systemd 253 and later tell a unit that does not exist from one that does not run.
+  // systemd 253 and later exit with 4 for an unknown unit, and with 3 for an inactive one.
   return states.every((state) => state === undefined) && process.node.pve === 9 ? 4 : 3;
 }
 
@@ -92,7 +92,7 @@ function runIsSystemRunning(process: SimProcess): number {
 function getActiveState(world: SimCluster, node: SimNode, name: string): string | undefined {
   const unit = findUnit(node, name);
   if (unit !== undefined) return unit.state.active;
-  // Of every Debian.
+  // This timer is active on every Debian system.
   if (name === 'apt-daily-upgrade.timer') return 'active';
   const short = name.replace(/\.service$/, '');
   if (short === 'proxlb') return node.proxlb;
@@ -101,14 +101,14 @@ function getActiveState(world: SimCluster, node: SimNode, name: string): string 
   return node.sickUnits.get(short) ?? (pveUnits.includes(short) ? 'active' : undefined);
 }
 
-/** Rows without legend: `UNIT LOAD ACTIVE SUB DESCRIPTION`. */
-function listUnits(process: SimProcess, words: readonly string[], patterns: readonly string[]): number {
+/** Prints the rows of `list-units` without a legend: `UNIT LOAD ACTIVE SUB DESCRIPTION`. */
+function listUnits(process: SimProcess, args: readonly string[], patterns: readonly string[]): number {
   const { node } = process;
   const rows: string[][] = [];
   for (const unit of node.units.values()) {
     const command = `/usr/bin/${unit.argv.join(' ')}`;
     const description = node.pve === 8 ? command : `[systemd-run] ${command}`;
-    // While its timer waits, the service itself is there and has not begun.
+    // While its timer is waiting, the service is loaded but inactive.
     if (unit.state.sub === 'waiting') {
       rows.push([unit.name.replace(/\.service$/, '.timer'), 'loaded', 'active', 'waiting', description]);
       rows.push([unit.name, 'loaded', 'inactive', 'dead', description]);
@@ -119,12 +119,12 @@ function listUnits(process: SimProcess, words: readonly string[], patterns: read
   for (const [name, state] of node.sickUnits) rows.push([`${name}.service`, 'loaded', state, state === 'failed' ? 'failed' : 'dead', name]);
   const matching = rows.filter(
     ([name = '', , active, sub]) =>
-      (!words.includes('--failed') || active === 'failed') &&
-      (!words.includes('--state=running') || sub === 'running') &&
+      (!args.includes('--failed') || active === 'failed') &&
+      (!args.includes('--state=running') || sub === 'running') &&
       (patterns.length === 0 || patterns.some((pattern) => matchesGlob(pattern, name))),
   );
   const widths = [0, 1, 2, 3].map((column) => Math.max(0, ...matching.map((row) => row[column]?.length ?? 0)));
-  for (const row of matching) process.out(row.map((word, column) => word.padEnd(widths[column] ?? 0)).join(' '));
+  for (const row of matching) process.out(row.map((arg, column) => arg.padEnd(widths[column] ?? 0)).join(' '));
   return 0;
 }
 
@@ -132,38 +132,38 @@ function matchesGlob(pattern: string, name: string): boolean {
   return pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern || name === `${pattern}.service`;
 }
 
-/** Properties in systemd's own order: those of the service before those of the unit. */
+/** systemd prints the service properties before the unit properties, whatever order was requested. */
 const properties = ['Result', 'ExecMainStatus', 'LoadState', 'ActiveState', 'SubState'] as const;
 
-function showUnit(process: SimProcess, words: readonly string[], [name = '']: readonly string[]): number {
-  const asked = words.filter((word) => word.startsWith('--property=')).flatMap((word) => word.slice('--property='.length).split(','));
-  if (name === '') return showManager(process, asked);
-  if (asked.includes('Conflicts')) return showConflicts(process, words);
+function showUnit(process: SimProcess, args: readonly string[], [name = '']: readonly string[]): number {
+  const requested = args.filter((arg) => arg.startsWith('--property=')).flatMap((arg) => arg.slice('--property='.length).split(','));
+  if (name === '') return showManager(process, requested);
+  if (requested.includes('Conflicts')) return showConflicts(process, args);
   const values = getUnitProperties(process.world, process.node, name);
   for (const property of properties) {
-    if (asked.length > 0 && !asked.includes(property)) continue;
-    process.out(words.includes('--value') ? values[property] : `${property}=${values[property]}`);
+    if (requested.length > 0 && !requested.includes(property)) continue;
+    process.out(args.includes('--value') ? values[property] : `${property}=${values[property]}`);
   }
   return 0;
 }
 
-/** One after the other, with an empty line between them. */
-function showConflicts(process: SimProcess, words: readonly string[]): number {
-  const units = words.filter((word) => word.endsWith('.service'));
+/** Prints the properties of several units, separated by empty lines. */
+function showConflicts(process: SimProcess, args: readonly string[]): number {
+  const units = args.filter((arg) => arg.endsWith('.service'));
   const isActive = (unit: string) => unit === 'zfs-mount.service' && process.node.zfs !== 'absent';
   process.out(units.map((unit) => `Id=${unit}\nConflicts=\nActiveState=${isActive(unit) ? 'active' : 'inactive'}`).join('\n\n'));
   return 0;
 }
 
-/** Without a unit systemd tells of itself; what it does not know it leaves out. Times are microseconds since the kernel started. */
-function showManager(process: SimProcess, asked: readonly string[]): number {
+/** Without a unit, `show` prints the manager's properties and omits unknown ones. Times are microseconds since the kernel started. */
+function showManager(process: SimProcess, requested: readonly string[]): number {
   const { node } = process;
   const startedMs = node.kernelAtMs === undefined ? 4_000 : node.bootedAtMs - node.kernelAtMs;
   const values = {
     UserspaceTimestampMonotonic: Math.round(startedMs * 1000),
     ...(node.pve === 9 ? { SoftRebootsCount: node.softReboots } : {}),
   };
-  for (const [property, value] of Object.entries(values)) if (asked.includes(property)) process.out(`${property}=${value}`);
+  for (const [property, value] of Object.entries(values)) if (requested.includes(property)) process.out(`${property}=${value}`);
   return 0;
 }
 
@@ -217,9 +217,9 @@ function startUnits(process: SimProcess, names: readonly string[]): number {
   return exitCode;
 }
 
-/** Clients that write over SMB are cut off. */
+/** Stopping Samba interrupts the clients that are writing. */
 function stopService({ world, node }: SimProcess, name: string): void {
-  node.services = node.services.filter((one) => one !== name);
+  node.services = node.services.filter((candidate) => candidate !== name);
   if (name !== 'smbd.service') return;
   interruptClientWork(world, node, 'writers', `${name} was stopped`);
   world.log.record({ type: 'door', machine: node.name, door: name, open: false });

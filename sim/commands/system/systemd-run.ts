@@ -1,18 +1,21 @@
-/** `systemd-run`: a program as a transient unit, at once or after a while. It answers when the unit was started, not when it ended, unless it is told to wait. */
+/**
+ * Simulates `systemd-run`, which starts a transient unit immediately or after a delay. Without `--wait` it returns as soon as
+ * the unit has started.
+ */
 import type { Argv } from '../../../src/ports/shell.ts';
 import type { SimProcess } from '../../hosts/process.ts';
 import { scheduleSimUnit, startSimUnit } from '../../hosts/transient-units.ts';
 import type { SimUnit } from '../../hosts/process-types.ts';
 
 export function simulateSystemdRun(process: SimProcess): number | Promise<number> {
-  const words = process.argv.slice(1);
-  const end = words.indexOf('--');
-  const options = end < 0 ? words.filter((word) => word.startsWith('-')) : words.slice(0, end);
-  const [program, ...rest] = end < 0 ? words.filter((word) => !word.startsWith('-')) : words.slice(end + 1);
+  const args = process.argv.slice(1);
+  const end = args.indexOf('--');
+  const options = end < 0 ? args.filter((arg) => arg.startsWith('-')) : args.slice(0, end);
+  const [program, ...rest] = end < 0 ? args.filter((arg) => !arg.startsWith('-')) : args.slice(end + 1);
   if (program === undefined) return process.fail(1, 'Command line to execute required.');
   const { world, node } = process;
   const name = `${getOptionValue(options, '--unit') ?? `run-u${node.nextPid()}`}.service`;
-  // From systemd's code (transaction_is_destructive), there is no recording.
+  // This message comes from systemd's source (transaction_is_destructive), not from a recording.
   if (node.power === 'stopping')
     return process.fail(
       1,
@@ -37,7 +40,7 @@ export function simulateSystemdRun(process: SimProcess): number | Promise<number
   return 0;
 }
 
-/** `--wait --pipe` passes on the output and the exit code. */
+/** With `--wait --pipe`, systemd-run passes on the output and the exit code. */
 async function runAndWait(process: SimProcess, argv: Argv): Promise<number> {
   const { exitCode, stdout, stderr } = await process.world.execute(process.node, argv, process.stdin, () => undefined);
   process.write(stdout);

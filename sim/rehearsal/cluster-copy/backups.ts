@@ -1,15 +1,15 @@
-/** The backups of a real cluster's guests in its twin, so that `backups.newest` decides there as it would in a run. */
+/** Copies the backups of a real cluster's guests, so that `backups.newest` has the same effect in a rehearsal as in a run. */
 import { createBackupChecker } from '../../../src/gates/backups.ts';
 import type { GuestFacts } from '../../../src/model/guests/guest.ts';
 import { valueOrDefault } from '../../../src/model/query-result.ts';
 import type { ClusterState } from '../../../src/model/cluster/cluster-state.ts';
 import type { GuestSpec } from '../../world/spec.ts';
 
-/** @returns a function that gives the backup of one guest, or nothing if the storages were not asked. */
+/** Returns a function that looks up one guest's backup. Its result is empty if the storages were not queried. */
 export function createBackupSpecLookup(snapshot: ClusterState): (guest: GuestFacts) => Pick<GuestSpec, 'backup'> {
   const { backupListings, takenAtMs } = snapshot;
   if (backupListings === undefined) return () => ({});
-  // The twin's own configuration decides on the age; here it only matters whether the backup counts at all.
+  // The rehearsal's own configuration checks the age, so only the validity of the backup matters here.
   const judge = createBackupChecker(snapshot, { backups: { newest: '100y' } });
   const oldestFirst = backupListings
     .flatMap(({ storage, node, backups }) => valueOrDefault(backups, []).map((backup) => ({ ...backup, storage, node })))
@@ -18,7 +18,7 @@ export function createBackupSpecLookup(snapshot: ClusterState): (guest: GuestFac
   return (guest) => {
     const backup = newest.get(`${guest.kind}-${guest.vmid}`);
     if (backup === undefined || judge(guest).kind !== 'ok') return { backup: 'none' };
-    // A simulated guest is backed up on its own node, which may lack the local storage of another one.
+    // A simulated guest is backed up on its own node, which cannot use another node's local storage.
     const isReachable = (backup.node ?? guest.node) === guest.node;
     return { backup: { ageMs: Math.max(0, takenAtMs - backup.atMs), ...(isReachable ? { storage: backup.storage } : {}) } };
   };

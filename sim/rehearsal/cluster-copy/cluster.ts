@@ -1,6 +1,6 @@
 /**
- * The twin of a real cluster: a world made from a snapshot, in which everything that decides is as it was seen. What a
- * snapshot does not tell, or the simulator cannot show, is named and never guessed silently.
+ * Builds a simulated copy of a real cluster from its discovered state. Anything that discovery does not reveal, or that the
+ * simulator cannot model, is reported rather than silently guessed.
  */
 import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../src/model/guests/guest.ts';
 import type { NodeFacts } from '../../../src/model/cluster/node.ts';
@@ -14,15 +14,15 @@ import { estimateMemoryUse, buildNodeSpec, type CopyGapReporter } from './node.t
 export interface ClusterCopy {
   readonly world: WorldSpec;
   readonly ownNode: string;
-  /** The moment of the snapshot, at which the twin's time begins. */
+  /** The time of discovery, at which the simulation starts. */
   readonly startMs: number;
-  /** What is not in the twin, one sentence each, without repetitions. */
+  /** One sentence for each thing that the copy does not reproduce, without duplicates. */
   readonly missing: readonly string[];
 }
 
 export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
-  const said = new Set<string>();
-  const missing: CopyGapReporter = (text) => void said.add(text);
+  const gaps = new Set<string>();
+  const missing: CopyGapReporter = (text) => void gaps.add(text);
   const guests = listPlacedGuests(snapshot, missing);
   const storages = valueOrDefault(snapshot.storages, []);
   if (!snapshot.storages.known) missing(`the storages (${snapshot.storages.why})`);
@@ -33,7 +33,7 @@ export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
     snapshot.nodes.map(({ name }) => [name, sum(guests.filter((guest) => guest.node === name && isUp(guest)).map(getGuestMemoryBytes))]),
   );
   const memoryShares = new Map(snapshot.nodes.map((node) => [node.name, getGuestMemoryShare(node, guestBytes.get(node.name) ?? 0)]));
-  const backupOf = createBackupSpecLookup(snapshot);
+  const getBackupSpec = createBackupSpecLookup(snapshot);
   const world: WorldSpec = {
     ...(snapshot.membership.kind === 'cluster' ? { name: snapshot.membership.name } : {}),
     clustered: snapshot.membership.kind === 'cluster',
@@ -55,7 +55,7 @@ export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
       guests.map((guest) => [
         guest.vmid,
         {
-          ...backupOf(guest),
+          ...getBackupSpec(guest),
           ...buildGuestSpec(
             guest,
             {
@@ -82,10 +82,10 @@ export function buildClusterCopy(snapshot: ClusterState): ClusterCopy {
     ...(ceph === undefined ? {} : { ceph: buildCephSpec(ceph, snapshot, missing) }),
   };
   reportGeneralGaps(snapshot, guests, storages, missing);
-  return { world, ownNode: snapshot.ownNode, startMs: snapshot.takenAtMs, missing: [...said] };
+  return { world, ownNode: snapshot.ownNode, startMs: snapshot.takenAtMs, missing: [...gaps] };
 }
 
-/** What no snapshot tells, whatever the cluster. */
+/** Reports what discovery never reveals about any cluster. */
 function reportGeneralGaps(
   snapshot: ClusterState,
   guests: readonly GuestFacts[],
@@ -105,7 +105,7 @@ function reportGeneralGaps(
   missing('how much of its memory each guest really takes: what is in use on a node is shared out among its guests');
 }
 
-/** Guests on nodes that the cluster knows. */
+/** Returns the guests whose node is a member of the cluster. */
 function listPlacedGuests(snapshot: ClusterState, missing: CopyGapReporter): readonly GuestFacts[] {
   if (!snapshot.guests.known) {
     missing(`all guests (${snapshot.guests.why})`);
@@ -126,7 +126,7 @@ function getGuestMemoryShare({ host }: NodeFacts, guestBytes: number): number {
   return host.answered && host.facts.memory.known ? estimateMemoryUse(host.facts.memory.value, guestBytes).guestShare : 1;
 }
 
-/** As the simulator takes it for a guest of which nobody knows. */
+/** Returns the guest's memory, or the simulator's default if it is unknown. */
 function getGuestMemoryBytes(guest: GuestFacts): number {
   return valueOrDefault(getRequiredMemoryBytes(guest), 2 * 1024 ** 3);
 }
@@ -135,7 +135,7 @@ function isLocal(storage: string, node: string, rows: readonly StorageFacts[]): 
   return rows.find((row) => row.storage === storage && row.node === node)?.shared !== true;
 }
 
-/** The two that every simulated world has are there only where the cluster has them. */
+/** The default storages `local` and `shared` are disabled unless the real cluster has them too. */
 function buildStorageSpecs(snapshot: ClusterState, rows: readonly StorageFacts[]): Readonly<Record<string, StorageSpec>> {
   const specs: Record<string, StorageSpec> = { local: { nodes: [] }, shared: { nodes: [] } };
   for (const storage of [...new Set(rows.map((row) => row.storage))].sort()) {
@@ -154,7 +154,7 @@ function buildStorageSpecs(snapshot: ClusterState, rows: readonly StorageFacts[]
   return specs;
 }
 
-/** Flags that change nothing the simulator does not show by other means. */
+/** The simulator reproduces these corosync flags from the votes and the QDevice. */
 const supportedQuorumFlags = ['Quorate', '2Node', 'WaitForAll', 'Qdevice'];
 
 function buildQuorumSpec({ membership, nodes }: ClusterState, missing: CopyGapReporter): { readonly quorum?: QuorumSpec } {
@@ -166,8 +166,8 @@ function buildQuorumSpec({ membership, nodes }: ClusterState, missing: CopyGapRe
   const quorum = membership.quorum.value;
   const ownVotes = sum(nodes.map((node) => node.votes));
   const twoNode = quorum.flags.includes('2Node');
-  const odd = quorum.flags.filter((flag) => !supportedQuorumFlags.includes(flag));
-  if (odd.length > 0) missing(`flags of corosync: ${odd.join(', ')}`);
+  const unsupportedFlags = quorum.flags.filter((flag) => !supportedQuorumFlags.includes(flag));
+  if (unsupportedFlags.length > 0) missing(`flags of corosync: ${unsupportedFlags.join(', ')}`);
   const device =
     quorum.qdevice.kind === 'configured' ? { votes: getQdeviceVotes(quorum, ownVotes), connected: quorum.qdevice.trusted } : undefined;
   const needed = twoNode ? 1 : Math.floor((ownVotes + (device?.votes ?? 0)) / 2) + 1;
@@ -176,7 +176,7 @@ function buildQuorumSpec({ membership, nodes }: ClusterState, missing: CopyGapRe
   return { quorum: { ...(twoNode ? { twoNode } : {}), ...(device === undefined ? {} : { qdevice: device }) } };
 }
 
-/** A quorum device that cannot be relied on may cast none at the moment; then what is expected tells how many it would. */
+/** An unhealthy QDevice may currently cast no votes. Its normal votes are then derived from the expected votes. */
 function getQdeviceVotes({ qdevice, expectedVotes }: QuorumFacts, ownVotes: number): number {
   return Math.max(qdevice.kind === 'configured' ? qdevice.votes : 0, expectedVotes - ownVotes);
 }
@@ -211,33 +211,39 @@ function getPresentCeph({ ceph }: ClusterState, missing: CopyGapReporter): Prese
 
 function buildCephSpec(ceph: PresentCeph, { nodes }: ClusterState, missing: CopyGapReporter): CephSpec {
   missing('pools and failure domains of Ceph: in the twin one host may be away, and no second');
-  const foreign = Object.entries(ceph.osdsByHost).filter(([host, osds]) => osds.length > 0 && !nodes.some((node) => node.name === host));
-  if (foreign.length > 0) missing(`Ceph hosts that are no nodes of this cluster: ${foreign.map(([host]) => host).join(', ')}`);
+  const externalHosts = Object.entries(ceph.osdsByHost).filter(
+    ([host, osds]) => osds.length > 0 && !nodes.some((node) => node.name === host),
+  );
+  if (externalHosts.length > 0) missing(`Ceph hosts that are no nodes of this cluster: ${externalHosts.map(([host]) => host).join(', ')}`);
   if (ceph.osdsUp < ceph.osds) missing(`${ceph.osds - ceph.osdsUp} OSDs that are down`);
   if (ceph.unsettledPgs > 0) missing(`${ceph.unsettledPgs} placement groups that are not active+clean`);
-  // An older release saved which codes are raised, and not which of them are errors.
+  // Older releases saved the health check codes, but not which of them were errors.
   const errors = ceph.errors ?? (ceph.health === 'HEALTH_ERR' ? ceph.checks : []);
-  // Flags raise these codes by themselves, in the simulator too.
+  // The simulator raises these codes by itself when the flags are set.
   const { nooutHosts, flags = [] } = ceph;
   const codes = ceph.checks.filter(
     (code) => !(code === 'OSD_FLAGS' && nooutHosts.length > 0) && !(code === 'OSDMAP_FLAGS' && flags.length > 0),
   );
-  const here = (names: readonly string[]) => names.filter((name) => nodes.some((node) => node.name === name));
+  const filterClusterNodes = (names: readonly string[]) => names.filter((name) => nodes.some((node) => node.name === name));
   const { monitors, managers } = ceph;
   return {
     checks: Object.fromEntries(codes.map((code) => [code, { severity: errors.includes(code) ? 'HEALTH_ERR' : 'HEALTH_WARN' }])),
     nooutHosts,
     ...(flags.length === 0 ? {} : { flags }),
-    ...(monitors === undefined || here(monitors.inQuorum).length === 0 ? {} : { monitors: here(monitors.inQuorum) }),
-    ...(managers === undefined || here([managers.active]).length === 0 ? {} : { managers: here([managers.active, ...managers.standbys]) }),
+    ...(monitors === undefined || filterClusterNodes(monitors.inQuorum).length === 0
+      ? {}
+      : { monitors: filterClusterNodes(monitors.inQuorum) }),
+    ...(managers === undefined || filterClusterNodes([managers.active]).length === 0
+      ? {}
+      : { managers: filterClusterNodes([managers.active, ...managers.standbys]) }),
   };
 }
 
 function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, one) => total + one, 0);
+  return numbers.reduce((total, item) => total + item, 0);
 }
 
-/** A server that was located is named by its address, because the simulated nodes resolve no other names. */
+/** A server that was located is identified by its address, because simulated nodes cannot resolve other names. */
 function getStorageServer(
   storage: string,
   { storageServers = {}, serverLocations = [], nodes }: ClusterState,

@@ -1,31 +1,31 @@
-/** Exporters as far as the plan of a real cluster knows them. Where they listen, and who asks them, only the real machines tell. */
+/** Copies the exporters in a real cluster's plan. The plan does not reveal their listen addresses or who scrapes them. */
 import { listConfiguredMachines } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { exporterNames, getExporterPackageName } from '../../../src/model/packages/exporter.ts';
 import { nodeUpToDateReason, type Plan } from '../../../src/model/plan/plan.ts';
 import type { OsSpec, WorldSpec } from '../../world/spec.ts';
 
-/** Without those that are left alone, and without what a twin cannot have. */
+/** Removes skipped exporters, and settings that the copy cannot reproduce, from the configuration. */
 export function omitSkippedExporters(config: Config, plan: Plan): Config {
   const kept = exporterNames.flatMap((kind) => {
-    const on = (config.exporters[kind]?.on ?? []).filter((word) => getExporterPlanStatus(kind, `${word}`, plan, config) !== 'left');
+    const on = (config.exporters[kind]?.on ?? []).filter((target) => getExporterPlanStatus(kind, `${target}`, plan, config) !== 'left');
     return on.length === 0 ? [] : [[kind, { on }] as const];
   });
   return { ...config, exporters: Object.fromEntries(kept), prometheus: 'none' };
 }
 
-/** Those that need nothing are there already. */
+/** Marks the exporters that are already up to date as installed. */
 export function addExportersToWorld(world: WorldSpec, plan: Plan, config: Config): WorldSpec {
-  const there = (word: string): Pick<OsSpec, 'installed'> => {
+  const getInstalled = (target: string): Pick<OsSpec, 'installed'> => {
     const kinds = exporterNames.filter(
       (kind) =>
-        config.exporters[kind]?.on.some((one) => `${one}` === word) === true &&
-        getExporterPlanStatus(kind, word, plan, config) === 'settled',
+        config.exporters[kind]?.on.some((item) => `${item}` === target) === true &&
+        getExporterPlanStatus(kind, target, plan, config) === 'settled',
     );
     return { installed: Object.fromEntries(kinds.map((kind) => [getExporterPackageName(kind), '1'])) };
   };
-  const added = <S extends Pick<OsSpec, 'installed'>>(spec: S, ...words: readonly string[]): S => {
-    const installed = Object.assign({}, ...words.map((word) => there(word).installed)) as NonNullable<OsSpec['installed']>;
+  const added = <S extends Pick<OsSpec, 'installed'>>(spec: S, ...targets: readonly string[]): S => {
+    const installed = Object.assign({}, ...targets.map((target) => getInstalled(target).installed)) as NonNullable<OsSpec['installed']>;
     return Object.keys(installed).length === 0 ? spec : { ...spec, installed: { ...spec.installed, ...installed } };
   };
   const nodes = Object.entries(world.nodes).map(([name, spec]) => [name, added(spec, name)]);
@@ -42,12 +42,21 @@ export function addExportersToWorld(world: WorldSpec, plan: Plan, config: Config
   };
 }
 
-/** @param word as `on` says it */
-function getExporterPlanStatus(kind: string, word: string, { machines = [], left }: Plan, config: Config): 'planned' | 'settled' | 'left' {
-  const said = listConfiguredMachines(config).find(([name]) => name === word)?.[1];
-  const vmid = said?.vmid ?? (/^\d+$/.test(word) ? word : undefined);
-  const isIt = (title: string): boolean =>
-    title === `${kind} exporter on ${word}` || (vmid !== undefined && new RegExp(`^${kind} exporter on (vm|ct) ${vmid} `).test(title));
-  if (machines.some(({ node }) => isIt(node))) return 'planned';
-  return left.some(({ subject, why }) => why === nodeUpToDateReason && isIt(subject)) ? 'settled' : 'left';
+/**
+ * Returns what the plan does with one exporter.
+ *
+ * @param target An entry of the exporter's `on` list.
+ */
+function getExporterPlanStatus(
+  kind: string,
+  target: string,
+  { machines = [], left }: Plan,
+  config: Config,
+): 'planned' | 'settled' | 'left' {
+  const machine = listConfiguredMachines(config).find(([name]) => name === target)?.[1];
+  const vmid = machine?.vmid ?? (/^\d+$/.test(target) ? target : undefined);
+  const matchesTitle = (title: string): boolean =>
+    title === `${kind} exporter on ${target}` || (vmid !== undefined && new RegExp(`^${kind} exporter on (vm|ct) ${vmid} `).test(title));
+  if (machines.some(({ node }) => matchesTitle(node))) return 'planned';
+  return left.some(({ subject, why }) => why === nodeUpToDateReason && matchesTitle(subject)) ? 'settled' : 'left';
 }

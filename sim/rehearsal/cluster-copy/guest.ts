@@ -1,4 +1,4 @@
-/** One guest of a real cluster as the spec of its twin, with the part of its config that decides where it can go. */
+/** Converts one guest of a real cluster into a spec, including the parts of its configuration that limit where it can run. */
 import {
   formatGuestTitle,
   getRequiredMemoryBytes,
@@ -10,28 +10,28 @@ import { valueOrDefault } from '../../../src/model/query-result.ts';
 import type { GuestSpec, HaResourceSpec } from '../../world/spec.ts';
 import type { CopyGapReporter } from './node.ts';
 
-/** No snapshot tells how large a disk is; copying one of this size takes minutes, as it does on real hosts. */
+/** This size is assumed if discovery does not reveal one. Copying it takes minutes, as it does on real hosts. */
 const localDiskGib = 32;
 
-/** What of the cluster belongs to this guest. */
+/** The facts about the cluster that are needed to copy one guest. */
 export interface GuestCopyContext {
-  /** Whether a storage lies on the guest's node alone. */
+  /** Returns whether a storage is local to the guest's node. */
   readonly isLocal: (storage: string) => boolean;
-  /** Whether the HA manager takes it back to its node by itself. */
+  /** True if the HA manager moves the guest back to its node automatically. */
   readonly failback: boolean;
   readonly takenAtMs: number;
-  /** The part of its memory that it takes. */
+  /** The share of its configured memory that the guest really uses. */
   readonly memoryShare: number;
 }
 
-export function buildGuestSpec(guest: GuestFacts, around: GuestCopyContext, missing: CopyGapReporter): GuestSpec {
-  const { isLocal, takenAtMs, memoryShare } = around;
+export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, missing: CopyGapReporter): GuestSpec {
+  const { isLocal, takenAtMs, memoryShare } = context;
   const replicas = buildReplicaSpecs(guest, takenAtMs);
   const title = formatGuestTitle(guest);
   const takesBytes = Math.round(valueOrDefault(getRequiredMemoryBytes(guest), 0) * memoryShare);
-  // What it works on is told with the other tasks that the twin does not have.
+  // The server's running tasks are reported together with the other tasks that the copy lacks.
   const servesBackups = guest.serverTasks?.known === true;
-  const ha = guest.ha === undefined ? undefined : buildHaResourceSpec(title, guest.ha, around.failback, missing);
+  const ha = guest.ha === undefined ? undefined : buildHaResourceSpec(title, guest.ha, context.failback, missing);
   if (!guest.memoryBytes.known && guest.status.known) missing(`${title}: its memory (${guest.memoryBytes.why}); 2 GiB are taken`);
   if (!guest.config.known) missing(`${title}: its config (${guest.config.why}); a disk on shared storage is taken`);
   return {
@@ -109,7 +109,7 @@ function buildConfigLines(guest: GuestFacts, config: GuestConfig, isLocal: (stor
   };
 }
 
-/** Volumes and passed cards have lines of their own. Several lines of one key stand in the config as they do on the node. */
+/** Volumes and PCI devices are generated elsewhere. A key that occurs several times is repeated, as in the real file. */
 function buildRequirementLines({ needs = [] }: GuestConfig): Readonly<Record<string, string>> {
   const lines: Record<string, string> = {};
   for (const { key, path, kind, optional } of needs) {
@@ -128,7 +128,7 @@ function buildRequirementLines({ needs = [] }: GuestConfig): Readonly<Record<str
   return lines;
 }
 
-/** Its node waits so long after it before it starts the next one, and is not whole before all are started. */
+/** The startup delay matters because a node is not healthy until it has started all its guests. */
 function buildStartupLine({ startOrder, startDelayS, shutdownS }: GuestConfig): Readonly<Record<string, string>> {
   const words = Object.entries({ order: startOrder, up: startDelayS, down: shutdownS });
   const parts = words.flatMap(([word, value]) => (value === undefined ? [] : [`${word}=${value}`]));
@@ -150,7 +150,7 @@ function formatVolume(
   ].join(',');
 }
 
-/** Some device of that sort: which one it is decides nothing. */
+/** Returns a placeholder device of the right kind, because the exact device affects no decision. */
 function formatDevice(key: string): string {
   if (key.startsWith('hostpci')) return '0000:01:00.0';
   if (key.startsWith('usb')) return 'host=0000:0001';

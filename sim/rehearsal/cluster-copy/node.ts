@@ -1,4 +1,4 @@
-/** One node of a real cluster as the spec of its twin: what it said of itself, in the simulator's words. */
+/** Converts the discovered facts of a real node into a spec for the simulator. */
 import { findDeactivatedDevice } from '../../../src/gates/soft-reboot.ts';
 import type { DkmsFacts } from '../../../src/model/cluster/boot.ts';
 import { nodeHoldPath } from '../../../src/model/cluster/hold.ts';
@@ -14,37 +14,37 @@ import { defaultHostMemoryBytes } from '../../hosts/node.ts';
 import { getSnippetPath } from '../../hosts/paths.ts';
 import type { NodeSpec, PackageSpec, PveMajor } from '../../world/spec.ts';
 
-/** Of one package with a kernel; no simulation of apt tells sizes. */
+/** This is a typical size for a kernel package, because apt's simulation does not print sizes. */
 const kernelBytes = 110_000_000;
 
-/** Told what could not be carried over, in the operator's words. */
+/** Receives a description, written for the user, of something that the copy does not reproduce. */
 export type CopyGapReporter = (text: string) => void;
 
-/** What of the cluster belongs to this node. */
+/** The facts about the cluster that are needed to copy one node. */
 export interface NodeCopyContext {
-  /** What its running guests may take together, in bytes. */
+  /** The total configured memory of the node's running guests. */
   readonly guestBytes: number;
   readonly storages: readonly StorageFacts[];
   readonly osds: readonly number[];
 }
 
-/** Smaller offsets are the error of the measurement, and simulated calls have one of their own. */
+/** Smaller clock offsets are measurement error, and simulated calls add a similar error of their own. */
 const minClockOffsetMs = 500;
 
-export function buildNodeSpec(node: NodeFacts, around: NodeCopyContext, missing: CopyGapReporter): NodeSpec {
+export function buildNodeSpec(node: NodeFacts, context: NodeCopyContext, missing: CopyGapReporter): NodeSpec {
   const spec: NodeSpec = {
     votes: node.votes,
     ...(node.processors === undefined ? {} : { cpus: node.processors }),
     ...(node.address === undefined ? {} : { address: node.address }),
-    ...(around.osds.length === 0 ? {} : { osds: around.osds }),
+    ...(context.osds.length === 0 ? {} : { osds: context.osds }),
   };
   if (!node.host.answered) return buildUnreachableNodeSpec(node, spec, missing);
   if (!node.online) {
     missing(`${node.name} answers and is no member of the cluster; in the twin it is off`);
     return { ...spec, off: true };
   }
-  const host = buildHostSpec(node.name, node.host.facts, around, missing);
-  // Its own is among those it has; twice in a migration network it would be as good as none.
+  const host = buildHostSpec(node.name, node.host.facts, context, missing);
+  // The main address must not be listed twice, because a migration network needs exactly one matching address.
   return {
     ...spec,
     ...host,
@@ -64,11 +64,11 @@ function buildUnreachableNodeSpec({ name, online, host }: NodeFacts, spec: NodeS
   return { ...spec, login: 'refused' };
 }
 
-function buildHostSpec(name: string, facts: HostFacts, around: NodeCopyContext, missing: CopyGapReporter): NodeSpec {
-  /** A fact, or nothing with a word about it: then the simulator's usual value stands for it. */
-  const fact = <T>(reading: QueryResult<T>, what: string): T | undefined => {
-    if (reading.known) return reading.value;
-    missing(`${name}: ${what} (${reading.why}); the usual one is taken`);
+function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext, missing: CopyGapReporter): NodeSpec {
+  /** Returns a known value. An unknown one is reported, and the simulator's default applies. */
+  const fact = <T>(result: QueryResult<T>, what: string): T | undefined => {
+    if (result.known) return result.value;
+    missing(`${name}: ${what} (${result.why}); the usual one is taken`);
     return undefined;
   };
   const kernel = fact(facts.kernel, 'its kernels');
@@ -90,9 +90,11 @@ function buildHostSpec(name: string, facts: HostFacts, around: NodeCopyContext, 
   const failed = fact(facts.failedUnits, 'which units have failed') ?? [];
   if (kernel !== undefined && !kernel.installed.includes(kernel.running))
     missing(`${name}: that its running kernel ${kernel.running} is not installed any more`);
-  const sick = Object.entries(services).filter(([unit, state]) => state !== 'active' && unit !== 'corosync');
-  const rooms = around.storages.flatMap(({ storage, shared, room }) => (shared || room === undefined ? [] : [[storage, room] as const]));
-  const away = around.storages.filter((row) => !row.available).map((row) => row.storage);
+  const inactiveUnits = Object.entries(services).filter(([unit, state]) => state !== 'active' && unit !== 'corosync');
+  const localUsage = context.storages.flatMap(({ storage, shared, room }) =>
+    shared || room === undefined ? [] : [[storage, room] as const],
+  );
+  const unavailableStorages = context.storages.filter((row) => !row.available).map((row) => row.storage);
   return {
     pve,
     installed: { ...buildInstalledVersions(facts, pending), ...buildDkmsPackages(dkms) },
@@ -100,7 +102,7 @@ function buildHostSpec(name: string, facts: HostFacts, around: NodeCopyContext, 
     ...optionalField('cpuModel', fact(facts.cpuModel, 'its processor')),
     ...(memory === undefined
       ? {}
-      : { memoryBytes: memory.totalBytes, otherMemoryBytes: estimateMemoryUse(memory, around.guestBytes).otherBytes }),
+      : { memoryBytes: memory.totalBytes, otherMemoryBytes: estimateMemoryUse(memory, context.guestBytes).otherBytes }),
     ...(memory?.cachedBytes === undefined ? {} : { arcBytes: memory.cachedBytes + getReservedArcBytes(memory) }),
     ...(kernel === undefined
       ? {}
@@ -117,7 +119,7 @@ function buildHostSpec(name: string, facts: HostFacts, around: NodeCopyContext, 
     ...optionalField('dpkgAudit', fact(facts.dpkgAudit, 'whether dpkg is whole')),
     ...(files === undefined ? {} : { fileSystems: Object.fromEntries(files.map(({ mountPoint, ...room }) => [mountPoint, room])) }),
     ...(zfs === undefined ? {} : { zfs: zfs.kind === 'unhealthy' ? 'degraded' : zfs.kind }),
-    failedUnits: failed.filter((unit) => !sick.some(([name]) => unit === `${name}.service`)),
+    failedUnits: failed.filter((unit) => !inactiveUnits.some(([name]) => unit === `${name}.service`)),
     ...optionalField('links', fact(facts.links, 'its interfaces and bridges')),
     ...(facts.addresses === undefined ? {} : optionalField('addresses', fact(facts.addresses, 'its addresses'))),
     ...optionalField('kernelErrors', fact(facts.kernelErrors, 'what its kernel complained of')),
@@ -127,9 +129,9 @@ function buildHostSpec(name: string, facts: HostFacts, around: NodeCopyContext, 
       : { quickBoots: facts.fastRestarts.quickBoots }),
     ...optionalField('rebootRequired', fact(facts.rebootRequired, 'whether somebody asked for a reboot')),
     ...(fact(facts.proxlb, 'whether ProxLB runs on it') === true ? { proxlb: true } : {}),
-    ...(sick.length === 0 ? {} : { sickUnits: Object.fromEntries(sick) }),
-    ...(away.length === 0 ? {} : { missingStorages: away }),
-    ...(rooms.length === 0 ? {} : { storageRoom: Object.fromEntries(rooms) }),
+    ...(inactiveUnits.length === 0 ? {} : { sickUnits: Object.fromEntries(inactiveUnits) }),
+    ...(unavailableStorages.length === 0 ? {} : { missingStorages: unavailableStorages }),
+    ...(localUsage.length === 0 ? {} : { storageRoom: Object.fromEntries(localUsage) }),
     ...(hold !== 'none' && hold.path === nodeHoldPath ? { hold: hold.text } : {}),
     files: {
       ...(hold === 'none' || hold.path === nodeHoldPath ? {} : { [hold.path]: hold.text }),
@@ -158,14 +160,14 @@ function buildDkmsFiles(dkms: DkmsFacts | undefined, kernels: readonly string[])
   if (dkms === undefined) return {};
   const { builds, loaded } = dkms;
   const lacking = (name: string) =>
-    kernels.filter((kernel) => !builds.some((one) => one.name === name && one.kernel === kernel && one.installed));
+    kernels.filter((kernel) => !builds.some((item) => item.name === name && item.kernel === kernel && item.installed));
   return Object.fromEntries([
     ['/proc/modules', loaded.map((name) => `${name} 4096 0 - Live 0x0 (O)\n`).join('')] as const,
     ...builds.map(({ name }) => [`/var/lib/dkms/${name}/make.log`, lacking(name).join('\n')] as const),
   ]);
 }
 
-/** One device that rules out a soft reboot is enough for the twin to boot like the real node. */
+/** One device that rules out a soft reboot is enough for the copy to boot like the real node. */
 function buildBlockDevices({ fastRestarts }: HostFacts): NodeSpec['blockDevices'] {
   const devices = fastRestarts?.blockDevices;
   if (devices === undefined) return undefined;
@@ -173,37 +175,38 @@ function buildBlockDevices({ fastRestarts }: HostFacts): NodeSpec['blockDevices'
   return device === undefined ? undefined : { [device.name]: device.type };
 }
 
-/** What speaks against a soft reboot or a quick boot, also where that is unknown: then it boots normally. */
+/** Creates the files that rule out a soft reboot or kexec. Unknown facts rule them out too, as they do in a real run. */
 function buildFastRebootFiles({ fastRestarts: facts }: HostFacts): Readonly<Record<string, string>> {
   if (facts === undefined) return {};
-  const isSo = (reading: QueryResult<boolean>) => !reading.known || reading.value;
+  const isTrueOrUnknown = (result: QueryResult<boolean>) => !result.known || result.value;
   return {
-    ...(isSo(facts.watchdogStays) ? { '/sys/class/watchdog/watchdog0/nowayout': '1\n' } : {}),
-    ...(isSo(facts.isLockedDown) ? { '/sys/kernel/security/lockdown': 'none [integrity] confidentiality\n' } : {}),
-    ...(isSo(facts.isKexecOff) ? { '/proc/sys/kernel/kexec_load_disabled': '1\n' } : {}),
+    ...(isTrueOrUnknown(facts.watchdogStays) ? { '/sys/class/watchdog/watchdog0/nowayout': '1\n' } : {}),
+    ...(isTrueOrUnknown(facts.isLockedDown) ? { '/sys/kernel/security/lockdown': 'none [integrity] confidentiality\n' } : {}),
+    ...(isTrueOrUnknown(facts.isKexecOff) ? { '/proc/sys/kernel/kexec_load_disabled': '1\n' } : {}),
     ...Object.fromEntries(
       (facts.unreadyDrivers.known ? facts.unreadyDrivers.value : ['nouveau']).map((name) => [`/sys/module/${name}`, '']),
     ),
   };
 }
 
-/** What guests name there; a folder is told by a file in it. */
+/** Creates the host paths that guests depend on. A folder is represented by a file inside it. */
 function buildRequiredFiles(name: string, { files }: HostFacts, missing: CopyGapReporter): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(files ?? {}).flatMap(([volume, file]) => {
       if (!file.known) missing(`${name}: whether ${volume} is there (${file.why}); in the twin it is not`);
       if (!file.known || file.value.kind === 'missing') return [];
       const { path, kind, executable } = file.value;
-      const there = getSnippetPath(volume) ?? path;
-      return kind === 'folder' ? [[`${there}/.keep`, '']] : [[there, kind === 'file' && executable ? '#!/bin/sh\n' : '']];
+      const present = getSnippetPath(volume) ?? path;
+      return kind === 'folder' ? [[`${present}/.keep`, '']] : [[present, kind === 'file' && executable ? '#!/bin/sh\n' : '']];
     }),
   );
 }
 
 /**
- * Guests often take less than they may, and no snapshot tells how much each of them takes: what is in use on their node and not usually the host's
- * own is shared out among them.
- * @returns the part of its memory that each guest takes, and what is left for all else
+ * Discovery does not reveal how much memory each guest really uses. The node's used memory, minus the host's typical share, is
+ * therefore divided among the guests.
+ *
+ * @returns The share of its configured memory that each guest uses, and the bytes used by everything else.
  */
 export function estimateMemoryUse(memory: MemoryFacts, guestBytes: number): { readonly otherBytes: number; readonly guestShare: number } {
   const usedBytes = Math.max(0, memory.totalBytes - memory.availableBytes - getReservedArcBytes(memory));
@@ -211,12 +214,12 @@ export function estimateMemoryUse(memory: MemoryFacts, guestBytes: number): { re
   return { otherBytes, guestShare: guestBytes === 0 ? 1 : (usedBytes - otherBytes) / guestBytes };
 }
 
-/** The part of ZFS's cache that never gives way is in use, and in the twin it is there by itself. */
+/** The minimum size of the ZFS ARC counts as used memory, and the simulator adds it by itself. */
 function getReservedArcBytes({ totalBytes, cachedBytes }: MemoryFacts): number {
   return cachedBytes === undefined ? 0 : getMinArcBytes({ memoryBytes: totalBytes });
 }
 
-/** EFI partitions with the kernels as they are; only in whether an entry can be taken once do other loaders differ. */
+/** Copies the EFI partitions. Other boot loaders differ only in whether they support a one-time entry. */
 function buildLoaderSpec({ loader }: KernelFacts, { bootOnce }: HostFacts): Pick<NodeSpec, 'esps' | 'loader' | 'grubOn'> {
   const by = bootOnce?.known === true && bootOnce.value.can ? bootOnce.value.by : undefined;
   if (loader?.kind === 'managed')
@@ -229,7 +232,7 @@ function getHostPveMajor(facts: HostFacts, codename: string | undefined): PveMaj
   return major === 8 || (major === undefined && codename === 'bookworm') ? 8 : 9;
 }
 
-/** Versions that decide compatibility are the node's own; what is new to it must not be there before. */
+/** Copies the versions that determine compatibility, and marks packages that the plan newly installs as absent. */
 function buildInstalledVersions(facts: HostFacts, pending: PackageSet | undefined): Readonly<Record<string, string>> {
   const known = facts.versions.known ? facts.versions.value : undefined;
   const versions = known === undefined ? {} : Object.fromEntries(compatibilityPackages.map((name) => [name, known[name] ?? '']));
@@ -239,12 +242,12 @@ function buildInstalledVersions(facts: HostFacts, pending: PackageSet | undefine
   return { ...versions, ...manager, ...kexec, ...Object.fromEntries(fresh) };
 }
 
-/** A Debian kernel beside Proxmox's own is never what boots, and the simulator goes by version alone. */
+/** A Debian kernel next to Proxmox kernels never boots, but the simulator would choose by version alone. */
 function listBootableKernels(installed: readonly string[], expected: string): readonly string[] {
   return /-pve$/.test(expected) ? installed.filter((release) => /-pve$/.test(release)) : installed;
 }
 
-/** Held packages wait with a version that nobody was told; they are kept back whatever it is. */
+/** The candidate version of a held package is unknown, so a placeholder is used. It is kept back in any case. */
 function buildPackageSpecs(name: string, set: PackageSet, held: readonly string[], missing: CopyGapReporter): readonly PackageSpec[] {
   const waiting = set.keptBack.filter((kept) => held.includes(kept));
   const others = set.keptBack.filter((kept) => !held.includes(kept));
@@ -255,7 +258,7 @@ function buildPackageSpecs(name: string, set: PackageSet, held: readonly string[
       ...(from === undefined ? {} : { from }),
       to,
       origin,
-      // Much larger than what else there is, so they alone say how long a download takes.
+      // Kernels are so much larger than other packages that they alone determine the download time.
       ...(/^(proxmox|pve)-kernel-\d.*-pve/.test(change) ? { bytes: kernelBytes } : {}),
     })),
     ...waiting.map((kept) => ({ name: kept, to: 'newer' })),

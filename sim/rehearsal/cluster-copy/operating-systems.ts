@@ -1,4 +1,7 @@
-/** The systems inside of guests and other machines, as far as the plan of a real cluster knows them: what it would install, and whether a restart is due. */
+/**
+ * Copies the operating systems of guests and other machines from a real cluster's plan: their pending updates and whether they
+ * need a restart.
+ */
 import {
   isGuestConfiguredForPatching,
   findMachineConfigByVmid,
@@ -10,33 +13,37 @@ import { isUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan
 import { getShortStepKind } from '../../../src/model/plan/step.ts';
 import type { GuestSpec, OsSpec, MachineSpec, WorldSpec } from '../../world/spec.ts';
 
-/** Machines that would not be patched have none: nobody gets in, as in the real cluster. */
+/** Machines that the plan skips get no operating system, so they are unreachable in the copy too. */
 export function addOperatingSystemsToWorld(
   world: WorldSpec,
   { machines = [], left }: Plan,
   config: Pick<Config, 'guests' | 'machines'>,
 ): WorldSpec {
-  const isLeftAsItIs = (title: string): boolean => left.some(({ subject, why }) => isUpToDate(why) && subject === title);
+  const needsNoUpdate = (title: string): boolean => left.some(({ subject, why }) => isUpToDate(why) && subject === title);
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
     const [vmid, name] = [Number(id), spec.name ?? ''];
     if (!isGuestConfiguredForPatching(config, { vmid, name, tags: spec.tags ?? [] })) return [id, spec];
     const track = machines.find(({ steps }) => steps.some(({ guest }) => guest?.vmid === vmid));
-    if (track === undefined && !isLeftAsItIs(`${spec.kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`)) return [id, spec];
+    if (track === undefined && !needsNoUpdate(`${spec.kind === 'lxc' ? 'ct' : 'vm'} ${vmid} (${name})`)) return [id, spec];
     const inside = buildOsSpec(track, findMachineConfigByVmid(config, vmid)?.[1].kind);
     return [id, { ...spec, inside, config: { ...spec.config, ...(spec.kind === 'lxc' ? {} : { agent: '1' }) } }];
   });
   const others = listConfiguredMachines(config).flatMap(([name, { host, kind }]): readonly (readonly [string, MachineSpec])[] => {
     const track = machines.find(({ node }) => node === name);
-    return host === undefined || (track === undefined && !isLeftAsItIs(name)) ? [] : [[host, { name, ...buildOsSpec(track, kind) }]];
+    return host === undefined || (track === undefined && !needsNoUpdate(name)) ? [] : [[host, { name, ...buildOsSpec(track, kind) }]];
   });
   return { ...world, guests: Object.fromEntries(guests), ...(others.length === 0 ? {} : { machines: Object.fromEntries(others) }) };
 }
 
-/** @param track missing where nothing is to be done */
+/**
+ * Builds the operating system of one machine.
+ *
+ * @param track The machine's plan, or `undefined` if it is up to date.
+ */
 function buildOsSpec(track: MachinePlan | undefined, kind: MachineConfig['kind'] = 'linux'): OsSpec {
-  const words = track?.steps.map((step) => getShortStepKind(step.kind)) ?? [];
-  const isApt = words.every((word) => !/^(dnf|apk)-/.test(word));
-  const servesFiles = kind !== 'pbs' && words.includes('close');
+  const stepKinds = track?.steps.map((step) => getShortStepKind(step.kind)) ?? [];
+  const isApt = stepKinds.every((word) => !/^(dnf|apk)-/.test(word));
+  const servesFiles = kind !== 'pbs' && stepKinds.includes('close');
   return {
     ...(kind === 'linux' ? {} : { product: kind }),
     ...(kind === 'pbs' ? { stores: { store: '' }, services: ['proxmox-backup.service', 'proxmox-backup-proxy.service'] } : {}),
@@ -47,6 +54,6 @@ function buildOsSpec(track: MachinePlan | undefined, kind: MachineConfig['kind']
       to,
       origin,
     })),
-    ...(isApt && words.includes('restart') ? { rebootRequired: ['base-files'] } : {}),
+    ...(isApt && stepKinds.includes('restart') ? { rebootRequired: ['base-files'] } : {}),
   };
 }

@@ -1,4 +1,4 @@
-/** Networks as far as the plan of a real cluster knows them: the devices that would have a turn, and what they would get. */
+/** Copies the UniFi devices in a real cluster's plan, with the firmware that each would get. */
 import { listUnifiControllers } from '../../../src/config/machine-settings.ts';
 import type { Config } from '../../../src/config/schema.ts';
 import { isUpToDate, type MachinePlan, type Plan } from '../../../src/model/plan/plan.ts';
@@ -19,7 +19,11 @@ export function addUnifiNetworksToWorld(world: WorldSpec, { machines = [] }: Pla
   return controllers.length === 0 ? world : { ...world, controllers: Object.fromEntries(controllers) };
 }
 
-/** @param track missing where nothing is to be done */
+/**
+ * Builds the spec of one device.
+ *
+ * @param track The device's plan, or `undefined` if it is up to date.
+ */
 function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDeviceSpec {
   const { version, isWayOut, model } = track?.steps[0]?.device ?? {};
   const isConsole = version === undefined && track?.steps.some(({ kind }) => getShortStepKind(kind) === 'backup') === true;
@@ -32,7 +36,7 @@ function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDev
   };
 }
 
-/** Without devices that are left alone: why they are, only the real network tells. */
+/** Removes skipped devices from the configuration, because the copy cannot reproduce why they were skipped. */
 export function omitSkippedDevices(config: Config, { machines = [], left }: Plan): Config {
   const stays = (name: string): boolean =>
     machines.some(({ node }) => node === name) || left.some(({ subject, why }) => subject === name && isUpToDate(why));

@@ -1,4 +1,4 @@
-/** A world as people write it down: YAML with units, in the words of the operator. Turned into the plain data of `spec.ts`. */
+/** Parses the YAML form of a world, which uses units and kebab-case keys, into a `WorldSpec`. */
 import { z } from 'zod';
 import { parseYamlWithLines, byteSizeSchema, timeSpanSchema } from './parse-yaml.ts';
 import { osNames, type WorldSpec } from '../../world/spec.ts';
@@ -276,7 +276,7 @@ const controllerSchema = z.strictObject({
   'second-factor': z.boolean().optional(),
 });
 
-/** The parts of a world that a scenario may say anew. */
+/** The parts of a world that a scenario may override. */
 export const worldSchemaShape = {
   name: z.string().optional(),
   clustered: z.boolean().optional(),
@@ -341,12 +341,16 @@ export const worldSchemaShape = {
 const worldOverridesSchema = z.strictObject(worldSchemaShape);
 export type WorldOverrides = z.infer<typeof worldOverridesSchema>;
 
-/** @throws ScenarioFileError naming file, line and word */
+/**
+ * Parses and validates the text of a world file.
+ *
+ * @throws ScenarioFileError with the file, line and key of each problem.
+ */
 export function parseWorldFile(text: string, file: string): WorldSpec {
   return applyWorldOverrides({ nodes: {} }, parseYamlWithLines(text, file, worldOverridesSchema).said);
 }
 
-/** A settled world with differences: what the difference says of a node or a guest replaces that and leaves the rest. */
+/** Applies overrides to a preset world. For a node, guest, storage or machine, only the listed fields are replaced. */
 export function applyWorldOverrides(base: WorldSpec, diff: WorldOverrides): WorldSpec {
   const merged: Record<string, unknown> = { ...base };
   for (const [key, value] of Object.entries(diff)) {
@@ -365,7 +369,7 @@ function mergeByName(base: object, diff: object): object {
   return { ...base, ...Object.fromEntries(Object.entries(diff).map(([name, value]) => [name, { ...named[name], ...(value as object) }])) };
 }
 
-/** How words with a unit or a dash are called in the plain data. */
+/** The spec fields whose names are not simply the camel-case form of their YAML key. */
 const fieldByYamlKey: Readonly<Record<string, string>> = {
   memory: 'memoryBytes',
   'other-memory': 'otherMemoryBytes',
@@ -393,11 +397,11 @@ const fieldByYamlKey: Readonly<Record<string, string>> = {
   'replaced-left': 'replacedLeftMs',
 };
 
-function toSpecFields(words: object): Record<string, unknown> {
-  const camel = (word: string): string => fieldByYamlKey[word] ?? word.replace(/-(\w)/g, (_whole, letter: string) => letter.toUpperCase());
+function toSpecFields(fields: object): Record<string, unknown> {
+  const camel = (key: string): string => fieldByYamlKey[key] ?? key.replace(/-(\w)/g, (_whole, letter: string) => letter.toUpperCase());
   return Object.fromEntries(
-    Object.entries(words)
+    Object.entries(fields)
       .filter(([, value]) => value !== undefined)
-      .map(([word, value]) => [camel(word), value]),
+      .map(([key, value]) => [camel(key), value]),
   );
 }

@@ -1,7 +1,7 @@
-/** A world as people write it down: the way back from the plain data of `spec.ts` to the words of `parse-world.ts`. */
+/** Converts a `WorldSpec` back into the YAML form that `parse-world.ts` reads. */
 import type { WorldSpec } from '../../world/spec.ts';
 
-/** @returns what YAML can hold and `parseWorldFile` reads back to the same world; latencies have no words */
+/** Returns plain data that `parseWorldFile` reads back as the same world. Latencies are omitted because they have no YAML form. */
 export function serializeWorldSpec({
   latencies: _latencies,
   nodes,
@@ -19,7 +19,7 @@ export function serializeWorldSpec({
   return { ...serializeFields(rest), ...(Object.fromEntries(byName) as Readonly<Record<string, unknown>>) };
 }
 
-/** Words with a unit, by how they are called in the plain data. */
+/** The YAML key of each spec field that has a unit. */
 const sizeKeys: Readonly<Record<string, string>> = {
   memoryBytes: 'memory',
   otherMemoryBytes: 'other-memory',
@@ -45,7 +45,7 @@ const durationKeys: Readonly<Record<string, string>> = {
   forMs: 'for',
 };
 
-/** Their keys are names from outside, not words of ours. */
+/** The keys inside these fields are external names, such as paths and packages, so they are not converted. */
 const verbatimFields: readonly string[] = ['installed', 'files', 'config', 'sickUnits', 'checks', 'priorities', 'stores', 'cables'];
 
 function serializeFields(spec: object): Readonly<Record<string, unknown>> {
@@ -57,12 +57,12 @@ function serializeField(key: string, value: unknown): readonly [word: string, va
   if (size !== undefined && typeof value === 'number') return [size, formatExactSize(value)];
   const span = durationKeys[key];
   if (span !== undefined) return [span, typeof value === 'number' ? `${Math.round(value)}ms` : value];
-  const word = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
-  if (verbatimFields.includes(key)) return [word, value];
+  const yamlKey = key.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+  if (verbatimFields.includes(key)) return [yamlKey, value];
   if (key === 'fileSystems' || key === 'storageRoom' || key === 'devices')
-    return [word, Object.fromEntries(Object.entries(value as object).map(([path, room]) => [path, serializeFields(room as object)]))];
-  if (Array.isArray(value)) return [word, value.map((one: unknown) => (isObject(one) ? serializeFields(one) : one))];
-  return [word, isObject(value) ? serializeFields(value) : value];
+    return [yamlKey, Object.fromEntries(Object.entries(value as object).map(([path, entry]) => [path, serializeFields(entry as object)]))];
+  if (Array.isArray(value)) return [yamlKey, value.map((item: unknown) => (isObject(item) ? serializeFields(item) : item))];
+  return [yamlKey, isObject(value) ? serializeFields(value) : value];
 }
 
 function isObject(value: unknown): value is object {
@@ -71,7 +71,7 @@ function isObject(value: unknown): value is object {
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const;
 
-/** In the largest unit that keeps it whole; bytes without a unit. */
+/** Formats a size in the largest unit that divides it exactly. Bytes have no unit. */
 function formatExactSize(bytes: number): string | number {
   let amount = bytes;
   let unit = 0;

@@ -1,4 +1,4 @@
-/** Authorities of the simulated household, and what they have signed. */
+/** The simulated certificate authorities and the certificates that they have issued. */
 import type { SeededRandom } from '../../runtime/random.ts';
 import type { CertificateAuthoritySpec } from '../../world/spec.ts';
 import {
@@ -13,20 +13,20 @@ const dayMs = 86_400_000;
 const defaultRemainingMs = 30 * dayMs;
 const lifetimeMs = 397 * dayMs;
 
-/** What certificates are made from. */
+/** The random source and start time from which certificates are derived. */
 export interface CertificateSeed {
   readonly random: SeededRandom;
   readonly beganMs: number;
 }
 
 interface Authorities {
-  /** Its certificate lies with whoever signs. */
+  /** The root CA, whose certificate is stored on the signing machine. */
   readonly root: SimCertificateAuthority;
-  /** Signs on behalf of it, as that of smallstep does. */
-  readonly between: SimCertificateAuthority;
+  /** An intermediate CA that signs on behalf of the root, as smallstep's does. */
+  readonly intermediate: SimCertificateAuthority;
 }
 
-/** Those of every household, or with another life or another key. */
+/** Returns the world's authorities, optionally with a different expiry or a new key. */
 export function createSimAuthorities(
   world: CertificateSeed,
   { leftMs = 2000 * dayMs, isNew = false }: Pick<CertificateAuthoritySpec, 'leftMs' | 'isNew'> = {},
@@ -36,9 +36,9 @@ export function createSimAuthorities(
   const stream = isNew ? 'new authority' : 'authority';
   const [first, second] = known.get(stream) ?? [world.random.stream(stream).hex(32), world.random.stream(stream).hex(32)];
   known.set(stream, [first, second]);
-  const life = { fromMs: world.beganMs - 900 * dayMs, untilMs: world.beganMs + leftMs };
-  const root = createCertificateAuthority('Simulated Home CA', first, life);
-  return { root, between: createCertificateAuthority('Simulated Home CA Intermediate CA', second, life, root) };
+  const processContext = { fromMs: world.beganMs - 900 * dayMs, untilMs: world.beganMs + leftMs };
+  const root = createCertificateAuthority('Simulated Home CA', first, processContext);
+  return { root, intermediate: createCertificateAuthority('Simulated Home CA Intermediate CA', second, processContext, root) };
 }
 const seeds = new WeakMap<object, Map<string, readonly [root: string, between: string]>>();
 
@@ -46,7 +46,7 @@ export function generatePrivateKey(world: Pick<CertificateSeed, 'random'>): stri
   return derivePrivateKey(world.random.stream('keys').hex(32));
 }
 
-/** A pair as it was made some time ago. */
+/** Creates a key and a certificate that was issued before the simulation started. */
 export function createCertificatePair(
   world: CertificateSeed,
   names: readonly string[],
@@ -64,12 +64,12 @@ export function createCertificatePair(
 }
 
 export interface SimTlsServer {
-  /** In PEM; nothing where it knows no such name, or does not listen on that port. */
-  shows(name: string, port?: number): string | undefined;
-  /** It may be told and go on with what it had. */
+  /** Returns the PEM certificate served for a name, or `undefined` if the name is unknown or the port is closed. */
+  getServedCertificate(name: string, port?: number): string | undefined;
+  /** Reloads the certificates. The server may ignore the request and keep the old ones. */
   reload(): void;
-  /** Under which it has shown a good one from the beginning. */
+  /** The names for which the server had a valid certificate at the start. */
   readonly names: readonly string[];
-  /** Why it would not start again; nothing where it would. */
-  fault(): string | undefined;
+  /** Returns why the server would fail to restart, if it would. */
+  findRestartError(): string | undefined;
 }

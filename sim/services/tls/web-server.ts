@@ -1,4 +1,7 @@
-/** What simulated servers show to whoever asks for a name: a web server with its files, or Nginx Proxy Manager. It is read when they are told to, not before. */
+/**
+ * Sets up TLS on a simulated host: a web server with certificate files, or Nginx Proxy Manager. Both read new certificates only
+ * when they are reloaded.
+ */
 import { parseCertificateChain, findKeyPairProblem } from '../../../src/stages/certificates/x509.ts';
 import { SimProxyManager } from '../proxy-manager.ts';
 import type { SimNode } from '../../hosts/node.ts';
@@ -23,7 +26,7 @@ class WebServer implements SimTlsServer {
     return (this.spec.names ?? []).filter((name) => !name.startsWith('*'));
   }
 
-  fault(): string | undefined {
+  findRestartError(): string | undefined {
     const { certificate, key } = this.spec;
     const { files } = this.node;
     if (!files.has(certificate)) return this.names.length === 0 ? undefined : 'its certificate is gone';
@@ -33,7 +36,7 @@ class WebServer implements SimTlsServer {
     );
   }
 
-  shows(): string | undefined {
+  getServedCertificate(): string | undefined {
     return this.#read === '' ? undefined : this.#read;
   }
 
@@ -48,13 +51,13 @@ class WebServer implements SimTlsServer {
   }
 }
 
-/** Where it lies. */
+/** Returns the absolute path of the authority's certificate or key. */
 export function getAuthorityFilePath({ user = 'ca', ...named }: CertificateAuthoritySpec, which: 'certificate' | 'key'): string {
   const name = named[which] ?? (which === 'key' ? 'ca.key' : 'ca.crt');
   return name.startsWith('/') ? name : `/home/${user}/${name}`;
 }
 
-/** Gives a machine the authority, the certificate and the servers that its spec names. */
+/** Creates the authority, certificate and servers that the host's spec describes. */
 export function setUpTlsOnHost(
   world: SimEnvironment,
   node: SimNode,
@@ -74,7 +77,7 @@ export function setUpTlsOnHost(
       if (tls.key !== tls.certificate) node.files.set(tls.certificate, certificate);
     }
     node.tls = new WebServer(node, tls);
-    node.requestsAlso = tls.requestsAlso ?? [];
+    node.extraCsrNames = tls.requestsAlso ?? [];
   }
   if (manager !== undefined) node.tls = new SimProxyManager(world, manager);
 }

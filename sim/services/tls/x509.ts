@@ -1,11 +1,11 @@
-/** Real certificates for simulated authorities, made from nothing but names, dates and a seed, so that a run repeats to the byte (RFC 5280, RFC 8410). */
+/** Builds real X.509 certificates (RFC 5280, RFC 8410) from names, dates and a seed alone, so that every run produces identical bytes. */
 import { createPrivateKey, createPublicKey, sign, type KeyObject } from 'node:crypto';
 import { isIP } from 'node:net';
 
 export interface CertificateParameters {
-  /** None for an authority. */
+  /** The list is empty for a CA certificate. */
   readonly names: readonly string[];
-  /** In PEM. */
+  /** The public key in PEM format. */
   readonly publicKey: string;
   readonly fromMs: number;
   readonly untilMs: number;
@@ -17,7 +17,11 @@ export interface SimCertificateAuthority {
   readonly certificate: string;
 }
 
-/** @param seed 64 hexadecimal digits @returns a private key in PEM */
+/**
+ * Returns an Ed25519 private key in PEM format.
+ *
+ * @param seed 64 hexadecimal digits.
+ */
 export function derivePrivateKey(seed: string): string {
   const der = Buffer.concat([Buffer.from('302e020100300506032b657004220420', 'hex'), Buffer.from(seed, 'hex')]);
   return createPrivateKey({ key: der, format: 'der', type: 'pkcs8' }).export({ format: 'pem', type: 'pkcs8' }).toString();
@@ -27,7 +31,11 @@ export function derivePublicKey(key: string): string {
   return createPublicKey(createPrivateKey(key)).export({ format: 'pem', type: 'spki' }).toString();
 }
 
-/** @param root on whose behalf it signs; without one it is a root itself */
+/**
+ * Creates a certificate authority.
+ *
+ * @param root The parent authority. Without one, the result is a self-signed root.
+ */
 export function createCertificateAuthority(
   name: string,
   seed: string,
@@ -39,7 +47,7 @@ export function createCertificateAuthority(
   return { ...self, certificate: issueSimCertificate(root ?? self, { names: [], publicKey: derivePublicKey(key), fromMs, untilMs }, name) };
 }
 
-/** @returns the certificate in PEM */
+/** Returns a signed certificate in PEM format. */
 export function issueSimCertificate(
   authority: SimCertificateAuthority,
   { names, publicKey, fromMs, untilMs }: CertificateParameters,
@@ -95,7 +103,7 @@ function encodeInteger(value: Buffer): Buffer {
   return encodeTlv(2, value);
 }
 
-/** Positive, and another one for each key and day. */
+/** Returns a positive serial number that differs for each key and start time. */
 function deriveSerialNumber(spki: Buffer, fromMs: number): Buffer {
   const number = Buffer.alloc(9);
   spki.copy(number, 1, spki.length - 4);

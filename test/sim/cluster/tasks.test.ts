@@ -6,7 +6,7 @@ import { presetWorlds } from '../../../sim/world/presets.ts';
 import { recording } from '../../recorded.ts';
 import { createTestWorld } from '../test-world.ts';
 
-/** What a unit's journal has once its program is over. */
+/** Runs a command in a transient unit and returns the unit's journal once it has finished. */
 async function journalOf(argv: Argv, before: (world: ReturnType<typeof createTestWorld>['world']) => void): Promise<readonly string[]> {
   const { world, clock } = createTestWorld(presetWorlds['three-nodes'] ?? assert.fail('no such world'));
   before(world);
@@ -18,7 +18,7 @@ async function journalOf(argv: Argv, before: (world: ReturnType<typeof createTes
   return stdout.trimEnd().split('\n');
 }
 
-/** As the cluster's log has them: who, and what was said. */
+/** The user and message of each task line in the recorded cluster log. */
 const recorded = [
   ...recording('pve-9.2-unread', 'pmxcfs-clusterlog').stdout.matchAll(/"user": "([^"]+)", "msg": "((?:starting|end) task [^"]+)"/g),
 ];
@@ -30,11 +30,11 @@ const shapeOf = (line: string) =>
 
 test('simulated qm must tell syslog of its tasks in the recorded words', async () => {
   const shapes = new Set(recorded.map(([, user = '', message = '']) => shapeOf(`<${user}> ${message}`)));
-  const told = (await journalOf(['qm', 'migrate', '102', 'pve3', '--online', '1'], () => undefined)).filter((line) =>
+  const taskLines = (await journalOf(['qm', 'migrate', '102', 'pve3', '--online', '1'], () => undefined)).filter((line) =>
     /^<.*> .* task /.test(line),
   );
-  assert.equal(told.length, 2);
-  for (const line of told) assert.ok(shapes.has(shapeOf(line)), line);
+  assert.equal(taskLines.length, 2);
+  for (const line of taskLines) assert.ok(shapes.has(shapeOf(line)), line);
 });
 
 test('what simulated qm fails over must stand among what it tells of its task, and be found there once', async () => {

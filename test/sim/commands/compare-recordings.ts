@@ -1,4 +1,4 @@
-/** Holding a simulated command against the recording of the same situation: same keys, types, streams and exit code. */
+/** Compares a simulated command with a recording of the same situation. Keys, types, output streams and exit code must match. */
 import assert from 'node:assert/strict';
 import { runSimulatedCommand } from '../../../sim/commands/index.ts';
 import type { Argv } from '../../../src/ports/shell.ts';
@@ -9,7 +9,7 @@ import { recording, recordingNames } from '../../recorded.ts';
 import { createTestWorld } from '../test-world.ts';
 import type { TestWorld } from '../test-world.ts';
 
-/** The recorded cluster: three nodes, guests on shared and local storage, none of them with a container that ran. */
+/** The cluster on which the recordings were made: three nodes with shared and local storage, and no running container. */
 export const recordedCluster: WorldSpec = {
   name: 'testclu',
   nodes: { pve1: {}, pve2: {}, pve3: {} },
@@ -22,23 +22,27 @@ export function buildTinyVmSpec(name: string, on: string, more: Partial<GuestSpe
 
 export interface RecordingComparison {
   readonly recorded: string;
-  /** Guests of the situation, by vmid. */
+  /** The guests in this situation, by VMID. */
   readonly guests?: Readonly<Record<number, GuestSpec>>;
   readonly spec?: Partial<WorldSpec>;
-  /** What it is asked in, in place of a node. */
+  /** If set, the command runs in a guest with this operating system instead of on a node. */
   readonly inside?: OsSpec;
-  /** What happened before. */
+  /** Prepares the world before the command runs. */
   readonly first?: (test: TestWorld) => Promise<void> | void;
-  /** The node it runs on, when it is not the recorded one. */
+  /** The node to run the command on. The default is the recorded node. */
   readonly on?: string;
   readonly argv?: Argv;
-  /** Lines of the recorded text that say more than the simulator does. */
+  /** Matches the recorded lines that the simulator does not reproduce. */
   readonly without?: RegExp;
-  /** Compares keys and types alone: the words are those of another day. */
+  /** If true, only keys and types are compared, because the recorded values come from a different situation. */
   readonly typesOnly?: boolean;
 }
 
-/** Whichever folder it lies in. @throws Error when it lies in none */
+/**
+ * Loads a recording from whichever folder contains it.
+ *
+ * @throws If no folder does.
+ */
 export function loadRecordingByName(name: string): Recording {
   const version = ['pve-9.2', 'pve-9.2-unread', 'debian-12', 'kexec', 'guests', 'appliances'].find((folder) =>
     recordingNames(folder).has(name),
@@ -47,7 +51,7 @@ export function loadRecordingByName(name: string): Recording {
   return recording(version, name);
 }
 
-/** The container whose system is asked. */
+/** The VMID of the container that hosts the operating system under test. */
 const hostContainerVmid = 900;
 
 export async function assertAsRecorded(compared: RecordingComparison): Promise<void> {
@@ -74,13 +78,13 @@ export async function assertAsRecorded(compared: RecordingComparison): Promise<v
   assertSameForm('stderr', simulated.stderr, real.stderr, nameLike);
 }
 
-function assertSameForm(stream: string, simulated: string, real: string, words: ReadonlySet<string>): void {
+function assertSameForm(stream: string, simulated: string, real: string, literalKeys: ReadonlySet<string>): void {
   if (/^[[{]/.test(real))
-    assert.deepEqual(describeJsonShape(JSON.parse(simulated), words), describeJsonShape(JSON.parse(real), words), stream);
+    assert.deepEqual(describeJsonShape(JSON.parse(simulated), literalKeys), describeJsonShape(JSON.parse(real), literalKeys), stream);
   else assert.equal(normalizeVolatileText(normalizeRrdRows(simulated)), normalizeVolatileText(normalizeRrdRows(real)), stream);
 }
 
-/** Rows of `/etc/pve/.rrd`, in an order of our own as they come out of a hash table. */
+/** Sorts the rows of `/etc/pve/.rrd` and masks their numbers, because pmxcfs prints them in hash table order. */
 function normalizeRrdRows(text: string): string {
   if (!/^pve[\w.-]+\//.test(text)) return text;
   return text
@@ -90,17 +94,17 @@ function normalizeRrdRows(text: string): string {
     .join('\n');
 }
 
-/** Keys and types of what JSON holds; rows of a list by what they are, in an order of our own as PVE has none. */
-function describeJsonShape(value: unknown, words: ReadonlySet<string>, key = ''): unknown {
-  if (Array.isArray(value)) return [...new Set(value.map((item) => JSON.stringify(describeJsonShape(item, words, key))))].sort();
-  if (typeof value !== 'object' || value === null) return words.has(key) ? value : typeof value;
+/** Reduces JSON to its keys and types. Lists are deduplicated and sorted, because Proxmox VE does not order them. */
+function describeJsonShape(value: unknown, literalKeys: ReadonlySet<string>, key = ''): unknown {
+  if (Array.isArray(value)) return [...new Set(value.map((item) => JSON.stringify(describeJsonShape(item, literalKeys, key))))].sort();
+  if (typeof value !== 'object' || value === null) return literalKeys.has(key) ? value : typeof value;
   const entries = Object.entries(value).map(
-    ([name, inner]) => [freeKeys.has(key) ? `<${typeof inner}>` : name, describeJsonShape(inner, words, name)] as const,
+    ([name, inner]) => [freeKeys.has(key) ? `<${typeof inner}>` : name, describeJsonShape(inner, literalKeys, name)] as const,
   );
   return Object.fromEntries(entries);
 }
 
-/** Values that are words of the protocol, not of the moment. */
+/** The values of these keys belong to the protocol, so they are compared literally. */
 const nameLike: ReadonlySet<string> = new Set([
   'type',
   'status',
@@ -119,10 +123,10 @@ const nameLike: ReadonlySet<string> = new Set([
   'lock',
 ]);
 
-/** Objects whose keys are ids. */
+/** The keys inside these objects are IDs, so they are ignored. */
 const freeKeys: ReadonlySet<string> = new Set(['results', 'sessions', 'tcons', 'open_files', 'opens']);
 
-/** Text with everything in it that differs from moment to moment made alike. */
+/** Replaces times, sizes and other volatile values with placeholders. */
 function normalizeVolatileText(text: string): string {
   return text
     .replace(/\d{4}-\d\d-\d\d \d\d:\d\d:\d\d/g, '<time>')

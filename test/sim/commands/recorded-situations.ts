@@ -1,4 +1,7 @@
-/** The situations in which simulated commands are held against recordings of real hosts. Also the source of `simulated-commands.md`. */
+/**
+ * The situations in which simulated commands are compared with recordings of real hosts. `simulated-commands.md` is generated
+ * from this list.
+ */
 import type { RecordingComparison } from './compare-recordings.ts';
 import { buildTinyVmSpec } from './compare-recordings.ts';
 import type { OsSpec, OsName } from '../../../sim/world/spec.ts';
@@ -31,17 +34,17 @@ const stopped =
     world.corosync.changed();
   };
 
-/** The HA service was moved from node to node before. */
+/** Moves the HA service through these nodes before the command runs. */
 const moved =
   (...nodes: readonly string[]) =>
   async ({ world, clock }: TestWorld) => {
     for (const node of nodes) {
-      world.ha.ask({ kind: 'move', sid: 'vm:108', node, atMs: clock.now() });
+      world.ha.queueCommand({ kind: 'move', sid: 'vm:108', node, atMs: clock.now() });
       await clock.pass(60_000);
     }
   };
 
-/** A system with these packages to upgrade, or none. */
+/** Returns an operating system with these pending upgrades. */
 const waits = (system: OsName, ...packages: readonly string[]): OsSpec => ({
   system,
   pending: packages.map((text) => {
@@ -76,7 +79,7 @@ const backupServer: OsSpec = {
 const netId = ['udevadm', 'test-builtin', 'net_id', '/sys/class/net/enp0s3'] as const;
 
 export interface RecordedSituation extends RecordingComparison {
-  /** For the title of its test. */
+  /** The description used in the test's title. */
   readonly what: string;
 }
 
@@ -247,9 +250,9 @@ export const recordedSituations: readonly RecordedSituation[] = [
     guests: { 108: ha108 },
     spec: without('pve3'),
     first: async ({ world, clock }) => {
-      // It was off for minutes only: what it has was still known.
+      // The recorded node had been off for only a few minutes, so its last broadcast was still known.
       world.node('pve3').lostAtMs = clock.now();
-      world.ha.ask({ kind: 'maintenance', node: 'pve1', on: true, atMs: clock.now() });
+      world.ha.queueCommand({ kind: 'maintenance', node: 'pve1', on: true, atMs: clock.now() });
       await clock.pass(60_000);
     },
   },
@@ -260,7 +263,7 @@ export const recordedSituations: readonly RecordedSituation[] = [
     spec: { nodes: { pve1: {}, pve2: {}, pve3: { off: true } }, ha: { master: 'pve2' } },
     first: async (test) => {
       await moved('pve1')(test);
-      test.world.ha.ask({ kind: 'maintenance', node: 'pve1', on: true, atMs: test.clock.now() });
+      test.world.ha.queueCommand({ kind: 'maintenance', node: 'pve1', on: true, atMs: test.clock.now() });
       await test.clock.pass(20_000);
     },
   },
@@ -271,9 +274,9 @@ export const recordedSituations: readonly RecordedSituation[] = [
     spec: { ha: { master: 'pve2' } },
     first: async (test) => {
       const { world, clock } = test;
-      world.ha.ask({ kind: 'maintenance', node: 'pve1', on: true, atMs: clock.now() });
+      world.ha.queueCommand({ kind: 'maintenance', node: 'pve1', on: true, atMs: clock.now() });
       await clock.pass(90_000);
-      world.ha.ask({ kind: 'maintenance', node: 'pve1', on: false, atMs: clock.now() });
+      world.ha.queueCommand({ kind: 'maintenance', node: 'pve1', on: false, atMs: clock.now() });
       await clock.pass(120_000);
       await moved('pve2', 'pve3')(test);
       world.boot.cutPower(world.node('pve3'), 'power', false);

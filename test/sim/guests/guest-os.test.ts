@@ -1,4 +1,4 @@
-/** The same clients that ask nodes ask the system inside a guest, through the node that has it. */
+/** The clients that query nodes can also query a guest's operating system, through the node that hosts it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { upgradeSimulationQuery } from '../../../src/clients/apt/simulation.ts';

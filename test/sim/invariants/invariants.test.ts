@@ -43,15 +43,15 @@ interface Planted {
   readonly world?: (test: TestWorld) => void;
   readonly printed?: string;
   readonly config?: Readonly<Record<string, unknown>>;
-  /** Who holds the lock at the first event. */
+  /** The holder of the cluster lock at the first event. */
   readonly holder?: string;
-  /** When an entry of the journal was written, in hours, by its index; 0 for the others. */
+  /** The time of each journal entry in hours, by index. The default is 0. */
   readonly hours?: Readonly<Record<number, number>>;
-  /** By how many hours the clock of the node was ahead then, by the same index. */
+  /** The number of hours by which the node's clock was ahead at each entry, by index. */
   readonly ahead?: Readonly<Record<number, number>>;
-  /** The entry that the disk never got. */
+  /** The index of an entry that never reached the disk. */
   readonly unwritten?: number;
-  /** Nobody ended it before that. */
+  /** The run hung until this many hours had passed. */
   readonly endHours?: number;
 }
 

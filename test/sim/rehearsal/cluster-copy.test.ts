@@ -16,7 +16,7 @@ function on(name: string, differs: NodeSpec, base: WorldSpec = threeNodeWorld): 
   return { ...base, nodes: { ...base.nodes, [name]: { ...base.nodes[name], ...differs } } };
 }
 
-/** Worlds in which something else decides. */
+/** In each of these worlds, a different fact affects the findings or the plan. */
 const cases: readonly (readonly [what: string, world: WorldSpec, keys?: unknown])[] = [
   ...Object.entries(presetWorlds)
     .filter(([name]) => name !== 'empty')
@@ -185,11 +185,11 @@ for (const [what, world, keys] of cases)
   test(`the twin must lead to the same findings and the same plan: ${what}`, async () => {
     const policy = config(keys);
     const real = await planSimulatedCluster({ world, ownNode: 'pve1' }, policy);
-    const twin = buildClusterCopy(real.snapshot);
-    const look = await planSimulatedCluster(twin, policy);
-    assert.deepEqual(listCopyDifferences(real, look), []);
-    assert.deepEqual(look.findings.map(withoutAges), real.findings.map(withoutAges));
-    assert.equal(formatPlan(look.plan, plain), formatPlan(real.plan, plain));
+    const copy = buildClusterCopy(real.snapshot);
+    const copyResult = await planSimulatedCluster(copy, policy);
+    assert.deepEqual(listCopyDifferences(real, copyResult), []);
+    assert.deepEqual(copyResult.findings.map(withoutAges), real.findings.map(withoutAges));
+    assert.equal(formatPlan(copyResult.plan, plain), formatPlan(real.plan, plain));
   });
 
 test('a service that does not fail back must not do so in the twin', async () => {
@@ -218,7 +218,7 @@ for (const [what, world] of [
     assert.deepEqual(buildClusterCopy(seen).world.ha?.rules, [rule]);
   });
 
-/** What a tool says of a broken pool or a node that is away is not to the second the same. */
+/** Masks durations in the evidence, because they differ slightly between the two discoveries. */
 function withoutAges({ seen, ...finding }: { readonly seen: string }): object {
   return { ...finding, seen: seen.replaceAll(/\d+(\.\d+)? ?(ms|s)\b/g, 'SOME TIME') };
 }
@@ -236,15 +236,15 @@ for (const [what, world, keys] of runs)
     const policy = config(keys);
     const real = await planSimulatedCluster({ world, ownNode: 'pve1' }, policy);
     const played = async (spec: WorldSpec) => (await simulateRun(scenarioOn(spec, policy), { version: 'x' })).rehearsed;
-    const [original, twin] = [await played(world), await played(buildClusterCopy(real.snapshot).world)];
-    assert.equal(twin.end.kind, original.end.kind);
-    assert.deepEqual(twin.broken, []);
+    const [original, copy] = [await played(world), await played(buildClusterCopy(real.snapshot).world)];
+    assert.equal(copy.end.kind, original.end.kind);
+    assert.deepEqual(copy.broken, []);
     assert.deepEqual(
-      twin.turns.map((turn) => turn.node),
+      copy.turns.map((turn) => turn.node),
       original.turns.map((turn) => turn.node),
     );
     assert.deepEqual(
-      twin.margins.map((margin) => margin.votes),
+      copy.margins.map((margin) => margin.votes),
       original.margins.map((margin) => margin.votes),
     );
   });

@@ -20,7 +20,7 @@ const words: readonly (readonly [words: string, written: object])[] = [
   ['pve2 down', { when: 'pve/pve2/maintenance-on started', node: 'pve2', does: 'down' }],
   ['  pve2   down at   upgrade ', { when: 'pve/pve2/upgrade started', node: 'pve2', does: 'down' }],
   ['pve3 down at pve2/reboot', { when: 'pve/pve2/reboot started', node: 'pve3', does: 'down' }],
-  // It has nothing to do, so it fails as the first of the others goes away.
+  // pve5 has no turn, so it fails when the first other node reboots.
   ['pve5 down', { when: 'pve/pve2/reboot started', node: 'pve5', does: 'down' }],
   ['link cut pve2', { when: 'pve/pve2/maintenance-on started', node: 'pve2', link: 'cut' }],
   ['link cut pve2 at fetch', { when: 'pve/pve2/fetch started', node: 'pve2', link: 'cut' }],

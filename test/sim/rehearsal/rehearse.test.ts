@@ -12,7 +12,7 @@ import { config } from '../../builders.ts';
 const noFault = { version: 'x', fail: [], everySingleFault: false, save: true };
 const fiveKeys = { guests: { by_vmid: { '111': 'shutdown' } }, limits: { moves_at_once: 3 } };
 
-/** A Saturday: a real cluster has another time than the simulated worlds. */
+/** This is a Saturday, because a real cluster is not discovered at the simulator's default start time. */
 const seenAtMs = Date.UTC(2026, 10, 21, 13, 20);
 
 async function twinOf(world: WorldSpec, keys: unknown = {}, seed = 0) {
@@ -26,7 +26,7 @@ test('a node that is about to go away must be told with the votes and the memory
   assert.deepEqual(
     rehearsed.margins.map(({ node, votes, memory }) => [node, votes, memory?.node, Math.round((memory?.freeBytes ?? 0) / 1024 ** 3)]),
     [
-      // 64 GiB each, 2 of them the node's own: 16 + 4, 8 + 16 and 16 + 8 GiB of guests on the fullest.
+      // Each node has 64 GiB and uses 2 GiB itself. The rest is reduced by the guests on the fullest node.
       ['pve3', { left: 2, needed: 2 }, 'pve2', 46],
       ['pve2', { left: 2, needed: 2 }, 'pve3', 42],
       ['pve1', { left: 2, needed: 2 }, 'pve2', 46],
@@ -41,7 +41,7 @@ test('guests that take less than they may must do so wherever they go, and leave
   const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, guests }, { return_guests: false }), noFault);
   assert.deepEqual(
     rehearsed.margins.map(({ node, memory }) => [node, memory?.node, Math.round((memory?.freeBytes ?? 0) / GiB)]),
-    // Two guests on one of 64 GiB each time, and 2 GiB of its own.
+    // Each time, one 64 GiB node holds two guests and uses 2 GiB itself.
     [
       ['pve2', 'pve1', 42],
       ['pve3', 'pve1', 42],
@@ -71,7 +71,7 @@ const saved: readonly (readonly [what: string, world: WorldSpec, keys: unknown, 
   ['a run that pauses', threeNodeWorld, {}, ['pve2 never-returns'], 0],
   ['two faults and another course of events', threeNodeWorld, {}, ['pve3 returns-after 10m', 'guest 102 refuses-migration'], 7],
   ['a run that is blocked', presetWorlds['two-nodes'] ?? { nodes: {} }, {}, [], 0],
-  // With seed 0 its guests go down between a broadcast of the twin and that of the replay, which begins at another second.
+  // With seed 0, the guests stop between the broadcasts of the original and of the replay, which starts at a different second.
   ['a node alone', presetWorlds['lone-node'] ?? { nodes: {} }, { guests: { default: 'shutdown' } }, [], 1],
   ['the node that carries the run and stays off', threeNodeWorld, {}, ['pve1 never-returns'], 0],
 ];
@@ -89,15 +89,15 @@ for (const [what, world, keys, fail, seed] of saved)
   });
 
 test('outside of its maintenance windows a run must be rehearsed as it would be in the next one', async () => {
-  const stand = await twinOf(threeNodeWorld, { windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
-  const { rehearsed, beginsAtMs } = await runRehearsal(stand, noFault);
+  const setup = await twinOf(threeNodeWorld, { windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
+  const { rehearsed, beginsAtMs } = await runRehearsal(setup, noFault);
   assert.deepEqual([rehearsed.end.kind, rehearsed.turns.length], ['finished', 3]);
   assert.equal(beginsAtMs, Date.UTC(2026, 10, 22, 4));
 });
 
 test('a rehearsal that a maintenance window ends must be saved with the end of its replay, which has no windows', async () => {
-  const stand = await twinOf(threeNodeWorld, { windows: ['sun 04:00-04:20'], time_zone: 'UTC' });
-  const { rehearsed, scenarioText = '' } = await runRehearsal(stand, noFault);
+  const setup = await twinOf(threeNodeWorld, { windows: ['sun 04:00-04:20'], time_zone: 'UTC' });
+  const { rehearsed, scenarioText = '' } = await runRehearsal(setup, noFault);
   assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'window.closed');
   assert.deepEqual((await runRehearsal(await prepareScenarioRehearsal(scenarioText, 'saved.yaml', undefined), noFault)).problems, []);
 });
@@ -107,12 +107,12 @@ test('a rehearsal that something keeps from beginning must be saved with the end
   const { snapshot, plan } = await planSimulatedCluster({ world: threeNodeWorld, ownNode: 'pve1', startMs: seenAtMs }, policy);
   const backup = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: seenAtMs / 1000 - 60 };
   const busy = { ...snapshot, tasks: { known: true, value: [backup] } } as const;
-  const stand = await prepareClusterRehearsal(
+  const setup = await prepareClusterRehearsal(
     { snapshot: busy, findings: runPreflightChecks(busy, policy, { when: 'start' }), plan },
     policy,
     0,
   );
-  const { rehearsed, scenarioText = '' } = await runRehearsal(stand, noFault);
+  const { rehearsed, scenarioText = '' } = await runRehearsal(setup, noFault);
   assert.equal(rehearsed.end.kind, 'blocked');
   const again = await runRehearsal(await prepareScenarioRehearsal(scenarioText, 'saved.yaml', undefined), noFault);
   assert.deepEqual([again.rehearsed.end.kind, again.problems], ['finished', []]);
@@ -149,10 +149,10 @@ test('a scenario whose plan was approved must be rehearsed with that approval', 
   assert.deepEqual([rehearsed.end.kind === 'paused' && rehearsed.end.code, problems], ['plan.moved', []]);
 });
 
-/** Rehearsed once, for the tests that look at it. */
-const threeNodesFailing = twinOf(threeNodeWorld).then(async (stand) => ({
-  stand,
-  report: await runRehearsal(stand, { ...noFault, everySingleFault: true }),
+/** This rehearsal runs once and is shared by the tests below. */
+const threeNodesFailing = twinOf(threeNodeWorld).then(async (setup) => ({
+  stand: setup,
+  report: await runRehearsal(setup, { ...noFault, everySingleFault: true }),
 }));
 
 test('every single fault must leave the run paused, going on or without anybody who carries it, and lose nothing', async () => {
@@ -182,7 +182,7 @@ test('every single fault must leave the run paused, going on or without anybody 
 
 test('a single fault of the table must end as the same words do in a whole rehearsal', async () => {
   const {
-    stand,
+    stand: setup,
     report: { singleFaults },
   } = await threeNodesFailing;
   for (const words of [
@@ -193,38 +193,38 @@ test('a single fault of the table must end as the same words do in a whole rehea
     'apt failing-postinst on pve3',
   ]) {
     const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
-    const { end: whole } = (await runRehearsal(stand, { ...noFault, fail: [words] })).rehearsed;
+    const { end: whole } = (await runRehearsal(setup, { ...noFault, fail: [words] })).rehearsed;
     assert.deepEqual([small?.kind, small?.kind === 'paused' && small.code], [whole.kind, whole.kind === 'paused' && whole.code], words);
   }
 });
 
 test('guests that stop with the power of a node must be those of a whole rehearsal, on nodes whose turn it is not too', async () => {
   const {
-    stand,
+    stand: setup,
     report: { singleFaults },
   } = await threeNodesFailing;
   const cases: readonly (readonly [words: string, stop: readonly string[]])[] = [
     ['pve2 down at refresh', ['vm 102']],
     ['pve2 down at upgrade', []],
     ['pve2 down at pve3/reboot', ['vm 102']],
-    // With the one that has just left pve2.
+    // This includes the guest that has just moved there from pve2.
     ['pve3 down at pve2/reboot', ['vm 102', 'vm 103']],
     ['pve1 down at pve2/reboot', ['vm 101']],
   ];
   for (const [words, stop] of cases) {
     assert.deepEqual(singleFaults?.outcomes.find((outcome) => outcome.words === words)?.guestsDown, stop, words);
-    assert.deepEqual((await runRehearsal(stand, { ...noFault, fail: [words] })).rehearsed.guestsDown, stop, words);
+    assert.deepEqual((await runRehearsal(setup, { ...noFault, fail: [words] })).rehearsed.guestsDown, stop, words);
   }
 });
 
 test('apt that stays locked must be answered in the table with the advice of a whole rehearsal', async () => {
   const {
-    stand,
+    stand: setup,
     report: { singleFaults },
   } = await threeNodesFailing;
   for (const words of ['apt locked on pve2 at fetch', 'apt locked on pve2 at upgrade']) {
     const small = singleFaults?.outcomes.find((outcome) => outcome.words === words)?.end;
-    const { end: whole } = (await runRehearsal(stand, { ...noFault, fail: [words] })).rehearsed;
+    const { end: whole } = (await runRehearsal(setup, { ...noFault, fail: [words] })).rehearsed;
     assert.ok(small?.kind === 'paused' && whole.kind === 'paused', words);
     assert.equal(small.next, whole.next);
   }
@@ -247,7 +247,7 @@ test('exporters must be installed in the twin where they would be, and those tha
   const installed = { 'prometheus-node-exporter': '1.9.0-1+b4' };
   const guests = { 110: { kind: 'lxc', name: 'web', on: 'pve1', inside: {} } } as const;
   const machines = { '192.0.2.5': { name: 'nas' }, '192.0.2.6': { name: 'media', installed } };
-  const stand = await twinOf(
+  const setup = await twinOf(
     { ...threeNodeWorld, guests, machines },
     {
       guests: { patch: { 110: 'web' } },
@@ -255,12 +255,12 @@ test('exporters must be installed in the twin where they would be, and those tha
       exporters: { node: { on: ['nas', 'media', 110, 'pve2', 'nobody'], listen: '192.0.2.0/24' } },
     },
   );
-  const exporters = (plan: typeof stand.plan): readonly string[] =>
+  const exporters = (plan: typeof setup.plan): readonly string[] =>
     (plan.machines ?? []).map(({ node }) => node).filter((node) => node.includes('exporter'));
-  assert.deepEqual(exporters(stand.real?.plan ?? stand.plan), ['node exporter on nas', 'node exporter on media']);
-  // Where it listens only the real one tells.
-  assert.deepEqual(exporters(stand.plan), ['node exporter on nas', 'node exporter on media']);
-  const { rehearsed } = await runRehearsal(stand, noFault);
+  assert.deepEqual(exporters(setup.real?.plan ?? setup.plan), ['node exporter on nas', 'node exporter on media']);
+  // The copy cannot reproduce listen addresses, so only the planned exporters are compared.
+  assert.deepEqual(exporters(setup.plan), ['node exporter on nas', 'node exporter on media']);
+  const { rehearsed } = await runRehearsal(setup, noFault);
   assert.equal(rehearsed.end.kind, 'finished');
   assert.deepEqual(rehearsed.broken, []);
 });
@@ -271,11 +271,11 @@ test('guests that would be patched must be patched in the twin too, and those th
     110: { on: 'pve1', kind: 'lxc', name: 'web', inside: { pending, rebootRequired: ['libc6'] } },
     111: { on: 'pve2', name: 'closed', inside: { pending } },
   } as const;
-  const stand = await twinOf({ ...threeNodeWorld, guests }, { guests: { patch: { 110: 'web', 111: 'closed' } } });
-  const { rehearsed } = await runRehearsal(stand, noFault);
-  const told = rehearsed.acts.map(({ text }) => text);
-  assert.ok(told.some((text) => /^ct 110 \(web\): done, 1 package, restart/.test(text)));
-  assert.ok(!told.some((text) => /^vm 111 \(closed\): done/.test(text)));
+  const setup = await twinOf({ ...threeNodeWorld, guests }, { guests: { patch: { 110: 'web', 111: 'closed' } } });
+  const { rehearsed } = await runRehearsal(setup, noFault);
+  const lines = rehearsed.acts.map(({ text }) => text);
+  assert.ok(lines.some((text) => /^ct 110 \(web\): done, 1 package, restart/.test(text)));
+  assert.ok(!lines.some((text) => /^vm 111 \(closed\): done/.test(text)));
 });
 
 test('machines outside of the cluster must have their turn in the twin too, with the steps that they would have', async () => {
@@ -286,12 +286,12 @@ test('machines outside of the cluster must have their turn in the twin too, with
   } as const;
   const named = { machines: { nas: { kind: 'omv', host: '192.0.2.5' }, dark: { kind: 'linux', host: '192.0.2.6' } } };
   const { rehearsed, scenarioText = '' } = await runRehearsal(await twinOf({ ...threeNodeWorld, machines }, named), noFault);
-  const told = rehearsed.acts.map(({ text }) => text);
+  const lines = rehearsed.acts.map(({ text }) => text);
   assert.ok(
-    told.some((text) => /^nas: done, 1 package/.test(text)),
-    told.join('\n'),
+    lines.some((text) => /^nas: done, 1 package/.test(text)),
+    lines.join('\n'),
   );
-  assert.ok(!told.some((text) => /^dark: done/.test(text)));
+  assert.ok(!lines.some((text) => /^dark: done/.test(text)));
   assert.match(scenarioText, /\n {2}192\.0\.2\.5:\n {4}name: nas\n/);
 });
 
@@ -305,12 +305,12 @@ test('a backup server that goes down for its node must answer in the twin too, a
     upgrade: 'none',
     reboot: 'always',
   };
-  const stand = await twinOf({ ...threeNodeWorld, guests }, named);
+  const setup = await twinOf({ ...threeNodeWorld, guests }, named);
   assert.deepEqual(
-    stand.missing.filter((text) => /backup server/.test(text)),
+    setup.missing.filter((text) => /backup server/.test(text)),
     [],
   );
-  assert.equal((await runRehearsal(stand, noFault)).rehearsed.end.kind, 'finished');
+  assert.equal((await runRehearsal(setup, noFault)).rehearsed.end.kind, 'finished');
 });
 
 test('devices of a network must have their turn in the twin too, but those that are left alone', async () => {
@@ -326,9 +326,9 @@ test('devices of a network must have their turn in the twin too, but those that 
   const network = { kind: 'unifi', host: '192.0.2.1', key: { env: 'K' }, action: 'both' };
   const named = { machines: { network: { ...network, devices: { [gateway]: 'gateway', [core]: 'core', [attic]: 'attic' } } } };
   const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, controllers }, named), noFault);
-  const told = rehearsed.acts.map(({ text }) => text);
+  const lines = rehearsed.acts.map(({ text }) => text);
   assert.deepEqual(
-    ['gateway', 'core', 'attic'].filter((name) => told.some((text) => text.startsWith(`${name}: done`))),
+    ['gateway', 'core', 'attic'].filter((name) => lines.some((text) => text.startsWith(`${name}: done`))),
     ['gateway', 'attic'],
   );
 });

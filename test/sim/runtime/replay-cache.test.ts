@@ -21,15 +21,15 @@ const worlds: readonly (readonly [what: string, world: WorldSpec, keys: Scenario
 for (const [what, world, keys, faults] of worlds)
   test(`a rehearsal that shares its beginning with others must go to the millisecond as it does alone: ${what}`, async () => {
     const policy = config(keys);
-    const stage = { world, ownNode: 'pve1', config: policy, ...(await planSimulatedCluster({ world, ownNode: 'pve1' }, policy)) };
-    const beginning = new CallReplayCache();
+    const targets = { world, ownNode: 'pve1', config: policy, ...(await planSimulatedCluster({ world, ownNode: 'pve1' }, policy)) };
+    const replayCache = new CallReplayCache();
     for (const words of faults) {
-      const deeds = [parseFailOption(words, stage).deed];
+      const actions = [parseFailOption(words, targets).action];
       const scenario: Scenario = {
-        ...{ file: 'x', intent: 'x', world, ownNode: 'pve1', only: [], seed: 0, config: keys, do: deeds, expect: { run: 'finished' } },
+        ...{ file: 'x', intent: 'x', world, ownNode: 'pve1', only: [], seed: 0, config: keys, do: actions, expect: { run: 'finished' } },
       };
       const alone = await simulateRun(scenario, { version: 'x' });
-      assert.deepEqual(await simulateRun(scenario, { version: 'x', beginning }), alone, words);
+      assert.deepEqual(await simulateRun(scenario, { version: 'x', replayCache }), alone, words);
       assert.ok(alone.rehearsed.acts.some(({ subject }) => subject === '!'));
     }
   });
