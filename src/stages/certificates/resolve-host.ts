@@ -1,4 +1,4 @@
-/** Finds a machine of the configuration: by vmid, by its name under `machines`, or a node. */
+/** Resolves a host that the `certificates` section refers to: a VMID, a name under `machines`, or a node. */
 import { buildNodeHost, type HostShell } from '../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../clients/core/query.ts';
@@ -15,7 +15,12 @@ export function getOwnNodeShell({ ports: { shell }, seen }: Pick<HostLookupConte
   return { shell, host: { name: seen.ownNode, own: true } };
 }
 
-/** A guest may have moved since the last question. @throws CertificateTargetError if it does not exist, CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Looks a guest up again on every call, because it may have migrated.
+ *
+ * @throws CertificateTargetError if there is no such host.
+ * @throws CommandFailedError, UnparsableOutputError, ShellError
+ */
 export async function resolveCertificateHost(place: MachineReference, around: HostLookupContext): Promise<Host> {
   const { config, seen } = around;
   const nodeAt = (name: string) => buildNodeHost(seen.nodes.find((node) => node.name === name) ?? { name }, seen.ownNode);

@@ -1,4 +1,4 @@
-/** The state of one certificate: where it is, and what clients get. */
+/** Finds the server that uses a certificate, and reads which certificate it actually serves to clients. */
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../config/sections/certificates.ts';
 import { getProbeHostname, parseCertificateChain, type Certificate } from './x509.ts';
@@ -9,7 +9,7 @@ import { openFileCertificateTarget } from './targets/file-target.ts';
 import { openProxyManagerTarget } from './targets/proxy-manager-target.ts';
 import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
 
-/** What a client gets under one name; `why` if that is nothing. */
+/** Holds the certificate that a client receives for one hostname, or why it receives none. */
 export type ServedCertificate = { readonly name: string } & ({ readonly certificate: Certificate } | { readonly why: string });
 
 export async function openCertificateTarget(
@@ -57,12 +57,12 @@ export function getInstalledCertificate({ certificate }: Pick<CertificateTarget,
   return parseCertificateChain(certificate)?.[0];
 }
 
-/** Somebody has replaced it on the server; a reload would change nothing. */
+/** A newer certificate means that somebody replaced ours on the server, so a reload would not help. */
 export function servesNewerCertificate(shown: readonly ServedCertificate[], { fingerprint, validFromMs: fromMs }: Certificate): boolean {
   return shown.some((one) => 'certificate' in one && one.certificate.fingerprint !== fingerprint && one.certificate.validFromMs > fromMs);
 }
 
-/** @returns the names under which clients get another certificate or none, with what they get */
+/** Returns a message for each hostname under which clients receive a different certificate, or none at all. */
 export function listServedCertificateMismatches(shown: readonly ServedCertificate[], fingerprint: string): readonly string[] {
   return shown.flatMap((one) => {
     if ('why' in one) return [`${one.name}: ${one.why}`];

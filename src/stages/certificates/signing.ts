@@ -1,4 +1,4 @@
-/** The CA that signs, on its machine. */
+/** Finds the configured certificate authority (CA) and has it sign requests on its own machine. */
 import {
   CommandFailedError,
   runOrThrow,
@@ -27,7 +27,7 @@ export async function signWithConfiguredCa(
   return signCertificateRequest(on, authority, request, said.days);
 }
 
-/** The certificate that clients trust. Nothing if its machine does not answer now: many are switched on only to sign. */
+/** Returns the CA certificate that clients trust, or `undefined` if the CA cannot be reached. Many CAs are only switched on for signing. */
 export async function readCaCertificateIfReachable(
   said: CertificateAuthorityConfig,
   around: HostLookupContext,

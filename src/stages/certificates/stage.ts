@@ -1,4 +1,4 @@
-/** Certificates of the administrator's own CA: renewed in time, installed, and checked as clients see them. */
+/** This stage renews certificates from the administrator's own CA, installs them, and verifies what clients receive. */
 import { CommandFailedError, UnparsableOutputError } from '../../clients/core/command.ts';
 import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../config/sections/certificates.ts';
@@ -39,7 +39,7 @@ const steps = {
   tidy: deleteUnusedKeysHandler,
 };
 
-/** Other machines may have the same name. */
+/** The prefix keeps a certificate apart from a machine of the same name. */
 function formatCertificateTitle(certificate: string): string {
   return `certificate ${certificate}`;
 }
@@ -48,13 +48,13 @@ function buildStep(certificate: string, word: keyof typeof steps, why: string): 
   return { ...createMachineStep(name, formatCertificateTitle(certificate), word, steps[word], why), certificate };
 }
 
-/** Every client has to trust a new CA, which takes time. */
+/** The warning comes early, because it takes time to make every client trust a new CA. */
 const caExpiryWarningMs = 90 * 86_400_000;
 
 interface CertificateState {
   readonly target: CertificateTarget;
   readonly served: readonly ServedCertificate[];
-  /** Nothing if the CA does not answer now. */
+  /** This is `undefined` if the CA cannot be reached. */
   readonly roots: readonly Certificate[] | undefined;
 }
 
@@ -124,7 +124,7 @@ function planCertificate(
       gets: [`a new certificate (${due})`],
     };
   const wrong = now === undefined ? [] : listServedCertificateMismatches(shown, now.fingerprint);
-  // Clients may use these names, so a person decides.
+  // Clients may rely on the extra names, so only the administrator may drop them.
   const unwanted = findUnconfiguredNames(now?.names ?? [], said.names);
   if (unwanted.length > 0)
     return {
@@ -150,7 +150,7 @@ async function mapCertificates<T extends object>(
   seen: ClusterState,
   act: (certificate: string, said: CertificateConfig, standing: Awaited<ReturnType<typeof readCertificateState>>) => T,
 ) {
-  // Most certificates have the same CA.
+  // Most certificates share one CA, so each CA is queried only once.
   const roots = new Map<string, Promise<string | undefined>>();
   const rootOf = ({ ca }: CertificateConfig): Promise<string | undefined> => {
     const key = JSON.stringify(ca);
@@ -184,7 +184,7 @@ export const certificatesStage: MachineStage = {
     const all = await mapCertificates(site, seen, (certificate, _said, standing): readonly MachinePatchStatus[] => {
       if ('why' in standing) return [];
       const { target: place, roots = [] } = standing;
-      // Clients refuse it as soon as one of its CA certificates has expired.
+      // Clients reject a certificate as soon as one of its issuers has expired.
       const ends = (findIssuerChain(place.certificate, roots) ?? []).map(({ validUntilMs: untilMs }) => untilMs);
       const expires = standing.served.flatMap((one) =>
         'certificate' in one ? [{ name: one.name, atMs: Math.min(one.certificate.validUntilMs, ...ends) }] : [],

@@ -1,21 +1,21 @@
-/** Certificates and keys in PEM, and whether they fit together. Pure. */
+/** Parses PEM certificates and keys, and checks whether they fit together. Nothing here does I/O. */
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { isIP, SocketAddress } from 'node:net';
 import { pluralize } from '../../model/text/format.ts';
 
 export interface Certificate {
   readonly pem: string;
-  /** SHA-256, which identifies it. */
+  /** The SHA-256 fingerprint identifies the certificate. */
   readonly fingerprint: string;
   readonly subject: string;
-  /** In one line. */
+  /** The issuer's name is joined into one line. */
   readonly issuer: string;
   readonly names: readonly string[];
   readonly validFromMs: number;
   readonly validUntilMs: number;
 }
 
-/** @returns all certificates of a text, that of the server first; nothing if one is damaged or there is none */
+/** Returns all certificates in a PEM text, the server's first, or `undefined` if there is none or one is damaged. */
 export function parseCertificateChain(text: string): readonly Certificate[] | undefined {
   const found = (text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []).map((pem) => parseCertificate(pem));
   const whole = found.flatMap((one) => one ?? []);
@@ -47,22 +47,21 @@ function readX509(pem: string): X509Certificate | undefined {
   }
 }
 
-/** @param text in the form of openssl and Node.js: `DNS:a.home.arpa, IP Address:192.0.2.1`; other entries stay as they are */
+/** Parses a list as openssl and Node.js print it: `DNS:a.home.arpa, IP Address:192.0.2.1`. Entries of other types keep their prefix. */
 export function parseSubjectAltNames(text: string): readonly string[] {
   return text.split(', ').flatMap((entry) => {
     if (entry === '') return [];
     const name = entry.replace(/^(DNS|IP Address):/, '').toLowerCase();
-    // An IPv6 address can be written in many ways.
+    // An IPv6 address can be written in many ways, so it is normalized.
     return isIP(name) === 6 ? new SocketAddress({ address: name, family: 'ipv6' }).address : name;
   });
 }
 
-/** Whether a certificate for `wanted` is also valid for `name`. */
+/** Returns whether a certificate for `wanted`, which may be a wildcard, is also valid for `name`. */
 export function certificateNameCovers(wanted: string, name: string): boolean {
   return wanted === name || (wanted.startsWith('*.') && name.slice(name.indexOf('.')) === wanted.slice(1));
 }
 
-/** @returns names that are not among those of the configuration */
 export function findUnconfiguredNames(names: readonly string[], wanted: readonly string[]): readonly string[] {
   const known = parseSubjectAltNames(wanted.join(', '));
   return names.filter((name) => !known.some((one) => certificateNameCovers(one, name)));
@@ -71,19 +70,19 @@ export function findUnconfiguredNames(names: readonly string[], wanted: readonly
 export interface SigningRequest {
   readonly subject: string;
   readonly names: readonly string[];
-  /** Other requests, such as the right to sign. */
+  /** These are the requested extensions other than names, such as the right to sign certificates. */
   readonly otherExtensions: readonly string[];
 }
 
-/** Limit of RFC 5280, ub-common-name. */
+/** RFC 5280 sets this limit (ub-common-name). */
 const maxCommonNameLength = 64;
 
-/** Clients ignore the subject, but step asks for it on a terminal if it is missing. */
+/** Clients ignore the subject, but Smallstep's `step` prompts for one if the request has none. */
 export function buildCertificateSubject(names: readonly string[]): string {
   return `CN=${names.find((name) => name.length <= maxCommonNameLength) ?? 'proxroll'}`;
 }
 
-/** A CA signs whatever it gets. @returns what is wrong with the request; empty if it may be signed */
+/** Returns the reasons not to sign a request. They must be found here, because a CA signs whatever it is given. */
 export function findSigningRequestProblems(
   { subject, names, otherExtensions: others }: SigningRequest,
   wanted: readonly string[],
@@ -96,7 +95,7 @@ export function findSigningRequestProblems(
   ];
 }
 
-/** A wildcard is tested with any name below it. */
+/** Returns the hostname with which to test a name. A wildcard is tested with an arbitrary name that it covers. */
 export function getProbeHostname(name: string): string {
   return name.replace(/^\*/, 'proxroll');
 }
@@ -107,23 +106,23 @@ export function isCertificateValidForName({ pem }: Certificate, name: string): b
 }
 
 export interface IssuedCertificateWithKey {
-  /** With those between it and the root. */
+  /** The PEM text includes the intermediate certificates. */
   readonly certificate: string;
-  /** Of the key that it was requested for. */
+  /** This is the public half of the key for which the certificate was requested. */
   readonly publicKey: string;
 }
 
 export interface CertificateRequirements {
   readonly names: readonly string[];
-  /** The CA certificates that clients trust. */
+  /** This PEM text holds the CA certificates that clients trust. */
   readonly root: string;
   readonly nowMs: number;
 }
 
-/** Clocks of two machines may differ. */
+/** The CA's clock may be this far ahead of ours. */
 const clockSkewMs = 5 * 60_000;
 
-/** @returns what is wrong with it; empty if it can be used */
+/** Returns the reasons why a newly issued certificate cannot be used. */
 export function findCertificateProblems(
   { certificate, publicKey }: IssuedCertificateWithKey,
   { names, root, nowMs }: CertificateRequirements,
@@ -162,8 +161,10 @@ function isSameKey({ publicKey }: X509Certificate, other: string): boolean {
 }
 
 /**
- * The certificates that a certificate depends on, up to a root: clients refuse it once one of them has expired. @param chain with the certificates
- * between @returns nothing if it does not lead to a root
+ * Returns the issuers of a certificate up to its root. Clients reject the certificate as soon as one of them expires.
+ *
+ * @param chain The server's certificate, followed by any intermediate certificates.
+ * @returns `undefined` if the chain does not lead to one of the roots.
  */
 export function findIssuerChain(chain: string, roots: readonly Certificate[]): readonly Certificate[] | undefined {
   const [own, ...between] = parseCertificateChain(chain) ?? [];
@@ -184,13 +185,13 @@ function isSignedBy(one: X509Certificate, authority: X509Certificate): boolean {
   return one.checkIssued(authority) && one.verify(authority.publicKey);
 }
 
-/** Clients have it, and servers do not send it. */
+/** Servers do not send a self-signed root certificate, because clients already have it. */
 export function isSelfSignedCertificate({ pem }: Certificate): boolean {
   const read = new X509Certificate(pem);
   return isSignedBy(read, read);
 }
 
-/** @returns why a server could not start with this key; nothing if it could */
+/** Returns why a server could not start with this key and certificate, or `undefined` if it could. */
 export function findKeyPairProblem(key: string, certificate: string): string | undefined {
   if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/.test(key)) return 'the key has a passphrase';
   const [own] = parseCertificateChain(certificate) ?? [];
@@ -199,7 +200,7 @@ export function findKeyPairProblem(key: string, certificate: string): string | u
     const { publicKey } = new X509Certificate(own.pem);
     return publicKey.equals(createPublicKey(createPrivateKey(key))) ? undefined : 'key and certificate do not belong together';
   } catch {
-    // OpenSSL's message may contain a part of the key.
+    // OpenSSL's own message is dropped, because it may contain part of the key.
     return 'the key is damaged';
   }
 }

@@ -1,4 +1,4 @@
-/** The machines that get an exporter. Pure. */
+/** Resolves the machines that the configuration names for an exporter. Nothing here does I/O. */
 import { buildNodeHost } from '../../clients/core/command.ts';
 import { listUnifiControllers, listConfiguredMachines } from '../../config/machine-settings.ts';
 import { findClosestMatch } from '../../config/parsing/did-you-mean.ts';
@@ -13,9 +13,9 @@ import { getEffectiveMachineConfig, getMachineHost, getMachineId } from '../os-p
 import { selectMachinesToPatch } from '../machines/select-machines.ts';
 
 export interface ExporterHost {
-  /** In reports. */
+  /** Reports show the machine under this title. */
   readonly title: string;
-  /** The name that other machines may use. */
+  /** Other machines may refer to it by this hostname. */
   readonly name: string;
   readonly host: Host;
   readonly guest?: NonNullable<MachineStep['guest']>;
@@ -26,7 +26,7 @@ export type ExporterHostOrSkipReason = ExporterHost | (SkipReason & { readonly t
 
 type ClusterInventory = Pick<ClusterState, 'nodes' | 'guests' | 'ownNode'>;
 
-/** @returns each machine once */
+/** Returns each machine once, even if the configuration names it in several ways. */
 export function resolveExporterHosts(
   on: readonly (string | number)[],
   config: Config,
@@ -67,7 +67,7 @@ function resolveExporterHost(
   return { title: word, ...explainUnknownHost(word, config, seen) };
 }
 
-/** Excluded nodes get no exporter either. */
+/** A node in `excluded_nodes` gets no exporter either. */
 function resolveNode(
   { name, address, host }: ClusterInventory['nodes'][number],
   { excluded_nodes, hold_paths }: Config,

@@ -1,4 +1,4 @@
-/** The present state of an exporter on a machine, and what it lacks. */
+/** Reads the state of an exporter on a machine and works out what has to change. */
 import { isIP } from 'node:net';
 import type { HostShell } from '../../clients/core/command.ts';
 import { getArgsFromDefaultsFile, getFlagFromDefaultsFile, setFlagsInDefaultsFile } from './clients/defaults-file.ts';
@@ -28,7 +28,7 @@ import type { SkipReason } from '../../model/plan/plan.ts';
 
 export interface ExporterSetup {
   readonly package: ExporterPackageState;
-  /** Its file in `/etc/default`, and the drop-in that restarts its service; missing if they do not exist. */
+  /** These hold its file in `/etc/default` and our systemd drop-in. Each is `undefined` if the file does not exist. */
   readonly defaults?: string;
   readonly patience?: string;
   readonly service: ExporterServiceState;
@@ -37,7 +37,7 @@ export interface ExporterSetup {
 }
 
 export interface ExporterState extends ExporterSetup {
-  /** Of the running program. */
+  /** This is the command line of the running exporter, or empty if it is not running. */
   readonly commandLine: string;
   readonly answer: MetricsResponse;
 }
@@ -68,7 +68,10 @@ export function toExporterSetup(readings: QueryResults<ReturnType<typeof exporte
   }));
 }
 
-/** @param there its state, if it was just read @throws ShellError */
+/**
+ * @param knownSetup Saves a query if the caller has just read the setup.
+ * @throws ShellError
+ */
 export async function readExporterState(
   on: HostShell,
   { kind, flags }: ExporterRef,
@@ -86,7 +89,7 @@ export async function readExporterState(
   return mapQueryResult(combineQueryResults(more), (said) => ({ ...first.value, ...said }));
 }
 
-/** An empty address means everywhere. Without `listen` in the configuration, the present setting counts. */
+/** Without `listen` in the configuration, the exporter keeps its current setting. An empty address means all interfaces. */
 export function getExporterListenAddress(
   kind: ExporterName,
   flags: ExporterRef['flags'],
@@ -100,27 +103,27 @@ export function getExporterListenAddress(
   );
 }
 
-/** `*:9100`, `192.0.2.5:9100` */
+/** Returns text such as `port 9100` or `192.0.2.5:9100`. */
 export function formatExporterListenAddress(...wanted: Parameters<typeof getExporterListenAddress>): string {
   const { address, port } = getExporterListenAddress(...wanted);
   return address === '' ? `port ${port}` : formatSocketAddress(address, port);
 }
 
-/** Files to write, by path. Settings of a person that have the same effect are not changed. */
+/** Returns the new contents by path. Existing settings that have the desired effect are left as the administrator wrote them. */
 export function getExporterFilesToWrite({ kind, flags }: ExporterRef, now: ExporterSetup): Readonly<Record<string, string>> {
   const { defaults = '' } = now;
   const wanted = setFlagsInDefaultsFile(defaults, flags);
   if (wanted === defaults) return {};
   const { address } = getExporterListenAddress(kind, flags, now);
   const isThereLate = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
-  // The arguments are written last, so they prove that all is done.
+  // The defaults file is written last, so its content proves that the drop-in is in place too.
   return {
     ...(isThereLate && now.patience === undefined ? { [getRestartDropInPath(kind)]: restartDropInContent } : {}),
     [getExporterDefaultsPath(kind)]: wanted,
   };
 }
 
-/** Whether the running program has the arguments of the file. Only our own are compared, because the quotes of others are lost. */
+/** Compares only the flags that proxroll manages, because `ps` loses the quoting of the others. */
 export function runsWithConfiguredFlags(defaults: string, commandLine: string): boolean {
   return [listenAddressFlag, textfileDirectoryFlag].every((name) => {
     const value = getFlagFromDefaultsFile(defaults, name);
@@ -130,7 +133,7 @@ export function runsWithConfiguredFlags(defaults: string, commandLine: string): 
   });
 }
 
-/** @returns the program that uses its port, such as `nginx on *:9100` */
+/** Describes another program that uses the exporter's port, such as `nginx on *:9100`. */
 export function findExporterPortConflict(
   { kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>,
   now: Pick<ExporterSetup, 'defaults' | 'listeners'>,
@@ -144,12 +147,12 @@ export function findExporterPortConflict(
   return other === undefined ? undefined : `${other.program ?? 'another program'} on ${other.place}`;
 }
 
-/** The kernel keeps 15 characters of a name. */
+/** The kernel truncates process names to 15 characters. */
 function isExporterProgram(kind: ExporterName, program: string | undefined): boolean {
   return program === getExporterPackageName(kind).slice(0, 15);
 }
 
-/** @returns why it does not answer; nothing if it does */
+/** Returns why the exporter does not serve metrics, or `undefined` if it does. */
 export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>, now: ExporterState): string | undefined {
   const { service, listeners, answer, defaults = '' } = now;
   const wanted = getExporterListenAddress(kind, flags, now);
@@ -158,21 +161,25 @@ export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 
   if (service.is === 'trying') return 'its service ends again and again';
   if (service.is === 'down') return 'its service does not run';
   const own = listeners.filter(({ program }) => isExporterProgram(kind, program)).flatMap(({ place }) => parseSocketAddress(place) ?? []);
-  // Only the machine can resolve a name.
+  // A hostname cannot be compared with an address here, because only the machine itself can resolve it.
   const isName = wanted.address !== '' && isIP(wanted.address) === 0;
   if (!own.some(({ address, port }) => port === wanted.port && (isName || address === wanted.address)))
     return `it does not listen on ${where}`;
-  // With a login or TLS of its own, the exporter does not let us in.
+  // An exporter with its own authentication or TLS rejects our plain request, which still shows that it is running.
   if (/web\.config/.test(getArgsFromDefaultsFile(defaults)) && /^40[01]$/.test(`${answer.status}`)) return undefined;
   if (answer.status === 0) return `there is no answer on ${where}`;
   if (answer.status !== 200) return `it answers ${answer.status} on ${where}`;
   return answer.isExpectedExporter ? undefined : `what answers on ${where} is no exporter of this kind`;
 }
 
-/** The default folder of Debian's node exporter (measured). */
+/** Debian's node exporter reads this folder by default, as observed on an installed package. */
 const defaultTextfileFolder = '/var/lib/prometheus/node-exporter';
 
-/** @param isOwn proxroll runs there and writes its own metrics @returns the settings that it should have, or why they are not possible */
+/**
+ * Returns the flags that the exporter should run with, or why the configured ones are impossible.
+ *
+ * @param isLocalNode Whether proxroll runs on that machine and writes its own metrics there.
+ */
 export function getDesiredExporterFlags(
   kind: ExporterName,
   isOwn: boolean,

@@ -1,4 +1,4 @@
-/** Whether Prometheus gets the metrics of an exporter. */
+/** Checks whether Prometheus scrapes an exporter successfully. */
 import { isIP } from 'node:net';
 import { WebServiceError } from '../../clients/core/web-service.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';
@@ -12,16 +12,15 @@ import { getExporterListenAddress, type ExporterSetup } from './exporter-state.t
 
 export interface ExporterEndpoint {
   readonly kind: ExporterName;
-  /** Of its machine. */
+  /** This is the hostname of the exporter's machine. */
   readonly name: string;
-  /** Of its machine, beginning with the one that it listens on. */
+  /** These are the addresses of the exporter's machine, starting with the one it listens on. */
   readonly addresses: readonly string[];
   readonly port: number;
-  /** Prometheus runs on the same machine. */
   readonly isOnPrometheusHost: boolean;
 }
 
-/** @param server the address of Prometheus, as `ownNode` sees it */
+/** @param server The URL of Prometheus, as seen from `ownNode`. */
 export function getExporterEndpoint(
   { kind, name, flags, on }: ExporterRef,
   there: ExporterSetup,
@@ -41,7 +40,7 @@ export function getExporterEndpoint(
   };
 }
 
-/** Targets with its port, and an address or the name of its machine. */
+/** Returns the targets that have the exporter's port and either an address or the hostname of its machine. */
 export function findTargetsOfExporter(
   { name, addresses, port, isOnPrometheusHost: isBeside }: ExporterEndpoint,
   targets: readonly PrometheusTarget[],
@@ -53,12 +52,12 @@ export function findTargetsOfExporter(
   return targets.filter((target) => target.port === port && isIts(target.address));
 }
 
-/** The name may have a domain. */
+/** `host` also matches if it is `name` followed by a domain. */
 export function matchesHostname(host: string, name: string): boolean {
   return isIP(host) === 0 && (host === name || host.startsWith(`${name}.`));
 }
 
-/** @returns the problem; nothing if one target is up */
+/** Returns `undefined` if at least one of the exporter's targets is up. */
 export function findScrapeProblem(reached: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
   const its = findTargetsOfExporter(reached, targets);
   if (its.some(({ health }) => health === 'up')) return undefined;
@@ -83,7 +82,7 @@ export interface PrometheusTargetList {
   readonly all: readonly PrometheusTarget[];
 }
 
-/** Only if the configuration names a Prometheus. */
+/** Call this only if the configuration names a Prometheus server. */
 export async function readPrometheusTargets({ config, logins, ports }: Runtime): Promise<PrometheusTargetList | SkipReason> {
   const said = getPrometheusConfig(config);
   const login = logins?.['prometheus'];

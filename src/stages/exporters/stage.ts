@@ -1,4 +1,7 @@
-/** Prometheus exporters: installed, set up and checked after everything else. From then on they are patched with their machines. */
+/**
+ * This stage installs, configures and verifies Prometheus exporters after all other stages. Later updates reach an exporter with its
+ * machine's packages.
+ */
 import { applianceMarkerFilesQuery, detectAppliance, osReleaseQuery } from '../../clients/linux/os-facts.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
 import { runQueries } from '../../clients/core/query.ts';
@@ -44,7 +47,7 @@ const steps = {
 };
 
 interface DiscoveredExporter {
-  /** The turn has its own name, because the machine has one too. */
+  /** The exporter's turn needs a title of its own, because its machine may have a turn in the same run. */
   readonly title: string;
   readonly wave: number;
   readonly found: SkipReason | { readonly place: ExporterHost; readonly id: ExporterRef; readonly now: ExporterState };
@@ -100,7 +103,7 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
   return 'why' in found;
 }
 
-/** Reasons that need a person. */
+/** Returns a problem that only the administrator can fix. */
 function findBlocker(id: ExporterRef, now: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
   if (now.service.starts === 'masked')
@@ -111,7 +114,7 @@ function findBlocker(id: ExporterRef, now: ExporterState): SkipReason | undefine
     : { why: `${formatExporterListenAddress(kind, id.flags, now)} is taken by ${other}`, lift: formatPortConflictFix(kind) };
 }
 
-/** @returns what will be done; empty if nothing is to do */
+/** Returns an empty list if the exporter needs no change. */
 function listPlannedChanges(id: ExporterRef, now: ExporterState): readonly string[] {
   const { kind, flags } = id;
   const where = `on ${formatExporterListenAddress(kind, flags, now)}`;
@@ -140,7 +143,7 @@ function planExporter(
   return {
     stage: name,
     node: title,
-    // One wave for each kind, so that only one is installed on a machine at a time.
+    // Each kind of exporter has its own wave, so that a machine never runs two installations at once.
     wave,
     steps: [
       ...(isNew ? [step('refresh', 'to see which packages there are'), step('install', 'it is not there yet')] : []),
@@ -152,7 +155,7 @@ function planExporter(
   };
 }
 
-/** @returns whether Prometheus gets its metrics */
+/** An exporter that needs no change is reported as up to date, unless Prometheus fails to scrape it. */
 function explainUnchanged(
   { id, now }: Exclude<DiscoveredExporter['found'], SkipReason>,
   targets: PrometheusTargetList | SkipReason | undefined,
@@ -197,7 +200,7 @@ export const exportersStage: MachineStage = {
       const packages = found.now.package.is === 'whole' ? 0 : 1;
       return [{ machine, stage: name, packages, security: 0, restartDue: false }];
     }),
-  // A machine that has failed gets no exporter.
+  // A machine whose own turn has failed gets no exporter.
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
     const isLost = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);

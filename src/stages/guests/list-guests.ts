@@ -1,4 +1,4 @@
-/** All guests of the cluster and their pending updates. Changes nothing. */
+/** Lists the guests of the cluster with their pending updates, without changing anything. */
 import { isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
 import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
@@ -9,7 +9,7 @@ import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
 import { guestToMachine } from '../os-patching/machine.ts';
 import { getNotRunningSkipReason } from './select-guests.ts';
 
-/** @param only these; all except templates if empty */
+/** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
 export async function listGuestsWithUpdates(site: Runtime, seen: ClusterState, only: readonly number[]): Promise<readonly ListedGuest[]> {
   const all = seen.guests.known ? seen.guests.value : [];
   const wanted = all.filter(({ vmid, template }) => (only.length === 0 ? !template : only.includes(vmid)));

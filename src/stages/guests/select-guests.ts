@@ -1,4 +1,4 @@
-/** The guests to patch: named in the configuration by vmid and name, which must both match, or by tag. Pure. */
+/** Selects the guests to patch. The configuration names a guest either by tag, or by VMID and name, which must both match. */
 import {
   findGuestConfigByVmid,
   findMachineConfigByVmid,
@@ -29,7 +29,7 @@ export function selectGuestsToPatch(
   const left: SkippedMachine[] = [];
   for (const guest of all) {
     const named = findGuestPatchConfig(config, guest);
-    // It has its own turn under `machines`.
+    // A guest that is listed under `machines` is patched by that stage instead.
     if (named === undefined || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
     const why = getGuestSkipReason(named.name, guest, wanted.never_patch_tags, 'guests.patch') ?? getNodeHoldSkipReason(guest, seen);
     if (why === undefined) guests.push({ guest, settings: named });
@@ -49,7 +49,7 @@ export function selectGuestsToPatch(
 
 const fixAndCheck = 'fix that, then: proxroll check';
 
-/** @param where the key of the configuration */
+/** @param configKey The configuration key that names the guest, for use in messages. */
 export function getGuestSkipReason(name: string, guest: GuestFacts, never: readonly string[], where: string): SkipReason | undefined {
   const { vmid, tags } = guest;
   if (guest.name !== name)
@@ -60,14 +60,14 @@ export function getGuestSkipReason(name: string, guest: GuestFacts, never: reado
   return getNotRunningSkipReason(guest);
 }
 
-/** The guests of a node on hold are not restarted. */
+/** A hold on a node also protects its guests from being restarted. */
 export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pick<ClusterState, 'nodes'>): SkipReason | undefined {
   const host = nodes.find((node) => node.name === name)?.host;
   const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
   return hold === 'none' ? undefined : { why: `${name} is held by ${hold.path}`, lift: formatUnholdHint(name, hold.path) };
 }
 
-/** @returns nothing if it runs */
+/** Returns `undefined` if the guest is running. */
 export function getNotRunningSkipReason({ status }: Pick<GuestFacts, 'status'>): SkipReason | undefined {
   if (!status.known) return { why: `whether it runs is not known: ${status.why}`, lift: fixAndCheck };
   if (status.value.kind === 'running') return undefined;

@@ -1,4 +1,4 @@
-/** Guests, patched from inside and restarted by their nodes. */
+/** This stage installs updates inside guests and has their nodes restart them. */
 import type { MachineStage } from '../../engine/runtime.ts';
 import { createOsPatchingStage } from '../os-patching/create-stage.ts';
 import { createOsPatchingHandlers } from '../os-patching/steps/index.ts';

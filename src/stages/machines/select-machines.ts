@@ -1,4 +1,4 @@
-/** The machines of the configuration, and those that are skipped at once. Pure. */
+/** Splits the entries under `machines` into those to inspect and those that must be skipped without contacting them. */
 import { listConfiguredMachines } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import type { SkippedMachine } from '../../model/plan/plan.ts';

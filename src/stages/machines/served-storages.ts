@@ -1,4 +1,4 @@
-/** Storages of the cluster that are on a machine, and backups that go there. */
+/** Finds the cluster's storages that a machine serves, and the guest backups that are written to them. */
 import type { ScheduledServerJob } from './clients/pbs.ts';
 import { globalIpAddressesQuery } from '../../clients/linux/os-facts.ts';
 import { backupJobsQuery, clusterTasksQuery, filterRunningTasks } from '../../clients/proxmox/pvesh.ts';
@@ -23,7 +23,7 @@ async function readServedStorages(step: MachineStep, context: RunContext): Promi
   return listServedStorages({ name, addresses: own, ...omitUndefined({ vmid: step.guest?.vmid }) }, context.getClusterState());
 }
 
-/** `files on pve2`. */
+/** Returns one entry for each storage and node, such as `files on pve2`, or `undefined` if the machine serves no storage. */
 export async function readActiveServedStorages(
   step: MachineStep,
   context: RunContext,
@@ -40,7 +40,11 @@ export interface GuestBackupActivity {
   readonly next: readonly ScheduledServerJob[];
 }
 
-/** A running backup does not tell its storage, so all count if any may go there. @throws UnreadableStateError, ShellError */
+/**
+ * A running backup task does not name its storage, so every one counts if the machine holds any backup storage.
+ *
+ * @throws UnreadableStateError, ShellError
+ */
 export async function readGuestBackupActivity(step: MachineStep, context: RunContext): Promise<GuestBackupActivity> {
   const here = await readServedStorages(step, context);
   const holdsBackups = valueOrDefault(context.getClusterState().storages, []).some(

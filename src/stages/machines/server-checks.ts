@@ -1,4 +1,4 @@
-/** What must be as before on a server, besides what is compared on every machine. */
+/** Adds checks for backup and file servers to the before-and-after comparison that every machine gets. */
 import {
   btrfsMountsQuery,
   btrfsDeviceErrorsQuery,
@@ -38,7 +38,7 @@ export const serverBaselineChecks: ExtraBaselineChecks = {
   },
 };
 
-/** Without those that could not be read. */
+/** Lists that could not be read are left out. */
 function keepKnownLists(readings: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineBaseline {
   return Object.fromEntries(Object.entries(readings).flatMap(([what, reading]) => (reading.known ? [[what, reading.value]] : [])));
 }
@@ -77,7 +77,7 @@ async function readDiskHealth(on: HostShell): Promise<MachineBaseline> {
   };
 }
 
-/** Interfaces that keep their names at the next boot. An interface that udev would name differently has no address then. */
+/** Lists the interfaces that will keep their names at the next boot. An interface that udev renames would come up without an address. */
 export async function listStableInterfaceNames(on: HostShell): Promise<readonly string[]> {
   const { links } = await runQueries(on, { links: activeInterfaceNamesQuery });
   const names = valueOrDefault(links, []);

@@ -1,4 +1,4 @@
-/** Who uses a backup server or a file server now, and how it is taken offline while it is patched. */
+/** A driver reads who is using a backup server or file server, and takes its services offline for patching. */
 import { mutatingCommand, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
 import { backupServerTasksQuery } from '../../clients/proxmox/backup-server.ts';
 import { runningServicesQuery } from '../../clients/linux/os-facts.ts';
@@ -24,9 +24,13 @@ import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUn
 
 export interface ServerDriver {
   readUsage(on: HostShell, nowMs: number): Promise<ServerUsage>;
-  /** Jobs that the server starts by itself. */
+  /** Lists the jobs that the server will start on its own schedule. */
   listScheduledJobs(on: HostShell): Promise<readonly ScheduledServerJob[]>;
-  /** Its datastores, or the unit of Samba. @param lent taken offline by this run */
+  /**
+   * Sorts the server's datastores, or its Samba unit, into online and offline.
+   *
+   * @param takenOffline The services that this run has taken offline.
+   */
   readServices(
     on: HostShell,
     lent: readonly string[],
@@ -38,14 +42,14 @@ export interface ServerDriver {
 
 export interface ServerUsage {
   readonly activities: readonly {
-    /** `backup of tank:vm/105 by pve@pbs, for 3 min` */
+    /** The text reads like `backup of tank:vm/105 by pve@pbs, for 3 min`. */
     readonly text: string;
-    /** The address of the client. */
+    /** This is the client's address, if it is known. */
     readonly from?: string;
   }[];
-  /** Bytes written over NFS: only when they grow between two looks is somebody writing. */
+  /** This counts the bytes written over NFS. Somebody is writing only if it grows between two checks. */
   readonly written?: number;
-  /** Connected over NFS. */
+  /** These addresses are connected over NFS. */
   readonly clients?: readonly string[];
 }
 
@@ -53,7 +57,7 @@ export function getServerDriver(step: MachineStep, { runtime: site }: Pick<RunCo
   return findMachineConfig(site.config, step)?.kind === 'pbs' ? backupServerDriver : fileServerDriver;
 }
 
-/** Its datastores are offline while it is patched, so that a backup fails at once and not half way. */
+/** The datastores go offline during patching, so that a new backup fails right away instead of halfway through. */
 const backupServerDriver: ServerDriver = {
   readUsage: async (on, nowMs) => {
     const said = await runQueries(on, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
@@ -66,10 +70,10 @@ const backupServerDriver: ServerDriver = {
       const count = unwrapOrThrow(active);
       return count === 0 ? [] : [`${pluralize(count, 'client')} in datastore ${names[at] ?? ''}`];
     });
-    // What a task reads and writes is counted there too.
+    // Tasks also count as active operations, so clients are listed only if there is no task.
     return { activities: (tasks.length > 0 ? tasks : clients).map((text) => ({ text })) };
   },
-  // Older releases do not tell all jobs.
+  // Older releases cannot list every kind of job, so failed queries are ignored.
   listScheduledJobs: async (on) =>
     Object.values(await runQueries(on, pbsScheduledJobsQueries)).flatMap((jobs) => (jobs.known ? jobs.value : [])),
   readServices: async (on) => {
@@ -85,7 +89,7 @@ const backupServerDriver: ServerDriver = {
     `${stores.length === 1 ? 'datastore' : 'datastores'} ${stores.join(', ')} of ${machine} ${stores.length === 1 ? 'is' : 'are'} offline`,
 };
 
-/** Samba is stopped while it is patched. Arrays and scrubs are waited for too, as a restart would interrupt them. */
+/** Samba is stopped during patching. RAID rebuilds and scrubs count as activity too, because a reboot would interrupt them. */
 const fileServerDriver: ServerDriver = {
   readUsage: async (on) => {
     const { written, clients, arrays, mounts, ...said } = unwrapOrThrow(
@@ -109,7 +113,7 @@ const fileServerDriver: ServerDriver = {
         })),
         ...arrays.flatMap(({ name, work }) => (work === undefined ? [] : [{ text: `${work} of array ${name}` }])),
         ...scrubs.flatMap((runs, at) => (unwrapOrThrow(runs) ? [{ text: `scrub of ${mounts[at] ?? ''}` }] : [])),
-        // An NFS server other than the kernel's counts nothing.
+        // A userspace NFS server has no write counter, so any connected client may be writing.
         ...(written === undefined && clients.length > 0 ? [{ text: `${clients.join(', ')} may write over NFS` }] : []),
       ],
       ...(written === undefined ? {} : { written, clients }),

@@ -1,4 +1,4 @@
-/** Backup servers, file servers and other machines of the configuration. None is patched while it is in use. */
+/** This stage patches backup servers, file servers and the other entries under `machines`. No server is patched while it is in use. */
 import { findMachineConfig } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
@@ -36,7 +36,7 @@ const steps = {
   'start-guests': startDependentGuestsHandler,
 };
 
-/** A machine whose network interface gets another name at the restart cannot be reached afterwards. */
+/** Refuses the restart if a network interface would be renamed, because the machine would then be unreachable. */
 function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler {
   return {
     ...restart,
@@ -55,10 +55,10 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
   };
 }
 
-/** SMB and NFS. */
+/** These are the ports of SMB and NFS. */
 const fileServerPortPattern = /:(445|2049)$/;
 
-/** Guests that may be shut down for the reboot of their node may also be shut down for the machine that has their disks. */
+/** If a guest's policy allows shutting it down for a node reboot, it may also be shut down for the machine that stores its disks. */
 function mayShutDownGuests(guests: readonly GuestFacts[], config: Config): boolean {
   return guests.every((guest) => guest.ha === undefined && /^(shutdown|restart)$/.test(getGuestPolicy(guest, config)));
 }
@@ -100,7 +100,7 @@ export const machinesStage: MachineStage = {
   }),
   undo: (step, failure, context) => {
     const undo = planGuestRollback(step, failure, context, steps);
-    // Its snapshot was made while it was offline.
+    // The snapshot was taken while the server was offline, so the server has to be brought online again after a rollback.
     const after = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
     if (undo === undefined || after === -1) return undo;
     const again = {

@@ -1,4 +1,4 @@
-/** What the stages of guests and machines share: refreshing, planning and monitoring. */
+/** Implements what the `guests` and `machines` stages share: refreshing package lists, planning, and reporting the patch status. */
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { getGuestCleanUpMode, getMaxBackupAgeMs } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
@@ -30,7 +30,7 @@ interface InspectedMachine {
 
 export type PatchableMachineInspection = Extract<MachineInspection, { kind: 'open' }>;
 
-/** @param stop ends the wait for machines that are still booting; without it there is no wait */
+/** @param stop If it is given, machines that are still booting are awaited until this signal aborts. */
 function inspectMachines(
   machines: readonly MachineToPatch[],
   seen: ClusterState,
@@ -40,7 +40,7 @@ function inspectMachines(
   return Promise.all(machines.map(async (machine) => ({ machine, inspection: await inspectMachineOrSkip(machine, seen, site, stop) })));
 }
 
-/** For one machine. An error concerns only this machine. */
+/** An unexpected error becomes a skip reason, so that it does not affect the other machines. */
 export async function inspectMachineOrSkip(
   machine: MachineToPatch,
   seen: ClusterState,
@@ -51,13 +51,17 @@ export async function inspectMachineOrSkip(
   return 'why' in inside ? { kind: 'closed', reason: inside } : inside;
 }
 
-/** The machines that the configuration names, and those of them that are skipped at once. */
+/** Splits the configured machines into those to inspect and those that are skipped without being contacted. */
 export interface MachineSelection {
   readonly machines: readonly MachineToPatch[];
   readonly left: readonly SkippedMachine[];
 }
 
-/** A stage of machines that are patched from inside. @param specialOf what only this stage knows of a machine */
+/**
+ * Creates a stage that installs operating system updates on guests or other machines.
+ *
+ * @param getSpecifics Returns the parts of a machine's plan that differ between the stages.
+ */
 export function createOsPatchingStage(
   name: string,
   steps: OsPatchingHandlers,
@@ -106,7 +110,7 @@ export function createOsPatchingStage(
   };
 }
 
-/** Without guests that `backups` keeps from being patched. */
+/** A guest is skipped if it lacks the recent backup that `backups.newest` requires. */
 function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: Config, seen: ClusterState): MachineSelection {
   const mostMs = getMaxBackupAgeMs(config);
   if (mostMs === undefined) return { machines, left };
@@ -127,7 +131,7 @@ function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: C
 interface StageSpecifics {
   readonly wave: number | undefined;
   readonly steps?: ExtraMachineSteps;
-  /** Guests with disks on it are shut down during its turn. */
+  /** Guests with disks on the machine may be shut down during its turn. */
   readonly stopsGuests?: boolean;
 }
 
@@ -199,7 +203,10 @@ async function planStage(
   return { machines: sortMachinesByWave(machines), left };
 }
 
-/** A restart may take the disks away from guests, and shutting them down may be for nothing. */
+/**
+ * If two machines claim a storage address, neither choice is safe: a restart may cut guests off from their disks, and shutting them down
+ * may be pointless.
+ */
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): Required<SkipReason> {
   return {
     why: `disks of ${formatGuestList(guests)} lie at ${address}, and ${by} says that it has this address too`,

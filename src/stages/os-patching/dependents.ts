@@ -1,4 +1,4 @@
-/** Which machines depend on another one, read from their settings. Pure. */
+/** Works out from their settings which guests and services depend on a machine. Nothing here does I/O. */
 import { listSshMachines, getMachineSshTarget, type MachineId } from '../../config/machine-settings.ts';
 import type { Config } from '../../config/schema.ts';
 import {
@@ -15,20 +15,20 @@ export interface MachineNetworkIdentity extends MachineIdentity {
 }
 
 export interface MachineDependents {
-  /** What others lose during its restart. It restarts alone, and before those that need it. */
+  /** Others lose these services while the machine restarts, so it restarts alone and before the machines that need it. */
   readonly sharedServices: readonly string[];
-  /** Running guests with disks on it. */
+  /** These running guests have disks on the machine. */
   readonly guestsWithDisks: readonly GuestFacts[];
 }
 
-/** A machine reports its own addresses, which may be wrong. */
+/** A machine reports its own addresses, so they cannot be trusted blindly. */
 export interface AddressClaims {
   readonly own: readonly string[];
-  /** Addresses that another machine also reports. */
+  /** Another machine reports these addresses too. */
   readonly disputed: readonly { readonly address: string; readonly by: string }[];
 }
 
-/** @returns its addresses without those that the configuration gives to other machines */
+/** Drops the claimed addresses that the configuration assigns to other machines. */
 export function excludeOtherMachinesAddresses(
   claimed: readonly string[],
   machine: MachineId,
@@ -50,7 +50,7 @@ export function findAddressClaims(
   return { own: place.addresses.filter((one) => !disputed.some(({ address }) => address === one)), disputed };
 }
 
-/** @param proxies of apt on other machines */
+/** @param proxies The apt proxy URLs that the machines are configured with. */
 export function findMachineDependents(
   place: MachineNetworkIdentity,
   cluster: StorageTopology,

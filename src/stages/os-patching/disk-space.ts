@@ -1,4 +1,4 @@
-/** Whether a machine has enough disk space: a full disk stops dpkg half way. Pure. */
+/** Checks that a machine has enough disk space, because a full disk stops dpkg halfway through an upgrade. */
 import { formatBytes, gib, mib } from '../../model/text/format.ts';
 import type { Config } from '../../config/schema.ts';
 import type { FileSystemFacts } from '../../model/cluster/node.ts';
@@ -6,14 +6,14 @@ import { stripArchitecture, type PackageSet } from '../../model/packages/package
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { isKernelImagePackage } from './plan-machine.ts';
 
-/** More than any upgrade needs, so the percentage does not matter. */
+/** No upgrade needs more than this, so with this much free space the percentage does not matter. */
 const ampleFreeBytes = gib;
 
-/** These packages write the initrd again, beside the old one. Source: `man update-initramfs`, the triggers of Debian's packages. */
+/** These packages write a new initrd next to the old one. Source: `man update-initramfs` and the triggers of Debian's packages. */
 const rebuildsInitrdPattern =
   /^(udev|kmod|lvm2|mdadm|plymouth|busybox.*|firmware-.*|linux-firmware|.*-microcode|microcode_ctl|.*initramfs.*|dracut.*|mkinitfs)$/;
 
-/** Checked first, because on a full disk even apt's simulation fails. */
+/** This is checked before anything else, because even apt's simulation fails on a full disk. */
 export function findFullFileSystem(room: readonly FileSystemFacts[], { root_used_percent }: Config['limits']): SkipReason | undefined {
   for (const { mountPoint, totalBytes, freeBytes } of room) {
     const used = ((totalBytes - freeBytes) / Math.max(1, totalBytes)) * 100;
@@ -25,7 +25,11 @@ export function findFullFileSystem(room: readonly FileSystemFacts[], { root_used
   return undefined;
 }
 
-/** @param kernels packages with a kernel @returns nothing if no kernel is installed, or there is room for one more */
+/**
+ * Returns a skip reason if the upgrade writes a kernel or initrd and `/boot` has no space for it.
+ *
+ * @param kernels The installed packages that contain a kernel.
+ */
 export function findFullBootPartition(
   room: readonly FileSystemFacts[],
   { changes }: PackageSet,
@@ -35,7 +39,7 @@ export function findFullBootPartition(
   const names = changes.map(({ name }) => stripArchitecture(name));
   if (!names.some((name) => isKernelImagePackage(name, kernels) || rebuildsInitrdPattern.test(name))) return undefined;
   for (const { mountPoint, totalBytes, freeBytes } of room) {
-    // Usually there are two kernels. On small boards one needs far less than the limit.
+    // Half of the used space estimates one kernel, because there are usually two. On small boards that is far below the limit.
     const wantedBytes = Math.min(boot_free_mib * mib, (totalBytes - freeBytes) / 2);
     if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;
     return {

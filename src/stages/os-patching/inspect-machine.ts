@@ -1,4 +1,7 @@
-/** One look into a machine that is not a node: its system, its pending packages, and what prevents patching it. */
+/**
+ * Inspects a guest or another machine that is not a node: its operating system, its pending updates, and anything that prevents patching
+ * it.
+ */
 import type { HostShell } from '../../clients/core/command.ts';
 import { partialUpgradeSimulationQuery, upgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import {
@@ -61,25 +64,25 @@ import { guestAgentInstalledQuery, isGuestAgentEnabled } from './clients/guest-a
 import { countOnlySystems, nonAptSystems, type NonAptSystem } from './non-apt-systems.ts';
 
 export type MachineInspection =
-  /** `restart`: why a restart is already needed. */
+  /** The machine can be patched. `restart` lists why a restart is already due. */
   | {
       readonly kind: 'open';
       readonly system: OsRelease;
       readonly tool: 'apt' | NonAptSystem['tool'];
       readonly pending: PackageSet;
       readonly restart: readonly string[];
-      /** Packages with a kernel. */
+      /** These installed packages contain a kernel. */
       readonly kernels: readonly string[];
       readonly place: MachineNetworkIdentity;
-      /** `ADDRESS:PORT` */
+      /** The machine listens on these sockets, each written as `ADDRESS:PORT`. */
       readonly ports: readonly string[];
-      /** The proxy of apt; empty without one. */
+      /** This is apt's proxy URL, or empty if it has none. */
       readonly proxy: string;
       readonly lacksAgent: boolean;
-      /** unattended-upgrades works in it, too. */
+      /** unattended-upgrades also installs packages on this machine. */
       readonly isUnattended: boolean;
     }
-  /** `system`: if it could be reached. `due`: what its owner has to patch, if known. */
+  /** The machine is skipped. `system` is set if it was reachable, and `due` if its pending updates could be counted. */
   | { readonly kind: 'closed'; readonly system?: OsRelease; readonly reason: SkipReason; readonly due?: PendingUpdateSummary };
 
 export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
@@ -91,12 +94,12 @@ export function summarizePendingUpdates({
   return { packages: pending.changes.length, security: countSecurityUpdates(pending), restartDue: restart.length > 0 };
 }
 
-/** The guest agent of a VM answers some 100 s after its start. */
+/** A VM's guest agent may need about 100 seconds after boot before it responds. */
 const agentBootGraceS = 180;
 
 const quickDisconnectMs = 10_000;
 
-/** @param stop ends the wait for the agent of a booting VM; without it there is no wait */
+/** @param stop If it is given, a booting VM's guest agent is awaited until this signal aborts. */
 export async function inspectMachine(
   machine: MachineToPatch,
   seen: ClusterState,
@@ -113,7 +116,7 @@ export async function inspectMachine(
       return await inspectReachableMachine(machine, host, { ports, config: getEffectiveMachineConfig(machine, config) });
     } catch (error) {
       if (!(error instanceof ShellError)) throw error;
-      // A connection that breaks once does not cost a machine its updates; one that hangs would hang again.
+      // A connection that dropped quickly is retried once. One that hung is not, because it would only hang again.
       if (tries === 1 && error.kind === 'no-answer' && ports.clock.elapsed() - beganMs < quickDisconnectMs) continue;
       if (stop?.aborted !== false || !(await isBooting(error, host, ports)))
         return skipMachine(`cannot connect: ${error.detail}`, suggestGuestAccessFix(guest, error));
@@ -126,12 +129,12 @@ function skipMachine(why: string, lift?: string, system?: OsRelease): MachineIns
   return { kind: 'closed', reason: { why, ...omitUndefined({ lift }) }, ...omitUndefined({ system }) };
 }
 
-/** The name of the machine is printed before the reason. */
+/** Reports already print the machine's name in front of the reason. */
 function stripHostPrefix(why: string, { name }: Host): string {
   return why.startsWith(`${name}: `) ? why.slice(name.length + 2) : why;
 }
 
-/** @throws ShellError if it cannot be reached */
+/** @throws ShellError if the machine cannot be reached. */
 async function inspectReachableMachine(
   machine: MachineToPatch,
   host: Host,
@@ -155,7 +158,7 @@ async function inspectReachableMachine(
   );
   const full = findFullFileSystem(all.known ? all.value.room : valueOrDefault(said.room, []), config.limits);
   if (!all.known && full !== undefined) return { kind: 'closed', system, reason: full };
-  // Somebody else installs packages now: its turn waits for that. Until then apt may report conflicts.
+  // If another process is installing packages, the machine's turn waits for it. Until it finishes, apt may report conflicts.
   const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(said.audit, ''));
   if (!all.known && isBusy)
     return skipMachine(describeRunningInstall(valueOrDefault(said.audit, '')), 'wait until that is over, then: proxroll run', system);
@@ -164,7 +167,8 @@ async function inspectReachableMachine(
   if (!all.known) return skipMachine(stripHostPrefix(all.why, host), undefined, system);
   const { pending, kernels } = all.value;
   const restart = listDueRestartReasons(all.value, guest?.kind);
-  // With `upgrade: security` the chosen packages may come from the next release without the one that carries its version.
+  // With `upgrade: security`, the selected packages may come from the next release without including the package that carries the release
+  // version.
   const offered = [...pending.changes, ...valueOrDefault(available, emptyPackageSet).changes];
   const reason = full ?? findSkipReason({ ...all.value, offered, audit: isBusy ? '' : all.value.audit, nowMs: ports.clock.now() }, config);
   if (reason !== undefined) return { kind: 'closed', system, reason, due: summarizePendingUpdates({ pending, restart }) };
@@ -188,7 +192,7 @@ async function inspectReachableMachine(
   };
 }
 
-/** Only a VM that `guests.patch` names, with its ssh. */
+/** The guest agent is installed only in VMs that have an `ssh` login under `guests.patch`. */
 async function needsGuestAgent(guest: GuestFacts | undefined, on: HostShell, config: Config): Promise<boolean> {
   if (guest?.kind !== 'qemu' || !guest.config.known || findGuestConfigByVmid(config, guest.vmid)?.ssh === undefined) return false;
   return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(on, guestAgentInstalledQuery), true);
@@ -196,9 +200,9 @@ async function needsGuestAgent(guest: GuestFacts | undefined, on: HostShell, con
 
 interface SkipFacts {
   readonly pending: PackageSet;
-  /** Everything that its repositories offer, including what the configuration leaves out. */
+  /** This is everything that the repositories offer, including updates that the configuration leaves out. */
   readonly offered: PackageSet['changes'];
-  /** Unfinished packages, if nobody is working on them. */
+  /** This is dpkg's report of unfinished packages. It is empty while another process is still working on them. */
   readonly audit: string;
   readonly hold: readonly HoldFacts[];
   readonly kernels: readonly string[];
@@ -206,7 +210,7 @@ interface SkipFacts {
   readonly nowMs: number;
 }
 
-/** @returns nothing if it may be patched */
+/** Returns `undefined` if the machine may be patched. */
 function findSkipReason(
   { pending, offered, audit, hold, kernels, room, nowMs }: SkipFacts,
   { allow_removals, limits }: Config,
@@ -235,7 +239,7 @@ function describeRunningInstall(audit: string): string {
   return `its packages are being changed just now${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
 }
 
-/** @returns why it is skipped if it is another product than the configuration says */
+/** Returns a skip reason if the machine is a different appliance than the configuration says. */
 function findApplianceMismatch(wanted: Appliance | undefined, found: string | undefined): SkipReason | undefined {
   if (wanted?.name === found) return undefined;
   if (wanted !== undefined)
@@ -294,7 +298,6 @@ async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports'
   };
 }
 
-/** For systems without apt. */
 async function queryNonAptPackages(other: NonAptSystem, host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
   const { pending, changed, kernels, room } = await other.readPackages({ shell: ports.shell, host });
   const wanted = mapQueryResult(pending, (set): PackageSet => {
@@ -305,7 +308,7 @@ async function queryNonAptPackages(other: NonAptSystem, host: Host, { ports, con
   return { pending: wanted, changed, kernels, room, audit: knownValue(''), asked: knownValue([]) };
 }
 
-/** Applies `upgrade` of the configuration. */
+/** Narrows the pending updates to those that the `upgrade` setting selects. */
 async function applyUpgradeScope(
   pending: QueryResult<PackageSet>,
   host: Host,
@@ -317,7 +320,6 @@ async function applyUpgradeScope(
   return (await runQueries({ shell: ports.shell, host }, { set: partialUpgradeSimulationQuery(chosen) })).set;
 }
 
-/** How to make the machine reachable. */
 export function suggestGuestAccessFix(
   guest: Pick<GuestFacts, 'vmid' | 'node'> | undefined,
   { message }: Pick<ShellError, 'message'>,
@@ -327,7 +329,7 @@ export function suggestGuestAccessFix(
   if (/No QEMU guest agent configured/.test(message))
     return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in it; then shut it down and start it`;
   if (/guest agent is not running/.test(message)) return 'in it: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
-  // Source: qga/main.c and qapi of QEMU; Fedora and its relatives forbid it by default.
+  // Fedora and its relatives disable guest-exec by default. Source: qga/main.c and qapi in QEMU.
   if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; to allow guest-exec is not enough where SELinux is enforcing`;
   return undefined;
 }
@@ -336,7 +338,7 @@ const noSystemdFix = 'replace an application container with one from a newer ima
 
 const useSshFix = 'name its ssh in the configuration: ssh: USER@ADDRESS';
 
-/** SELinux lets the guest agent run neither dnf nor rpm (domain `virt_qemu_ga_t`, fedora-selinux, virt.te). */
+/** SELinux lets the guest agent run neither dnf nor rpm. Source: the domain `virt_qemu_ga_t` in virt.te of fedora-selinux. */
 function isBlockedBySelinux({ through, ssh }: Host, why: string): boolean {
   return through?.kind === 'qemu' && ssh === undefined && /permission denied/i.test(why);
 }

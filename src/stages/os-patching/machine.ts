@@ -1,4 +1,4 @@
-/** A machine that is not a node, and how it is reached. */
+/** Describes a guest or another machine that is not a node, and how to reach it. */
 import {
   applyMachineSettings,
   findMachineConfigByVmid,
@@ -15,22 +15,22 @@ import type { Host } from '../../ports/shell.ts';
 import { getGuestHost } from '../../engine/machines/guest-host.ts';
 
 export interface MachineToPatch {
-  /** In steps and reports. */
+  /** Steps and reports show the machine under this title. */
   readonly title: string;
-  /** The name that other machines may use. */
+  /** Other machines may refer to it by this hostname. */
   readonly name: string;
   readonly settings: MachineSettings;
   readonly guest?: GuestFacts;
   readonly product?: Appliance;
 }
 
-/** Updated as a whole by its maker. */
+/** An appliance is a system that its vendor updates as a whole. */
 export interface Appliance {
-  /** As `detectAppliance` returns it. */
+  /** This is the name that is detected on the machine itself. */
   readonly name: string;
 }
 
-/** By `kind` in the configuration. */
+/** The keys are the values of `kind` in the configuration. */
 export const appliancesByKind: Readonly<Partial<Record<MachineConfig['kind'], Appliance>>> = {
   pbs: { name: 'Proxmox Backup Server' },
   omv: { name: 'OpenMediaVault' },

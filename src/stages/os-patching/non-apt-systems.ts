@@ -1,4 +1,4 @@
-/** Systems without apt, and how they are patched. */
+/** Describes how systems that do not use apt are inspected and patched. */
 import {
   apkRefreshArgv,
   apkSimulationQuery,
@@ -27,12 +27,12 @@ import { findFailureCause } from '../../clients/core/failure-cause.ts';
 import { removeDetachedJobCommand, detachedJobLogQuery, detachedJobStateQuery, startDetachedJobCommand } from './clients/detached-job.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../debian/systemd-job.ts';
 
-/** Long work in a guest, which runs on without a connection: a systemd unit, or a process if there is no systemd. */
+/** Runs a long command so that it survives a lost connection: as a systemd unit, or as a detached process if there is no systemd. */
 export interface BackgroundJobRunner {
-  /** No effect while it runs. */
+  /** Does nothing if the job is already running. */
   start(on: HostShell, name: string, argv: Argv): Promise<void>;
   state(on: HostShell, name: string): Promise<SystemdJobState>;
-  /** After its end. */
+  /** Removes what is left of a finished job. */
   drop(on: HostShell, name: string, ended: 'succeeded' | 'failed'): Promise<void>;
 }
 
@@ -61,13 +61,12 @@ const detachedJobRunner: BackgroundJobRunner = {
 };
 
 export interface NonAptSystem {
-  /** From `ID` and `ID_LIKE` of its os-release. */
+  /** This is matched against `ID` and `ID_LIKE` in `/etc/os-release`. */
   readonly family: string;
   readonly tool: 'dnf' | 'apk';
-  /** Whether it marks security updates. */
   readonly marksSecurityUpdates: boolean;
   readonly jobs: BackgroundJobRunner;
-  /** Whether its jobs are systemd units. */
+  /** This is set if the system's jobs run as systemd units. */
   readonly needsSystemd: boolean;
   readonly refreshArgv: Argv;
   upgradeArgv(set: PackageSet): Argv;
@@ -76,9 +75,9 @@ export interface NonAptSystem {
 
 export interface NonAptPackageState {
   readonly pending: QueryResult<PackageSet>;
-  /** Installed since its last start. */
+  /** These packages were installed since the last boot. */
   readonly changed: QueryResult<readonly string[]>;
-  /** Packages with the running kernel. */
+  /** These packages contain the running kernel. */
   readonly kernels: QueryResult<readonly string[]>;
   readonly room: QueryResult<readonly FileSystemFacts[]>;
 }
@@ -134,21 +133,21 @@ const alpine: NonAptSystem = {
   needsSystemd: false,
   refreshArgv: apkRefreshArgv(),
   upgradeArgv: apkUpgradeArgv,
-  // apk does not record when packages were installed.
+  // apk does not record when packages were installed, so `changed` is always empty.
   readPackages: async (on) => {
     const { running, ...said } = await runQueries(on, {
       pending: apkSimulationQuery,
       room: posixDiskSpaceQuery,
       running: runningKernelQuery,
     });
-    // `6.12.8-0-lts` is from linux-lts.
+    // The suffix of the release names the package: `6.12.8-0-lts` comes from `linux-lts`.
     return { ...said, changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
   },
 };
 
 export const nonAptSystems: readonly NonAptSystem[] = [fedora, alpine];
 
-/** Systems whose updates are only counted; their owner installs them. */
+/** On these systems proxroll only counts the pending updates. The administrator installs them. */
 export const countOnlySystems: readonly { readonly family: string; readonly upgrade: string; readonly query: Query<number> }[] = [
   { family: 'arch', upgrade: 'pacman -Syu', query: pacmanUpdateCountQuery },
   { family: 'suse', upgrade: 'zypper update', query: zypperUpdateCountQuery },

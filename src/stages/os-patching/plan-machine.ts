@@ -1,4 +1,4 @@
-/** The steps for one machine that is not a node: packages, a restart if needed, and checks. Pure. */
+/** Plans the turn of a guest or another machine: its packages, a restart if one is needed, and the verification. Nothing here does I/O. */
 import { packageNeedsReboot } from '../../clients/apt/dpkg.ts';
 import type { Config } from '../../config/schema.ts';
 import { pluralize } from '../../model/text/format.ts';
@@ -9,20 +9,23 @@ import { createMachineStep, type MachineStepHandler } from '../../engine/run-con
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
 
-/** Packages of systems without dpkg. Source: needs_restarting.py of dnf-plugins-core; Alpine's kernels and C library. */
+/**
+ * These packages need a restart on systems without dpkg. Source: needs_restarting.py in dnf-plugins-core, plus Alpine's kernels and C
+ * library.
+ */
 const nonDpkgRestartPattern =
   /^(kernel(-core|-rt)?|glibc|linux-firmware|systemd|dbus(-broker|-daemon)?|microcode_ctl|musl|openrc|linux-(lts|virt|stable|rpi))$/;
 const kernelImagePattern = /^(linux-image|proxmox-kernel|pve-kernel)-\d/;
 
-/** @param kernels packages with a kernel */
+/** @param kernels The installed packages that are known to contain a kernel. */
 export function isKernelImagePackage(name: string, kernels: readonly string[]): boolean {
   return kernels.includes(name) || kernelImagePattern.test(name);
 }
 
-/** A container uses the kernel of its node. */
+/** A container uses the kernel of its node, so these packages never make it restart. */
 const hostKernelPattern = /^linux-image-|firmware|microcode|zfs|^kernel|^linux-|^(proxmox|pve)-kernel/;
 
-/** @param kernels packages with a kernel @returns packages that need a restart */
+/** @param kernels The installed packages that are known to contain a kernel. */
 export function filterPackagesNeedingRestart(
   names: readonly string[],
   kind: GuestFacts['kind'] | undefined,
@@ -35,11 +38,11 @@ export function filterPackagesNeedingRestart(
   );
 }
 
-/** What a machine reports about the packages that are installed in it. */
+/** A machine reports these facts about its installed packages. */
 export interface RestartFacts {
-  /** The packages that created `/run/reboot-required`. */
+  /** These packages created `/run/reboot-required`. */
   readonly asked: readonly string[];
-  /** The packages installed since its last start. */
+  /** These packages were installed since the last boot. */
   readonly changed: readonly string[];
   readonly kernels: readonly string[];
 }
@@ -53,7 +56,11 @@ export function listDueRestartReasons({ asked, changed, kernels }: RestartFacts,
   ];
 }
 
-/** @param due why a restart is already needed @returns why it restarts; empty if it does not */
+/**
+ * Returns why the machine needs a restart after its upgrade, or an empty list if it needs none.
+ *
+ * @param due The reasons for a restart that is already due.
+ */
 export function listMachineRestartReasons(
   { changes }: PackageSet,
   due: readonly string[],
@@ -85,29 +92,29 @@ type StepWord =
 export interface MachinePlanInput {
   readonly tool: 'apt' | 'dnf' | 'apk';
   readonly pending: PackageSet;
-  /** Why a restart is already needed. */
+  /** A restart is already due for these reasons. */
   readonly restart: readonly string[];
-  /** Packages with a kernel. */
+  /** These installed packages contain a kernel. */
   readonly kernels: readonly string[];
   readonly snapshot: boolean;
-  /** What others lose during its restart. */
+  /** Other machines lose these services while this one restarts. */
   readonly needed: readonly string[];
-  /** The quorum device of the cluster runs on it. */
+  /** The cluster's quorum device runs on this machine. */
   readonly isVoting?: boolean;
-  /** Lower ones go first. */
+  /** Machines in lower waves are patched first. */
   readonly wave: number | undefined;
-  /** It is a VM that gets its guest agent with its restart. */
+  /** The machine is a VM that gets the guest agent together with its next restart. */
   readonly lacksAgent?: boolean;
   readonly isUnattended?: boolean;
-  /** What is done about that. */
+  /** This setting says what to do if unattended-upgrades is active on the machine. */
   readonly unattended?: Config['unattended_upgrades'];
-  /** What is deleted afterwards. */
+  /** This setting says what to remove after the upgrade. */
   readonly cleanUp?: Config['clean_up'];
 }
 
-/** Additional steps of some machines. */
+/** A stage can insert these steps into a machine's turn. */
 export interface ExtraMachineSteps {
-  /** Before anything changes. */
+  /** These steps run before anything is changed. */
   readonly before?: readonly ExtraMachineStep[];
   readonly afterUpgrade?: readonly ExtraMachineStep[];
   readonly afterRestart?: readonly ExtraMachineStep[];
@@ -121,7 +128,7 @@ export interface ExtraMachineStep {
   readonly dependants?: readonly DependentGuest[];
 }
 
-/** @returns nothing if there is nothing to do */
+/** Returns `undefined` if the machine needs neither packages nor a restart. */
 export function planMachineTurn(
   stage: string,
   machine: MachineToPatch,
@@ -214,19 +221,19 @@ export function planMachineTurn(
   };
 }
 
-/** Two stay: the one that runs, and the one before. */
+/** The clean-up keeps two kernels, the running one and the previous one, so it has work only if there are more. */
 function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]): boolean {
   return (
     new Set([...kernels, ...changes.map(({ name }) => stripArchitecture(name))].filter((name) => kernelImagePattern.test(name))).size > 2
   );
 }
 
-/** For a container under HA, the shutdown goes to the HA manager, which may start it again too early. */
+/** proxroll does not restart an HA container, because the shutdown goes through the HA manager, which may start it again too early. */
 export function isRestartedByHa({ guest }: MachineToPatch): boolean {
   return guest?.kind === 'lxc' && guest.ha !== undefined;
 }
 
-/** In each wave, machines that others need come first. */
+/** Within each wave, the machines that others depend on come first. */
 export function sortMachinesByWave(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const waveOf = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
   const lastOf = ({ alone }: PlannedMachine): number => (alone === true ? 0 : 1);

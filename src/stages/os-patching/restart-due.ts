@@ -19,7 +19,8 @@ import { nonAptSystems } from './non-apt-systems.ts';
 import { listDueRestartReasons } from './plan-machine.ts';
 
 /**
- * @returns the reasons, or an empty list if no restart is due.
+ * Returns an empty list if no restart is due.
+ *
  * @throws UnreadableStateError, ShellError
  */
 export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-/** A device over ssh, for one that does not listen to its controller. */
+/** Reaches a UniFi device over SSH, for when it does not respond to its controller. */
 import { uptimeQuery } from '../../clients/linux/host.ts';
 import { tryQuery } from '../../clients/core/query.ts';
 import { listUnifiControllers } from '../../config/machine-settings.ts';
@@ -9,7 +9,10 @@ import { ShellError, type Host } from '../../ports/shell.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { mutatingCommand, runOrThrow, commandTimeoutsMs, type HostShell } from '../../clients/core/command.ts';
 
-/** @returns nothing without a login. Consoles have one of their own, and not that of the site's devices. */
+/**
+ * Returns `undefined` if there is no SSH login for the device. A console never has one, because it does not accept the site's device
+ * credentials.
+ */
 export function getDeviceSshHost(controller: string, device: NetworkDevice, { config, logins = {} }: Runtime): Host | undefined {
   const [, { ssh } = {}] = listUnifiControllers(config).find(([name]) => name === controller) ?? [];
   const { name, kind, address, hostKey } = device;
@@ -19,22 +22,22 @@ export function getDeviceSshHost(controller: string, device: NetworkDevice, { co
   return { name, own: false, ssh: { user: ssh.user, address, device: omitUndefined({ password, hostKey }) } };
 }
 
-/** What to do about a device that has to be restarted by hand, as there is no login. */
+/** Returns the advice for a device that must be restarted by hand because no SSH login is configured. */
 export function formatManualRestartFix(controller: string): string {
   return `switch it off and on, or let proxroll restart it over ssh (machines.${controller}.ssh)`;
 }
 
-/** Since when it runs, in seconds since the epoch. */
+/** Returns the boot time in seconds since the epoch. */
 export async function readDeviceBootTimeS(host: Host, { ports: { shell, clock } }: Pick<Runtime, 'ports'>): Promise<QueryResult<number>> {
   return mapQueryResult(await tryQuery({ shell, host }, uptimeQuery), (uptimeS) => clock.now() / 1000 - uptimeS);
 }
 
-/** @throws ShellError, CommandFailedError if it was not told */
+/** @throws ShellError or CommandFailedError if the device did not receive the command. */
 export async function restartDeviceOverSsh(at: HostShell): Promise<void> {
   try {
     await runOrThrow(at, mutatingCommand(commandTimeoutsMs.file, 'reboot'));
   } catch (error) {
-    // It may go down before it answers.
+    // The device may go down before it can respond.
     if (!(error instanceof ShellError) || error.kind !== 'no-answer') throw error;
   }
 }

@@ -1,4 +1,4 @@
-/** All devices of the configured controllers. Changes nothing. */
+/** Lists the devices of the configured UniFi controllers, without changing anything. */
 import { listUnifiControllers, type UnifiControllerConfig } from '../../config/machine-settings.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { ListedDevice, UnreachableController, NetworkDevice } from '../../model/network/network-device.ts';
@@ -11,7 +11,7 @@ export interface UnifiDeviceList {
   readonly silent: readonly UnreachableController[];
 }
 
-/** @param only this controller */
+/** @param only Limits the list to the controller with this name. */
 export async function listUnifiDevices(site: Runtime, seen: ClusterState, only?: string): Promise<UnifiDeviceList> {
   const devices: ListedDevice[] = [];
   const silent: UnreachableController[] = [];

@@ -1,4 +1,6 @@
-/** What would be disconnected while a device restarts: nodes from each other, guests from their disks. Pure. */
+/**
+ * Works out whether restarting a network device would cut nodes off from each other, or guests off from their disks. Nothing here does I/O.
+ */
 import { listRequiredStorages } from '../../gates/dependencies.ts';
 import { isKnownToBeRunning, formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
 import { filterAddressesInNetwork } from '../../model/network/address.ts';
@@ -8,24 +10,24 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkTopology, NodeCabling } from './topology.ts';
 
 export interface DeviceOutageImpact {
-  /** Nodes without this network meanwhile. */
+  /** These nodes lose this network while the device restarts. */
   readonly nodes: readonly string[];
-  /** Why the device must not restart. */
+  /** If this is set, the device must not be restarted. */
   readonly blocker?: SkipReason;
-  /** The controller's list may be complete later. */
+  /** The blocker may go away once the controller's client list is complete. */
   readonly isTransient?: true;
 }
 
 type ClusterFacts = Pick<ClusterState, 'membership' | 'ha' | 'guests' | 'storages' | 'storageServers'>;
 
-/** Not connected to a device of this controller, so not affected. */
+/** Machines in this partition are not connected to any device of this controller, so the restart does not affect them. */
 const otherNetwork = 'elsewhere';
-/** On the side of the gateway. */
+/** Machines in this partition can still reach the gateway. */
 const gatewaySide = 'outside';
 
 export function assessDeviceOutage(device: string, network: NetworkTopology, seen: ClusterFacts): DeviceOutageImpact {
   const { nodes, devices, wired } = network;
-  // Nobody is listed on a device that its controller does not hear of.
+  // The controller lists no clients for a device that it has lost contact with, so such a device may carry anything.
   const isAway = devices.find(({ mac }) => mac === device)?.condition.is === 'away';
   const carries = isAway || wired.some(({ at }) => at === device || listUplinkChain(at, devices).includes(device));
   if (!carries) return { nodes: [] };
@@ -34,7 +36,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, see
       nodes: [],
       blocker: { why: `it is not known which nodes are connected to it: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
     };
-  /** Machines with the same value can still reach each other. */
+  /** Machines in the same partition can still reach each other during the restart. */
   const partOf: GetPartition = (mac) => {
     const at = wired.find((one) => one.mac === mac)?.at;
     if (at === undefined) return otherNetwork;
@@ -55,8 +57,8 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, see
 type GetPartition = (mac: string | undefined) => string;
 
 /**
- * A controller may omit a machine although its port is up, and lists it late after its link was down. So a connected link that is not listed may be
- * on this device. Only if no node is listed, the cluster has another network.
+ * A controller may omit a machine whose port is up, and is slow to list one after its link was down. An unlisted link may therefore run
+ * through this device. Only if no node at all is listed is the cluster assumed to use another network.
  */
 function isolateUnlistedLinks(partOf: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeCabling[]): GetPartition {
   const isListed = (mac: string | undefined) => wired.some((one) => one.mac === mac);
@@ -73,7 +75,7 @@ function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkT
   };
 }
 
-/** None of its listed links leads to the gateway. */
+/** A node loses the network if none of its listed interfaces still leads to the gateway. */
 function losesNetwork({ interfaces }: NodeCabling, partOf: GetPartition): boolean {
   const parts = interfaces.map(({ mac }) => partOf(mac)).filter((part) => part !== otherNetwork);
   return parts.length > 0 && !parts.includes(gatewaySide);
@@ -102,13 +104,13 @@ function findQuorumRisk(nodes: readonly NodeCabling[], partOf: GetPartition, { m
   return { why: `${fenced.join(', ')} would lose the cluster and be fenced, with the guests that run there`, lift: secondLinkFix };
 }
 
-/** Its watchdog is active while its LRM is, which lasts for minutes after its last guest has gone. */
+/** A node's watchdog is armed while its HA resource manager (LRM) is active, which lasts for minutes after its last HA guest has left. */
 function hasActiveWatchdog(node: string, ha: Extract<ClusterFacts['ha'], { known: true }>['value']): boolean {
   if (ha.kind === 'unused') return false;
   return ha.nodes[node]?.lrmState === 'active' || ha.services.some((one) => one.node === node && one.requested !== 'ignored');
 }
 
-/** Many guests report an error if a disk does not answer for minutes. */
+/** Many guests report I/O errors if a disk does not respond for minutes. */
 function findStorageRisk(
   nodes: readonly NodeCabling[],
   partOf: GetPartition,

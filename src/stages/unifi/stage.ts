@@ -1,4 +1,6 @@
-/** UniFi devices, patched last and one at a time: first those that no other device depends on, the controller at the end. */
+/**
+ * This stage updates UniFi devices one at a time. It starts with the devices that no other device depends on and ends with the controller.
+ */
 import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/web-service.ts';
 import { assertUnifiSiteWritable } from './clients/site-api.ts';
 import { listUnifiControllers, type UnifiControllerConfig } from '../../config/machine-settings.ts';
@@ -21,7 +23,7 @@ import { getDeviceSshHost, readDeviceBootTimeS, formatManualRestartFix } from '.
 const name = 'unifi';
 const steps = { backup: backUpControllerHandler, calm: waitForIdleNetworkHandler, restart: restartDeviceHandler };
 
-/** @returns the network, or why it is not known */
+/** Returns a skip reason if the controller cannot be queried. */
 export async function discoverUnifiNetwork(controller: string, seen: ClusterState, site: Runtime): Promise<NetworkTopology | SkipReason> {
   const session = getControllerSession(controller, site);
   if (session === undefined) return { why: 'what opens it cannot be read', lift: 'proxroll config check' };
@@ -85,7 +87,10 @@ async function getDeviceSkipReason(
   return against;
 }
 
-/** Whether a device without a connection to its controller can be restarted over ssh. It is not known which machines are connected to such a switch. */
+/**
+ * Checks whether a device that has lost contact with its controller can be restarted over SSH. Only access points qualify, because nobody
+ * knows what is plugged into a disconnected switch.
+ */
 async function findSshRestartBlocker(
   controller: string,
   device: NetworkDevice,
@@ -102,7 +107,7 @@ async function findSshRestartBlocker(
     : { why: `${why}, and ssh does not get in: ${started.why}`, lift: 'switch it off and on, or take it out of the configuration' };
 }
 
-/** A console updates itself, with all that runs on it. */
+/** proxroll never installs a console's firmware, because that also updates every application running on it. */
 function getFirmwareToInstall({ kind, newer, condition }: NetworkDevice, { action }: UnifiControllerConfig): string | undefined {
   return action === 'restart' || kind === 'console' || condition.is === 'away' ? undefined : newer;
 }
@@ -145,7 +150,7 @@ function planDevice(
   };
 }
 
-/** A firmware counts as one package. */
+/** A pending firmware update is counted as one package. */
 function toMachineCondition(machine: string, { newer, version, startedAtS }: NetworkDevice): MachinePatchStatus {
   return {
     machine,
@@ -199,7 +204,7 @@ export const unifiStage: MachineStage = {
     },
 };
 
-/** If a device has failed, others of the same model are skipped. */
+/** Once a device has failed, other devices of the same model are skipped. */
 function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: RunContext): string | undefined {
   const { nodesDone, plan } = context.state();
   const modelOf = (machine: string): string | undefined => plan?.machines?.find((track) => track.node === machine)?.steps[0]?.device?.model;

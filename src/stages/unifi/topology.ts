@@ -1,4 +1,4 @@
-/** A network as its controller knows it now: its devices, and where the nodes of the cluster are plugged in. */
+/** Reads a controller's devices and finds out where the cluster's nodes are plugged in. */
 import { buildNodeHost } from '../../clients/core/command.ts';
 import { cephNetworksQuery } from '../../clients/proxmox/ceph.ts';
 import { corosyncMembersQuery } from '../../clients/proxmox/cluster/corosync-config.ts';
@@ -17,16 +17,16 @@ export interface NetworkTopology {
   readonly devices: readonly NetworkDevice[];
   readonly wired: readonly WiredClient[];
   readonly nodes: QueryResult<readonly NodeCabling[]>;
-  /** Networks of Ceph; empty without Ceph. */
+  /** The list is empty if the cluster does not use Ceph. */
   readonly cephNetworks: readonly string[];
 }
 
-/** With the hardware addresses that switches see. */
+/** Describes a node by the MAC addresses that switches see. */
 export interface NodeCabling {
   readonly name: string;
   readonly votes: number;
   readonly interfaces: readonly Omit<NetworkInterface, 'addresses'>[];
-  /** The hardware address of each link of corosync; nothing if it is unknown or not connected. Empty on a lone node. */
+  /** Each corosync link has its MAC address here, or `undefined` if that is unknown or the link is down. A standalone node has no links. */
   readonly links: readonly (string | undefined)[];
 }
 
@@ -68,7 +68,7 @@ async function readNodeCabling(
     const { votes = 1, addresses = [] } = members.value.find((member) => member.name === name) ?? {};
     const behind = (wanted: string): string | undefined =>
       interfaces.value.find((link) => link.addresses.includes(wanted) || (wanted === name && link.addresses.includes(address ?? '')))?.mac;
-    // If a switch is off, its controller may omit the machines on it. corosync knows which links still work.
+    // A controller may omit the machines on a switch that is off, so corosync is asked which links still work.
     const isConnected = (link: number): boolean => connected.known && (connected.value === 'untold' || connected.value.has(link));
     const links = addresses.map((wanted, link) => (wanted !== undefined && isConnected(link) ? behind(wanted) : undefined));
     found.push({ name, votes, interfaces: interfaces.value, links });
@@ -79,7 +79,7 @@ async function readNodeCabling(
 /** One session for each controller, because it blocks frequent logins. */
 const sessions = new WeakMap<NonNullable<Runtime['logins']>, Map<string, UnifiController>>();
 
-/** @param name under `machines` @returns nothing if its login could not be read */
+/** Returns `undefined` if the credentials of the controller `machines.NAME` could not be read. */
 export function getControllerSession(name: string, { config, logins, ports }: Runtime): UnifiController | undefined {
   const login = logins?.[`machines.${name}`];
   const [, said] = listUnifiControllers(config).find(([other]) => other === name) ?? [];

@@ -1,30 +1,33 @@
 /**
- * A CA: it gets a request on stdin and prints the certificate. Its key never leaves its machine, and only a separate user can read it. Output before
- * the first certificate is ignored (openssl 3.5 prints its check of the request there).
+ * Runs a CA that reads a request from stdin and prints the certificate. The CA's key never leaves its machine, and only a dedicated user
+ * can read it. Output before the first certificate is ignored, because openssl 3.5 prints its check of the request there.
  */
 import type { Argv } from '../../../ports/shell.ts';
 import { CommandFailedError, summarizeCommandOutput, runOrThrow, readOnlyCommand, type HostShell } from '../../../clients/core/command.ts';
 
-/** Separates the new certificate from the CA certificate. */
+/** This line separates the new certificate from the CA certificate in the output. */
 const caCertificateMarker = 'proxroll: authority';
 
-/** `runuser` keeps the home folder of the caller. */
+/** `runuser` keeps the caller's home folder, so the script switches to that of the CA's user. */
 const enterHomeScript = 'umask 077; HOME=$(getent passwd "$(id -un)" | cut -d: -f6); export HOME; cd "$HOME" || exit 1';
 const scriptPrologue = [enterHomeScript, `d=$(mktemp -d) || exit 1; trap 'rm -rf "$d"' EXIT; cat >"$d/request"`];
 
-/** `$1`, `$2`: certificate and key of the CA. `$3`: days. `$4`: the file with the passphrase, or nothing. */
+/** The arguments are the CA's certificate, its key, the lifetime in days, and a passphrase file or an empty string. */
 export const opensslSignScript = [
   ...scriptPrologue,
   `printf '%s\\n' basicConstraints=critical,CA:FALSE keyUsage=critical,digitalSignature extendedKeyUsage=serverAuth \\`,
   '  subjectKeyIdentifier=hash authorityKeyIdentifier=keyid >"$d/kind"',
-  // Without a file, openssl must not ask for a passphrase.
+  // An empty passphrase keeps openssl from prompting when there is no passphrase file.
   'set -- "$1" "$2" "$3" "${4:+file:$4}"',
   'openssl x509 -req -in "$d/request" -CA "$1" -CAkey "$2" -passin "${4:-pass:}" -days "$3" -sha256 \\',
   '  -set_serial "0x$(openssl rand -hex 16)" -copy_extensions copy -extfile "$d/kind" || exit',
   `echo '${caCertificateMarker}'; cat "$1"`,
 ].join('\n');
 
-/** `$1`, `$2`: the provisioner, and the file with its password. `$3`: days. Debian also has a physics simulator named `step`. */
+/**
+ * The arguments are the provisioner, its password file, and the lifetime in days. The script checks which `step` is installed, because
+ * Debian ships a physics simulator of the same name.
+ */
 export const stepCaSignScript = [
   ...scriptPrologue,
   `step version 2>&1 | grep -qi smallstep || { echo 'step is missing, or another program than the one of smallstep' >&2; exit 1; }`,
@@ -32,26 +35,30 @@ export const stepCaSignScript = [
   `cat "$d/issued"; echo '${caCertificateMarker}'; step ca root`,
 ].join('\n');
 
-/** `$1`: the CA certificate. */
+/** The only argument is the path of the CA certificate. */
 export const opensslRootScript = `${enterHomeScript}; cat "$1"`;
 export const stepCaRootScript = `${enterHomeScript}; step ca root`;
 
 export type CertificateAuthority =
   | { readonly kind: 'openssl'; readonly user: string; readonly certificate: string; readonly key: string; readonly passwordFile?: string }
   | { readonly kind: 'step'; readonly user: string; readonly provisioner: string; readonly passwordFile: string }
-  /** `root`: the CA certificate, because this program does not print it. */
+  /** `root` holds the CA certificate, because a custom command does not print it. */
   | { readonly kind: 'command'; readonly command: Argv; readonly root: string };
 
 export interface IssuedCertificate {
-  /** With the certificates between it and the root. */
+  /** The PEM text includes the intermediate certificates. */
   readonly certificate: string;
   readonly root: string;
 }
 
-/** The CA may be on the network. */
+/** The timeout is generous, because the signing tool may contact a CA over the network. */
 const signTimeoutMs = 60_000;
 
-/** @returns its output, not checked yet @throws CommandFailedError with its reason, ShellError */
+/**
+ * Returns what the CA printed. The caller still has to validate it.
+ *
+ * @throws CommandFailedError, ShellError
+ */
 export async function signCertificateRequest(
   on: HostShell,
   authority: CertificateAuthority,
@@ -66,24 +73,23 @@ export async function signCertificateRequest(
   return { certificate: begins === -1 ? '' : issued.slice(begins), root: authority.kind === 'command' ? authority.root : root };
 }
 
-/** Signs nothing. */
 export async function readCaCertificate(on: HostShell, authority: CertificateAuthority): Promise<string> {
   if (authority.kind === 'command') return authority.root;
   const script = authority.kind === 'openssl' ? [opensslRootScript, 'root', authority.certificate] : [stepCaRootScript];
   return runOrThrow(on, readOnlyCommand(signTimeoutMs, 'runuser', '-u', authority.user, '--', 'sh', '-c', ...script));
 }
 
-/** Positions in openssl's source, and choices that step has made. */
+/** Matches lines that explain nothing: positions in openssl's source code, and `step` confirming its choices. */
 const noiseLinePattern = /^[0-9A-F]{8,}:error:|^\u2714 |^Re-run with /;
 
-/** step names its own options, which the reader has not typed. */
+/** These errors of `step` name command-line flags that the administrator never typed, so they are reworded. */
 const stepErrorTranslations: readonly (readonly [said: RegExp, means: string])[] = [
-  // The name of the option differs between releases.
+  // The name of the flag differs between releases.
   [/^invalid value '(.*)' for flag '--(?:issuer|provisioner)'$/, 'it has no provisioner $1'],
   [/^flag '--ca-url' is required .*/, 'step ca bootstrap has not been run for its user'],
 ];
 
-/** The line that tells a person what to fix. step prints colours even without a terminal. */
+/** Picks the line of stderr that says what to fix. Colour codes are removed, because `step` prints them even without a terminal. */
 export function explainSigningFailure({ answer }: Pick<CommandFailedError, 'answer'>): string {
   const lines = answer.stderr
     .replaceAll(/\u001b\[[\d;]*m/g, '')

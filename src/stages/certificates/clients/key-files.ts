@@ -1,6 +1,6 @@
 /**
- * Key and certificate in files. The next pair is beside them under hidden names, which servers that read whole folders ignore, and so is the old one
- * until the new one is checked.
+ * Manages a key and certificate on disk. The next pair and, until that is verified, the previous pair are stored beside them as hidden
+ * files, which servers that load a whole folder ignore.
  */
 import { isIP } from 'node:net';
 import { parseSubjectAltNames, buildCertificateSubject, type SigningRequest } from '../x509.ts';
@@ -10,9 +10,9 @@ import { rawQuery, runQuery, nonEmptyLines, textQuery, optionalFileQuery, type Q
 
 export interface KeyFiles {
   readonly certificate: string;
-  /** The same path if one file has both, the certificate first. */
+  /** This equals `certificate` if one file holds both, with the certificate first. */
   readonly key: string;
-  /** Owner of new files; root if missing. */
+  /** New files belong to this user, or to root if it is not set. */
   readonly owner?: string;
 }
 
@@ -23,14 +23,15 @@ function getGenerationPath(path: string, which: KeyPairGeneration): string {
   return which === 'now' ? path : `${path.slice(0, at)}.${path.slice(at)}.proxroll-${which}`;
 }
 
-/** A separate file if key and certificate share one. */
+/** The new key always gets a file of its own, even if key and certificate will share one. */
 function getNextKeyPath({ key, certificate }: KeyFiles): string {
   return getGenerationPath(key === certificate ? `${key}.key` : key, 'next');
 }
 
 /**
- * Opens `$1` as descriptor 3. Its folder may belong to the user of a service, who could set a link to any file: so a link counts only if root made
- * it, or the owner of its target. The opened file is compared afterwards, because a link may be changed at any time.
+ * This shell function opens `$1` as descriptor 3. The folder may belong to a service user, who could plant a symlink to any file, so a link
+ * is followed only if it belongs to root or to the owner of its target. The inode is compared after opening, because a link can be swapped
+ * at any time.
  */
 const safeOpenFunction = [
   'reach() {',
@@ -47,13 +48,17 @@ const safeOpenFunction = [
   '}',
 ].join('\n');
 
-/** Writes the content of `$1` into the existing file `$2`. */
+/** This shell function writes the content of `$1` into the existing file `$2`. */
 const safeCopyFunction = `${safeOpenFunction}\ncopy() { reach "$1"; exec 4<&3; reach "$2"; cat <&4 >/proc/self/fd/3; }`;
 
-/** `$1`: the file, followed by the command that creates a key. With `set -C` a shell does not overwrite a file. */
+/** The arguments are the key file and the command that generates the key. `set -C` keeps the shell from overwriting a file. */
 export const newKeyScript = 'umask 077; rm -f "$1"; set -C\nexec 3>"$1" || exit 1; shift; exec "$@" -keyout /proc/self/fd/3';
 
-/** @returns the request for the certificate of a new key @throws CommandFailedError, ShellError */
+/**
+ * Returns the signing request in PEM format.
+ *
+ * @throws CommandFailedError, ShellError
+ */
 export async function createKeyAndSigningRequest(on: HostShell, files: KeyFiles, names: readonly string[]): Promise<string> {
   const alternatives = names.map((name) => `${isIP(name) === 0 ? 'DNS' : 'IP'}:${name}`).join(',');
   const key = getNextKeyPath(files);
@@ -67,15 +72,15 @@ export async function createKeyAndSigningRequest(on: HostShell, files: KeyFiles,
   return printed.slice(Math.max(0, printed.indexOf('-----BEGIN')));
 }
 
-/** Prints only what is checked. */
+/** These options make openssl print only the parts of a request that are checked. */
 const requestPrintOptions = 'no_header,no_version,no_pubkey,no_signame,no_sigdump';
 
-/** openssl prints these lines before the contents. */
+/** openssl prints these headings even for a request that asks for nothing else. */
 const headings = new Set(['Attributes:', '(none)', 'Requested Extensions:']);
 
 /**
- * Parses a request with openssl, on a trusted machine. The request is first written again, so that the CA gets only what was checked. Its contents
- * are printed by a second call, because a name in it can imitate anything that would separate the two in one output.
+ * Parses a request with openssl on a trusted machine. The request is re-encoded first, so that the CA receives only what was checked. A
+ * second call prints its contents, because a name in the request could imitate any separator within a single output.
  *
  * @returns `undefined` if the request is invalid.
  */
@@ -105,7 +110,7 @@ export function signingRequestQuery(request: string): Query<SigningRequest | und
     requestPrintOptions,
   );
   return rawQuery({ ...command, stdin: request }, ({ exitCode, stdout }) => {
-    // Only the first line is the subject. A later one that looks like it is part of a name with a line break.
+    // Only the first line is the subject. A later line that looks like one comes from a name that contains a line break.
     const [first = '', ...lines] = nonEmptyLines(stdout).map((line) => line.trim());
     if (exitCode !== 0 || !first.startsWith('Subject:')) return undefined;
     const isNames = (line: string | undefined): boolean => line === 'X509v3 Subject Alternative Name:';
@@ -117,7 +122,7 @@ export function signingRequestQuery(request: string): Query<SigningRequest | und
   });
 }
 
-/** Nothing if there is no next pair. */
+/** The result is `undefined` if no new key has been generated. */
 export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'openssl', 'pkey', '-in', getNextKeyPath(files), '-pubout');
   return rawQuery(command, (answer, _source, fail) => {
@@ -127,10 +132,10 @@ export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
   });
 }
 
-/** Never reads the key, if the file has both. */
+/** The script prints only certificates, so a key in the same file never leaves the host. */
 export const printCertificatesScript = `[ -e "$1" ] || exit 0; sed -n '/-----BEGIN CERTIFICATE-----/,/-----END CERTIFICATE-----/p' "$1"`;
 
-/** Empty if there is none. */
+/** The result is empty if the file does not exist. */
 export function certificateFileQuery({ certificate }: KeyFiles, which: KeyPairGeneration): Query<string> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', printCertificatesScript, 'read', getGenerationPath(certificate, which)),
@@ -138,13 +143,13 @@ export function certificateFileQuery({ certificate }: KeyFiles, which: KeyPairGe
   );
 }
 
-/** A secret. Nothing if there is none. */
+/** The result is a secret and must not be logged. It is `undefined` if the file does not exist. */
 export function privateKeyQuery(files: KeyFiles, which: KeyPairGeneration): Query<string | undefined> {
   const path = which === 'next' ? getNextKeyPath(files) : getGenerationPath(files.key, which);
   return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), undefined, (text) => text);
 }
 
-/** `$1`: the file. `$2`: its umask. `$3`: a key to append. */
+/** The arguments are the file to write, its umask, and optionally a key file to append. */
 export const savePemScript = `${safeOpenFunction}
 umask "$2"; [ -z "$3" ] || reach "$3"; rm -f "$1"; set -C; cat - \${3:+/proc/self/fd/3} >"$1"`;
 
@@ -163,7 +168,7 @@ export async function saveNextCertificate(on: HostShell, files: KeyFiles, certif
   );
 }
 
-/** Keeps a pair that was in use elsewhere. */
+/** Saves a copy of the key pair that a service such as Nginx Proxy Manager has been using, so that it can be restored. */
 export async function savePreviousKeyPair(
   on: HostShell,
   files: KeyFiles,
@@ -174,8 +179,9 @@ export async function savePreviousKeyPair(
 }
 
 /**
- * `$1`: the owner of new files, or nothing. Then three paths for each file: itself, the new one, and the backup. The content of an existing file is
- * replaced: it may be the target of a link or mounted into a container, and keeps its permissions. After an error it has its old content.
+ * The first argument is the owner of new files, or empty. Three paths follow for each file: the live file, its replacement and its backup.
+ * An existing file is overwritten in place, because it may be a symlink target or mounted into a container, and so keeps its permissions.
+ * After an error its old content is restored.
  */
 export const installKeyPairScript = [
   safeCopyFunction,
@@ -195,7 +201,7 @@ export const installKeyPairScript = [
   'done',
 ].join('\n');
 
-/** Safe to repeat. The certificate is installed last, so it proves that all is done. */
+/** It is safe to call this twice. The certificate is installed last, so its presence proves that the key is in place too. */
 export async function installNextKeyPair(on: HostShell, files: KeyFiles): Promise<void> {
   const words = [...new Set([files.key, files.certificate])].flatMap((path) => [
     path,
@@ -205,22 +211,21 @@ export async function installNextKeyPair(on: HostShell, files: KeyFiles): Promis
   await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', installKeyPairScript, 'use', files.owner ?? '', ...words));
 }
 
-/** Two paths for each file: itself, and its backup. */
+/** The script takes two paths for each file: the live file and its backup. */
 export const restoreKeyPairScript = `${safeCopyFunction}
 while [ $# -gt 0 ]; do if [ -e "$2" ]; then copy "$2" "$1" && rm -f "$2" || exit 1; fi; shift 2; done`;
 
-/** Safe to repeat. */
+/** It is safe to call this twice. */
 export async function restorePreviousKeyPair(on: HostShell, files: KeyFiles): Promise<void> {
   const words = [...new Set([files.key, files.certificate])].flatMap((path) => [path, getGenerationPath(path, 'before')]);
   await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', restoreKeyPairScript, 'back', ...words));
 }
 
-/** Deletes keys that are not in use. */
 export async function deleteUnusedKeyFiles(on: HostShell, files: KeyFiles): Promise<void> {
   await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', ...listUnusedPaths(files)));
 }
 
-/** Keys and certificates that are there and not in use. */
+/** Lists the next and previous keys and certificates that are still on disk. */
 export function unusedKeyFilesQuery(files: KeyFiles): Query<readonly string[]> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', ...listUnusedPaths(files)),

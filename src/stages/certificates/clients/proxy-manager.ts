@@ -1,6 +1,6 @@
 /**
- * Nginx Proxy Manager, as version 2.15.1 behaves. Its answers contain all private keys, so only its short error messages are shown. An uploaded
- * certificate is used only after a host is saved again: that tests nginx's configuration and reloads it.
+ * Talks to the API of Nginx Proxy Manager, as of version 2.15.1. Responses contain all private keys, so only short error messages are ever
+ * shown. nginx uses an uploaded certificate only after a host is saved again, which tests the configuration and reloads it.
  */
 import { z } from 'zod';
 import { parseCertificateChain } from '../x509.ts';
@@ -14,9 +14,9 @@ import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebService
 export interface ProxyManagerCertificate {
   readonly id: number;
   readonly name: string;
-  /** `other` for uploaded certificates. */
+  /** Uploaded certificates have the provider `other`. */
   readonly provider: string;
-  /** That of the server first; empty before the first upload. */
+  /** This is the PEM chain with the server's certificate first. It is empty before the first upload. */
   readonly certificate: string;
   readonly hosts: readonly ProxyManagerHost[];
 }
@@ -24,15 +24,15 @@ export interface ProxyManagerCertificate {
 export interface ProxyManagerHost {
   readonly kind: HostKind;
   readonly id: number;
-  /** Empty for a stream. */
+  /** A stream has no hostnames. */
   readonly names: readonly string[];
-  /** Only for a stream. */
+  /** Only a stream has a port of its own. */
   readonly port?: number;
-  /** It is enabled, and nginx has accepted its configuration. */
+  /** A host is served if it is enabled and nginx has accepted its configuration. */
   readonly served: boolean;
 }
 
-/** The first version that lists the hosts of a certificate; older ones answer with an error. */
+/** From these versions on, the certificate list can include each kind of host. Older versions reject the request. */
 const minVersionByHostKind = { proxy_hosts: '2.12.3', redirection_hosts: '2.12.3', dead_hosts: '2.12.3', streams: '2.13.0' } as const;
 type HostKind = keyof typeof minVersionByHostKind;
 const allKinds = Object.keys(minVersionByHostKind) as readonly HostKind[];
@@ -42,7 +42,7 @@ const hostSchema = z.object({
   certificate_id: optionalField(z.number()),
   domain_names: optionalField(z.array(z.string())),
   incoming_port: optionalField(z.number()),
-  // Older versions write 1.
+  // Older versions send 1 instead of `true`.
   enabled: z.coerce.boolean(),
   meta: optionalField(z.object({ nginx_online: optionalField(z.boolean()) })),
 });
@@ -65,15 +65,15 @@ const versionSchema = z.object({ version: z.object({ major: z.number(), minor: z
 const userSchema = z.object({ permissions: z.object({ visibility: z.string() }) });
 const errorSchema = z.object({ error: z.union([z.string(), z.object({ message: z.string() })]) });
 
-/** Saving a host starts nginx several times. */
+/** Saving a host is slow, because it runs nginx several times. */
 const requestTimeoutMs = 60_000;
-/** Each certificate comes with its key and all of its hosts, which may be thousands. */
+/** Responses can be large, because each certificate comes with its key and all of its hosts, of which there may be thousands. */
 const maxResponseBytes = 64 * 1024 * 1024;
 
 /** By account. A token is valid for a day. */
 const tokens = new WeakMap<PasswordCredentials, string>();
 
-/** It answers 404 for that. */
+/** Nginx Proxy Manager reports a missing permission as HTTP 404. */
 class PermissionDeniedError extends WebServiceError {
   constructor(user: string) {
     super(
@@ -117,13 +117,17 @@ export class ProxyManagerClient {
     }));
   }
 
-  /** Whether this account also sees items of others. */
+  /** Returns whether this account also sees the items of other users. */
   async canSeeAllItems(): Promise<boolean> {
     const answer = await this.#asked({ method: 'GET', path: '/users/me?expand=permissions', effect: 'reads' });
     return this.#read(userSchema, answer).permissions.visibility === 'all';
   }
 
-  /** Reloads nginx by saving a host as it is. Never a 404 host: saving removes its certificate (2.13.0 to 2.15.1). @returns false if there is no such host */
+  /**
+   * Reloads nginx by saving a host unchanged. It never saves a "404 host", because versions 2.13.0 to 2.15.1 then remove its certificate.
+   *
+   * @returns `false` if there is no host that can be saved.
+   */
   async reloadNginx(all: readonly ProxyManagerCertificate[], first: ProxyManagerCertificate): Promise<boolean> {
     const users = [first, ...all].flatMap(({ id, hosts }) => hosts.map((user) => ({ ...user, certificate: id })));
     const plain = async () => {
@@ -137,25 +141,25 @@ export class ProxyManagerClient {
     return true;
   }
 
-  /** With its key; nothing before the first upload. */
+  /** Returns `undefined` before the first upload. */
   async getKeyPair(id: number): Promise<{ readonly certificate: string; readonly key: string } | undefined> {
     const one = this.#read(certificateSchema, await this.#asked({ method: 'GET', path: `/nginx/certificates/${id}`, effect: 'reads' }));
     const said = metaSchema.safeParse(one.meta).data;
     return said?.certificate_key === undefined ? undefined : { certificate: joinChain(said), key: said.certificate_key };
   }
 
-  /** Creates an empty entry. @returns its number */
+  /** Creates an empty certificate entry and returns its ID. */
   async createCertificate(name: string): Promise<number> {
     const body = { provider: 'other', nice_name: name };
     const answer = await this.#asked({ method: 'POST', path: '/nginx/certificates', body, effect: 'changes' });
     return this.#read(z.object({ id: z.number() }), answer).id;
   }
 
-  /** Replaces the certificate of that entry. */
+  /** Replaces the certificate and key of an existing entry. */
   async uploadCertificate(id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> {
     const [own, ...between] = parseCertificateChain(pair.certificate) ?? [];
     if (own === undefined) throw new Error('no certificate to upload');
-    // A missing part would keep its old content.
+    // A part that is left out of the upload keeps its old content.
     const parts = {
       certificate: own.pem,
       certificate_key: pair.key,
@@ -177,17 +181,17 @@ export class ProxyManagerClient {
     await this.#asked({ method: 'POST', path: `/nginx/certificates/${id}/upload`, body, type, effect: 'changes' });
   }
 
-  /** Saves a host as it is: nginx tests its configuration and reloads it. */
+  /** Saving a host unchanged makes nginx test its configuration and reload. */
   async saveHost({ kind, id }: Pick<ProxyManagerHost, 'kind' | 'id'>, certificate: number): Promise<void> {
     const path = `/nginx/${kind.replace('_', '-')}/${id}`;
     const answer = await this.#asked({ method: 'PUT', path, body: { certificate_id: certificate }, effect: 'changes' });
-    // It accepts a certificate that does not exist, and the host is then without TLS.
+    // The API accepts the ID of a certificate that no longer exists, which leaves the host without TLS.
     const { certificate: shown } = this.#read(z.object({ certificate: z.unknown() }), answer);
     if (certificate !== 0 && (shown === null || shown === undefined))
       throw new WebServiceError('refused', `it has no certificate ${certificate} any more`, 'see which one its hosts should have');
   }
 
-  /** Empty if this account may not see this kind. */
+  /** Returns an empty list if this account may not see hosts of this kind. */
   async #hosts(kind: HostKind): Promise<readonly z.infer<typeof hostSchema>[]> {
     try {
       return this.#read(
@@ -200,7 +204,7 @@ export class ProxyManagerClient {
     }
   }
 
-  /** Needs no login. */
+  /** The version can be read without logging in. */
   async #version(): Promise<string> {
     const answer = await this.#send({ method: 'GET', path: '/', effect: 'reads' }, {});
     if (answer.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${answer.status})`, '');
@@ -214,7 +218,7 @@ export class ProxyManagerClient {
       const answer = await this.#send(order, { authorization: `Bearer ${token}` });
       if (answer.status < 300) return answer;
       const said = getErrorMessage(answer);
-      // It never answers 401: an expired token is a bad request, an invalid one a server error.
+      // The API never returns 401. It reports an expired token as a bad request and an invalid token as a server error.
       if (!isLast && (/token/i.test(said) || answer.status === 500)) {
         tokens.delete(this.account);
         continue;
@@ -275,7 +279,7 @@ export class ProxyManagerClient {
   }
 
   #refusal({ status }: HttpResponse, said: string, { method, effect }: ApiRequest): WebServiceError {
-    // nginx in front of it answers this while it starts.
+    // The nginx in front of the API returns these codes while the API is starting.
     if (status === 502 || status === 504)
       return new WebServiceError(effect === 'changes' ? 'lost' : 'silent', `it starts (it answers ${status})`, '');
     if (status === 404) return new PermissionDeniedError(this.account.user);
@@ -288,7 +292,7 @@ export class ProxyManagerClient {
     );
   }
 
-  /** @throws WebServiceError, without the answer */
+  /** @throws WebServiceError, whose message never quotes the response because that may contain keys. */
   #read<T>(shape: z.ZodType<T>, answer: HttpResponse): T {
     const said = parseJsonResponse(answer, shape);
     if (said === undefined)

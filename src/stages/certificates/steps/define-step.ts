@@ -1,4 +1,4 @@
-/** A step on one certificate. It is found again before each question, because a guest may have moved. */
+/** Defines a step that works on one certificate. Its server is looked up before every call, because a guest may have migrated. */
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { CertificateConfig } from '../../../config/sections/certificates.ts';
 import type { StepMemo } from '../../../model/run/event.ts';
@@ -22,7 +22,11 @@ export interface CertificateStepDefinition<R extends StepMemo> {
   satisfied(on: CertificateStepInput, remembered: R): Promise<StepProbeResult>;
 }
 
-/** An error that a person has to fix ends the turn of that certificate. @param what happened, such as `was not renewed` */
+/**
+ * An error that only the administrator can fix ends the turn of that certificate.
+ *
+ * @param what Completes the headline of a failure, such as `was not renewed`.
+ */
 export function defineCertificateStep<R extends StepMemo>(
   about: Omit<StepTraits, 'attempts' | 'work'>,
   what: string,

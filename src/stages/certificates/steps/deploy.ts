@@ -1,4 +1,7 @@
-/** Installs the new key and certificate, and keeps the old ones until clients get the new certificate. Else it restores the old ones. */
+/**
+ * These steps install a new key pair and keep the old one until clients receive the new certificate. If they do not, the old pair is
+ * restored.
+ */
 import { runQuery } from '../../../clients/core/query.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getSiblingStepId, type RunContext } from '../../../engine/run-context.ts';
@@ -10,7 +13,10 @@ import { defineCertificateStep } from './define-step.ts';
 import { certificateFileQuery, deleteUnusedKeyFiles, unusedKeyFilesQuery } from '../clients/key-files.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
-/** `shown`: for each of `names`, the fingerprint of the certificate that clients got before; empty for none. */
+/**
+ * The journal stores this before the installation. For each of `names`, `shown` has the fingerprint that clients received, or an empty
+ * string.
+ */
 export type CertificateDeployment = {
   readonly fingerprint: string;
   readonly before: string;
@@ -18,7 +24,7 @@ export type CertificateDeployment = {
   readonly shown: readonly string[];
 };
 
-/** @returns nothing if the turn has not come that far */
+/** Returns `undefined` if the deploy step has not started yet. */
 export function getCertificateDeployment(step: MachineStep, context: RunContext): CertificateDeployment | undefined {
   return getStepMemo(context.state(), getSiblingStepId(step, 'deploy')) as CertificateDeployment | undefined;
 }
@@ -40,7 +46,8 @@ export const deployCertificateHandler = defineCertificateStep<CertificateDeploym
     },
     run: async ({ target: place }, { fingerprint }) => {
       if (getInstalledCertificate(place)?.fingerprint !== fingerprint) {
-        // If the server cannot reload its present configuration, nothing is changed. Before the first certificate, that may name missing files.
+        // A trial reload comes first, so that a server with a broken configuration is left unchanged. It is skipped for the first
+        // certificate, because the configuration may then refer to files that do not exist yet.
         if (getInstalledCertificate(place) !== undefined) await place.reload();
         await place.installNext();
       }
@@ -90,12 +97,11 @@ export const deleteUnusedKeysHandler = defineCertificateStep(
   },
 );
 
-/** When each server was last reloaded, by the id of its step. */
+/** Maps a step ID to the time at which that step last reloaded its server. */
 const lastReloadMs = createPerRunState(() => new Map<string, number>());
-/** After a reload, old processes of a server may answer for some seconds. */
+/** After a reload, a server's old processes may go on answering for several seconds. */
 const handoverMs = 15_000;
 
-/** Checks which certificate clients get under each name, and reloads the server again if it is the old one. */
 export type CertificateToVerify = { readonly fingerprint: string; readonly first: boolean };
 
 export const verifyCertificateHandler = defineCertificateStep<CertificateToVerify>(
@@ -118,7 +124,7 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
       if (place.names.length > 0 && wrong.length === 0) return { yes: true, detail: place.names.join(', ') };
       const waitedMs = clock.elapsed() - (lastReloadMs(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
       if (waitedMs < handoverMs && place.names.length > 0) return { yes: false, seen: wrong.join('; ') };
-      // A first certificate may not be configured in the server yet.
+      // The server may not be configured to use its first certificate yet, which is only worth a warning.
       if (place.names.length > 0 && !(first && wrong.length === place.names.length))
         return { yes: false, seen: wrong.join('; '), again: true };
       await context.record({

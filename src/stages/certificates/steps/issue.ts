@@ -1,4 +1,4 @@
-/** Creates a new key and certificate beside those in use. */
+/** Creates a new key and certificate next to the ones in use. */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { explainSigningFailure } from '../clients/certificate-authority.ts';
 import {
@@ -25,7 +25,7 @@ import { getOwnNodeShell } from '../resolve-host.ts';
 import { CertificateTargetError } from '../targets/target.ts';
 import { defineCertificateStep } from './define-step.ts';
 
-/** Enough time for a weekly run. */
+/** A certificate with a shorter lifetime leaves too little margin for weekly runs. */
 const minLifetimeMs = 21 * 86_400_000;
 
 export const issueCertificateHandler = defineCertificateStep(
@@ -36,7 +36,7 @@ export const issueCertificateHandler = defineCertificateStep(
       const { runtime: site } = context;
       const around = { ports: site.ports, config: site.config, seen: context.getClusterState() };
       await deleteUnusedKeyFiles(on, files);
-      // The machine of the certificate has made the request, and a CA signs whatever it gets.
+      // The request is checked on the local node, because it comes from another machine and a CA signs whatever it is given.
       const request = await inspectSigningRequest(getOwnNodeShell(around), await createKeyAndSigningRequest(on, files, said.names));
       const unwanted = request === undefined ? ['it is damaged'] : findSigningRequestProblems(request, said.names);
       if (request === undefined || unwanted.length > 0)
@@ -62,7 +62,7 @@ export const issueCertificateHandler = defineCertificateStep(
       const [own, ...between] = parseCertificateChain(certificate) ?? [];
       const [authority] = parseCertificateChain(root) ?? [];
       if (own === undefined || authority === undefined) throw new Error('a certificate without faults is one');
-      // Clients have the root certificate, but not an intermediate one.
+      // Clients have the root certificate but not an intermediate one, so the server has to send that.
       const also = between.length === 0 && (wantsRoot === true || !isSelfSignedCertificate(authority)) ? [authority] : between;
       await saveNextCertificate(on, files, [own, ...also].map(({ pem }) => pem).join(''));
       const first = findIssuerChain(certificate, parseCertificateChain(root) ?? [])?.find(

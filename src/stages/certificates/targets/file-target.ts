@@ -1,4 +1,4 @@
-/** A certificate in files, for any server with a command to reload it: nginx, haproxy, Postfix. */
+/** Deploys a certificate as files, for any server that has a reload command, such as nginx, HAProxy or Postfix. */
 import { certificateFileQuery, restorePreviousKeyPair, installNextKeyPair } from '../clients/key-files.ts';
 import { globalIpAddressesQuery } from '../../../clients/linux/os-facts.ts';
 import {
@@ -41,7 +41,7 @@ export async function openFileCertificateTarget(
     files,
     certificate: await runQuery(on, certificateFileQuery(files, 'now')),
     server: { host: address, port: said.port },
-    // There is no host with the name of a wildcard.
+    // A wildcard is not the name of a real host, so it cannot be probed.
     names: names.filter((name) => !name.startsWith('*')),
     unconfiguredNames: [],
     installNext: () => installNextKeyPair(on, files),

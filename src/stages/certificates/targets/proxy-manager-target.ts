@@ -1,4 +1,4 @@
-/** A certificate in Nginx Proxy Manager. It keeps its number, so that all hosts keep using it. */
+/** Deploys a certificate to Nginx Proxy Manager. The entry keeps its ID, so all of its hosts go on using it. */
 import type { PasswordCredentials } from '../../../model/network/credentials.ts';
 import {
   mutatingCommand,
@@ -18,7 +18,7 @@ import { resolveHostAddress } from './file-target.ts';
 import { resolveCertificateHost, getOwnNodeShell, type HostLookupContext } from '../resolve-host.ts';
 import { CertificateTargetError, type CertificateTarget } from './target.ts';
 
-/** Keys on their way to it are here, on the own node. */
+/** New keys are kept in this folder on the local node until they are uploaded. */
 const stagingFolder = '/var/lib/proxroll/certificates';
 
 export async function openProxyManagerTarget(
@@ -44,7 +44,7 @@ export async function openProxyManagerTarget(
   const on = getOwnNodeShell(around);
   const hosts = (entry?.hosts ?? []).filter(({ served }) => served);
   const shown = [...new Set(hosts.flatMap((one) => one.names))];
-  // Clients of a stream may use any name.
+  // A stream has no hostnames of its own, so its clients may use any of the configured names.
   const stream = shown.length === 0 ? hosts.find(({ port }) => port !== undefined) : undefined;
   const reload = async (): Promise<void> => {
     if (entry === undefined || hosts.length === 0) return;
@@ -62,7 +62,7 @@ export async function openProxyManagerTarget(
     await reloadNginxInContainer(inside, said.container);
   };
   const upload = async (id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> => {
-    // With a wrong pair nginx would not start again, and all of its sites would be down.
+    // With a mismatched key nginx would not start again, which would take all of its sites down.
     const fault = findKeyPairProblem(pair.key, pair.certificate);
     if (fault !== undefined) throw new CertificateTargetError(fault, 'proxroll run --stage certificates --renew, which makes a new one');
     await manager.uploadCertificate(id, pair);
@@ -102,8 +102,10 @@ function isSameCertificate(one: string, other: string): boolean {
 }
 
 /**
- * Finds the certificate: the configured one, else the one that hosts with these names use, else the one with our name. @returns nothing if there is
- * none yet @throws CertificateTargetError if several match, or if it renews that one itself
+ * Finds the entry to renew: the configured one, otherwise the one used by hosts with these names, otherwise the one called `name`.
+ *
+ * @returns `undefined` if there is no entry yet.
+ * @throws CertificateTargetError if several entries match, or if Nginx Proxy Manager renews the entry itself.
  */
 export function findProxyManagerCertificate(
   all: readonly ProxyManagerCertificate[],
@@ -132,7 +134,11 @@ export function findProxyManagerCertificate(
   return one;
 }
 
-/** Reloads nginx and never restarts it: with a configuration error it would not start again. @throws CertificateTargetError */
+/**
+ * Reloads nginx instead of restarting it, because it would not start again with a broken configuration.
+ *
+ * @throws CertificateTargetError
+ */
 async function reloadNginxInContainer(on: HostShell, wanted: string): Promise<void> {
   const container = findContainerByName(await runQuery(on, dockerContainersQuery), wanted);
   const tested = await on.shell.run(on.host, readOnlyCommand(commandTimeoutsMs.systemd, 'docker', 'exec', container, 'nginx', '-t'));
@@ -149,7 +155,7 @@ async function reloadNginxInContainer(on: HostShell, wanted: string): Promise<vo
     throw new CertificateTargetError(`nginx does not reload: ${summarizeCommandOutput(told)}`, `see its log: docker logs ${container}`);
 }
 
-/** @throws CertificateTargetError unless exactly one matches */
+/** @throws CertificateTargetError unless exactly one running container matches. */
 export function findContainerByName(running: readonly string[], wanted: string): string {
   if (running.includes(wanted)) return wanted;
   const like = running.filter((name) => name.includes(wanted));

@@ -1,26 +1,34 @@
-/** Where a certificate is used: each kind of server keeps it in its own way, and all are asked over TLS in the same way. */
+/** A target is the server that uses a certificate. Each kind of server stores it differently, but all are verified by a TLS handshake. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ServerAddress } from '../../../ports/net.ts';
 import type { KeyFiles } from '../clients/key-files.ts';
 
 export interface CertificateTarget {
-  /** Where the next key is made. */
+  /** The next key is generated on this host. */
   readonly on: HostShell;
   readonly files: KeyFiles;
-  /** That of the server first; empty if there is none. It may not be in use yet. */
+  /** This is the installed PEM chain, or empty if there is none. The server may not have loaded it yet. */
   readonly certificate: string;
-  /** Clients get it here, under each of these names. */
+  /** Clients connect to this address and should get the certificate under each of `names`. */
   readonly server: ServerAddress;
   readonly names: readonly string[];
-  /** Names that use it, and that the configuration does not list. */
+  /** These names are served with the certificate but are missing from the configuration. */
   readonly unconfiguredNames: readonly string[];
-  /** It needs the CA certificate too, even if that has signed directly. */
+  /** The server needs the CA certificate in the chain, even if there is no intermediate CA. */
   readonly needsCaCertificate?: true;
-  /** Installs the next pair and keeps the old one. Safe to repeat. @throws CertificateTargetError if a person has to do something */
+  /**
+   * Installs the new key pair and keeps the old one. It is safe to call this twice.
+   *
+   * @throws CertificateTargetError if the administrator has to fix something.
+   */
   installNext(): Promise<void>;
-  /** Restores the old pair, if there is one. */
+  /** Restores the old key pair, if there is one. */
   restorePrevious(): Promise<void>;
-  /** Reloads the server without interruption. @throws CertificateTargetError if it would not start with this certificate */
+  /**
+   * Reloads the server without dropping connections.
+   *
+   * @throws CertificateTargetError if the server would not start with this certificate.
+   */
   reload(): Promise<void>;
 }
 

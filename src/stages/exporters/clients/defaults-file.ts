@@ -1,24 +1,24 @@
 /**
- * Reads and writes ARGS in files such as `/etc/default/prometheus-node-exporter`, and changes only the given flags. The rules are systemd's: `man
- * systemd.exec` (EnvironmentFile), `man systemd.service` (command lines), env-file.c and extract-word.c.
+ * Reads and edits `ARGS` in files such as `/etc/default/prometheus-node-exporter`, changing only the given flags. The syntax is systemd's:
+ * see `man systemd.exec` (EnvironmentFile), `man systemd.service` (command lines), env-file.c and extract-word.c.
  */
 
-/** By name without dashes. */
+/** The keys are flag names without the leading dashes. */
 export type ExporterFlags = Readonly<Record<string, string>>;
 
-/** An exporter may listen on several addresses. Other flags may occur once. */
+/** An exporter may listen on several addresses. Every other flag may occur only once. */
 const repeatableFlags: readonly string[] = ['web.listen-address'];
 
-/** A value, a flag or a word. */
+/** A token is a variable's value, a flag or a single word, together with its position in the text. */
 interface Token {
-  /** Without its quotes. */
+  /** The value has its quotes removed. */
   readonly value: string;
-  /** With them. */
+  /** The range includes the quotes. */
   readonly from: number;
   readonly to: number;
 }
 
-/** @returns the same text if nothing is to change */
+/** Returns the text unchanged if the flags already have these values. */
 export function setFlagsInDefaultsFile(text: string, flags: ExporterFlags): string {
   const found = findArgsAssignment(text);
   const before = found?.value ?? '';
@@ -28,12 +28,12 @@ export function setFlagsInDefaultsFile(text: string, flags: ExporterFlags): stri
   return `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}ARGS=${quoteValue(after)}\n`;
 }
 
-/** @returns the value that counts */
+/** If the flag occurs several times, the last value is returned. */
 export function getFlagFromDefaultsFile(text: string, name: string): string | undefined {
   return findFlags(getArgsFromDefaultsFile(text), name).at(-1)?.value;
 }
 
-/** Without its quotes. */
+/** Returns the value of `ARGS` without its quotes. */
 export function getArgsFromDefaultsFile(text: string): string {
   return findArgsAssignment(text)?.value ?? '';
 }
@@ -44,17 +44,17 @@ function setFlag(args: string, name: string, wanted: string): string {
   const [first, ...others] = there;
   const word = `--${name}=${/^[\w./:[\]-]+$/.test(wanted) ? wanted : `"${wanted.replace(/["\\]/g, '\\$&')}"`}`;
   if (first === undefined) return args.trim() === '' ? word : `${trimTrailingBlanks(args)} ${word}`;
-  // From the end, so that earlier positions stay valid. Programs refuse some flags that occur twice.
+  // Duplicates are removed because exporters reject most repeated flags. Working backwards keeps the earlier positions valid.
   const once = [...others].reverse().reduce((rest, { from, to }) => `${trimTrailingBlanks(rest.slice(0, from))}${rest.slice(to)}`, args);
   return `${once.slice(0, first.from)}${word}${once.slice(first.to)}`;
 }
 
-/** An escaped blank belongs to the last word. */
+/** `trimEnd` would be wrong here, because an escaped blank belongs to the last word. */
 function trimTrailingBlanks(args: string): string {
   return args.slice(0, splitWords(args).at(-1)?.to ?? 0);
 }
 
-/** `--name=value`, `--name value`, or with one dash. */
+/** Recognizes `--name=value` and `--name value`, with one or two dashes. */
 function findFlags(args: string, name: string): readonly Token[] {
   const words = splitWords(args);
   return words.flatMap(({ value, from, to }, at) => {
@@ -75,12 +75,12 @@ function splitWords(args: string): readonly Token[] {
   });
 }
 
-/** These four characters have a meaning in double quotes. */
+/** These four characters are special inside double quotes. */
 function quoteValue(value: string): string {
   return `"${value.replace(/["\\$`]/g, '\\$&')}"`;
 }
 
-/** The last assignment of ARGS counts. */
+/** If `ARGS` is assigned several times, the last assignment wins. */
 function findArgsAssignment(text: string): Token | undefined {
   let found: Token | undefined;
   for (let at = 0; at < text.length;) {
@@ -97,12 +97,15 @@ function findArgsAssignment(text: string): Token | undefined {
   return found;
 }
 
-/** A value may span several lines, in quotes or with a backslash. A quote opens only at the beginning or after another quoted part. */
+/**
+ * A value may span several lines, inside quotes or after a backslash. A quote opens only at the start of the value or right after another
+ * quoted part.
+ */
 function parseValue(text: string, start: number): Token {
   let value = '';
-  /** The open quote. */
+  /** This tracks whether the parser is inside quotes, inside an unquoted word, or neither. */
   let within: 'nothing' | 'word' | '"' | "'" = 'nothing';
-  /** Blanks at the end count only if they are quoted or escaped. */
+  /** The first `kept` characters are never trimmed, because trailing blanks count if they are quoted or escaped. */
   let kept = 0;
   let at = start;
   for (; at < text.length; at++) {

@@ -1,4 +1,4 @@
-/** An exporter from Debian: its package, its settings, its service and its answer. */
+/** Queries and controls an exporter from Debian: its package, its settings files, its service and its metrics endpoint. */
 import { getExporterPackageName, type ExporterName } from '../../../model/packages/exporter.ts';
 import type { ShellCommand } from '../../../ports/shell.ts';
 import {
@@ -21,7 +21,7 @@ import {
 
 import { parseUnitProperties } from '../../../clients/linux/systemd.ts';
 
-/** `half`: not completely installed. */
+/** `half` means that dpkg has not finished installing the package. */
 export interface ExporterPackageState {
   readonly is: 'whole' | 'half' | 'absent';
   readonly version?: string;
@@ -29,7 +29,7 @@ export interface ExporterPackageState {
 
 const packageFormat = '-f=${db:Status-Abbrev}\\t${Package}\\t${Version}\\n';
 
-/** A removed package still has a row while its settings exist. Source: `man dpkg-query`. */
+/** dpkg still lists a removed package as long as its configuration files exist. Source: `man dpkg-query`. */
 export function exporterPackageQuery(kind: ExporterName): Query<ExporterPackageState> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.dpkg, 'dpkg-query', '-W', packageFormat, getExporterPackageName(kind)),
@@ -47,7 +47,7 @@ export function getExporterDefaultsPath(kind: ExporterName): string {
   return `/etc/default/${getExporterPackageName(kind)}`;
 }
 
-/** A drop-in: Debian's services are started five times within a second, and then no more. */
+/** The drop-in slows restarts down. Without it, systemd tries Debian's exporter services five times within a second and then gives up. */
 export function getRestartDropInPath(kind: ExporterName): string {
   return `/etc/systemd/system/${getExporterPackageName(kind)}.service.d/proxroll.conf`;
 }
@@ -66,14 +66,14 @@ export function fileContentQuery(path: string): Query<string | undefined> {
 }
 
 export interface ExporterServiceState {
-  /** `trying`: it has ended and will be started again. */
+  /** `trying` means that the process has exited and systemd will start it again. */
   readonly is: 'running' | 'trying' | 'failed' | 'down';
-  /** A masked service never starts. */
+  /** This says whether the service starts at boot. A masked service cannot be started at all. */
   readonly starts: 'yes' | 'no' | 'masked';
   readonly pid: number;
 }
 
-/** Source: `man systemctl`, seen with systemd 252 and 257. */
+/** The properties are described in `man systemctl` and were checked with systemd 252 and 257. */
 export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceState> {
   const properties = 'LoadState,ActiveState,SubState,MainPID,UnitFileState';
   return textQuery(
@@ -90,7 +90,7 @@ export function exporterServiceQuery(kind: ExporterName): Query<ExporterServiceS
   );
 }
 
-/** Empty if the process has ended. Source: `man ps`. */
+/** The result is empty if the process has exited. Source: `man ps`. */
 export function processCommandLineQuery(pid: number): Query<string> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'ps', '-w', '-w', '-o', 'args=', '-p', `${pid}`),
@@ -101,18 +101,19 @@ export function processCommandLineQuery(pid: number): Query<string> {
   );
 }
 
-/** Gets the metrics with bash, because a small Debian has no curl. Prints only the status line and the line that names the exporter. */
+/**
+ * The script fetches the metrics with bash, because a minimal Debian has no curl. It prints only the status line and the metric that
+ * identifies the exporter.
+ */
 export const fetchMetricsScript =
   'exec 3<>"/dev/tcp/$1/$2" || exit 7; printf "GET /metrics HTTP/1.0\\r\\nHost: %s\\r\\n\\r\\n" "$1" >&3; IFS= read -r first <&3; printf "%s\\n" "$first"; grep -a "^$3{" <&3; exit 0';
 
 export interface MetricsResponse {
-  /** Of HTTP; 0 without an answer. */
+  /** This is the HTTP status, or 0 if there was no response. */
   readonly status: number;
-  /** It is an exporter of this kind. */
   readonly isExpectedExporter: boolean;
 }
 
-/* */
 export function exporterMetricsQuery(kind: ExporterName, address: string, port: number): Query<MetricsResponse> {
   const name = `${kind}_exporter_build_info`;
   const argv = ['timeout', '10', 'bash', '-c', fetchMetricsScript, 'metrics', assertNotOption(address), `${port}`, name] as const;
@@ -127,7 +128,11 @@ export function exporterMetricsQuery(kind: ExporterName, address: string, port: 
   });
 }
 
-/** An interruption leaves either the old text or the new one. @throws CommandFailedError, ShellError */
+/**
+ * The file is replaced by a rename, so an interruption leaves either the old text or the new one.
+ *
+ * @throws CommandFailedError, ShellError
+ */
 export async function replaceFileOnHost(on: HostShell, path: string, text: string): Promise<void> {
   const beside = `${assertNotOption(path)}.proxroll-new`;
   await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', path.replace(/\/[^/]*$/, '')));
@@ -141,7 +146,6 @@ export function removeFileCommand(path: string): ShellCommand {
 
 export const daemonReloadCommand = mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'daemon-reload');
 
-/** @param how `reset-failed`: otherwise systemd would not start it for a while */
 export function exporterServiceCommand(kind: ExporterName, how: 'enable' | 'disable' | 'reset-failed' | 'restart' | 'stop'): ShellCommand {
   return mutatingCommand(
     how === 'stop' || how === 'restart' ? commandTimeoutsMs.systemdStop : commandTimeoutsMs.systemd,

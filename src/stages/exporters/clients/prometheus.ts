@@ -1,4 +1,4 @@
-/** The targets of Prometheus. Source: its HTTP API, `targets`; seen with 2.42 and 2.53. */
+/** Lists the scrape targets through the `targets` endpoint of the Prometheus HTTP API. It was checked with Prometheus 2.42 and 2.53. */
 import { z } from 'zod';
 import type { HeaderCredentials } from '../../../model/network/credentials.ts';
 import { HttpRequestError, type Http } from '../../../ports/http.ts';
@@ -7,16 +7,16 @@ import { parseJsonResponse, truncateWithEllipsis, WebServiceError } from '../../
 export interface PrometheusTarget {
   readonly address: string;
   readonly port: number;
-  /** `unknown`: not scraped yet. */
+  /** `unknown` means that the target has not been scraped yet. */
   readonly health: 'up' | 'down' | 'unknown';
   readonly lastError: string;
-  /** Changes with each scrape. */
+  /** This timestamp changes with every scrape. */
   readonly lastScrape: string;
 }
 
 const suggestedFix = 'check Prometheus';
 const requestTimeoutMs = 15_000;
-/** Thousands of targets with all of their labels. */
+/** The response can hold thousands of targets with all of their labels. */
 const maxResponseBytes = 64 * 1024 * 1024;
 
 const targetsSchema = z.object({

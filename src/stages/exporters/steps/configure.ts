@@ -1,4 +1,4 @@
-/** Writes the arguments of an exporter and restarts its service. The old settings are in the journal first. */
+/** Writes an exporter's flags and restarts its service. The old settings are saved in the journal first. */
 import { runOrThrow, type HostShell } from '../../../clients/core/command.ts';
 import {
   getExporterDefaultsPath,
@@ -20,7 +20,7 @@ export const exporterConfigStepTraits = {
   work: 'settings of the cluster',
 } as const;
 
-/** For undoing. */
+/** The journal stores these, so that a failed change can be undone. */
 export interface PreviousExporterSettings extends StepMemo {
   readonly defaults: string;
   readonly hadPatience: boolean;
@@ -51,7 +51,7 @@ export const configureExporterHandler: MachineStepHandler = {
     const { id, now } = await observeExporter(step, context);
     if (Object.keys(getExporterFilesToWrite(id, now)).length > 0) return { yes: false, seen: 'its settings are not written', again: true };
     if (now.service.starts !== 'yes') return { yes: false, seen: 'it would not start with its machine', again: true };
-    // The next step checks whether it stays up.
+    // A crashing service is left to the verification step, which reports why it fails.
     if (now.service.is !== 'running')
       return now.service.is === 'down' ? { yes: false, seen: 'it does not run', again: true } : { yes: true };
     return runsWithConfiguredFlags(now.defaults ?? '', now.commandLine)
@@ -65,7 +65,7 @@ export const configureExporterHandler: MachineStepHandler = {
   ),
 };
 
-/** systemd does not start a failed service again for a while unless that is reset. */
+/** The failed state is reset first, because systemd's start rate limit would otherwise refuse the restart. */
 export async function restartExporter(on: HostShell, { kind }: LocatedExporter['id']): Promise<void> {
   await on.shell.run(on.host, exporterServiceCommand(kind, 'reset-failed'));
   await runOrThrow(on, exporterServiceCommand(kind, 'restart'));

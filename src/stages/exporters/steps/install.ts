@@ -1,4 +1,4 @@
-/** Installs the package of an exporter without recommended packages, as a unit that runs on without us. */
+/** Installs an exporter's package without its recommendations. apt runs as a systemd unit, so it survives a lost connection. */
 import { aptInstallArgv, aptUpdateArgv } from '../../../clients/apt/apt-get.ts';
 import {
   wasDpkgBusyDuringAudit,
@@ -104,11 +104,11 @@ export const installExporterHandler: MachineStepHandler = {
   ),
 };
 
-/** Packages that this step has left unfinished, or all if the configuration says always. */
+/** By default only packages that this step left unfinished are repaired. `repair_dpkg: always` extends that to all packages. */
 function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasWhole: boolean, { runtime: site }: RunContext): boolean {
   const { repair_dpkg: policy } = site.config;
   if (policy === 'always') return true;
-  // The names of its dependencies are not known here.
+  // The exporter's dependencies are not known here, so any library counts as one.
   return (
     policy === 'own' &&
     wasWhole &&
@@ -124,7 +124,7 @@ function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: str
   });
 }
 
-/** @throws PauseError if another program uses its port */
+/** @throws PauseError if another program uses the exporter's port. */
 export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof observeExporter> {
   const looked = await observeExporter(step, context);
   const other = findExporterPortConflict(looked.id, looked.now);

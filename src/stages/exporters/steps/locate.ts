@@ -1,4 +1,4 @@
-/** The name of an exporter is not that of its machine. */
+/** Finds the machine of an exporter step. `step.node` cannot be used for that, because it holds the exporter's title. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import type { ExporterRef, MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
@@ -11,7 +11,7 @@ export interface LocatedExporter {
   readonly id: ExporterRef;
 }
 
-/** A guest may have moved meanwhile. */
+/** A guest is looked up again on every call, because it may have migrated. */
 export async function locateExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter> {
   const { exporter: id } = step;
   if (id === undefined) throw new Error(`${step.id} is about no exporter`);

@@ -1,4 +1,4 @@
-/** Restores the settings of an exporter that does not work after a change. A new one stays installed, but disabled. */
+/** Restores the settings of an exporter that stopped working after a change. A newly installed exporter is disabled instead. */
 import { runOrThrow } from '../../../clients/core/command.ts';
 import {
   getExporterDefaultsPath,
@@ -18,7 +18,7 @@ import { describeExporterTimeout } from './verify.ts';
 import { exporterConfigStepTraits, restartExporter, type PreviousExporterSettings } from './configure.ts';
 import { observeExporter, type LocatedExporter } from './locate.ts';
 
-/** @returns nothing if nothing was changed, or if the exporter itself works */
+/** Returns `undefined` if nothing was changed, or if the exporter itself works. */
 export function planExporterUndo(
   step: MachineStep,
   { code, reason }: Pick<PauseError, 'code' | 'reason'>,
@@ -28,7 +28,7 @@ export function planExporterUndo(
   const { exporter, guest } = step;
   if (exporter === undefined || code !== 'rejoin.deadline' || getPreviousSettings(step, context) === undefined) return undefined;
   const isNew = context.state().steps.has(getSiblingStepId(step, 'install'));
-  // It works, and only Prometheus does not reach it.
+  // A new exporter that Prometheus cannot reach still works, so it stays enabled.
   if (isNew && step.kind.endsWith(':scrape')) return undefined;
   const word = isNew ? 'switch-off' : 'put-back';
   const why = isNew ? 'its service fails again and again' : 'it does not work with its new settings';
@@ -85,7 +85,7 @@ function findUnrestoredSetting(before: PreviousExporterSettings, now: ExporterSt
 
 async function stopExporter(on: LocatedExporter['on'], { kind }: LocatedExporter['id']): Promise<void> {
   await runOrThrow(on, exporterServiceCommand(kind, 'stop'));
-  // Otherwise it would be listed as a failed unit.
+  // Without the reset, systemd would keep listing the exporter as a failed unit.
   await on.shell.run(on.host, exporterServiceCommand(kind, 'reset-failed'));
 }
 

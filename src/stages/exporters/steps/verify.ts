@@ -1,4 +1,4 @@
-/** Checks that the exporter answers, and that Prometheus gets its metrics. */
+/** These steps verify that the exporter serves metrics and that Prometheus scrapes it. */
 import { runQuery } from '../../../clients/core/query.ts';
 import { unitLogQuery } from '../../../clients/linux/systemd.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
@@ -18,12 +18,12 @@ import { observeExporter, type LocatedExporter } from './locate.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 const about = { deadlineKeys: ['maintenance'], attempts: 'other', work: 'waiting for healthy nodes' } as const;
-/** After a minute it will not change any more. */
+/** A problem that has not changed for this long is unlikely to go away. */
 const giveUpAfterMs = 60_000;
-/** A service may fail again at once. */
+/** The exporter has to keep working for this long, because a service may crash right after it starts. */
 const stableForMs = 5_000;
 
-/** Since when each step sees the same. */
+/** Maps a step ID to its latest observation and the time at which that was first made. */
 const lastObservations = createPerRunState(() => new Map<string, { readonly what: string; readonly sinceMs: number }>());
 
 function measureUnchangedMs({ id }: MachineStep, what: string, context: RunContext): number {
@@ -44,7 +44,7 @@ export const verifyExporterHandler: MachineStepHandler = {
     const missing = findExporterProblem(id, now);
     const forMs = measureUnchangedMs(step, missing ?? '', context);
     if (missing === undefined) return forMs >= stableForMs ? { yes: true } : { yes: false, seen: 'it answers, for a moment' };
-    // systemd does not restart a failed service.
+    // systemd does not restart a service in the `failed` state, so there is no point in waiting for one.
     if (now.service.is !== 'failed' && forMs < giveUpAfterMs) return { yes: false, seen: missing };
     throw new PauseError('rejoin.deadline', {
       what: `${step.node} does not work`,
@@ -60,10 +60,10 @@ export function describeExporterTimeout({ node, exporter }: MachineStep, seen: s
   return { code: 'rejoin.deadline', reason: { what: `${node} does not work`, seen, next } };
 }
 
-/** Messages of systemd, which give no reason. */
+/** Matches systemd's own log lines, which never say why the program failed. */
 const systemdNoisePattern = /^(prometheus-\S+\.service: |Started |Starting |Stopping |Stopped |Failed to start |-- )/;
 
-/** @returns the last line of its program, if that does not run */
+/** Returns the exporter's last log line as a suffix for a message, or an empty string if the exporter is running. */
 async function readLastLogLine(on: LocatedExporter['on'], { kind }: LocatedExporter['id'], { service }: ExporterState): Promise<string> {
   if (service.is === 'running') return '';
   const log = await runQuery(on, unitLogQuery(getExporterPackageName(kind), 50));
@@ -80,7 +80,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
   remember: async (step, context) => {
     const { id, now } = await observeExporter(step, context);
     const targets = await readPrometheusTargets(context.runtime);
-    // By Prometheus's own clock: to notice a new scrape.
+    // A new scrape is recognized by a changed timestamp, so Prometheus's clock need not agree with ours.
     return {
       before: 'all' in targets ? findTargetsOfExporter(getEndpoint(id, now, context), targets.all).map(({ lastScrape }) => lastScrape) : [],
     };
@@ -118,7 +118,7 @@ function getEndpoint(id: LocatedExporter['id'], now: ExporterState, { runtime: s
   return getExporterEndpoint(id, now, getPrometheusConfig(site.config)?.server ?? '', hosts.own);
 }
 
-/** The exporter works, so the step succeeds with a warning. */
+/** A problem on the Prometheus side is only a warning, because the exporter itself works. */
 async function succeedWithWarning({ node }: MachineStep, what: string, next: string, context: RunContext): Promise<StepProbeResult> {
   await context.record({ type: 'warned', subject: node, what, next });
   return { yes: true, detail: 'Prometheus does not have it yet' };

@@ -1,4 +1,4 @@
-/** Disks: arrays of the kernel (md), file systems of btrfs, and what disks report of their own health. */
+/** Reads the health of Linux software RAID (md) arrays, of btrfs file systems, and of disks through SMART. */
 import { z } from 'zod';
 import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { lenientNumber, optionalField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
@@ -14,13 +14,13 @@ import {
 
 export interface MdArray {
   readonly name: string;
-  /** No disk is missing or being synchronised. */
+  /** An array is complete if no disk is missing or being rebuilt. */
   readonly isComplete: boolean;
-  /** `check`, `resync`, `recovery` or `reshape`, with its progress. */
+  /** This names a running `check`, `resync`, `recovery` or `reshape`, with its progress. */
   readonly work?: string;
 }
 
-/** Empty if the kernel has no md driver. Recorded with mdadm 4.4. */
+/** The list is empty if the kernel has no md driver. The format was recorded with mdadm 4.4. */
 export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/mdstat'),
   [],
@@ -33,7 +33,7 @@ export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
         const [, name = '', state = ''] = /^(\S+) : (\S+)/.exec(text) ?? [];
         const [, wanted, there] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(text) ?? [];
         const [, work, share] = /\b(check|resync|recovery|reshape)\s*=\s*(\S+)/.exec(text) ?? [];
-        // raid0 has no such figures.
+        // A RAID 0 array has no disk counts, so it is complete whenever it is active.
         return {
           name,
           isComplete: state === 'active' && wanted === there,
@@ -43,7 +43,7 @@ export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
   },
 );
 
-/** Mount points of btrfs, one for each file system. */
+/** Returns one mount point for each btrfs file system. */
 export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/self/mounts'),
   (text, source) => {
@@ -53,7 +53,7 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
     for (const line of lines) {
       const [device = '', place = '', kind] = line.split(' ');
       if (!place.startsWith('/')) throw unparsableOutput(source, 'a mount', line);
-      // Subvolumes are mounted in several places.
+      // A file system appears once for every mounted subvolume.
       if (kind === 'btrfs' && !byDevice.has(device))
         byDevice.set(
           device,
@@ -64,14 +64,14 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** Whether a scrub is running. In its first seconds it has no status, only an expected end. Recorded with btrfs-progs 6.2 and 6.14. */
+/** In its first seconds a scrub has no status yet, only an estimated end. The format was recorded with btrfs-progs 6.2 and 6.14. */
 export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'scrub', 'status', assertNotOption(mount)), (text) =>
     /^(Status:\s+running|ETA:|Time left:)/m.test(text),
   );
 }
 
-/** Recorded with the same. */
+/** The format was recorded with btrfs-progs 6.2 and 6.14. */
 export function btrfsMissingBytesQuery(mount: string): Query<number> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'filesystem', 'usage', '-b', assertNotOption(mount)),
@@ -95,7 +95,7 @@ const statsSchema = z.object({
   ),
 });
 
-/** Errors of each device since the counters were reset. Recorded with the same. */
+/** Counts each device's errors since its counters were reset. The format was recorded with btrfs-progs 6.2 and 6.14. */
 export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<string, number>>> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', '--format', 'json', 'device', 'stats', assertNotOption(mount)),
@@ -111,7 +111,7 @@ export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<str
 
 const disksSchema = z.object({ devices: optionalField(z.array(z.object({ name: z.string() }))) });
 
-/** Empty without smartmontools. Source: `man smartctl`. */
+/** The list is empty if smartmontools is not installed. Source: `man smartctl`. */
 export const smartDisksQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--scan'),
   ({ exitCode, stdout }, source, fail) => {
@@ -123,7 +123,10 @@ export const smartDisksQuery: Query<readonly string[]> = rawQuery(
 
 const healthSchema = z.object({ smart_status: optionalField(z.object({ passed: z.boolean() })) });
 
-/** Nothing if the disk reports no state, as most disks of VMs. The exit code is a set of bits, and not 0 for a failing disk. */
+/**
+ * The result is `undefined` for a disk without SMART data, like most virtual disks. The exit code is ignored, because it is a bit mask that
+ * is also set for a failing disk.
+ */
 export function smartHealthQuery(disk: string): Query<boolean | undefined> {
   return rawQuery(
     readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--health', assertNotOption(disk)),

@@ -1,4 +1,4 @@
-/** Who writes to a file server, over SMB and over NFS. */
+/** Finds the clients that are writing to a file server over SMB or NFS. */
 import { z } from 'zod';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { lenientString, optionalField, parseJsonOutput } from '../../../clients/core/lenient-json.ts';
@@ -12,13 +12,13 @@ import {
   type Query,
 } from '../../../clients/core/query.ts';
 
-/** Stopping it closes connections properly, and clients reconnect by themselves. */
+/** Stopping this unit closes connections cleanly, and clients reconnect by themselves later. */
 export const sambaUnit = 'smbd.service';
 
 export interface SambaWriter {
-  /** `alice at 192.0.2.7` */
+  /** The client is described like `alice at 192.0.2.7`. */
   readonly client: string;
-  /** Missing if the session is over. */
+  /** The address is unknown if the session has already ended. */
   readonly address?: string;
   readonly file: string;
 }
@@ -32,20 +32,20 @@ const statusSchema = z.object({
     z.string(),
     z.object({ server_id: z.object({ pid: lenientString }), username: optionalField(z.string()), remote_machine: z.string() }),
   ),
-  // Missing if there never was a client.
+  // Samba omits this key if it has never had a client.
   open_files: optionalField(
     z.record(z.string(), z.object({ service_path: z.string(), filename: z.string(), opens: z.record(z.string(), openFileSchema) })),
   ),
 });
 
 /**
- * Files that are open for writing; empty without Samba. Without root it prints an empty list and fails. Recorded with Samba 4.17 and 4.22. Nothing
- * if Samba is too old for JSON.
+ * Lists the files that are open for writing. The result is empty if Samba is not installed, and `undefined` if it is too old to print JSON.
+ * Without root, `smbstatus` prints an empty list and fails. The format was recorded with Samba 4.17 and 4.22.
  */
 export const sambaWritersQuery: Query<readonly SambaWriter[] | undefined> = {
   ...rawQuery(readOnlyCommand(commandTimeoutsMs.file, 'smbstatus', '-j'), ({ exitCode, stdout, stderr }, source, fail) => {
     if (exitCode === 127) return [];
-    // Old versions reject the option, or ignore it and print tables.
+    // Old versions either reject `-j`, or ignore it and print tables.
     if (/-j: unknown option/.test(stderr) || /^\s*Samba version /.test(stdout)) return undefined;
     if (exitCode !== 0) throw fail();
     const { sessions, open_files = {} } = parseJsonOutput(statusSchema, stdout, source);
@@ -64,10 +64,10 @@ export const sambaWritersQuery: Query<readonly SambaWriter[] | undefined> = {
   keepsLongLines: true,
 };
 
-/** FILE_WRITE_DATA and FILE_APPEND_DATA of an access mask. */
+/** These are the FILE_WRITE_DATA and FILE_APPEND_DATA bits of an access mask. */
 const writeAccessMask = 0x2 | 0x4;
 
-/** For old versions. The layout was recorded with Samba 4.22. */
+/** Parses the tables of Samba versions that cannot print JSON. The layout was recorded with Samba 4.22. */
 export const legacySambaWritersQuery: Query<readonly SambaWriter[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'smbstatus'),
   (stdout, source) => {
@@ -88,8 +88,8 @@ export const legacySambaWritersQuery: Query<readonly SambaWriter[]> = textQuery(
 );
 
 /**
- * Bytes written by clients since its start; nothing if it does not run. Only its growth shows that a client writes: NFS version 3 does not open
- * files. Source: fs/nfsd/stats.c of Linux.
+ * Returns the bytes that clients have written since the NFS server started, or `undefined` if it is not running. NFSv3 has no open files,
+ * so a growing counter is the only sign of a writer. Source: fs/nfsd/stats.c in Linux.
  */
 export const nfsBytesWrittenQuery: Query<number | undefined> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/net/rpc/nfsd'),
@@ -97,7 +97,7 @@ export const nfsBytesWrittenQuery: Query<number | undefined> = optionalFileQuery
   (text, source) => Number(matchOrThrow(text, /^io \d+ (\d+)$/m, 'io', source)[0]),
 );
 
-/** Clients that are connected to port 2049. Source: `man ss`. */
+/** Lists the addresses that are connected to the NFS port. Source: `man ss`. */
 export const nfsClientsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ss', '-H', '-t', '-n', 'state', 'established', 'sport', '=', ':2049'),
   (text, source) => {

@@ -1,4 +1,4 @@
-/** Proxmox Backup Server: datastores, jobs, certificate and daemon. */
+/** Queries and controls a Proxmox Backup Server: its datastores, jobs, certificate and daemon. */
 import { z } from 'zod';
 import type { ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
@@ -11,11 +11,11 @@ const jsonOutputArgs = ['--output-format', 'json'] as const;
 
 export interface PbsDatastore {
   readonly name: string;
-  /** `type=offline,message=…`. */
+  /** The maintenance mode is a property string such as `type=offline,message=…`. */
   readonly maintenance?: string;
 }
 
-/** Also works while its daemons are down. Shape: its API types of 2026. */
+/** This query also works while the server's daemons are down. The schema follows the PBS API types of 2026. */
 export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'datastore', 'list', ...jsonOutputArgs),
   z.array(z.object({ name: z.string(), 'maintenance-mode': optionalField(z.string()) })),
@@ -24,12 +24,12 @@ export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
 
 const maintenanceMessage = 'proxroll';
 
-/** Somebody else may have taken it offline. */
+/** The message tells our maintenance mode apart from one that an administrator has set. */
 export function isTakenOfflineByProxroll({ maintenance = '' }: PbsDatastore): boolean {
   return new RegExp(`\\bmessage="?${maintenanceMessage}\\b`).test(maintenance);
 }
 
-/** No new tasks start, not even verifications; running ones continue. It stays offline until that is undone, also after a reboot. */
+/** An offline datastore starts no new tasks, not even verifications, but running tasks continue. The mode survives a reboot. */
 export function takeDatastoreOfflineCommand(store: string, run: string): ShellCommand {
   const mode = `type=offline,message=${maintenanceMessage} ${run}`;
   return mutatingCommand(
@@ -55,12 +55,12 @@ export function bringDatastoreOnlineCommand(store: string): ShellCommand {
   );
 }
 
-/** Its API, as root on the machine itself. Source: `man proxmox-backup-debug`. */
+/** Calls the PBS API locally as root. Source: `man proxmox-backup-debug`. */
 function apiGetCommand(path: string): ShellCommand {
   return readOnlyCommand(commandTimeoutsMs.guestTool, 'proxmox-backup-debug', 'api', 'get', path, ...jsonOutputArgs);
 }
 
-/** Those that can be read and written now. */
+/** Lists the datastores that are mounted and report no error. */
 export const usableDatastoresQuery: Query<readonly string[]> = jsonQuery(
   apiGetCommand('/status/datastore-usage'),
   z.array(z.object({ store: z.string(), error: optionalField(z.string()), 'mount-status': optionalField(z.string()) })),
@@ -71,7 +71,7 @@ export const usableDatastoresQuery: Query<readonly string[]> = jsonQuery(
       .sort(),
 );
 
-/** Includes clients without a task, such as a mounted backup. */
+/** The count includes clients that have no task, such as a mounted backup. */
 export function datastoreOperationsQuery(store: string): Query<number> {
   return jsonQuery(
     apiGetCommand(`/admin/datastore/${store}/active-operations`),
@@ -85,7 +85,7 @@ export interface PbsDaemonVersion {
   readonly running: string;
 }
 
-/** After an upgrade, the old daemon runs until its tasks have ended. Only the API tells its version. */
+/** After an upgrade, the old daemon keeps running until its tasks have ended. Only the API reports which version is running. */
 export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
   apiGetCommand('/nodes/localhost/apt/versions'),
   z.array(
@@ -105,7 +105,7 @@ export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
   },
 );
 
-/** Other machines trust this fingerprint. */
+/** Clients pin this fingerprint, so it must not change. */
 export const pbsFingerprintQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'cert', 'info'),
   (text, source) => {
@@ -115,7 +115,7 @@ export const pbsFingerprintQuery: Query<string> = textQuery(
 );
 
 export interface ScheduledServerJob {
-  /** `verification of tank` */
+  /** The description reads like `verification of tank`. */
   readonly what: string;
   readonly atMs: number;
 }
@@ -132,7 +132,6 @@ function scheduledJobsQuery(path: string, word: string): Query<readonly Schedule
   );
 }
 
-/** Its next scheduled jobs. */
 export const pbsScheduledJobsQueries = {
   collections: scheduledJobsQuery('/admin/gc', 'garbage collection'),
   verifications: scheduledJobsQuery('/admin/verify', 'verification'),

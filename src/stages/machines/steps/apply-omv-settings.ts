@@ -1,4 +1,6 @@
-/** OpenMediaVault: settings that an upgrade has changed are applied. What a person has changed is left alone. */
+/**
+ * Applies the OpenMediaVault settings that an upgrade has marked as changed. Changes that an administrator left pending are not applied.
+ */
 import { omvApplyModulesArgv, omvNetworkModules, omvPendingModulesQuery } from '../clients/openmediavault.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { settingsUnitName } from '../../../clients/linux/unit-names.ts';
@@ -9,11 +11,11 @@ import { removeSystemdJob, readSystemdJobState, startSystemdJob, jobStillRunning
 import { getBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
 
 interface PendingModules {
-  /** Changed by the upgrade. */
+  /** The upgrade changed these modules. */
   readonly ours: readonly string[];
-  /** Changed by somebody else before it. */
+  /** These modules were already pending before the upgrade. */
   readonly theirs: readonly string[];
-  /** Only a person may apply these. */
+  /** Only the administrator may apply network modules. */
   readonly network: readonly string[];
 }
 
@@ -21,7 +23,7 @@ async function readPendingModules(step: MachineStep, context: RunContext): Promi
   const before = getBaselineList(step, 'settings', context);
   const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
   const now = all.filter((part) => !omvNetworkModules.includes(part));
-  // If the earlier changes could not be read, all may be somebody else's.
+  // If the list from before the upgrade is missing, any module may hold an administrator's changes.
   const theirs = now.filter((part) => before?.includes(part) ?? true);
   return { ours: now.filter((part) => !theirs.includes(part)), theirs, network: all.filter((part) => omvNetworkModules.includes(part)) };
 }

@@ -1,4 +1,7 @@
-/** Shuts down guests with disks on the machine, and starts them after its checks. Their policy must allow it. */
+/**
+ * These steps shut down guests whose disks are on the machine, if their policy allows it, and start them again once the machine is
+ * verified.
+ */
 import { failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -32,7 +35,7 @@ function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly
   return context.state().loans.flatMap((loan) => (loan.kind === 'guest-stopped' && loan.sake === node ? [loan] : []));
 }
 
-/** The other guests are down meanwhile. */
+/** The wait for a slow guest is limited, because the other guests are already down. */
 const maxShutdownWaitMs = 10 * 60_000;
 
 export const shutDownDependentGuestsHandler = defineMachineStep(
@@ -62,7 +65,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         const job = await readSystemdJobState(on, unit);
         if (job.kind === 'working') return { yes: false, seen: `${title} shuts down` };
         const neverAsked = job.kind === 'failed' && failedBeforeReachingGuest(job.log);
-        // The tool has given up waiting, and the guest may still shut down.
+        // `qm` or `pct` has stopped waiting, but the guest may still be shutting down.
         if (job.kind === 'failed' && !isDown && !neverAsked && getStepElapsedMs(step, context) < maxShutdownWaitMs) {
           isLate = true;
           continue;
@@ -91,7 +94,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
   },
 );
 
-/** A guest that cannot be started stays a temporary change, which `proxroll loans` lists. */
+/** A guest that fails to start remains an open temporary change, which `proxroll loans` lists. */
 export const startDependentGuestsHandler = defineMachineStep(
   {
     deadlineKeys: ['guest'],

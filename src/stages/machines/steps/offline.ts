@@ -1,4 +1,4 @@
-/** A server is offline for others while it is patched. That is a temporary change: it is undone whatever becomes of the turn. */
+/** Takes a server offline for its clients while it is patched. This is a temporary change, so it is reverted however the turn ends. */
 import { runOrThrow } from '../../../clients/core/command.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -48,7 +48,6 @@ export const bringServerOnlineHandler = defineMachineStep(
   },
 );
 
-/** The pause between two looks at who uses the server. */
 const pollMs = 5000;
 
 export const takeServerOfflineHandler = defineMachineStep(
@@ -58,7 +57,7 @@ export const takeServerOfflineHandler = defineMachineStep(
       const server = getServerDriver(step, context);
       const { online } = await readServices(step, context);
       if (online.length === 0) return;
-      // The run may have been paused since the server was idle.
+      // The run may have been paused since the server was last seen idle.
       await waitUntilClear(step, context, () => describeActivity(step, context));
       const doors = [...new Set([...(findOfflineChange(step, context)?.doors ?? []), ...online])];
       const back = createMachineStep(getStepStageName(step), step.node, 'open', bringServerOnlineHandler, 'undoing a temporary change');
@@ -91,7 +90,10 @@ async function describeActivity(step: MachineStep, context: RunContext): Promise
   return users.length === 0 ? undefined : formatServerActivities(users);
 }
 
-/** A pause brings the server online: before the step continues, new clients are waited for, and it is taken offline again. */
+/**
+ * Pausing a run brings the server back online. Before the wrapped step continues, this waits for any new clients and takes the server
+ * offline again.
+ */
 export function withServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {
     ...inner,
@@ -111,7 +113,11 @@ async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise
   });
 }
 
-/** @param missing what is still in the way @throws PauseError when that takes too long, ProcessStoppedError */
+/**
+ * @param findBlocker Returns what is still in the way, or `undefined` if the wait is over.
+ * @throws PauseError after `deadlines.drain`.
+ * @throws ProcessStoppedError
+ */
 async function waitUntilClear(step: MachineStep, context: RunContext, missing: () => Promise<string | undefined>): Promise<void> {
   const { clock } = context.runtime.ports;
   const untilMs = clock.elapsed() + context.runtime.config.deadlines.drain * 60_000;

@@ -1,4 +1,4 @@
-/** A server is patched only when nobody uses it. It has to be idle in two looks, a minute apart, because backups follow each other. */
+/** Waits until nobody uses a server. It must be idle in two checks a minute apart, because backups often run back to back. */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
@@ -10,16 +10,20 @@ import { getServerDriver, type ServerUsage } from '../server-drivers.ts';
 const idleIntervalMs = 60_000;
 const idleOnceMessage = 'nobody uses it now; this is checked again after a minute';
 
-/** The first look at which each machine was idle. */
+/** Maps a step ID to the first check in which its server was idle. */
 const firstIdleObservations = createPerRunState(() => new Map<string, ServerUsage & { readonly atMs: number }>());
 
-/** What the rest of its turn may take: 19 of 20 steps take less than twice their usual time. */
+/** Estimates an upper limit for the machine's turn. 19 of 20 steps take less than twice their usual time. */
 function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
   const { steps = [] } = context.state().plan?.machines?.find((track) => track.node === node) ?? {};
   return steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
 }
 
-/** @returns what is going on there; empty when it is idle @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Returns an empty list if the server is idle.
+ *
+ * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ */
 export async function listServerActivities(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   return (await readUsage(step, context)).activities.map(({ text }) => text);
 }
@@ -29,11 +33,11 @@ type UsageWithSchedule = ServerUsage & Pick<GuestBackupActivity, 'next'>;
 async function readUsage(step: MachineStep, context: RunContext): Promise<UsageWithSchedule> {
   const busy = await getServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
   const { running, next } = await readGuestBackupActivity(step, context);
-  // A backup server tells more of the same.
+  // The cluster's backup tasks are only a fallback, because a backup server reports the same tasks in more detail.
   return { ...busy, activities: busy.activities.length > 0 ? busy.activities : running.map((text) => ({ text })), next };
 }
 
-/** Guests that will be shut down for it write there until then, through their nodes. */
+/** Traffic from the nodes is ignored if dependent guests will be shut down, because those guests keep writing until then. */
 function ignoreDependentGuests(busy: UsageWithSchedule, { dependants }: MachineStep, context: RunContext): UsageWithSchedule {
   if (dependants === undefined) return busy;
   const nodes = context.getClusterState().nodes.map(({ address }) => address);

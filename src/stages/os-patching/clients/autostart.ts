@@ -1,4 +1,4 @@
-/** What a machine starts and mounts by itself. */
+/** Finds out which services, ports, mounts and containers a machine brings up by itself at boot. */
 import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
 import { filterEnabledServices, type ListeningPort } from '../../../clients/linux/os-facts.ts';
@@ -6,11 +6,11 @@ import { filterEnabledServices, type ListeningPort } from '../../../clients/linu
 export interface ProcessOwner {
   readonly pid: number;
   readonly parent: number;
-  /** Missing for login sessions, containers and the system itself. */
+  /** Login sessions, containers and the system's own processes belong to no service. */
   readonly service?: string;
 }
 
-/** The service of each process. Source: `man ps` (cgroup), `man systemd.slice`. */
+/** Finds the systemd service of each process from its cgroup. Source: `man ps`, `man systemd.slice`. */
 export const processOwnersQuery: Query<readonly ProcessOwner[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ps', '-e', '-w', '-w', '-o', 'pid=,ppid=,cgroup='),
   (text, source) => {
@@ -26,7 +26,7 @@ export const processOwnersQuery: Query<readonly ProcessOwner[]> = textQuery(
 
 const networkFileSystemPattern = /^(nfs4?|cifs|smb3|ceph|glusterfs|fuse\.sshfs)$/;
 
-/** Without network shares that may be missing at the start (`nofail`). Source: `man fstab`, `man systemd.mount`. */
+/** Network shares marked `nofail` are left out, because they may be missing after a boot. Source: `man fstab`, `man systemd.mount`. */
 export const mountedAtBootQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/fstab'),
   (text, source) =>
@@ -40,7 +40,10 @@ export const mountedAtBootQuery: Query<readonly string[]> = textQuery(
     }),
 );
 
-/** Containers that start with their engine. Containers that end meanwhile are left out. Source: Docker's "Start containers automatically", `man podman-inspect`. */
+/**
+ * Lists the containers whose restart policy starts them with their engine. A container that disappears during the query is left out.
+ * Source: Docker's "Start containers automatically", `man podman-inspect`.
+ */
 export function autostartContainersQuery(program: 'docker' | 'podman', names: readonly string[]): Query<readonly string[]> {
   const format = '{{.Name}} {{.HostConfig.RestartPolicy.Name}}';
   return rawQuery(
@@ -55,7 +58,7 @@ export function autostartContainersQuery(program: 'docker' | 'podman', names: re
   );
 }
 
-/** 0 if it does not manage a Swarm. */
+/** The count is 0 if the machine is not a Swarm manager. */
 export const swarmNodeCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'docker', 'info', '--format', '{{.Swarm.Nodes}}'),
   ({ exitCode, stdout }, source, fail) => {
@@ -68,7 +71,7 @@ export const swarmNodeCountQuery: Query<number> = rawQuery(
 
 const swarmTaskPattern = /^(.+)\.(?:\d+|[a-z0-9]{25})\.[a-z0-9]{25}$/;
 
-/** Swarm and Nomad give each task a new name; the name of its service stays. */
+/** Swarm and Nomad give every task a new container name, so containers are compared by the name of their service. */
 export function getContainerServiceName(name: string): string {
   return swarmTaskPattern.exec(name)?.[1] ?? name.replace(/-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, '');
 }
@@ -77,23 +80,23 @@ export function isSwarmTask(name: string): boolean {
   return swarmTaskPattern.test(name);
 }
 
-/** What a machine starts by itself after a restart. Only if something of this is missing, changes are undone. Pure. */
+/** These facts show what a machine brings up by itself. A guest is rolled back only if one of those items is missing. */
 export interface AutostartFacts {
-  /** Services that start with the machine. */
+  /** These services are enabled to start at boot. */
   readonly enabled: readonly string[];
   readonly listeners: readonly ListeningPort[];
   readonly owners: readonly ProcessOwner[];
   readonly mounts: readonly string[];
-  /** From its fstab. */
+  /** These mount points come from `/etc/fstab`. */
   readonly mountedAtBoot: readonly string[];
   readonly containers: readonly string[];
-  /** Containers that their engine restarts. */
+  /** These containers have a restart policy that starts them at boot. */
   readonly restarted: readonly string[];
-  /** The only node of its Swarm. Otherwise tasks move to other nodes during the restart, and stay there. */
+  /** The machine is the only node of its Swarm. With more nodes, tasks move away during a restart and do not come back. */
   readonly isSwarmAlone: boolean;
 }
 
-/** @returns keys of `buildAutostartKey` */
+/** Returns the items as keys made by `buildAutostartKey`. */
 export function listAutostartedItems({ enabled, listeners, owners, ...own }: AutostartFacts): readonly string[] {
   const byPid = new Map(owners.map((owner) => [owner.pid, owner]));
   const ports = listeners.filter(({ pids = [] }) => pids.some((pid) => isAutostartedPort(byPid.get(pid), enabled)));
@@ -110,20 +113,19 @@ export function buildAutostartKey(what: string, name: string): string {
   return `${what} ${name}`;
 }
 
-/** These services start programs for others: sessions, jobs, containers. Only their own process counts. */
+/** These services launch sessions, jobs or containers for others, so only the ports of their main process are expected after a boot. */
 const launcherServicePattern = /^(sshd?(@.*)?|cron(d|ie)?|atd|docker|containerd|podman.*|gitlab-runner|jenkins|.*runner.*)\.service$/;
 
 function isAutostartedPort(owner: ProcessOwner | undefined, enabled: readonly string[]): boolean {
-  // systemd listens for a socket unit.
+  // Process 1 is systemd, which listens on behalf of socket units.
   if (owner?.pid === 1) return true;
   if (owner?.service === undefined || filterEnabledServices([owner.service], enabled).length === 0) return false;
   return owner.parent === 1 || !launcherServicePattern.test(owner.service);
 }
 
-/** These only wait for the network, which may take longer at times. */
+/** These units only wait for the network, so they fail harmlessly whenever it is slow to come up. */
 const waitOnlinePattern = /-wait-online\.service$/;
 
-/** @returns failed units that start with the machine */
 export function listFailedEnabledUnits(failed: readonly string[], enabled: readonly string[]): readonly string[] {
   return filterEnabledServices(failed, enabled).filter((name) => !waitOnlinePattern.test(name));
 }

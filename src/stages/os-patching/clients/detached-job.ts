@@ -1,17 +1,20 @@
-/** Long work on a machine without systemd. It runs on without a connection, and a folder in /run has its result. Both are gone after a restart. */
+/**
+ * Runs a long command on a machine without systemd. The job survives a lost connection and leaves its result in a folder under `/run`.
+ * Neither survives a reboot.
+ */
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
 import { sanitizeLogTail, maxLogBytes } from '../../../clients/linux/systemd.ts';
 
-/** `$1`: the folder, followed by the program. The file `exit` appears when it is complete. */
+/** The arguments are the job's folder and the command to run. The file `exit` appears once the command has finished. */
 export const startDetachedJobScript = [
   'umask 077; d=$1; mkdir "$d" || exit 1; shift',
   `setsid sh -c 'd=$1; shift; "$@" >"$d/log" 2>&1; echo $? >"$d/new"; mv "$d/new" "$d/exit"' job "$d" "$@" </dev/null >/dev/null 2>&1 &`,
   'echo $! >"$d/pid"',
 ].join('\n');
 
-/** The process id may belong to another process by now, so its command line must name the folder. */
+/** The process ID may have been reused, so the job counts as running only if that process's command line names the folder. */
 export const detachedJobStateScript = [
   'ended() { [ -f "$1/exit" ] && echo "ended $(cat "$1/exit")"; }',
   'ended "$1" && exit',
@@ -33,7 +36,6 @@ export function removeDetachedJobCommand(name: string): ShellCommand {
 
 export type DetachedJobState = { readonly kind: 'absent' | 'working' } | { readonly kind: 'ended'; readonly exitCode: number };
 
-/* */
 export function detachedJobStateQuery(name: string): Query<DetachedJobState> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', detachedJobStateScript, 'proxroll', getJobFolder(name)),
@@ -46,7 +48,7 @@ export function detachedJobStateQuery(name: string): Query<DetachedJobState> {
   );
 }
 
-/** Without secrets. */
+/** Returns the end of the job's log, with secrets removed. */
 export function detachedJobLogQuery(name: string): Query<string> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.journal, 'tail', '-c', `${maxLogBytes}`, `${getJobFolder(name)}/log`),

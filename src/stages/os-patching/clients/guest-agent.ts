@@ -1,4 +1,4 @@
-/** The guest agent of a VM: its program inside, and the device that its node gives it. */
+/** Queries the QEMU guest agent's package inside a VM, and manages the VM's `agent` option on its node. */
 import {
   mutatingCommand,
   runOrThrow,
@@ -12,7 +12,6 @@ import { rawQuery, nonEmptyLines, isFileNotFound, textQuery, unparsableOutput, t
 
 export const guestAgentPackage = 'qemu-guest-agent';
 
-/** Whether its program is installed. */
 export const guestAgentInstalledQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-d', '/usr/sbin/qemu-ga'),
   (answer, source, fail) => {
@@ -23,17 +22,17 @@ export const guestAgentInstalledQuery: Query<boolean> = rawQuery(
   },
 );
 
-/** @param value of `agent` in the configuration of the VM; by default there is none */
+/** @param value The `agent` option of the VM's configuration. A VM without that option has no agent. */
 export function isGuestAgentEnabled(value = ''): boolean {
   return /^(1|yes|on|true)$/i.test(getDefaultProperty(value, 'enabled') ?? '');
 }
 
-/** All else stays as it is: `0,type=isa` becomes `1,type=isa`. */
+/** Keeps the other properties of the option: `0,type=isa` becomes `1,type=isa`. */
 export function withGuestAgentEnabled(value = ''): string {
   return ['1', ...value.split(',').filter((part) => part.includes('=') && !part.startsWith('enabled='))].join(',');
 }
 
-/** With changes that take effect at the next start. */
+/** The result includes pending changes, which take effect at the VM's next start. */
 export function guestAgentSettingQuery(vmid: number): Query<string | undefined> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'qm', 'config', `${vmid}`), (text, source) => {
     const lines = nonEmptyLines(text);
@@ -42,7 +41,7 @@ export function guestAgentSettingQuery(vmid: number): Query<string | undefined> 
   });
 }
 
-/** Takes effect when the VM is shut down and started. Recorded as `qm-set-agent-running`. */
+/** The option takes effect only after the VM is shut down and started. Source: the recording `qm-set-agent-running`. */
 export async function setGuestAgentOption(on: HostShell, vmid: number, value: string): Promise<void> {
   await runOrThrow(on, mutatingCommand(commandTimeoutsMs.guestTool, 'qm', 'set', `${vmid}`, '--agent', assertNotOption(value)));
 }

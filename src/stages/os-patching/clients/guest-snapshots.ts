@@ -1,4 +1,4 @@
-/** Snapshots of guests. `qm` and `pct` have the same commands for them. */
+/** Lists, takes, restores and deletes guest snapshots. `qm` and `pct` have the same subcommands for that. */
 import { getGuestCliTool } from '../../../model/guests/guest.ts';
 import type { Argv, GuestAccess } from '../../../ports/shell.ts';
 import { readOnlyCommand, assertNotOption, commandTimeoutsMs } from '../../../clients/core/command.ts';
@@ -7,7 +7,7 @@ import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 
 type GuestRef = Pick<GuestAccess, 'kind' | 'vmid'>;
 
-/** In the order of the tool, without `current`. Source: recordings `qm-listsnapshot`. */
+/** Keeps the tool's order and drops the pseudo-snapshot `current`. Source: the recordings `qm-listsnapshot`. */
 export function guestSnapshotsQuery({ kind, vmid }: GuestRef): Query<readonly string[]> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'listsnapshot', `${vmid}`), (text, source) => {
     const names = nonEmptyLines(text).map((line) => {
@@ -23,17 +23,20 @@ export function getRunSnapshotName(run: string): string {
   return `proxroll-${assertValidRunId(run)}`;
 }
 
-/** Of any run. A person's `proxroll-test` is not one. */
+/** Matches the snapshots of any run, but not a name like `proxroll-test` that an administrator chose. */
 export function isProxrollSnapshot(name: string): boolean {
   return /^proxroll-\d{8}-\d{4}-[0-9a-f]{4}$/.test(name);
 }
 
-/** Without memory: after a rollback the guest starts as after a power cut. */
+/** The snapshot does not include RAM, so after a rollback the guest boots as if it had lost power. */
 export function takeSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
   return [getGuestCliTool(kind), 'snapshot', `${vmid}`, assertNotOption(name)];
 }
 
-/** Stops a running guest, and does not start it. Source: recordings `qm-rollback-not-last`, `qm-status-after-rollback`. */
+/**
+ * A rollback stops a running guest and does not start it again. Source: the recordings `qm-rollback-not-last` and
+ * `qm-status-after-rollback`.
+ */
 export function rollBackSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv {
   return [getGuestCliTool(kind), 'rollback', `${vmid}`, assertNotOption(name)];
 }
@@ -42,15 +45,16 @@ export function deleteSnapshotArgv({ kind, vmid }: GuestRef, name: string): Argv
   return [getGuestCliTool(kind), 'delsnapshot', `${vmid}`, assertNotOption(name)];
 }
 
-/** `$1`: the tool. `$2`: the vmid. `$3`: the snapshot. */
+/** The arguments of each script are the tool (`qm` or `pct`), the VMID and the snapshot name. */
 export const snapshotRepairScripts = {
   'remove-and-start': '"$1" unlock "$2" && "$1" delsnapshot "$2" "$3" --force && "$1" start "$2"',
   'roll-back': '"$1" unlock "$2" && "$1" rollback "$2" "$3"',
 } as const;
 
 /**
- * Repairs a snapshot after a power cut, as one command that runs on without us. The guest is locked, and an unfinished snapshot can only be removed
- * with --force. Source: `snapshot_create`, `snapshot_delete` and `snapshot_rollback` of PVE::AbstractConfig.
+ * Repairs a snapshot after a power loss, in one command so that it finishes even if proxroll is interrupted. The guest has to be unlocked,
+ * and an unfinished snapshot can only be deleted with `--force`. Source: `snapshot_create`, `snapshot_delete` and `snapshot_rollback` in
+ * PVE::AbstractConfig.
  */
 export function repairSnapshotArgv({ kind, vmid }: GuestRef, name: string, what: keyof typeof snapshotRepairScripts): Argv {
   return ['sh', '-c', snapshotRepairScripts[what], 'after-cut', getGuestCliTool(kind), `${vmid}`, assertNotOption(name)];

@@ -1,10 +1,10 @@
-/** Systems without systemd, such as Alpine Linux with OpenRC and BusyBox. */
+/** These queries work on systems without systemd, such as Alpine Linux with OpenRC and BusyBox. */
 import type { FileSystemFacts } from '../../../model/cluster/node.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { packageInstallPaths, type ListeningPort } from '../../../clients/linux/os-facts.ts';
 import { rawQuery, nonEmptyLines, matchOrThrow, textQuery, unparsableOutput, type Query } from '../../../clients/core/query.ts';
 
-/** Running services: OpenRC keeps a link for each. Source: `man rc-status`, openrc's RC_SVCDIR. */
+/** OpenRC keeps a symlink for each running service. Source: `man rc-status`, and RC_SVCDIR in OpenRC. */
 export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/run/openrc/started'),
   (text, source) => {
@@ -15,7 +15,7 @@ export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** Services that start with the machine: a link for each in the folder of its runlevel. Source: `man rc-update`. */
+/** Each service that starts at boot has a symlink in the folder of its runlevel. Source: `man rc-update`. */
 export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/etc/runlevels/sysinit', '/etc/runlevels/boot', '/etc/runlevels/default'),
   (text, source) => {
@@ -26,7 +26,7 @@ export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** For systems without `ss`. It does not list the programs. Source: BusyBox 1.35. */
+/** This replaces `ss` where that is missing, but it cannot name the listening programs. Source: BusyBox 1.35. */
 export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'netstat', '-l', '-t', '-n'),
   (text, source) => {
@@ -41,7 +41,7 @@ export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
   },
 );
 
-/** Like `packageDiskSpaceQuery`. Source: POSIX, `df -P`; it exits 1 if a path is missing. */
+/** Reads disk space using only POSIX options, which BusyBox supports. `df -P` exits with 1 if one of the paths does not exist. */
 export const posixDiskSpaceQuery: Query<readonly FileSystemFacts[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'df', '-P', '-k', ...packageInstallPaths),
   ({ exitCode, stdout }, source, fail) => {

@@ -1,6 +1,6 @@
 /**
- * Package managers other than apt (recordings `dnf-*` of 4.14, `dnf5-*` of 5.4, `apk2-*` of 2.14, `apk3-*` of 3.0, `pacman-*`, `zypper-*`). Both
- * generations of dnf take the same words.
+ * Builds commands for package managers other than apt and parses their output. dnf 4 and 5 accept the same arguments. The formats come from
+ * the recordings `dnf-*` (4.14), `dnf5-*` (5.4), `apk2-*` (2.14), `apk3-*` (3.0), `pacman-*` and `zypper-*`.
  */
 import { assertNotOption, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
 import { rawQuery, nonEmptyLines, textQuery, unparsableOutput, type Query, type OutputOrigin } from '../../../clients/core/query.ts';
@@ -8,7 +8,7 @@ import { isValidPackageChange, isValidPackageName } from '../../../model/text/un
 import type { PackageChange, PackageSet } from '../../../model/packages/package-set.ts';
 import type { Argv } from '../../../ports/shell.ts';
 
-/** Version 4 of dnf adds another line break. */
+/** dnf 4 adds a line break of its own, so its output contains empty lines. */
 const dnfQueryFormat = '%{name} %{epoch}:%{version}-%{release} %{repoid}\\n';
 
 type Upgrade = Pick<PackageChange, 'name' | 'to' | 'origin'>;
@@ -28,17 +28,17 @@ function buildDnfUpgradesQuery(...which: readonly string[]): Query<readonly Upgr
 
 export const dnfUpgradesQuery = buildDnfUpgradesQuery();
 
-/** Updates with a security advisory. */
+/** Lists only the updates that have a security advisory. */
 export const dnfSecurityUpgradesQuery = buildDnfUpgradesQuery('--security');
 
 export interface RpmPackage {
   readonly name: string;
-  /** With its epoch: `1:1.26.3-1.fc41`. */
+  /** The version includes the epoch, as in `1:1.26.3-1.fc41`. */
   readonly version: string;
   readonly installedAtS: number;
 }
 
-/** A kernel may be listed several times. Source: `man rpm`, recordings `rpm-*`. */
+/** A kernel package is listed once for each installed version. Source: `man rpm` and the recordings `rpm-*`. */
 export const rpmInstalledQuery: Query<readonly RpmPackage[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'rpm', '-qa', '--qf', '%{NAME} %{EPOCHNUM}:%{VERSION}-%{RELEASE} %{INSTALLTIME}\\n'),
   (text, source) => {
@@ -54,8 +54,10 @@ export const rpmInstalledQuery: Query<readonly RpmPackage[]> = textQuery(
 );
 
 /**
- * Packages with the running kernel or its modules. Their version counts, because names differ: Oracle's is `kernel-uek`, those of ELRepo are
- * `kernel-ml` and `kernel-lt`. @param running from `uname -r`, which ends with the architecture
+ * Finds the packages of the running kernel and its modules by their version, because the names vary: Oracle has `kernel-uek`, and ELRepo
+ * has `kernel-ml` and `kernel-lt`.
+ *
+ * @param running The output of `uname -r`, which ends with the architecture.
  */
 export function findRunningKernelRpms(installed: readonly Pick<RpmPackage, 'name' | 'version'>[], running: string): readonly string[] {
   const isKernel = (name: string) =>
@@ -69,12 +71,12 @@ export function dnfRefreshArgv(): Argv {
   return ['dnf', '-q', 'makecache', '--refresh'];
 }
 
-/** Exactly these versions, and what they need. */
+/** The command installs exactly these versions and their dependencies. */
 export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 'to'>[]): Argv {
   return ['dnf', '-y', 'upgrade', ...changes.map(({ name, to }) => assertNotOption(`${name}-${to}`))];
 }
 
-/** After the script of a package has failed, apk exits 1 and prints the number of errors, whatever else happens. */
+/** Once a package script has failed, apk exits with 1 and prints an error count on every later call, so that alone is not a failure. */
 export const apkSimulationQuery: Query<PackageSet> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', 'upgrade'),
   (answer, source, fail) => {
@@ -103,7 +105,7 @@ export function apkUpgradeArgv(): Argv {
   return ['apk', 'upgrade'];
 }
 
-/** Exits 1 without updates, and without package lists. Packages on hold do not count. */
+/** pacman exits with 1 both when there are no updates and when it has no package lists. Ignored packages are not counted. */
 export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'pacman', '-Qu'),
   (answer, source, fail) => {
@@ -114,7 +116,7 @@ export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   },
 );
 
-/** Prints nothing without updates. */
+/** zypper prints nothing if there are no updates. */
 export const zypperUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'zypper', '-q', 'lu'),
   (answer, source, fail) => {

@@ -1,4 +1,4 @@
-/** Collects the facts for the rollback gate from the journal, and words its refusals. */
+/** Collects the facts for the rollback gate from the journal, and turns the gate's refusals into messages. */
 import { getMachineSettings } from '../../../config/machine-settings.ts';
 import { decideRollback, rollbackWindowMs, type RollbackDecision, type RollbackRefusal } from '../../../gates/rollback.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -40,8 +40,8 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
 };
 
 /**
- * Asks the gate again before a step of a planned rollback acts, because the run may have been interrupted since. The cause of the failure
- * was judged when the rollback was planned.
+ * Consults the gate again before each step of a planned rollback, because the run may have been interrupted in between. The cause of the
+ * failure was already judged when the rollback was planned.
  *
  * @throws PauseError
  */
@@ -59,11 +59,11 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
 export function describeKeptSnapshot(step: MachineStep, context: RunContext): readonly string[] {
   const name = getTurnSnapshotName(step, context);
   if (name === undefined || getShortStepKind(step.kind) === 'drop-snapshot') return [];
-  // The run was resumed, and the guest has gone meanwhile.
+  // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
   const { on, guest } = getGuestNodeShell(step, context);
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
-  // Otherwise HA would start it during the rollback.
+  // HA has to ignore the guest during the rollback, or it would start it.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
   const back = `on ${on.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
   return [

@@ -1,4 +1,4 @@
-/** Takes a guest that does not run as before back to its snapshot. What was written since is lost, so this is done at once. */
+/** Rolls a broken guest back to its snapshot. That discards everything written since the snapshot, so it has to happen promptly. */
 import { failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { rollBackSnapshotArgv } from '../clients/guest-snapshots.ts';
 import { journalWarningsQuery } from '../../../clients/linux/os-facts.ts';
@@ -33,7 +33,7 @@ import { buildGuestStoppedChange } from '../steps/restart.ts';
 import { consultRollbackGate, assertRollbackAllowed } from './rollback-facts.ts';
 import { getTurnSnapshotName } from './snapshot-steps.ts';
 
-/** Nothing has changed in it yet. */
+/** An upgrade that fails with one of these codes has not changed anything in the guest. */
 const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'];
 
 const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
@@ -82,7 +82,7 @@ const stepTraits = {
   restoresNode: true,
 } as const;
 
-/** The rollback removes its log, so it is saved before. */
+/** The rollback discards the guest's system log, so a copy is saved first. */
 async function saveGuestJournal({ node }: MachineStep, context: RunContext): Promise<void> {
   const journal = await tryQuery(getHostShell(context, node), journalWarningsQuery);
   const text = journal.known ? journal.value : `${journal.why}\n`;
@@ -95,15 +95,15 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
     run: async (step, { on, guest, unit }, context) => {
       await saveGuestJournal(step, context);
       assertRollbackAllowed(step, context);
-      // If the run ends here, the guest is listed as stopped by us.
+      // The temporary change is recorded first, so that an interrupted run still knows that it stopped the guest.
       await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, on.host.name) });
       if (!(await isGuestStopped(on, guest))) await requestGuestShutdown(on, unit, guest);
     },
     satisfied: async (_step, { on, guest, job }) => {
       if (await isGuestStopped(on, guest)) return { yes: true };
-      // Because of its backup, for example: that ends.
+      // The request never reached the guest, for example because a backup holds its lock, so it is retried.
       if (job.kind === 'failed' && failedBeforeReachingGuest(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
-      // A kernel that hangs does not shut down. The rollback stops it, and nothing of what runs there is kept.
+      // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
       if (job.kind === 'failed') return { yes: true, detail: `it does not: ${job.cause}` };
       return { yes: false, seen: 'it runs', again: true };
     },
@@ -111,7 +111,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
   },
 );
 
-/** The node may have lost power since the order, and has started the guest afterwards. */
+/** Detects that the node lost power after the rollback was requested and then started the guest at boot. */
 async function hasStartedSince(step: MachineStep, { on, guest }: GuestJobOnNode, context: RunContext): Promise<boolean> {
   const upS = await readGuestUptimeS(on, guest);
   return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
@@ -122,7 +122,7 @@ export const rollBackGuestHandler = defineGuestJobStep(
   {
     run: async (step, { on, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
-      // It may still run, and the rollback stops it.
+      // The guest may still be running, in which case the rollback stops it.
       const loan = buildGuestStoppedChange(step, on.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(loan)))
         await context.record({ type: 'loan.taken', loan });
@@ -135,7 +135,8 @@ export const rollBackGuestHandler = defineGuestJobStep(
       });
       const name = getTurnSnapshotName(step, context) ?? '';
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
-      // A second rollback would lose what it has written since. If there was no first one, the next step notices.
+      // A second rollback would discard what the guest has written since it started. If the first one never happened, the verification
+      // notices.
       if (await hasStartedSince(step, tool, context)) return { yes: true, detail: 'it has started since' };
       return (
         (await repairInterruptedSnapshot(step, tool, name, 'roll-back', context)) ?? { yes: false, seen: 'it has not begun', again: true }

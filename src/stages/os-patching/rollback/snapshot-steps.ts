@@ -1,4 +1,7 @@
-/** A snapshot from before the first change, kept until the guest is verified. Snapshots of earlier runs belong to the administrator. */
+/**
+ * These steps snapshot a guest before its first change and delete the snapshot once the guest is verified. Snapshots from earlier runs are
+ * left to the administrator.
+ */
 import {
   deleteSnapshotArgv,
   isProxrollSnapshot,
@@ -15,7 +18,7 @@ import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobOnNode } from '../steps/guest-jobs.ts';
 
-/** The snapshots that any run took of the guest, the oldest first. */
+/** Lists the snapshots that any run has taken of the guest, oldest first. */
 async function listProxrollSnapshots({ on, guest }: GuestJobOnNode): Promise<readonly string[]> {
   return (await runQuery(on, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
 }
@@ -29,7 +32,7 @@ const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the clu
 export const takeSnapshotHandler = defineGuestJobStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'its snapshot' },
   {
-    // `seen` may be from while the turn of its node had it out of HA.
+    // HA is queried again, because the cached cluster state may date from when the node's turn had taken the guest out of HA.
     remember: async ({ guest }, context) => {
       const { resources } = await readHaState(getLocalShell(context));
       const sid = guest === undefined ? '' : getHaServiceId(guest);
@@ -74,7 +77,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       const cut = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
       if (cut !== undefined) return cut;
       if (job.kind !== 'failed') return { yes: false, seen: `${name} is still there`, again: true };
-      // The guest itself is fine.
+      // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
         type: 'warned',
         subject: step.node,
@@ -91,7 +94,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
   },
 );
 
-/** An earlier run kept these for the administrator, and they may hold the only working state of the guest. */
+/** An earlier run kept these snapshots for the administrator, and they may hold the only working state of the guest. */
 async function warnOfEarlierSnapshots(
   step: MachineStep,
   { on, guest }: GuestJobOnNode,
@@ -107,13 +110,13 @@ async function warnOfEarlierSnapshots(
     });
 }
 
-/** Returns the snapshot of this turn. In a journal of 0.3.0 or older it may be that of an earlier run. */
+/** Returns the name of this turn's snapshot. In a journal from 0.3.0 or older, that may be a snapshot from an earlier run. */
 export function getTurnSnapshotName(step: MachineStep, context: RunContext): string | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
   return taken?.status === 'done' ? taken.detail : undefined;
 }
 
-/** Then `qm` and `pct` only ask the HA manager, which acts when it gets to it. */
+/** For an HA guest, `qm` and `pct` only pass requests on to the HA manager, which executes them at some later time. */
 export function isGuestUnderHa(step: MachineStep, context: RunContext): boolean {
   const { guest } = step;
   const { guests } = context.getClusterState();

@@ -1,4 +1,4 @@
-/** Judges why a guest does not start after its upgrade, because a rollback helps only if the cause is inside the guest. */
+/** Determines why a guest does not start after its upgrade, because a rollback helps only if the cause is inside the guest. */
 import { isStartFailureCausedByHost } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { readClusterResources } from '../../../clients/proxmox/cluster/resource-files.ts';
 import { isStartFailureCausedByUpgrade } from '../../../gates/rollback.ts';
@@ -12,7 +12,7 @@ import { getGuestNodeShell } from '../steps/define-step.ts';
 /** Nodes publish the state of their storages every ten seconds. */
 const storageStatusLagMs = 15_000;
 
-/** Returns the failure that ends the guest's turn. Only its code `reboot.deadline` can lead to a rollback. */
+/** Returns the error that ends the guest's turn. Only the code `reboot.deadline` can lead to a rollback. */
 export async function classifyGuestStartFailure(
   step: MachineStep,
   { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
@@ -33,7 +33,7 @@ export async function classifyGuestStartFailure(
   });
 }
 
-/** Whether every storage with a volume of the guest is known to be active on its node. */
+/** Returns whether every storage that holds a volume of the guest is known to be active on its node. */
 async function areStoragesActive(step: MachineStep, context: RunContext): Promise<boolean> {
   const { on, guest } = getGuestNodeShell(step, context);
   const config = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest.vmid)?.config;

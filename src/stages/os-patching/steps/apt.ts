@@ -1,4 +1,4 @@
-/** Lists and packages in a guest with apt, as on a node. */
+/** These steps refresh and upgrade a guest or another machine with apt, using the same code as for nodes. */
 import { distUpgradeArgv } from '../../../clients/apt/apt-get.ts';
 import { wasDpkgBusyDuringAudit, listAuditedPackages, dpkgAuditQuery, installedPackagesQuery } from '../../../clients/apt/dpkg.ts';
 import { runQuery, runQueries } from '../../../clients/core/query.ts';
@@ -21,13 +21,13 @@ import {
 } from '../../debian/systemd-job.ts';
 import { defineMachineStep } from './define-step.ts';
 
-// No guests have to be moved away.
+// Unlike a node, such a machine has no guests to move away before its upgrade.
 const aptUpgradeHandler = createAptUpgradeHandler();
 const withPackageSet = (step: MachineStep) => ({ ...step, set: step.set ?? emptyPackageSet });
 
 export const refreshMachineListsHandler = defineMachineStep(traitsByStepKind.refresh, createAptRefreshHandler());
 
-/** Downloads first, before anything changes. Retries, because a mirror may be down for a moment. */
+/** Downloads the packages before anything changes. Failures are retried, because a mirror may be down for a moment. */
 export const downloadMachinePackagesHandler = defineMachineStep(
   { ...traitsByStepKind.fetch, awaited: 'its packages' },
   {
@@ -38,7 +38,7 @@ export const downloadMachinePackagesHandler = defineMachineStep(
       const job = await readSystemdJobState(on, unit);
       if (job.kind === 'working') return jobStillRunningResult(unit, node);
       if (job.kind === 'absent') {
-        // Waiting for others, such as unattended-upgrades, does not count as a failed attempt.
+        // Waiting for another process, such as unattended-upgrades, does not count as a failed attempt.
         const audit = await runQuery(on, dpkgAuditQuery);
         if (wasDpkgBusyDuringAudit(audit))
           return { ...waitingForPackageLock('dpkg', node, `somebody who is at ${listAuditedPackages(audit).join(', ')}`), afterMs: 60_000 };
@@ -59,7 +59,7 @@ export const downloadMachinePackagesHandler = defineMachineStep(
 
 const aptFailureCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete'];
 
-/** apt has failed before dpkg began: no disk space, a lock, a mirror. */
+/** Returns whether apt failed before dpkg changed anything, for example because of a full disk, a lock or a mirror. */
 async function isUntouched({ node, set = emptyPackageSet }: MachineStep, context: RunContext): Promise<boolean> {
   const { audit, installed } = await runQueries(getHostShell(context, node), { audit: dpkgAuditQuery, installed: installedPackagesQuery });
   if (!audit.known || !installed.known || audit.value !== '') return false;

@@ -1,4 +1,4 @@
-/** A step on a machine that is not a node. A guest is found again before each question, because it may have moved. */
+/** Defines a step on a guest or another machine. A guest is located again before every call, because it may have migrated. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { guestLocationsQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -18,7 +18,7 @@ import {
 import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 
-/** Commands then go to where it is now. */
+/** Updates the run's host registry, so that later commands reach the machine where it is now. */
 export async function locateMachine(step: MachineStep, context: RunContext): Promise<void> {
   const { node: title, guest } = step;
   const way = getMachineSshTarget(context.runtime.config, step);
@@ -35,7 +35,7 @@ function createMachineGonePause(title: string, seen: string, next: string): Paus
   return new PauseError('guest.lost', { what: `${title} is gone`, seen, next });
 }
 
-/** Needs a step of `defineMachineStep`, which has found the guest. */
+/** Call this only after `locateMachine`, which every step made by `defineMachineStep` runs first. */
 export function getGuestNodeShell(
   { node: title }: MachineStep,
   context: RunContext,
@@ -46,7 +46,7 @@ export function getGuestNodeShell(
   return { on: { shell: context.runtime.ports.shell, host }, guest };
 }
 
-/** A list that the first step of this machine's turn has written down. */
+/** Returns one list of the baseline that the first step of this machine's turn recorded. */
 export function getBaselineList(step: MachineStep, what: string, context: RunContext): readonly string[] | undefined {
   const noted = getStepMemo(context.state(), getSiblingStepId(step, 'look'))?.[what];
   return Array.isArray(noted) ? noted : undefined;

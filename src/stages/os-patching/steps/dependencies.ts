@@ -26,14 +26,14 @@ function identifyMachine(step: MachineStep, context: RunContext): MachineIdentit
   };
 }
 
-/** Name servers are left out here: a machine that is rolled back does not work anyway. */
+/** DNS is not considered here, because a machine that needs a rollback is not working anyway. */
 export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<Dependency>[]> {
   const machine = identifyMachine(step, context);
   const votes = step.isVoting === true || providesQuorumVote(machine, context.getClusterState());
   return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependency(context)] : [])];
 }
 
-/** @param start identifies the boot that the restart is meant to end */
+/** @param start The ID of the boot that the restart is meant to end. */
 export async function readRestartDependencies(
   step: MachineStep,
   start: string,
@@ -45,7 +45,7 @@ export async function readRestartDependencies(
     ...(isNameServer ? [await readDnsDependency(getBaselineList(step, 'addresses', context) ?? [], context)] : []),
   ];
   if (assessDisruption(dependencies).kind === 'proceed') return dependencies;
-  // Nothing goes down if its node or an earlier attempt has restarted it already.
+  // The restart disrupts nothing if the node or an earlier attempt has already restarted the machine.
   await locateMachine(step, context);
   return (await runQuery(getHostShell(context, step.node), machineStartIdQuery)) === start ? dependencies : [];
 }

@@ -1,6 +1,6 @@
 /**
- * Lists and packages in a guest without apt. The installed versions decide, not the exit code: if a package's script fails, one release of dnf exits
- * 0 and the next one does not, and both have installed the package.
+ * These steps refresh and upgrade a machine that uses dnf or apk. Success is judged by the installed versions, not by the exit code: when a
+ * package script fails, one release of dnf exits with 0 and the next does not, although both install the package.
  */
 import { holdFilesQuery } from '../../../clients/linux/host.ts';
 import { runQueries } from '../../../clients/core/query.ts';
@@ -66,7 +66,7 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
         const [on, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
         if ((await jobs.state(on, unit)).kind === 'working') return;
         const now = await pendingIn(step, context);
-        // If only some packages were chosen, others may stay pending.
+        // If the plan selects only some packages, others are expected to remain pending.
         if (set.chosen === undefined && !isPackageSubset(now, set))
           throw new PauseError('plan.moved', {
             what: `${node} would now get other packages than planned`,
@@ -98,7 +98,7 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
         if (job.kind === 'absent') return { yes: false, seen: `not installed: ${left.join(', ')}`, again: true };
         if (job.kind === 'failed' && databaseLockedPattern.test(job.log))
           return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
-        // Nothing was installed: a mirror, a lock, no disk space.
+        // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
         const isUntouched = left.length === set.changes.length;
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
           what: `${tool} has not installed ${left.join(', ')} in ${node}`,

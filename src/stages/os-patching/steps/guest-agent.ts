@@ -1,6 +1,7 @@
 /**
- * Gives a VM its guest agent: the package, and the device, which comes with its restart. If one of them cannot be had, the VM is patched all the same.
- * Nothing is undone: without an answer from the agent its node shuts it down as before (`_do_vm_stop` of QemuServer.pm).
+ * These steps install the guest agent in a VM and enable its device, which appears at the next restart. If either fails, the VM is still
+ * patched. Nothing needs undoing, because a node falls back to its usual shutdown when the agent does not respond (`_do_vm_stop` in
+ * QemuServer.pm).
  */
 import { aptInstallArgv } from '../../../clients/apt/apt-get.ts';
 import { CommandFailedError } from '../../../clients/core/command.ts';

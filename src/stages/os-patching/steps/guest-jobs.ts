@@ -1,4 +1,7 @@
-/** What the node of a guest does to it: start, shutdown, snapshots. Each is a unit on the node, which finishes without us. One at a time for each guest. */
+/**
+ * A node starts, shuts down and snapshots its guests in systemd units, which finish even if proxroll is interrupted. Each guest has at most
+ * one such job at a time.
+ */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { guestStatusQuery, guestShutdownArgv, guestStartArgv } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { clusterTasksQuery, filterRunningTasks } from '../../../clients/proxmox/pvesh.ts';
@@ -28,24 +31,24 @@ export interface GuestJobOnNode {
   readonly on: HostShell;
   readonly guest: GuestRef;
   readonly unit: string;
-  /** The result of the last order; told once. */
+  /** This is the state of the last job. A finished job is reported only once, because reading it removes its unit. */
   readonly job: SystemdJobState;
 }
 
 interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remember' | 'onTimeout'> {
   run(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<void>;
-  /** Called only when no order is being carried out. */
+  /** This is called only while no job is running. */
   satisfied(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<StepProbeResult>;
 }
 
-/** A step that the node of a guest carries out. */
+/** Defines a step that the guest's node executes as a job. */
 export function defineGuestJobStep(about: StepTraits, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
   return defineMachineStep(about, {
     ...others,
     dependencies: async (step, _remembered, context) => {
       const dependencies = await readRollbackDependencies(step, context);
       if (dependencies.length === 0) return [];
-      // A guest that is down already takes nothing more away.
+      // A guest that is already stopped cannot disrupt anything further.
       await locateMachine(step, context);
       const { on, guest } = getGuestNodeShell(step, context);
       return (await isGuestStopped(on, guest)) ? [] : dependencies;
@@ -70,15 +73,20 @@ export function assertGuestJobNotFailed({ job }: GuestJobOnNode, code: PauseCode
   if (job.kind === 'failed') throw new PauseError(code, { what, seen: job.cause, next });
 }
 
-/** The locks after which each repair applies. Only the lock `rollback` proves that the guest has not run since its rollback began. */
+/**
+ * Each repair applies only to these locks. A rollback is repeated only under the lock `rollback`, which proves that the guest has not run
+ * since.
+ */
 const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, readonly (string | undefined)[]>> = {
   'remove-and-start': ['snapshot', 'snapshot-delete', 'rollback'],
   'roll-back': ['rollback'],
 };
 
 /**
- * A node that loses power while its tool works on a snapshot leaves the guest locked, and a locked guest does not start.
- * @param name of that snapshot @returns nothing if this has not happened; otherwise it is being repaired
+ * Repairs a guest that was left locked, and therefore cannot start, because its node lost power during a snapshot operation.
+ *
+ * @param name The name of the snapshot.
+ * @returns `undefined` if there is nothing to repair.
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
 export async function repairInterruptedSnapshot(
@@ -88,12 +96,12 @@ export async function repairInterruptedSnapshot(
   what: keyof typeof snapshotRepairScripts,
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
-  // The unit is gone after a reboot.
+  // The job's unit does not survive a reboot, so an existing unit rules out a power loss.
   if (job.kind !== 'absent') return undefined;
   const now = await runQuery(on, guestStatusQuery(guest));
   if (now.kind === 'not-here' || now.status.kind !== 'stopped' || !repairableLocks[what].includes(now.lock)) return undefined;
   const { name: host } = on.host;
-  // A node without quorum changes nothing.
+  // A node without quorum cannot change a guest's configuration.
   if (!(await runQuery(on, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };
   const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find(({ id }) => id === `${guest.vmid}`);
   if (task !== undefined) return { yes: false, seen: `somebody else works on ${node} (${task.type} on ${task.node})` };
@@ -105,7 +113,11 @@ export async function repairInterruptedSnapshot(
 
 export const guestShutdownTimeoutS = 180;
 
-/** @returns seconds since its start; nothing if it is down @throws UnreadableStateError during a migration */
+/**
+ * Returns `undefined` if the guest is stopped.
+ *
+ * @throws UnreadableStateError while the guest is migrating.
+ */
 export async function readGuestUptimeS(on: HostShell, guest: GuestRef): Promise<number | undefined> {
   const now = await runQuery(on, guestStatusQuery(guest));
   if (now.kind === 'not-here')

@@ -1,4 +1,4 @@
-/** The steps of any machine that is not a node, by their names. */
+/** Collects the step handlers for guests and other machines, keyed by the word that ends their step IDs. */
 import type { MachineStepHandler } from '../../../engine/run-context.ts';
 import { nonAptSystems, type NonAptSystem } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
@@ -34,7 +34,6 @@ const sharedHandlers = {
 
 export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createBaselineHandlers>;
 
-/** @param own additional checks */
 export function createOsPatchingHandlers(own?: ExtraBaselineChecks): OsPatchingHandlers {
   return { ...sharedHandlers, ...createBaselineHandlers(own) };
 }

@@ -1,4 +1,4 @@
-/** Restarts a machine. A guest is restarted by its node, because a restart from inside keeps the old QEMU. */
+/** Restarts a machine. A guest is restarted by its node, because a reboot from inside would keep the old QEMU process. */
 import { guestRestartArgv, failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
@@ -24,19 +24,19 @@ function getRestartUnit({ guest }: MachineStep, context: RunContext): string {
   return guestUnitName(guest?.vmid ?? 0, context.state().run, 0);
 }
 
-/** If the guest does not start again, this tells what to start when the run ends. */
+/** If the guest does not come back, this record says which guest to start when the run ends. */
 export function buildGuestStoppedChange({ node: title, guest }: MachineStep, home: string): TemporaryChange {
   return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
 }
 
-/** The wait for a silent guest ends this long before its snapshot is too old, which leaves time for the shutdown. */
+/** The wait for an unresponsive guest ends this long before its snapshot gets too old for a rollback, which leaves time to shut it down. */
 const rollbackMarginMs = 6 * 60_000;
 /** A guest gets at least this long to boot. */
 const minBootS = 10 * 60;
 
 /**
- * Reads which start a guest is in. `deadlines.reboot` may outlast the time in which a rollback is allowed, so a guest that can be rolled back
- * and stays silent fails earlier.
+ * Reads the ID of the guest's current boot. `deadlines.reboot` may be longer than a rollback is allowed for, so an unresponsive guest that
+ * can be rolled back fails earlier.
  *
  * @throws PauseError, ShellError
  */
@@ -57,7 +57,9 @@ function describeNotBack(machine: string, seen: string): PauseReason {
   return { what: `${machine} has not come back from its restart`, seen, next: 'look at its console' };
 }
 
-/** The restart begins after half a second, so that the order is still answered. */
+/**
+ * The reboot is scheduled half a second ahead so that the command can still return. A pending timer therefore means that it is on its way.
+ */
 async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
   const unit = rebootUnitName(context.state().run);
   const { now, stopping, ...order } = await runQueries(getHostShell(context, node), {
@@ -72,14 +74,17 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
   return { yes: false, seen: notRestarted, ...(isOrdered ? {} : { again: true, afterMs: 10_000 }) };
 }
 
-/** The number of the unit that starts a guest which went down late. Other units for it count from 1. */
+/** This numbers the unit that starts a guest after a late shutdown. It is high because the guest's other units count up from 1. */
 const lateStartUnitNumber = 999;
 const stillRuns = 'it was asked to shut down and still runs';
 const notRestarted = 'it still runs from before';
 
 /**
- * `qm` and `pct` gave up waiting, so they will not start the guest. It may still shut down, and is then started. @param log of the tool @returns
- * nothing if it has restarted @throws PauseError if it was never asked to shut down, ignores that, or does not start
+ * Handles a restart in which `qm` or `pct` gave up waiting and so will not start the guest again. If the guest still shuts down, this
+ * starts it.
+ *
+ * @returns `undefined` once the guest has restarted.
+ * @throws PauseError if the guest never received the shutdown request, ignores it, or fails to start.
  */
 async function handleShutdownTimeout(
   step: MachineStep,
@@ -110,7 +115,7 @@ async function handleShutdownTimeout(
   });
 }
 
-/** Whether its system says that it is not shutting down. Without an answer it may be. */
+/** A guest that does not respond may be shutting down, so only an explicit "no" from its systemd counts. */
 async function isIgnoringShutdown({ node }: MachineStep, context: RunContext): Promise<boolean> {
   const stopping = await tryQuery(getHostShell(context, node), isShuttingDownQuery);
   return stopping.known && !stopping.value;
@@ -130,7 +135,7 @@ export const restartMachineHandler = defineMachineStep(
     remember: async (step, context) => {
       const now = await runQuery(getHostShell(context, step.node), machineStartIdQuery);
       const before = getBaselineList(step, 'start', context)?.[0] ?? now;
-      // Its node may have restarted it since it was patched, or lost power.
+      // A reboot or power loss of its node may have restarted the guest since the upgrade, which makes another restart unnecessary.
       return { start: before !== now && (await readRestartReasons(step, context)).length === 0 ? before : now };
     },
     dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),

@@ -1,4 +1,4 @@
-/** Records what runs on a machine before anything changes, and checks afterwards that it runs again. */
+/** Records what is running on a machine before anything changes, and verifies afterwards that it is all running again. */
 import type { HostShell } from '../../../clients/core/command.ts';
 import {
   dockerContainersQuery,
@@ -48,15 +48,15 @@ import { listPassingServiceChecks, getConfiguredServiceChecks, readDnsDependency
 import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
-/** By kind. A list that could not be read is missing, and is not compared. */
+/** Each key, such as `services` or `ports`, has a list of items. A list that could not be read is absent. */
 export interface MachineBaseline {
   readonly [what: string]: readonly string[];
 }
 
-/** Additional checks of some machines. */
+/** A stage can use this to add its own lists to the baseline. */
 export interface ExtraBaselineChecks {
   read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
-  /** The message for a missing item, by list. */
+  /** For each list, a function formats the message about an item that has disappeared. */
   readonly missing: Readonly<Record<string, (name: string) => string>>;
 }
 
@@ -77,7 +77,7 @@ const baselineQueries = {
   start: machineStartIdQuery,
 };
 
-/** @param atFirst also finds out what the machine starts by itself */
+/** @param isFirstReading If it is set, the result also records what the machine starts by itself. */
 async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBaselineChecks, atFirst: boolean): Promise<MachineBaseline> {
   const on = getHostShell(context, step.node);
   const {
@@ -92,11 +92,12 @@ async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBa
     start,
     ...seen
   } = await runQueries(on, baselineQueries);
-  // Every Linux has these files. Without them nothing else was read either, and nothing would be compared afterwards.
+  // The boot ID comes from files that every Linux has. If it is unreadable, so is everything else, and there would be nothing to compare
+  // later.
   if (atFirst && !start.known) throw new UnreadableStateError(start.why);
   const goes = context.runtime.config.unattended_upgrades === 'remove' ? unattendedUpgradesService : undefined;
   const enabled = mapQueryResult(allEnabled, (all) => all.filter((name) => name !== goes));
-  // For systems without systemd and ss.
+  // Systems without systemd or `ss` fall back to OpenRC and `netstat`.
   const services =
     running.known && enabled.known
       ? knownValue(filterEnabledServices(running.value, enabled.value))
@@ -104,7 +105,7 @@ async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBa
   const listeners = withPrograms.known ? withPrograms : plainListeners;
   const ports = mapQueryResult(listeners, (all) => all.map(({ place }) => place));
   const programs = mapQueryResult(listeners, (all) => all.map(({ program = '' }) => program));
-  // The command `docker` may be Podman.
+  // The `docker` command may be an alias for Podman, so duplicates are removed.
   const names = docker.known && podman.known ? knownValue([...new Set([...docker.value, ...podman.value])].sort()) : docker;
   const containers = mapQueryResult(names, (all) => [...new Set(all.map(getContainerServiceName))]);
   const lists = Object.entries({ ...seen, start: mapQueryResult(start, (value) => [value]), services, ports, programs, containers });
@@ -129,7 +130,7 @@ async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBa
   return { ...found, answers, lasting, ...(await own.read(step, context)) };
 }
 
-/** Services that were started by hand are not expected afterwards. */
+/** Services that were started by hand are not expected to come back after a restart. */
 function keepRunlevelServices(
   started: QueryResult<readonly string[]>,
   runlevels: QueryResult<readonly string[]>,
@@ -142,7 +143,7 @@ async function readAutostartFacts(
   { docker, podman }: Readonly<Record<'docker' | 'podman', readonly string[]>>,
   enabled: readonly string[],
 ): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
-  // Podman has no daemon; this service starts its containers.
+  // Podman has no daemon, so its containers start at boot only if this service is enabled.
   const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
   const { owners, mountedAtBoot } = await runQueries(on, { owners: processOwnersQuery, mountedAtBoot: mountedAtBootQuery });
   const restarted = await runQueryList(on, [
@@ -158,7 +159,7 @@ async function readAutostartFacts(
   };
 }
 
-/** Returns the steps that record what runs on a machine and compare with it. */
+/** Returns the steps that record a machine's baseline and compare the machine with it. */
 export function createBaselineHandlers(own = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
   return {
     look: createRecordBaselineHandler(own),
@@ -167,7 +168,11 @@ export function createBaselineHandlers(own = noExtraChecks): Readonly<Record<'lo
   };
 }
 
-/** @returns the lock of a guest, such as that of its backup @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Returns the guest's Proxmox lock, such as `backup`, if it has one.
+ *
+ * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ */
 async function readGuestLock(step: MachineStep, context: RunContext): Promise<string | undefined> {
   if (step.guest === undefined) return undefined;
   const { on, guest } = getGuestNodeShell(step, context);
@@ -176,7 +181,7 @@ async function readGuestLock(step: MachineStep, context: RunContext): Promise<st
   return now.lock;
 }
 
-/** Waits while another task works on the guest. */
+/** The step also waits while another task holds a lock on the guest. */
 const createRecordBaselineHandler = (own: ExtraBaselineChecks) =>
   defineMachineStep(
     { deadlineKeys: ['drain'], attempts: 'other', awaited: 'other work on it to end', usuallyS: 5, work: 'settings of the cluster' },
@@ -187,7 +192,7 @@ const createRecordBaselineHandler = (own: ExtraBaselineChecks) =>
         const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
         const lock = await readGuestLock(step, context);
         if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
-        // The upgrade itself may restart its DNS service.
+        // A DNS server needs a working peer from the start, because the upgrade itself may restart its DNS service.
         const verdict = assessDisruption(isDnsServer({ ports }) ? [await readDnsDependency(addresses, context)] : []);
         if (verdict.kind !== 'proceed') return { yes: false, seen: verdict.why };
         const failing = getConfiguredServiceChecks(step, context.runtime).filter(({ text }) => !answers.includes(text));
@@ -218,19 +223,19 @@ const missingItemMessages: Readonly<Record<string, (name: string, before: Machin
 };
 
 export interface BaselineDifference {
-  /** What the machine should have started by itself. */
+  /** The machine should have started these by itself. */
   readonly regressions: readonly string[];
-  /** What cannot be read any more, and what older packages would not fix, such as a failing disk. */
+  /** A rollback would not fix these: lists that can no longer be read, and hardware faults such as a failing disk. */
   readonly beyondRollback: readonly string[];
-  /** What comes and goes, or was started by hand. */
+  /** These are missing too, but they were transient or started by hand. */
   readonly notAutostarted: readonly string[];
 }
 
 const hardwareLists: readonly string[] = ['disks'];
-/** Of these, only those count that the machine starts by itself. */
+/** A missing item of these lists counts as a regression only if the machine starts it by itself. */
 const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
 
-/** @returns what is missing, and what has failed since */
+/** Returns what has disappeared or failed since the baseline was recorded. */
 export function diffBaselines(before: MachineBaseline, now: MachineBaseline, own: ExtraBaselineChecks['missing'] = {}): BaselineDifference {
   const counts = (what: string, name: string): boolean | 'not-undone' => {
     if (hardwareLists.includes(what)) return 'not-undone';
@@ -259,13 +264,16 @@ export function diffBaselines(before: MachineBaseline, now: MachineBaseline, own
   };
 }
 
-/** Since when each step sees the same: a service may fail again at once, and one that has been missing for long will not return. */
+/**
+ * Each step tracks how long its observation has been unchanged. A service may crash right after it starts, and one that has been missing
+ * for long will not come back.
+ */
 const lastObservations = createPerRunState(() => new Map<string, { readonly worse: string; readonly sinceMs: number }>());
 const stableForMs = 10_000;
-/** Ports and containers may take longer than their service. */
+/** Ports and containers may take longer to come up than their service. */
 const giveUpAfterMs = { service: 60_000, other: 3 * 60_000 };
 
-/** Decides what becomes of a machine that stays worse than before. */
+/** Decides what happens to a machine that does not return to its baseline. */
 type OnDifference = (step: MachineStep, difference: BaselineDifference, context: RunContext) => Promise<StepProbeResult>;
 
 const failTurn: OnDifference = (step, difference) => {
@@ -273,7 +281,7 @@ const failTurn: OnDifference = (step, difference) => {
   return Promise.reject(new PauseError(code, describeRegression(step, describeDamage(difference))));
 };
 
-/** The restart that is due may repair the guest, so it gets that restart now instead of waiting for its node. */
+/** The pending restart may repair the guest, so it is restarted now instead of together with its node. */
 const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });
   return { yes: true, detail: `${describeDamage(difference)}, so it does not wait for its node` };
@@ -303,7 +311,7 @@ const compareWithBaseline = (own: ExtraBaselineChecks, onDifference: OnDifferenc
         const worse = describeDamage(found);
         const isDown = (before['services'] ?? []).some((name) => now['services']?.includes(name) === false);
         const seen = lastObservations(context);
-        // After an undo it is checked again, with the full time.
+        // The key includes the step's start time, so that the check after a rollback gets the full timeout again.
         const begun = steps.get(step.id);
         const key = `${step.id} ${begun?.status === 'in-flight' ? begun.startedAtMs : 0}`;
         if (seen.get(key)?.worse !== worse) seen.set(key, { worse, sinceMs: clock.elapsed() });

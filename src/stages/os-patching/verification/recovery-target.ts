@@ -1,4 +1,4 @@
-/** Tells the last health check how to probe a guest or machine that was patched. */
+/** Defines how the run's final health check probes a guest or machine that was patched. */
 import { globalIpAddressesQuery, machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
 import { runQueries } from '../../../clients/core/query.ts';
 import type { MachinePlan } from '../../../model/plan/plan.ts';

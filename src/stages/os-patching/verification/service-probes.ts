@@ -1,4 +1,4 @@
-/** Checks from outside: those of the configuration, and DNS if the machine offers it. */
+/** Probes a machine's services from outside: the configured `checks`, and DNS if the machine serves it. */
 import { runQuery } from '../../../clients/core/query.ts';
 import { isDnsServerResponding, nameServersQuery, findServiceCheckFailure } from '../../../clients/linux/service-check.ts';
 import { getMachineSettings } from '../../../config/machine-settings.ts';
@@ -13,16 +13,15 @@ const formatDnsProbeName = (over: (typeof dnsTransports)[number]): string => `DN
 
 export interface MachineEndpoints {
   readonly addresses: readonly string[];
-  /** `ADDRESS:PORT` */
+  /** The machine listens on these sockets, each written as `ADDRESS:PORT`. */
   readonly ports: readonly string[];
 }
 
-/** Any DNS server: Pi-hole, AdGuard Home, Unbound, BIND. */
+/** Detects any DNS server, such as Pi-hole, AdGuard Home, Unbound or BIND, by a non-loopback listener on port 53. */
 export function isDnsServer({ ports }: Pick<MachineEndpoints, 'ports'>): boolean {
   return ports.some((place) => place.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(place));
 }
 
-/** @returns the names of all checks that succeed */
 export async function listPassingServiceChecks(
   step: MachineStep,
   reached: MachineEndpoints,
@@ -44,9 +43,9 @@ export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<R
 }
 
 /**
- * While a DNS server restarts, its clients need another one, and so does apt in every guest.
+ * While a DNS server restarts, its clients need another one. That includes apt in every guest.
  *
- * @param addresses of the server that is to be patched
+ * @param addresses The addresses of the DNS server that is about to be patched.
  */
 export async function readDnsDependency(addresses: readonly string[], context: RunContext): Promise<QueryResult<Dependency>> {
   const others = (await runQuery(getLocalShell(context), nameServersQuery)).filter((address) => !addresses.includes(address));

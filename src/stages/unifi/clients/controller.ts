@@ -1,4 +1,7 @@
-/** A UniFi console, UniFi OS Server or the classic Network application. It accepts five logins a minute, so a run has one session. */
+/**
+ * Talks to a UniFi console, UniFi OS Server or the classic Network application. These allow only five logins a minute, so a run keeps one
+ * session.
+ */
 import { z } from 'zod';
 import { formatHttpsOrigin } from '../../../model/network/address.ts';
 import type { PasswordCredentials, ApiKeyCredentials } from '../../../model/network/credentials.ts';
@@ -8,7 +11,7 @@ import type { Http, HttpResponse, HttpRequest } from '../../../ports/http.ts';
 import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
 
 export interface UnifiControllerAddress {
-  /** In the configuration. */
+  /** This is the controller's key under `machines`. */
   readonly name: string;
   readonly host: string;
   readonly port: number;
@@ -16,12 +19,12 @@ export interface UnifiControllerAddress {
 }
 
 const requestTimeoutMs = 20_000;
-/** Hundreds of devices, each with all of its ports. */
+/** A response can hold hundreds of devices, each with all of its ports. */
 const maxResponseBytes = 64 * 1024 * 1024;
 const loginBackoffMs = 60_000;
 
 const responseSchema = z.object({ meta: z.object({ rc: z.string(), msg: z.string().optional() }), data: z.array(z.unknown()) });
-/** Errors of consoles, and of newer parts of the application. */
+/** Consoles and the newer parts of the application report errors in this format. */
 const errorSchema = z.object({
   code: z.union([z.string(), z.number()]).optional(),
   message: z.string().optional(),
@@ -40,10 +43,9 @@ export class UnifiController {
   #isClassic = false;
   #entering: Promise<void> | undefined;
   #nextLoginMs = Number.NEGATIVE_INFINITY;
-  /** Failed ones. */
   #logins = 0;
 
-  /** An error may repeat the login. */
+  /** Error messages are redacted, because the controller may echo the credentials. */
   readonly #redact: (text: string) => string;
 
   constructor(
@@ -55,22 +57,22 @@ export class UnifiController {
     this.#redact = createRedactor(['key' in login ? login.key : login.password]);
   }
 
-  /** Sites of this account, with its rights. */
+  /** Lists the sites that this account can see, each with the account's role. */
   listSites(): Promise<readonly unknown[]> {
     return this.#rows({ path: '/api/self/sites', effect: 'reads' });
   }
 
-  /** @param path in the site, such as `stat/device` */
+  /** @param path A path within the site, such as `stat/device`. */
   async read(path: string, body?: object): Promise<readonly unknown[]> {
     return this.#rows({ path: `/api/s/${this.address.site}/${path}`, ...(body === undefined ? {} : { body }), effect: 'reads' });
   }
 
-  /** An accepted order is not carried out yet. */
+  /** Success only means that the controller accepted the command, not that the device has executed it. */
   async sendCommand(path: string, body: object): Promise<readonly unknown[]> {
     return this.#rows({ path: `/api/s/${this.address.site}/${path}`, body, effect: 'changes' });
   }
 
-  /** Only consoles can restart themselves. */
+  /** Restarts the controller itself, which only consoles support. */
   async restart(): Promise<void> {
     const answer = await this.#asked({ path: '/api/system/reboot', body: {}, effect: 'changes' }, '');
     if (answer.status >= 400 && 'key' in this.login)
@@ -94,7 +96,7 @@ export class UnifiController {
       await this.#enter();
       const answer = await this.#send({ ...order, path: `${this.#isClassic ? '' : prefix}${order.path}` }, this.#identity(order));
       this.#token = answer.headers['x-updated-csrf-token'] ?? answer.headers['x-csrf-token'] ?? this.#token;
-      // A proxy in front of it answers this if it does not know the result.
+      // A proxy in front of the controller returns 5xx when it does not know the outcome, so the command may have been executed.
       if (answer.status >= 500 && order.effect === 'changes') throw new WebServiceError('lost', `it answers ${answer.status}`, '');
       if (answer.status !== 401 || isLast || 'key' in this.login) return answer;
       this.#cookies = undefined;
@@ -187,7 +189,7 @@ export class UnifiController {
   }
 }
 
-/** Without cookies for browsers. */
+/** Keeps the session cookies and drops those that only a browser needs. */
 function extractSessionCookies({ headers }: HttpResponse): string {
   const found = (headers['set-cookie'] ?? '').matchAll(/(?:^|,\s*)((?:TOKEN|unifises|csrf_token)=[^;,]+)/g);
   return [...found].map(([, cookie]) => cookie ?? '').join('; ');

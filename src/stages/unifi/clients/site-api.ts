@@ -1,4 +1,4 @@
-/** Devices and clients of a UniFi site, and orders to devices. */
+/** Reads the devices and clients of a UniFi site, and sends commands to its devices. */
 import { isIP } from 'node:net';
 import { z } from 'zod';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
@@ -12,9 +12,9 @@ const macSchema = z
   .string()
   .toLowerCase()
   .regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/, 'not a MAC address');
-/** May be empty. */
+/** The controller may send an empty string instead of a MAC address. */
 const optionalMacSchema = optionalField(z.union([z.literal('').transform(() => undefined), macSchema]));
-/** Names by people and makers. */
+/** Names come from users and vendors, so they are cut to one short line. */
 const labelSchema = lenientString.transform((text) => toSingleLine(text, 100));
 const versionSchema = lenientString.refine((text) => text === '' || isValidPackageVersion(text), 'not a version');
 const uplinkSchema = z.object({ uplink_mac: optionalMacSchema });
@@ -42,7 +42,7 @@ const deviceSchema = z.object({
 });
 type DeviceRow = z.infer<typeof deviceSchema>;
 
-/** An unknown state never counts as up. */
+/** These are the controller's numeric device states. A state that is missing here never counts as up. */
 const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = {
   0: { is: 'away', what: 'it is not connected' },
   1: { is: 'up' },
@@ -58,12 +58,15 @@ const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = 
   11: { is: 'away', what: 'it has no way out' },
 };
 
-/** Controllers themselves. An Express that works as an access point has the same type, and an uplink to another device. */
+/**
+ * These device types are controllers themselves. A UniFi Express acting as an access point has the same type, but an uplink to another
+ * device.
+ */
 const consoleTypePattern = /^(udm|ucg|udr|uck)$/;
 
 const siteSchema = z.object({ name: labelSchema, role: optionalField(z.string()) });
 
-/** Checks that the site exists and that the account may change something. */
+/** Checks that the site exists and that the account is not read-only. */
 export async function assertUnifiSiteWritable(controller: UnifiController): Promise<void> {
   const { address: place } = controller;
   const sites = parseRows(siteSchema, await controller.listSites());
@@ -84,11 +87,11 @@ export async function fetchUnifiDevices(controller: UnifiController): Promise<re
   return rows.map((one) => toNetworkDevice(one, macs));
 }
 
-/** @param macs of all devices */
+/** @param macs The MAC addresses of all devices of the site. */
 function toNetworkDevice(one: DeviceRow, macs: ReadonlySet<string>): NetworkDevice {
   const { version, upgrade_to_firmware: newer, model = '', x_ssh_hostkey_fingerprint: hostKey = '' } = one;
   const startedAtS = one.startup_timestamp ?? (one.uptime === undefined ? undefined : (one.last_seen ?? 0) - one.uptime);
-  // The uplink may be down for a moment.
+  // The last known uplink is used while the link is briefly down.
   const uplink = one.uplink?.uplink_mac ?? one.last_uplink?.uplink_mac;
   return {
     mac: one.mac,
@@ -100,14 +103,14 @@ function toNetworkDevice(one: DeviceRow, macs: ReadonlySet<string>): NetworkDevi
     ...(one.ip === undefined || isIP(one.ip) === 0 ? {} : { address: one.ip }),
     ...(/^(([0-9a-fA-F]{2}:){15}[0-9a-fA-F]{2}|SHA256:[A-Za-z0-9+/]{43}=?)$/.test(hostKey) ? { hostKey } : {}),
     ...(one.upgradable === true && newer !== undefined && version !== undefined && isNewerFirmware(newer, version) ? { newer } : {}),
-    // They report every 23 to 60 s.
+    // Devices report to the controller every 23 to 60 seconds.
     everyS: Math.min(Math.max(one.next_interval ?? 30, 1), 120),
   };
 }
 
 function getDeviceKind({ type = '', outlet_table: outlets = [] }: DeviceRow, isBelowAnother: boolean): NetworkDevice['kind'] {
   if (consoleTypePattern.test(type)) return isBelowAnother ? 'access point' : 'console';
-  // Smart plugs have the type of access points, and power strips that of switches.
+  // Outlets are checked before the type, because smart plugs report as access points and power strips as switches.
   if (outlets.length > 0) return 'power outlet';
   return type === 'uap' ? 'access point' : type === 'usw' ? 'switch' : /^(ugw|uxg)$/.test(type) ? 'gateway' : 'other';
 }
@@ -127,18 +130,18 @@ const clientSchema = z.object({
   ap_mac: optionalMacSchema,
 });
 
-/** Clients with a cable, and their device. */
+/** Lists the wired clients, each with the device that it is plugged into. */
 export async function fetchWiredClients(controller: UnifiController): Promise<readonly WiredClient[]> {
   return parseRows(clientSchema, await controller.read('stat/sta')).flatMap(
     ({ mac: of, ip, is_wired: isWired, sw_mac: at, ap_mac: radio }) =>
-      // Some are wrongly marked as wireless, but have no access point.
+      // The controller marks some wired clients as wireless. They can be recognized by having no access point.
       at !== undefined && (isWired === true || radio === undefined)
         ? [{ mac: of, at, ...(ip === undefined || isIP(ip) === 0 ? {} : { ip }) }]
         : [],
   );
 }
 
-/** Without interrupting PoE, which powers other devices. */
+/** A soft restart keeps PoE on, so the devices that this one powers stay up. */
 export async function requestDeviceRestart(
   controller: UnifiController,
   { mac: of, kind }: Pick<NetworkDevice, 'mac' | 'kind'>,
@@ -154,19 +157,19 @@ export async function requestFirmwareUpgrade(controller: UnifiController, { mac:
 
 const backupSchema = z.object({ time: optionalField(lenientNumber), url: optionalField(z.string()) });
 
-/** Nothing if there is none. */
+/** Returns `undefined` if the controller has no backup. */
 export async function fetchLastControllerBackupMs(controller: UnifiController): Promise<number | undefined> {
   const times = parseRows(backupSchema, await controller.read('cmd/backup', { cmd: 'list-backups' })).flatMap(({ time }) => time ?? []);
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
-/** Settings only, without statistics. The list of backups has only scheduled ones, so the answer is the proof. */
+/** Backs up the settings without statistics. Only the response proves success, because the backup list shows just the scheduled ones. */
 export async function createControllerBackup(controller: UnifiController): Promise<void> {
   const made = parseRows(backupSchema, await controller.sendCommand('cmd/backup', { cmd: 'backup', days: 0 }));
   if (made.every(({ url = '' }) => url === '')) throw new WebServiceError('refused', 'it has made no backup', 'make one in its settings');
 }
 
-/** @throws WebServiceError with the first wrong field */
+/** @throws WebServiceError that names the first invalid field. */
 function parseRows<T>(shape: z.ZodType<T>, rows: readonly unknown[]): readonly T[] {
   return rows.map((one) => {
     const read = shape.safeParse(one);

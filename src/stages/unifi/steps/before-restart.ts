@@ -1,4 +1,4 @@
-/** What comes before the restart of a device: a backup of its controller's settings, and an idle network. */
+/** Before a device restarts, these steps back up the controller's settings and wait for the network to be idle. */
 import { assessDisruption, type Dependency } from '../../../gates/disruption.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
@@ -13,10 +13,10 @@ import { getDeviceController, pauseIfControllerRefuses } from './device-access.t
 import { fetchLastControllerBackupMs, createControllerBackup } from '../clients/site-api.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
-/** The clocks of devices may differ. */
+/** The clocks of two devices may differ by this much. */
 const clockSkewS = 30;
 
-/** Waits until no device is being changed, and checks that nothing important depends on the device. */
+/** Waits until no device is being provisioned or updated, and checks that nothing important depends on the device. */
 export const waitForIdleNetworkHandler: MachineStepHandler = {
   traits: { deadlineKeys: ['rejoin'], attempts: 'other', awaited: 'the network to be idle', usuallyS: 5, work: 'settings of the cluster' },
   pollMs: 10_000,
@@ -42,7 +42,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
 };
 
 /**
- * Reads the network, and what would be cut off while the device restarts.
+ * Reads the network and what would be cut off while the device restarts.
  *
  * @throws PauseError, UnreadableStateError, WebServiceError
  */
@@ -59,9 +59,10 @@ export async function readNetworkDependency(
 }
 
 /**
- * Asks the disruption gate outside of the restart's own attempts.
+ * Consults the disruption gate at points where the executor does not do so itself.
  *
- * @throws PauseError if something important depends on the device; UnreadableStateError, WebServiceError
+ * @throws PauseError if something important depends on the device.
+ * @throws UnreadableStateError, WebServiceError
  */
 export async function assertDeviceRestartSafe(step: MachineStep, context: RunContext): Promise<NetworkTopology> {
   const { network, dependency } = await readNetworkDependency(step, context);
@@ -72,7 +73,7 @@ export async function assertDeviceRestartSafe(step: MachineStep, context: RunCon
 
 const maxBackupAgeMs = 24 * 3_600_000;
 
-/** Steps whose backup was made by this process; another process makes it again. */
+/** Holds the IDs of steps whose backup this process has made. After a restart of proxroll the backup is simply made again. */
 const stepsWithBackup = createPerRunState(() => new Set<string>());
 
 async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<boolean> {
@@ -80,7 +81,9 @@ async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<
   return lastMs !== undefined && context.runtime.ports.clock.now() - lastMs <= maxBackupAgeMs;
 }
 
-/** Makes a backup of the controller's settings before a firmware changes or the controller restarts, unless one of the last day exists. */
+/**
+ * Backs up the controller's settings before a firmware update or a restart of the console, unless a backup from the last 24 hours exists.
+ */
 export const backUpControllerHandler: MachineStepHandler = {
   traits: {
     deadlineKeys: ['maintenance'],

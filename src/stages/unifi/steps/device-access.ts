@@ -1,4 +1,4 @@
-/** A step on a UniFi device. */
+/** Gives steps access to their UniFi device and its controller. */
 import type { UnifiController } from '../clients/controller.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import { fetchUnifiDevices } from '../clients/site-api.ts';
@@ -37,7 +37,7 @@ export async function observeDevice(step: MachineStep, context: RunContext): Pro
   return { controller, id, device, devices };
 }
 
-/** An error that a person has to fix ends the turn of the device. */
+/** An error that only the administrator can fix ends the device's turn. */
 export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep, act: Promise<T>): Promise<T> {
   try {
     return await act;
@@ -48,7 +48,7 @@ export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep,
   }
 }
 
-/** The login has worked before, so errors of a starting controller are temporary. */
+/** The login has worked earlier in the turn, so any error now is treated as coming from a controller that is still starting. */
 export async function retryLaterOnControllerError<T>(act: Promise<T>): Promise<T> {
   try {
     return await act;

@@ -1,4 +1,6 @@
-/** Restarts a device, or installs its firmware. The controller accepts every order; only the start time that the device reports is a proof. */
+/**
+ * Restarts a device or installs its firmware. The controller accepts every command, so only a new boot time proves that the device obeyed.
+ */
 import { getDeviceSshHost, readDeviceBootTimeS, formatManualRestartFix, restartDeviceOverSsh } from '../device-ssh.ts';
 import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
@@ -15,24 +17,24 @@ import { assertDeviceRestartSafe, readNetworkDependency } from './before-restart
 import { observeDevice, retryLaterOnControllerError, pauseIfControllerRefuses } from './device-access.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
-/** A device that still reports its old start after this time has ignored the order. By the controller's clock. */
+/** A device that still reports its old boot time after this long, by the controller's clock, has ignored the command. */
 const ignoredAfterS = { restart: 180, firmware: 900 } as const;
-/** For some devices the start is computed from their uptime, to a few seconds. */
+/** Some devices report only an uptime, so their computed boot time varies by a few seconds. */
 const bootTimeToleranceS = 30;
 const pollMs = 10_000;
 
 interface StateBeforeRestart {
   readonly startedAtS: number;
-  /** MACs of devices behind it that were up. */
+  /** These are the MAC addresses of the downstream devices that were up. */
   readonly below: readonly string[];
 }
 
 interface SentCommands {
-  /** Steps that this process has begun: an earlier process cannot have sent their order. */
+  /** This process began these steps, so no earlier process can have sent their command. */
   readonly begun: Set<string>;
-  /** When the device last reported before the accepted order. */
+  /** Maps a step ID to the time at which its device last reported before the command was accepted. */
   readonly accepted: Map<string, number>;
-  /** Steps whose device was restarted over ssh: never twice. */
+  /** The devices of these steps were restarted over SSH, which must not happen twice. */
   readonly overSsh: Set<string>;
 }
 
@@ -58,17 +60,18 @@ export const restartDeviceHandler: MachineStepHandler = {
     return { startedAtS, below: listDownstreamDevices(device.mac, devices).filter((mac) => up.has(mac)) };
   },
   dependencies: async (step, _remembered, context) => {
-    // An earlier process may have sent the order already. `waitForCommandOutcome` finds that out, and asks the gate before another one is sent.
+    // An earlier process may have sent the command already. `waitForCommandOutcome` finds that out, and consults the gate before another
+    // command is sent.
     const mayBeRestarting = step.device?.isAway !== true && !getSentCommands(context).begun.has(step.id);
     return mayBeRestarting ? [] : [(await readNetworkDependency(step, context)).dependency];
   },
   run: async (step, remembered, context) => {
     const before = remembered as unknown as StateBeforeRestart;
     const { begun, accepted } = getSentCommands(context);
-    // Its controller cannot reach it, or was not heeded.
+    // SSH is the fallback if the controller cannot reach the device, or if the device ignored the controller's command.
     if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
     if (!begun.has(step.id)) {
-      // An earlier process may have sent the order just before it ended.
+      // An earlier process may have sent the command just before it ended.
       const { device } = await pauseIfControllerRefuses(step, observeDevice(step, context));
       if (await waitForCommandOutcome(step, before, device.seenAtS ?? 0, context)) return;
       begun.add(step.id);
@@ -81,7 +84,7 @@ export const restartDeviceHandler: MachineStepHandler = {
         seen: `${device.newer ?? 'none'} instead of ${id.version}`,
         next: 'proxroll run, which makes a new plan',
       });
-    // Sends all notifications first, because the network will be down.
+    // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
     const { seenAtS = 0 } = device;
     try {
@@ -105,7 +108,7 @@ export const restartDeviceHandler: MachineStepHandler = {
       const orderedS = accepted.get(step.id);
       if (orderedS !== undefined && hasIgnoredCommand(device, orderedS, id.version)) {
         const isOpen = getDeviceSshHost(id.controller, device, context.runtime) !== undefined;
-        // A device that writes its firmware must not be interrupted.
+        // A firmware update never falls back to SSH, because a device must not be interrupted while it writes its firmware.
         if (isOpen && id.version === undefined && !tried.has(step.id))
           return { yes: false, seen: `${id.controller} accepted the order, and it was not followed; now over ssh`, again: true };
         throw new PauseError('reboot.refused', {
@@ -118,7 +121,7 @@ export const restartDeviceHandler: MachineStepHandler = {
     }
     const missing = findRecoveryProblem(first, before);
     if (missing !== undefined) return { yes: false, seen: missing };
-    // It has to report twice, because it may connect only for a moment.
+    // The device has to report twice, because it may reconnect only for a moment.
     await context.runtime.ports.clock.sleep(device.everyS * 1000, context.stop);
     const again = await retryLaterOnControllerError(observeDevice(step, context));
     const still = findRecoveryProblem(again, before);
@@ -135,7 +138,7 @@ export const restartDeviceHandler: MachineStepHandler = {
   onTimeout: pauseOnTimeout('reboot.deadline', (node) => `${node} is not back from its restart`, 'check its lights and its cable'),
 };
 
-/** Looks first: it may have restarted since. */
+/** The boot time is checked first, because the device may have restarted in the meantime. */
 async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
   const { device, id } = await pauseIfControllerRefuses(step, observeDevice(step, context));
@@ -147,13 +150,13 @@ async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, con
     accepted.set(step.id, device.seenAtS ?? 0);
     await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host });
   } catch (error) {
-    // An earlier process may have told it to restart, and it is down now.
+    // An earlier process may already have sent the reboot, which would explain why the device is unreachable.
     if (!(error instanceof PauseError) || begun.has(step.id)) throw error;
     tried.add(step.id);
   }
 }
 
-/** @throws PauseError if ssh does not get in */
+/** @throws PauseError if the SSH login fails. */
 async function connectOverSsh(
   step: MachineStep,
   device: NetworkDevice,
@@ -174,7 +177,7 @@ function hasIgnoredCommand({ condition, seenAtS = 0 }: NetworkDevice, orderedS: 
   return condition.is === 'up' && seenAtS >= orderedS + (version === undefined ? ignoredAfterS.restart : ignoredAfterS.firmware);
 }
 
-/** Also waits for the devices behind it. */
+/** A device has recovered only when the devices downstream of it are back as well. */
 function findRecoveryProblem(
   { device, devices }: Pick<Awaited<ReturnType<typeof observeDevice>>, 'device' | 'devices'>,
   before: StateBeforeRestart,
@@ -185,7 +188,13 @@ function findRecoveryProblem(
   return lost === undefined || lost.condition.is === 'up' ? undefined : `${lost.name}, which is connected to it: ${lost.condition.what}`;
 }
 
-/** Waits until it is clear whether an order that may have been received is carried out. @throws ProcessStoppedError; PauseError if another order would do harm */
+/**
+ * Waits until it is clear whether the device acted on a command that it may or may not have received.
+ *
+ * @returns `false` if the command has to be sent again.
+ * @throws PauseError if another command would do harm.
+ * @throws ProcessStoppedError
+ */
 async function waitForCommandOutcome(
   step: MachineStep,
   before: StateBeforeRestart,
@@ -199,7 +208,7 @@ async function waitForCommandOutcome(
       const { device, id } = await retryLaterOnControllerError(observeDevice(step, context));
       if (hasRestarted(device, before) || device.condition.is !== 'up') return true;
       if (hasIgnoredCommand(device, orderedS, id.version)) {
-        // Time has passed since the last check.
+        // The network may have changed during the wait.
         await assertDeviceRestartSafe(step, context);
         return false;
       }
