@@ -9,10 +9,10 @@ import type { Host } from '../../ports/shell.ts';
 import { CertificateTargetError } from './targets/target.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 
-export type HostLookupContext = Pick<Runtime, 'ports' | 'config'> & { readonly seen: Pick<ClusterState, 'nodes' | 'ownNode'> };
+export type HostLookupContext = Pick<Runtime, 'ports' | 'config'> & { readonly cluster: Pick<ClusterState, 'nodes' | 'ownNode'> };
 
-export function getOwnNodeShell({ ports: { shell }, seen }: Pick<HostLookupContext, 'ports' | 'seen'>): HostShell {
-  return { shell, host: { name: seen.ownNode, own: true } };
+export function getOwnNodeShell({ ports: { shell }, cluster }: Pick<HostLookupContext, 'ports' | 'cluster'>): HostShell {
+  return { shell, host: { name: cluster.ownNode, own: true } };
 }
 
 /**
@@ -21,25 +21,28 @@ export function getOwnNodeShell({ ports: { shell }, seen }: Pick<HostLookupConte
  * @throws CertificateTargetError if there is no such host.
  * @throws CommandFailedError, UnparsableOutputError, ShellError
  */
-export async function resolveCertificateHost(place: MachineReference, around: HostLookupContext): Promise<Host> {
-  const { config, seen } = around;
-  const nodeAt = (name: string) => buildNodeHost(seen.nodes.find((node) => node.name === name) ?? { name }, seen.ownNode);
-  if (typeof place === 'string' && seen.nodes.some(({ name }) => name === place)) return nodeAt(place);
-  const [, machine] = typeof place === 'string' ? (listConfiguredMachines(config).find(([name]) => name === place) ?? []) : [];
-  const vmid = typeof place === 'number' ? place : machine?.vmid;
+export async function resolveCertificateHost(reference: MachineReference, lookup: HostLookupContext): Promise<Host> {
+  const { config, cluster } = lookup;
+  const getNodeHost = (name: string) => buildNodeHost(cluster.nodes.find((node) => node.name === name) ?? { name }, cluster.ownNode);
+  if (typeof reference === 'string' && cluster.nodes.some(({ name }) => name === reference)) return getNodeHost(reference);
+  const [, machine] = typeof reference === 'string' ? (listConfiguredMachines(config).find(([name]) => name === reference) ?? []) : [];
+  const vmid = typeof reference === 'number' ? reference : machine?.vmid;
   if (vmid === undefined) {
     if (machine === undefined)
-      throw new CertificateTargetError(`there is no node or machine with the name ${place}`, 'name it under machines, or correct the name');
-    return { name: `${place}`, own: false, ...getMachineSshTarget(config, { node: `${place}` }) };
+      throw new CertificateTargetError(
+        `there is no node or machine with the name ${reference}`,
+        'name it under machines, or correct the name',
+      );
+    return { name: `${reference}`, own: false, ...getMachineSshTarget(config, { node: `${reference}` }) };
   }
-  const guest = (await runQuery(getOwnNodeShell(around), guestLocationsQuery)).find((one) => one.vmid === vmid);
+  const guest = (await runQuery(getOwnNodeShell(lookup), guestLocationsQuery)).find((location) => location.vmid === vmid);
   if (guest === undefined) throw new CertificateTargetError(`no guest of this cluster has the vmid ${vmid}`, 'correct the vmid');
   const { kind, node } = guest;
   const name = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;
   return {
     name,
     own: false,
-    through: { node: nodeAt(node), kind, vmid },
+    through: { node: getNodeHost(node), kind, vmid },
     ...getMachineSshTarget(config, { node: name, guest: { kind, vmid } }),
   };
 }

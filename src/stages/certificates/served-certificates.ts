@@ -14,19 +14,19 @@ export type ServedCertificate = { readonly name: string } & ({ readonly certific
 
 export async function openCertificateTarget(
   name: string,
-  said: CertificateConfig,
-  site: Pick<Runtime, 'ports' | 'config' | 'logins'>,
-  seen: Pick<ClusterState, 'nodes' | 'ownNode'>,
+  settings: CertificateConfig,
+  runtime: Pick<Runtime, 'ports' | 'config' | 'logins'>,
+  cluster: Pick<ClusterState, 'nodes' | 'ownNode'>,
 ): Promise<CertificateTarget> {
-  const { ports, config, logins } = site;
-  const around = { ports, config, seen };
-  const { npm, files } = said;
-  if (files !== undefined) return openFileCertificateTarget(said, files, around);
+  const { ports, config, logins } = runtime;
+  const lookup = { ports, config, cluster };
+  const { npm, files } = settings;
+  if (files !== undefined) return openFileCertificateTarget(settings, files, lookup);
   const login = logins?.[`certificates.${name}`];
   if (npm === undefined || login === undefined || !('user' in login))
     throw new CertificateTargetError('what opens Nginx Proxy Manager cannot be read', 'proxroll config check');
   try {
-    return await openProxyManagerTarget(name, said.names, npm, login, around);
+    return await openProxyManagerTarget(name, settings.names, npm, login, lookup);
   } catch (error) {
     if (error instanceof WebServiceError) throw new WebServiceError(error.kind, `Nginx Proxy Manager: ${error.message}`, error.next);
     throw error;
@@ -58,17 +58,19 @@ export function getInstalledCertificate({ certificate }: Pick<CertificateTarget,
 }
 
 /** A newer certificate means that somebody replaced ours on the server, so a reload would not help. */
-export function servesNewerCertificate(shown: readonly ServedCertificate[], { fingerprint, validFromMs: fromMs }: Certificate): boolean {
-  return shown.some((one) => 'certificate' in one && one.certificate.fingerprint !== fingerprint && one.certificate.validFromMs > fromMs);
+export function servesNewerCertificate(served: readonly ServedCertificate[], { fingerprint, validFromMs: fromMs }: Certificate): boolean {
+  return served.some(
+    (entry) => 'certificate' in entry && entry.certificate.fingerprint !== fingerprint && entry.certificate.validFromMs > fromMs,
+  );
 }
 
 /** Returns a message for each hostname under which clients receive a different certificate, or none at all. */
-export function listServedCertificateMismatches(shown: readonly ServedCertificate[], fingerprint: string): readonly string[] {
-  return shown.flatMap((one) => {
-    if ('why' in one) return [`${one.name}: ${one.why}`];
-    const { certificate } = one;
+export function listServedCertificateMismatches(served: readonly ServedCertificate[], fingerprint: string): readonly string[] {
+  return served.flatMap((entry) => {
+    if ('why' in entry) return [`${entry.name}: ${entry.why}`];
+    const { certificate } = entry;
     if (certificate.fingerprint === fingerprint) return [];
     const until = new Date(certificate.validUntilMs).toISOString().slice(0, 10);
-    return [`${one.name} shows another one (of ${certificate.issuer}, valid until ${until})`];
+    return [`${entry.name} shows another one (of ${certificate.issuer}, valid until ${until})`];
   });
 }

@@ -19,22 +19,22 @@ import { resolveCertificateHost, getOwnNodeShell, type HostLookupContext } from 
 import { CertificateTargetError } from './targets/target.ts';
 
 export async function signWithConfiguredCa(
-  said: CertificateAuthorityConfig,
+  settings: CertificateAuthorityConfig,
   request: string,
-  around: HostLookupContext,
+  lookup: HostLookupContext,
 ): Promise<IssuedCertificate> {
-  const { on, authority } = await resolveCa(said, around);
-  return signCertificateRequest(on, authority, request, said.days);
+  const { hostShell, authority } = await resolveCa(settings, lookup);
+  return signCertificateRequest(hostShell, authority, request, settings.days);
 }
 
 /** Returns the CA certificate that clients trust, or `undefined` if the CA cannot be reached. Many CAs are only switched on for signing. */
 export async function readCaCertificateIfReachable(
-  said: CertificateAuthorityConfig,
-  around: HostLookupContext,
+  settings: CertificateAuthorityConfig,
+  lookup: HostLookupContext,
 ): Promise<string | undefined> {
   try {
-    const { on, authority } = await resolveCa(said, around);
-    return await readCaCertificate(on, authority);
+    const { hostShell, authority } = await resolveCa(settings, lookup);
+    return await readCaCertificate(hostShell, authority);
   } catch (error) {
     if (
       error instanceof CertificateTargetError ||
@@ -48,22 +48,22 @@ export async function readCaCertificateIfReachable(
 }
 
 async function resolveCa(
-  said: CertificateAuthorityConfig,
-  around: HostLookupContext,
-): Promise<{ readonly on: HostShell; readonly authority: CertificateAuthority }> {
-  const { on: place, user, certificate, key, provisioner, password_file: passwordFile, command, root = '' } = said;
-  if (place === undefined) {
-    const own = getOwnNodeShell(around);
+  settings: CertificateAuthorityConfig,
+  lookup: HostLookupContext,
+): Promise<{ readonly hostShell: HostShell; readonly authority: CertificateAuthority }> {
+  const { on: reference, user, certificate, key, provisioner, password_file: passwordFile, command, root = '' } = settings;
+  if (reference === undefined) {
+    const localShell = getOwnNodeShell(lookup);
     return {
-      on: own,
+      hostShell: localShell,
       authority: {
         kind: 'command',
         command: command as unknown as Argv,
-        root: await runOrThrow(own, readOnlyCommand(commandTimeoutsMs.file, 'cat', root)),
+        root: await runOrThrow(localShell, readOnlyCommand(commandTimeoutsMs.file, 'cat', root)),
       },
     };
   }
-  const on = { shell: around.ports.shell, host: await resolveCertificateHost(place, around) };
-  if (provisioner !== undefined) return { on, authority: { kind: 'step', user, provisioner, passwordFile: passwordFile ?? '' } };
-  return { on, authority: { kind: 'openssl', user, certificate, key, ...(passwordFile === undefined ? {} : { passwordFile }) } };
+  const hostShell = { shell: lookup.ports.shell, host: await resolveCertificateHost(reference, lookup) };
+  if (provisioner !== undefined) return { hostShell, authority: { kind: 'step', user, provisioner, passwordFile: passwordFile ?? '' } };
+  return { hostShell, authority: { kind: 'openssl', user, certificate, key, ...(passwordFile === undefined ? {} : { passwordFile }) } };
 }

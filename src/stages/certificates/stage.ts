@@ -44,8 +44,8 @@ function formatCertificateTitle(certificate: string): string {
   return `certificate ${certificate}`;
 }
 
-function buildStep(certificate: string, word: keyof typeof steps, why: string): MachineStep {
-  return { ...createMachineStep(name, formatCertificateTitle(certificate), word, steps[word], why), certificate };
+function buildStep(certificate: string, stepWord: keyof typeof steps, why: string): MachineStep {
+  return { ...createMachineStep(name, formatCertificateTitle(certificate), stepWord, steps[stepWord], why), certificate };
 }
 
 /** The warning comes early, because it takes time to make every client trust a new CA. */
@@ -60,15 +60,15 @@ interface CertificateState {
 
 async function readCertificateState(
   certificate: string,
-  said: CertificateConfig,
-  site: Runtime,
-  seen: ClusterState,
-  root: () => Promise<string | undefined>,
+  settings: CertificateConfig,
+  runtime: Runtime,
+  cluster: ClusterState,
+  readRoot: () => Promise<string | undefined>,
 ): Promise<CertificateState | SkipReason> {
   try {
-    const place = await openCertificateTarget(certificate, said, site, seen);
-    const [shown, trusted] = await Promise.all([fetchServedCertificates(place, site.ports.net), root()]);
-    return { target: place, served: shown, roots: trusted === undefined ? undefined : parseCertificateChain(trusted) };
+    const target = await openCertificateTarget(certificate, settings, runtime, cluster);
+    const [served, rootPem] = await Promise.all([fetchServedCertificates(target, runtime.ports.net), readRoot()]);
+    return { target, served, roots: rootPem === undefined ? undefined : parseCertificateChain(rootPem) };
   } catch (error) {
     if (error instanceof CertificateTargetError) return { why: error.why, lift: error.next };
     if (error instanceof WebServiceError) return serviceErrorToSkipReason(error);
@@ -80,91 +80,97 @@ async function readCertificateState(
 
 function planCertificate(
   certificate: string,
-  said: CertificateConfig,
-  { target: place, served: shown, roots }: CertificateState,
-  site: Runtime,
+  settings: CertificateConfig,
+  { target, served, roots }: CertificateState,
+  runtime: Runtime,
 ): PlannedMachine | SkipReason {
-  if (place.unconfiguredNames.length > 0)
+  if (target.unconfiguredNames.length > 0)
     return {
-      why: `${place.unconfiguredNames.join(', ')} would not be in the new one, and is served with this one`,
+      why: `${target.unconfiguredNames.join(', ')} would not be in the new one, and is served with this one`,
       lift: `name all that it is for: certificates.${certificate}.names`,
     };
-  const now = getInstalledCertificate(place);
-  const nowMs = site.ports.clock.now();
-  const signers = roots === undefined ? undefined : findIssuerChain(place.certificate, roots);
+  const installed = getInstalledCertificate(target);
+  const nowMs = runtime.ports.clock.now();
+  const issuers = roots === undefined ? undefined : findIssuerChain(target.certificate, roots);
   const [root] = roots ?? [];
   if (root !== undefined && roots?.every(({ validUntilMs: untilMs }) => untilMs <= nowMs) === true)
     return {
       why: `its authority ${root.subject} has expired on ${formatIsoDay(root.validUntilMs)}, so clients accept nothing that it signs`,
       lift: 'make a new authority, and have clients trust it',
     };
-  const ending = [...(signers ?? [])].sort((a, b) => a.validUntilMs - b.validUntilMs)[0];
-  const due =
-    getRenewalReason(now, said.names, nowMs) ??
-    (ending !== undefined && ending.validUntilMs <= nowMs ? `${ending.subject}, which has signed it, has expired` : undefined) ??
-    (now !== undefined && roots !== undefined && signers === undefined
-      ? `${now.issuer} has signed it, and another authority is named now`
+  const earliestIssuer = [...(issuers ?? [])].sort((a, b) => a.validUntilMs - b.validUntilMs)[0];
+  const renewalReason =
+    getRenewalReason(installed, settings.names, nowMs) ??
+    (earliestIssuer !== undefined && earliestIssuer.validUntilMs <= nowMs
+      ? `${earliestIssuer.subject}, which has signed it, has expired`
       : undefined) ??
-    (place.needsCaCertificate === true && now !== undefined && servesNewerCertificate(shown, now)
+    (installed !== undefined && roots !== undefined && issuers === undefined
+      ? `${installed.issuer} has signed it, and another authority is named now`
+      : undefined) ??
+    (target.needsCaCertificate === true && installed !== undefined && servesNewerCertificate(served, installed)
       ? 'clients get a newer one than its web interface shows'
       : undefined) ??
-    (site.renew === true ? 'it was asked for' : undefined);
-  const step = (word: keyof typeof steps, why: string): MachineStep => buildStep(certificate, word, why);
+    (runtime.renew === true ? 'it was asked for' : undefined);
+  const step = (stepWord: keyof typeof steps, why: string): MachineStep => buildStep(certificate, stepWord, why);
   const node = formatCertificateTitle(certificate);
-  if (due !== undefined)
+  if (renewalReason !== undefined)
     return {
       stage: name,
       node,
       steps: [
-        step('issue', due),
+        step('issue', renewalReason),
         step('deploy', 'installing the new certificate'),
         step('prove', 'checking which certificate clients get'),
         step('tidy', 'deleting old keys'),
       ],
-      gets: [`a new certificate (${due})`],
+      gets: [`a new certificate (${renewalReason})`],
     };
-  const wrong = now === undefined ? [] : listServedCertificateMismatches(shown, now.fingerprint);
+  const mismatches = installed === undefined ? [] : listServedCertificateMismatches(served, installed.fingerprint);
   // Clients may rely on the extra names, so only the administrator may drop them.
-  const unwanted = findUnconfiguredNames(now?.names ?? [], said.names);
+  const unwanted = findUnconfiguredNames(installed?.names ?? [], settings.names);
   if (unwanted.length > 0)
     return {
       why: `it is also valid for ${unwanted.join(', ')}, which the configuration does not name`,
       lift: `name them: certificates.${certificate}.names; or replace it now: proxroll run --stage certificates --renew`,
     };
-  if (wrong.length === 0 && ending !== undefined && ending.validUntilMs < Math.min(now?.validUntilMs ?? 0, nowMs + caExpiryWarningMs))
+  if (
+    mismatches.length === 0 &&
+    earliestIssuer !== undefined &&
+    earliestIssuer.validUntilMs < Math.min(installed?.validUntilMs ?? 0, nowMs + caExpiryWarningMs)
+  )
     return {
-      why: `its authority ${ending.subject} ends on ${formatIsoDay(ending.validUntilMs)}, and this certificate with it`,
+      why: `its authority ${earliestIssuer.subject} ends on ${formatIsoDay(earliestIssuer.validUntilMs)}, and this certificate with it`,
       lift: 'make a new authority before that, and have clients trust it',
     };
-  if (wrong.length === 0) return { why: certificateValidReason };
+  if (mismatches.length === 0) return { why: certificateValidReason };
   return {
     stage: name,
     node,
-    steps: [step('prove', `its server has not loaded it: ${wrong.join('; ')}`)],
+    steps: [step('prove', `its server has not loaded it: ${mismatches.join('; ')}`)],
     gets: ['its server reloads it'],
   };
 }
 
 async function mapCertificates<T extends object>(
-  site: Runtime,
-  seen: ClusterState,
-  act: (certificate: string, said: CertificateConfig, standing: Awaited<ReturnType<typeof readCertificateState>>) => T,
+  runtime: Runtime,
+  cluster: ClusterState,
+  transform: (certificate: string, settings: CertificateConfig, state: Awaited<ReturnType<typeof readCertificateState>>) => T,
 ) {
   // Most certificates share one CA, so each CA is queried only once.
   const roots = new Map<string, Promise<string | undefined>>();
-  const rootOf = ({ ca }: CertificateConfig): Promise<string | undefined> => {
+  const readRootOnce = ({ ca }: CertificateConfig): Promise<string | undefined> => {
     const key = JSON.stringify(ca);
-    const asked = roots.get(key) ?? readCaCertificateIfReachable(ca, { ports: site.ports, config: site.config, seen });
-    roots.set(key, asked);
-    return asked;
+    const pending = roots.get(key) ?? readCaCertificateIfReachable(ca, { ports: runtime.ports, config: runtime.config, cluster });
+    roots.set(key, pending);
+    return pending;
   };
   return Promise.all(
-    Object.entries(site.config.certificates).map(async ([certificate, said]) => {
+    Object.entries(runtime.config.certificates).map(async ([certificate, settings]) => {
       const subject = formatCertificateTitle(certificate);
-      const answer = await catchAsSkipReason(subject, site, async () =>
-        act(certificate, said, await readCertificateState(certificate, said, site, seen, () => rootOf(said))),
+      const result = await catchAsSkipReason(subject, runtime, async () =>
+        transform(certificate, settings, await readCertificateState(certificate, settings, runtime, cluster, () => readRootOnce(settings))),
       );
-      return 'why' in answer ? { subject, ...answer } : answer;
+      return 'why' in result ? { subject, ...result } : result;
     }),
   );
 }
@@ -172,37 +178,40 @@ async function mapCertificates<T extends object>(
 export const certificatesStage: MachineStage = {
   name,
   steps,
-  plan: async (site, seen): Promise<StagePlan> => {
-    const plans = await mapCertificates(site, seen, (certificate, said, standing) => {
-      const planned = 'why' in standing ? standing : planCertificate(certificate, said, standing, site);
+  plan: async (runtime, cluster): Promise<StagePlan> => {
+    const plans = await mapCertificates(runtime, cluster, (certificate, settings, state) => {
+      const planned = 'why' in state ? state : planCertificate(certificate, settings, state, runtime);
       return 'why' in planned ? { subject: formatCertificateTitle(certificate), ...planned } : planned;
     });
-    return { machines: plans.flatMap((one) => ('steps' in one ? [one] : [])), left: plans.flatMap((one) => ('steps' in one ? [] : [one])) };
+    return {
+      machines: plans.flatMap((result) => ('steps' in result ? [result] : [])),
+      left: plans.flatMap((result) => ('steps' in result ? [] : [result])),
+    };
   },
   listConfiguredMachines: ({ certificates: all }) => Object.keys(all).map(formatCertificateTitle),
-  readPatchStatus: async (site, seen) => {
-    const all = await mapCertificates(site, seen, (certificate, _said, standing): readonly MachinePatchStatus[] => {
-      if ('why' in standing) return [];
-      const { target: place, roots = [] } = standing;
+  readPatchStatus: async (runtime, cluster) => {
+    const all = await mapCertificates(runtime, cluster, (certificate, _settings, state): readonly MachinePatchStatus[] => {
+      if ('why' in state) return [];
+      const { target, roots = [] } = state;
       // Clients reject a certificate as soon as one of its issuers has expired.
-      const ends = (findIssuerChain(place.certificate, roots) ?? []).map(({ validUntilMs: untilMs }) => untilMs);
-      const expires = standing.served.flatMap((one) =>
-        'certificate' in one ? [{ name: one.name, atMs: Math.min(one.certificate.validUntilMs, ...ends) }] : [],
+      const issuerExpiriesMs = (findIssuerChain(target.certificate, roots) ?? []).map(({ validUntilMs: untilMs }) => untilMs);
+      const expires = state.served.flatMap((entry) =>
+        'certificate' in entry ? [{ name: entry.name, atMs: Math.min(entry.certificate.validUntilMs, ...issuerExpiriesMs) }] : [],
       );
       return [{ machine: formatCertificateTitle(certificate), stage: name, packages: 0, security: 0, restartDue: false, expires }];
     });
-    return all.flatMap((one) => ('why' in one ? [] : one));
+    return all.flatMap((result) => ('why' in result ? [] : result));
   },
   undo: (step, { reason }, context) => {
     const certificate = step.certificate ?? '';
-    const away = buildStep(certificate, 'tidy', 'deleting old keys');
+    const deleteKeys = buildStep(certificate, 'tidy', 'deleting old keys');
     const deployed = getCertificateDeployment(step, context);
     const next = reason.next;
     if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')
-      return { steps: [away], undone: `what clients are shown was not changed; next: ${next}` };
+      return { steps: [deleteKeys], undone: `what clients are shown was not changed; next: ${next}` };
     return {
-      steps: [buildStep(certificate, 'back', 'the new certificate does not work'), away],
+      steps: [buildStep(certificate, 'back', 'the new certificate does not work'), deleteKeys],
       undone: `the one before is in use again; next: ${next}`,
     };
   },

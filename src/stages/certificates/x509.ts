@@ -17,23 +17,23 @@ export interface Certificate {
 
 /** Returns all certificates in a PEM text, the server's first, or `undefined` if there is none or one is damaged. */
 export function parseCertificateChain(text: string): readonly Certificate[] | undefined {
-  const found = (text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []).map((pem) => parseCertificate(pem));
-  const whole = found.flatMap((one) => one ?? []);
-  const begun = text.match(/-----BEGIN CERTIFICATE-----/g)?.length ?? 0;
-  return whole.length === 0 || whole.length !== begun ? undefined : whole;
+  const parsed = (text.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []).map((pem) => parseCertificate(pem));
+  const valid = parsed.flatMap((certificate) => certificate ?? []);
+  const beginMarkerCount = text.match(/-----BEGIN CERTIFICATE-----/g)?.length ?? 0;
+  return valid.length === 0 || valid.length !== beginMarkerCount ? undefined : valid;
 }
 
 function parseCertificate(pem: string): Certificate | undefined {
-  const read = readX509(pem);
-  if (read === undefined) return undefined;
-  const [fromMs, untilMs] = [Date.parse(read.validFrom), Date.parse(read.validTo)];
+  const x509 = readX509(pem);
+  if (x509 === undefined) return undefined;
+  const [fromMs, untilMs] = [Date.parse(x509.validFrom), Date.parse(x509.validTo)];
   if (Number.isNaN(fromMs) || Number.isNaN(untilMs)) return undefined;
   return {
     pem: `${pem}\n`,
-    fingerprint: read.fingerprint256.replaceAll(':', '').toLowerCase(),
-    subject: read.subject.replaceAll('\n', ', '),
-    issuer: read.issuer.replaceAll('\n', ', '),
-    names: parseSubjectAltNames(read.subjectAltName ?? ''),
+    fingerprint: x509.fingerprint256.replaceAll(':', '').toLowerCase(),
+    subject: x509.subject.replaceAll('\n', ', '),
+    issuer: x509.issuer.replaceAll('\n', ', '),
+    names: parseSubjectAltNames(x509.subjectAltName ?? ''),
     validFromMs: fromMs,
     validUntilMs: untilMs,
   };
@@ -63,8 +63,8 @@ export function certificateNameCovers(wanted: string, name: string): boolean {
 }
 
 export function findUnconfiguredNames(names: readonly string[], wanted: readonly string[]): readonly string[] {
-  const known = parseSubjectAltNames(wanted.join(', '));
-  return names.filter((name) => !known.some((one) => certificateNameCovers(one, name)));
+  const configured = parseSubjectAltNames(wanted.join(', '));
+  return names.filter((name) => !configured.some((configuredName) => certificateNameCovers(configuredName, name)));
 }
 
 export interface SigningRequest {
@@ -91,7 +91,7 @@ export function findSigningRequestProblems(
   return [
     ...(subject === buildCertificateSubject(wanted) ? [] : [`its subject is ${subject === '' ? 'missing' : subject}`]),
     ...(unwanted.length === 0 ? [] : [`it asks for ${unwanted.join(', ')}, which the configuration does not name`]),
-    ...others.map((other) => `it asks for more than names: ${other}`),
+    ...others.map((extension) => `it asks for more than names: ${extension}`),
   ];
 }
 
@@ -101,8 +101,8 @@ export function getProbeHostname(name: string): string {
 }
 
 export function isCertificateValidForName({ pem }: Certificate, name: string): boolean {
-  const read = new X509Certificate(pem);
-  return (isIP(name) === 0 ? read.checkHost(getProbeHostname(name)) : read.checkIP(name)) !== undefined;
+  const x509 = new X509Certificate(pem);
+  return (isIP(name) === 0 ? x509.checkHost(getProbeHostname(name)) : x509.checkIP(name)) !== undefined;
 }
 
 export interface IssuedCertificateWithKey {
@@ -128,33 +128,33 @@ export function findCertificateProblems(
   { names, root, nowMs }: CertificateRequirements,
 ): readonly string[] {
   const chain = parseCertificateChain(certificate);
-  const [own] = chain ?? [];
-  if (own === undefined) return ['there is no complete certificate in it'];
+  const [leaf] = chain ?? [];
+  if (leaf === undefined) return ['there is no complete certificate in it'];
   const roots = parseCertificateChain(root);
-  const read = new X509Certificate(own.pem);
-  const missing = names.filter((name) => !isCertificateValidForName(own, name));
-  const unwanted = findUnconfiguredNames(own.names, names);
-  const signers = roots === undefined ? undefined : findIssuerChain(certificate, roots);
-  const expired = signers?.find(({ validUntilMs: untilMs }) => untilMs <= nowMs);
+  const x509 = new X509Certificate(leaf.pem);
+  const missing = names.filter((name) => !isCertificateValidForName(leaf, name));
+  const unwanted = findUnconfiguredNames(leaf.names, names);
+  const issuers = roots === undefined ? undefined : findIssuerChain(certificate, roots);
+  const expired = issuers?.find(({ validUntilMs: untilMs }) => untilMs <= nowMs);
   return [
-    ...(isSameKey(read, publicKey) ? [] : ['it belongs to another key']),
+    ...(certificateHasPublicKey(leaf, publicKey) ? [] : ['it belongs to another key']),
     ...(missing.length === 0 ? [] : [`it is not valid for ${missing.join(', ')}`]),
     ...(unwanted.length === 0 ? [] : [`it is also valid for ${unwanted.join(', ')}, which the configuration does not name`]),
-    ...(read.ca ? ['it is one of an authority, not of a server'] : []),
-    ...(own.validUntilMs <= nowMs ? [`it has expired on ${formatIsoDay(own.validUntilMs)}`] : []),
-    ...(own.validFromMs > nowMs + clockSkewMs ? [`it is only valid from ${formatIsoDay(own.validFromMs)} on`] : []),
+    ...(x509.ca ? ['it is one of an authority, not of a server'] : []),
+    ...(leaf.validUntilMs <= nowMs ? [`it has expired on ${formatIsoDay(leaf.validUntilMs)}`] : []),
+    ...(leaf.validFromMs > nowMs + clockSkewMs ? [`it is only valid from ${formatIsoDay(leaf.validFromMs)} on`] : []),
     ...(roots === undefined
       ? ['the certificate of the authority is damaged or missing']
-      : signers !== undefined
+      : issuers !== undefined
         ? []
-        : [`${own.issuer} has signed it, which is not the authority that was named`]),
+        : [`${leaf.issuer} has signed it, which is not the authority that was named`]),
     ...(expired === undefined ? [] : [`${expired.subject}, which has signed it, has expired on ${formatIsoDay(expired.validUntilMs)}`]),
   ];
 }
 
-function isSameKey({ publicKey }: X509Certificate, other: string): boolean {
+export function certificateHasPublicKey({ pem }: Certificate, publicKeyPem: string): boolean {
   try {
-    return publicKey.equals(createPublicKey(other));
+    return new X509Certificate(pem).publicKey.equals(createPublicKey(publicKeyPem));
   } catch {
     return false;
   }
@@ -167,37 +167,37 @@ function isSameKey({ publicKey }: X509Certificate, other: string): boolean {
  * @returns `undefined` if the chain does not lead to one of the roots.
  */
 export function findIssuerChain(chain: string, roots: readonly Certificate[]): readonly Certificate[] | undefined {
-  const [own, ...between] = parseCertificateChain(chain) ?? [];
-  const signers: Certificate[] = [];
-  for (let here = own; here !== undefined && signers.length <= between.length; here = signers.at(-1)) {
-    const read = new X509Certificate(here.pem);
-    const signedBy = (one: Certificate): boolean => isSignedBy(read, new X509Certificate(one.pem));
-    const root = roots.find(signedBy);
-    if (root !== undefined) return [...signers, root];
-    const next = between.find((one) => signedBy(one) && one.fingerprint !== own?.fingerprint);
+  const [leaf, ...intermediates] = parseCertificateChain(chain) ?? [];
+  const issuers: Certificate[] = [];
+  for (let current = leaf; current !== undefined && issuers.length <= intermediates.length; current = issuers.at(-1)) {
+    const x509 = new X509Certificate(current.pem);
+    const isIssuer = (candidate: Certificate): boolean => isSignedBy(x509, new X509Certificate(candidate.pem));
+    const root = roots.find(isIssuer);
+    if (root !== undefined) return [...issuers, root];
+    const next = intermediates.find((candidate) => isIssuer(candidate) && candidate.fingerprint !== leaf?.fingerprint);
     if (next === undefined) return undefined;
-    signers.push(next);
+    issuers.push(next);
   }
   return undefined;
 }
 
-function isSignedBy(one: X509Certificate, authority: X509Certificate): boolean {
-  return one.checkIssued(authority) && one.verify(authority.publicKey);
+function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
+  return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
 
 /** Servers do not send a self-signed root certificate, because clients already have it. */
 export function isSelfSignedCertificate({ pem }: Certificate): boolean {
-  const read = new X509Certificate(pem);
-  return isSignedBy(read, read);
+  const x509 = new X509Certificate(pem);
+  return isSignedBy(x509, x509);
 }
 
 /** Returns why a server could not start with this key and certificate, or `undefined` if it could. */
 export function findKeyPairProblem(key: string, certificate: string): string | undefined {
   if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/.test(key)) return 'the key has a passphrase';
-  const [own] = parseCertificateChain(certificate) ?? [];
-  if (own === undefined) return 'there is no complete certificate beside the key';
+  const [leaf] = parseCertificateChain(certificate) ?? [];
+  if (leaf === undefined) return 'there is no complete certificate beside the key';
   try {
-    const { publicKey } = new X509Certificate(own.pem);
+    const { publicKey } = new X509Certificate(leaf.pem);
     return publicKey.equals(createPublicKey(createPrivateKey(key))) ? undefined : 'key and certificate do not belong together';
   } catch {
     // OpenSSL's own message is dropped, because it may contain part of the key.
@@ -207,13 +207,15 @@ export function findKeyPairProblem(key: string, certificate: string): string | u
 
 const dayMs = 86_400_000;
 
-export function getRenewalReason(now: Certificate | undefined, names: readonly string[], nowMs: number): string | undefined {
-  if (now === undefined) return 'there is none yet';
-  const missing = names.filter((name) => !isCertificateValidForName(now, name));
+export function getRenewalReason(installed: Certificate | undefined, names: readonly string[], nowMs: number): string | undefined {
+  if (installed === undefined) return 'there is none yet';
+  const missing = names.filter((name) => !isCertificateValidForName(installed, name));
   if (missing.length > 0) return `it is not valid for ${missing.join(', ')}`;
-  const leftMs = now.validUntilMs - nowMs;
-  if (leftMs <= 0) return `it has expired on ${formatIsoDay(now.validUntilMs)}`;
-  return leftMs * 3 <= now.validUntilMs - now.validFromMs ? `the current one expires in ${formatRemainingValidity(leftMs)}` : undefined;
+  const remainingMs = installed.validUntilMs - nowMs;
+  if (remainingMs <= 0) return `it has expired on ${formatIsoDay(installed.validUntilMs)}`;
+  return remainingMs * 3 <= installed.validUntilMs - installed.validFromMs
+    ? `the current one expires in ${formatRemainingValidity(remainingMs)}`
+    : undefined;
 }
 
 export function formatRemainingValidity(ms: number): string {

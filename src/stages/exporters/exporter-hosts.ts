@@ -30,41 +30,41 @@ type ClusterInventory = Pick<ClusterState, 'nodes' | 'guests' | 'ownNode'>;
 export function resolveExporterHosts(
   on: readonly (string | number)[],
   config: Config,
-  seen: ClusterInventory,
+  cluster: ClusterInventory,
 ): readonly ExporterHostOrSkipReason[] {
-  const machines = selectMachinesToPatch(config, seen);
-  const guests = selectGuestsToPatch(config, seen);
-  const named: MachineSelection = { machines: [...machines.machines, ...guests.machines], left: [...machines.left, ...guests.left] };
-  const found = on.map((word) => resolveExporterHost(`${word}`, config, seen, named));
-  return found.filter(({ title }, at) => found.findIndex((other) => other.title === title) === at);
+  const machines = selectMachinesToPatch(config, cluster);
+  const guests = selectGuestsToPatch(config, cluster);
+  const selection: MachineSelection = { machines: [...machines.machines, ...guests.machines], left: [...machines.left, ...guests.left] };
+  const resolved = on.map((reference) => resolveExporterHost(`${reference}`, config, cluster, selection));
+  return resolved.filter(({ title }, index) => resolved.findIndex((other) => other.title === title) === index);
 }
 
 function resolveExporterHost(
-  word: string,
+  reference: string,
   config: Config,
-  seen: ClusterInventory,
+  cluster: ClusterInventory,
   { machines, left }: MachineSelection,
 ): ExporterHostOrSkipReason {
-  const node = seen.nodes.find(({ name }) => name === word);
-  if (node !== undefined) return resolveNode(node, config, seen);
-  const said = listConfiguredMachines(config).find(([name]) => name === word)?.[1];
-  const vmid = said?.vmid ?? (/^\d+$/.test(word) ? Number(word) : undefined);
-  const machine = machines.find(({ title, guest }) => (vmid === undefined ? title === word : guest?.vmid === vmid));
+  const node = cluster.nodes.find(({ name }) => name === reference);
+  if (node !== undefined) return resolveNode(node, config, cluster);
+  const settings = listConfiguredMachines(config).find(([name]) => name === reference)?.[1];
+  const vmid = settings?.vmid ?? (/^\d+$/.test(reference) ? Number(reference) : undefined);
+  const machine = machines.find(({ title, guest }) => (vmid === undefined ? title === reference : guest?.vmid === vmid));
   if (machine !== undefined) {
     const { guest } = getMachineId(machine);
     return {
       title: machine.title,
       name: machine.name,
-      host: getMachineHost(machine, seen, config),
+      host: getMachineHost(machine, cluster, config),
       holdPaths: getEffectiveMachineConfig(machine, config).hold_paths,
       ...(guest === undefined ? {} : { guest }),
     };
   }
   const reason = left.find(
-    ({ subject }) => subject === word || (vmid !== undefined && new RegExp(`^(vm|ct|guest) ${vmid}\\b`).test(subject)),
+    ({ subject }) => subject === reference || (vmid !== undefined && new RegExp(`^(vm|ct|guest) ${vmid}\\b`).test(subject)),
   );
   if (reason !== undefined) return { ...reason, title: reason.subject };
-  return { title: word, ...explainUnknownHost(word, config, seen) };
+  return { title: reference, ...explainUnknownHost(reference, config, cluster) };
 }
 
 /** A node in `excluded_nodes` gets no exporter either. */
@@ -78,14 +78,15 @@ function resolveNode(
   return { title: name, name, host: buildNodeHost({ name, address }, ownNode), holdPaths: hold_paths };
 }
 
-function explainUnknownHost(word: string, config: Config, { nodes }: ClusterInventory): SkipReason {
-  if (listUnifiControllers(config).some(([name]) => name === word))
+function explainUnknownHost(reference: string, config: Config, { nodes }: ClusterInventory): SkipReason {
+  if (listUnifiControllers(config).some(([name]) => name === reference))
     return { why: 'it is a controller of network devices', lift: 'take it out of exporters' };
-  if (/^\d+$/.test(word)) return { why: 'no guest with that vmid is patched', lift: `name it first: guests.patch: { ${word}: NAME }` };
+  if (/^\d+$/.test(reference))
+    return { why: 'no guest with that vmid is patched', lift: `name it first: guests.patch: { ${reference}: NAME }` };
   const names = [...nodes.map(({ name }) => name), ...listConfiguredMachines(config).map(([name]) => name)];
-  const meant = findClosestMatch(word, names);
+  const suggestion = findClosestMatch(reference, names);
   return {
     why: 'there is no node or machine with this name',
-    lift: meant === undefined ? `those are ${names.join(', ')}` : `did you mean ${meant}?`,
+    lift: suggestion === undefined ? `those are ${names.join(', ')}` : `did you mean ${suggestion}?`,
   };
 }

@@ -46,8 +46,8 @@ const noMetricsResponse: MetricsResponse = { status: 0, isExpectedExporter: fals
 export const listenAddressFlag = 'web.listen-address';
 export const textfileDirectoryFlag = 'collector.textfile.directory';
 
-export async function readExporterSetup(on: HostShell, kind: ExporterName): Promise<QueryResult<ExporterSetup>> {
-  return toExporterSetup(await runQueries(on, exporterSetupQueries(kind)));
+export async function readExporterSetup(hostShell: HostShell, kind: ExporterName): Promise<QueryResult<ExporterSetup>> {
+  return toExporterSetup(await runQueries(hostShell, exporterSetupQueries(kind)));
 }
 
 export function exporterSetupQueries(kind: ExporterName) {
@@ -73,20 +73,20 @@ export function toExporterSetup(readings: QueryResults<ReturnType<typeof exporte
  * @throws ShellError
  */
 export async function readExporterState(
-  on: HostShell,
+  hostShell: HostShell,
   { kind, flags }: ExporterRef,
-  there?: ExporterSetup,
+  knownSetup?: ExporterSetup,
 ): Promise<QueryResult<ExporterState>> {
-  const first = there === undefined ? await readExporterSetup(on, kind) : knownValue(there);
-  if (!first.known) return first;
-  const { service } = first.value;
-  if (service.is !== 'running') return knownValue({ ...first.value, commandLine: '', answer: noMetricsResponse });
-  const { address, port } = getExporterListenAddress(kind, flags, first.value);
-  const more = await runQueries(on, {
+  const setup = knownSetup === undefined ? await readExporterSetup(hostShell, kind) : knownValue(knownSetup);
+  if (!setup.known) return setup;
+  const { service } = setup.value;
+  if (service.is !== 'running') return knownValue({ ...setup.value, commandLine: '', answer: noMetricsResponse });
+  const { address, port } = getExporterListenAddress(kind, flags, setup.value);
+  const runtimeFacts = await runQueries(hostShell, {
     commandLine: processCommandLineQuery(service.pid),
     answer: exporterMetricsQuery(kind, address === '' ? '127.0.0.1' : address, port),
   });
-  return mapQueryResult(combineQueryResults(more), (said) => ({ ...first.value, ...said }));
+  return mapQueryResult(combineQueryResults(runtimeFacts), (values) => ({ ...setup.value, ...values }));
 }
 
 /** Without `listen` in the configuration, the exporter keeps its current setting. An empty address means all interfaces. */
@@ -110,15 +110,15 @@ export function formatExporterListenAddress(...wanted: Parameters<typeof getExpo
 }
 
 /** Returns the new contents by path. Existing settings that have the desired effect are left as the administrator wrote them. */
-export function getExporterFilesToWrite({ kind, flags }: ExporterRef, now: ExporterSetup): Readonly<Record<string, string>> {
-  const { defaults = '' } = now;
+export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: ExporterSetup): Readonly<Record<string, string>> {
+  const { defaults = '' } = state;
   const wanted = setFlagsInDefaultsFile(defaults, flags);
   if (wanted === defaults) return {};
-  const { address } = getExporterListenAddress(kind, flags, now);
-  const isThereLate = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
+  const { address } = getExporterListenAddress(kind, flags, state);
+  const bindsToLateAddress = flags[listenAddressFlag] !== undefined && address !== '' && !isLoopback(address);
   // The defaults file is written last, so its content proves that the drop-in is in place too.
   return {
-    ...(isThereLate && now.patience === undefined ? { [getRestartDropInPath(kind)]: restartDropInContent } : {}),
+    ...(bindsToLateAddress && state.patience === undefined ? { [getRestartDropInPath(kind)]: restartDropInContent } : {}),
     [getExporterDefaultsPath(kind)]: wanted,
   };
 }
@@ -129,17 +129,17 @@ export function runsWithConfiguredFlags(defaults: string, commandLine: string): 
     const value = getFlagFromDefaultsFile(defaults, name);
     const words = `${commandLine} `;
     if (value === undefined) return !new RegExp(` --?${name.replaceAll('.', '\\.')}[ =]`).test(words);
-    return [`-${name}=${value} `, `-${name} ${value} `].some((word) => words.includes(word));
+    return [`-${name}=${value} `, `-${name} ${value} `].some((argument) => words.includes(argument));
   });
 }
 
 /** Describes another program that uses the exporter's port, such as `nginx on *:9100`. */
 export function findExporterPortConflict(
   { kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>,
-  now: Pick<ExporterSetup, 'defaults' | 'listeners'>,
+  state: Pick<ExporterSetup, 'defaults' | 'listeners'>,
 ): string | undefined {
-  const wanted = getExporterListenAddress(kind, flags, now);
-  const other = now.listeners.find(({ place, program }) => {
+  const wanted = getExporterListenAddress(kind, flags, state);
+  const other = state.listeners.find(({ place, program }) => {
     const taken = parseSocketAddress(place);
     if (taken?.port !== wanted.port || isExporterProgram(kind, program)) return false;
     return taken.address === '' || wanted.address === '' || taken.address === wanted.address;
@@ -153,17 +153,19 @@ function isExporterProgram(kind: ExporterName, program: string | undefined): boo
 }
 
 /** Returns why the exporter does not serve metrics, or `undefined` if it does. */
-export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>, now: ExporterState): string | undefined {
-  const { service, listeners, answer, defaults = '' } = now;
-  const wanted = getExporterListenAddress(kind, flags, now);
-  const where = formatExporterListenAddress(kind, flags, now);
+export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 'flags'>, state: ExporterState): string | undefined {
+  const { service, listeners, answer, defaults = '' } = state;
+  const wanted = getExporterListenAddress(kind, flags, state);
+  const where = formatExporterListenAddress(kind, flags, state);
   if (service.is === 'failed') return 'its service has failed';
   if (service.is === 'trying') return 'its service ends again and again';
   if (service.is === 'down') return 'its service does not run';
-  const own = listeners.filter(({ program }) => isExporterProgram(kind, program)).flatMap(({ place }) => parseSocketAddress(place) ?? []);
+  const ownSockets = listeners
+    .filter(({ program }) => isExporterProgram(kind, program))
+    .flatMap(({ place }) => parseSocketAddress(place) ?? []);
   // A hostname cannot be compared with an address here, because only the machine itself can resolve it.
   const isName = wanted.address !== '' && isIP(wanted.address) === 0;
-  if (!own.some(({ address, port }) => port === wanted.port && (isName || address === wanted.address)))
+  if (!ownSockets.some(({ address, port }) => port === wanted.port && (isName || address === wanted.address)))
     return `it does not listen on ${where}`;
   // An exporter with its own authentication or TLS rejects our plain request, which still shows that it is running.
   if (/web\.config/.test(getArgsFromDefaultsFile(defaults)) && /^40[01]$/.test(`${answer.status}`)) return undefined;
@@ -182,32 +184,37 @@ const defaultTextfileFolder = '/var/lib/prometheus/node-exporter';
  */
 export function getDesiredExporterFlags(
   kind: ExporterName,
-  isOwn: boolean,
+  isLocalNode: boolean,
   { exporters, metrics }: Pick<Config, 'exporters' | 'metrics'>,
-  now: Pick<ExporterSetup, 'addresses' | 'defaults'>,
+  state: Pick<ExporterSetup, 'addresses' | 'defaults'>,
 ): ExporterRef['flags'] | SkipReason {
   const listen = exporters[kind]?.listen;
-  const address = listen === undefined ? undefined : resolveListenAddress(kind, listen, now.addresses);
+  const address = listen === undefined ? undefined : resolveListenAddress(kind, listen, state.addresses);
   if (typeof address === 'object') return address;
   const folder = metrics.textfile_folder;
-  const readsOurs = folder === defaultTextfileFolder && getFlagFromDefaultsFile(now.defaults ?? '', textfileDirectoryFlag) === undefined;
+  const usesDefaultFolder =
+    folder === defaultTextfileFolder && getFlagFromDefaultsFile(state.defaults ?? '', textfileDirectoryFlag) === undefined;
   return {
     ...(address === undefined ? {} : { [listenAddressFlag]: address }),
-    ...(kind !== 'node' || !isOwn || readsOurs ? {} : { [textfileDirectoryFlag]: folder }),
+    ...(kind !== 'node' || !isLocalNode || usesDefaultFolder ? {} : { [textfileDirectoryFlag]: folder }),
   };
 }
 
-function resolveListenAddress(kind: ExporterName, text: string, own: readonly string[]): string | SkipReason {
+function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: readonly string[]): string | SkipReason {
   const { at, port = getDefaultExporterPort(kind) } = parseListenAddress(text) ?? { at: text };
   const isEverywhere = at === '0.0.0.0' || at === '::';
   const [address] =
-    isIP(at) === 0 ? (filterAddressesInNetwork(at, own) ?? []) : isEverywhere || isLoopback(at) || own.includes(at) ? [at] : [];
+    isIP(at) === 0
+      ? (filterAddressesInNetwork(at, ownAddresses) ?? [])
+      : isEverywhere || isLoopback(at) || ownAddresses.includes(at)
+        ? [at]
+        : [];
   if (address !== undefined) return formatSocketAddress(address, port);
   const where = `exporters.${kind}.listen`;
-  const has = own.length === 0 ? 'none that others reach' : own.join(', ');
-  if (isIP(at) === 0) return { why: `it has no address in ${at}, which ${where} names, but ${has}`, lift: `correct ${where}` };
+  const addressList = ownAddresses.length === 0 ? 'none that others reach' : ownAddresses.join(', ');
+  if (isIP(at) === 0) return { why: `it has no address in ${at}, which ${where} names, but ${addressList}`, lift: `correct ${where}` };
   return {
-    why: `${at}, which ${where} names, is not its address; it has ${has}`,
+    why: `${at}, which ${where} names, is not its address; it has ${addressList}`,
     lift: `write the network instead, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
   };
 }

@@ -23,20 +23,20 @@ export interface ExporterEndpoint {
 /** @param server The URL of Prometheus, as seen from `ownNode`. */
 export function getExporterEndpoint(
   { kind, name, flags, on }: ExporterRef,
-  there: ExporterSetup,
+  setup: ExporterSetup,
   server: string,
   ownNode: string,
 ): ExporterEndpoint {
-  const { address, port } = getExporterListenAddress(kind, flags, there);
-  const addresses = [...new Set([...(address === '' ? [] : [address]), ...there.addresses])];
-  const asks = new URL(server).hostname.replace(/^\[|\]$/g, '');
-  const isHere = isLoopback(asks) || asks === 'localhost';
+  const { address, port } = getExporterListenAddress(kind, flags, setup);
+  const addresses = [...new Set([...(address === '' ? [] : [address]), ...setup.addresses])];
+  const prometheusHost = new URL(server).hostname.replace(/^\[|\]$/g, '');
+  const isLocal = isLoopback(prometheusHost) || prometheusHost === 'localhost';
   return {
     kind,
     name,
     addresses,
     port,
-    isOnPrometheusHost: isHere ? on === ownNode : there.addresses.includes(asks) || matchesHostname(asks, name),
+    isOnPrometheusHost: isLocal ? on === ownNode : setup.addresses.includes(prometheusHost) || matchesHostname(prometheusHost, name),
   };
 }
 
@@ -45,11 +45,11 @@ export function findTargetsOfExporter(
   { name, addresses, port, isOnPrometheusHost: isBeside }: ExporterEndpoint,
   targets: readonly PrometheusTarget[],
 ): readonly PrometheusTarget[] {
-  const isIts = (address: string): boolean => {
+  const isOwnAddress = (address: string): boolean => {
     if (isLoopback(address) || address === 'localhost') return isBeside;
     return addresses.includes(address) || matchesHostname(address, name);
   };
-  return targets.filter((target) => target.port === port && isIts(target.address));
+  return targets.filter((target) => target.port === port && isOwnAddress(target.address));
 }
 
 /** `host` also matches if it is `name` followed by a domain. */
@@ -58,16 +58,16 @@ export function matchesHostname(host: string, name: string): boolean {
 }
 
 /** Returns `undefined` if at least one of the exporter's targets is up. */
-export function findScrapeProblem(reached: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
-  const its = findTargetsOfExporter(reached, targets);
-  if (its.some(({ health }) => health === 'up')) return undefined;
-  const [first] = its;
-  const { kind, addresses, port } = reached;
-  const place = formatSocketAddress(addresses[0] ?? reached.name, port);
+export function findScrapeProblem(endpoint: ExporterEndpoint, targets: readonly PrometheusTarget[]): SkipReason | undefined {
+  const ownTargets = findTargetsOfExporter(endpoint, targets);
+  if (ownTargets.some(({ health }) => health === 'up')) return undefined;
+  const [first] = ownTargets;
+  const { kind, addresses, port } = endpoint;
+  const socket = formatSocketAddress(addresses[0] ?? endpoint.name, port);
   if (first === undefined)
     return {
-      why: `Prometheus does not ask it: it has no target ${place}`,
-      lift: `add to scrape_configs of Prometheus, and reload it: - { job_name: ${kind}, static_configs: [{ targets: ['${place}'] }] }`,
+      why: `Prometheus does not ask it: it has no target ${socket}`,
+      lift: `add to scrape_configs of Prometheus, and reload it: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
     };
   if (first.health === 'unknown') return { why: 'Prometheus has not asked it yet', lift: 'look again in some minutes: proxroll plan' };
   const lastError = first.lastError === '' ? 'it does not say why' : first.lastError;
@@ -84,12 +84,12 @@ export interface PrometheusTargetList {
 
 /** Call this only if the configuration names a Prometheus server. */
 export async function readPrometheusTargets({ config, logins, ports }: Runtime): Promise<PrometheusTargetList | SkipReason> {
-  const said = getPrometheusConfig(config);
+  const settings = getPrometheusConfig(config);
   const login = logins?.['prometheus'];
-  if (said === undefined || login === undefined || 'key' in login || 'user' in login)
+  if (settings === undefined || login === undefined || 'key' in login || 'user' in login)
     return { why: 'the login of Prometheus cannot be read', lift: 'proxroll config check' };
   try {
-    return { server: said.server, all: await fetchPrometheusTargets({ server: said.server, ...login }, ports.http) };
+    return { server: settings.server, all: await fetchPrometheusTargets({ server: settings.server, ...login }, ports.http) };
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;
     return { why: `it is not known whether Prometheus gets its metrics: ${error.message}`, lift: error.next };

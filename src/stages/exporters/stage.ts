@@ -50,31 +50,40 @@ interface DiscoveredExporter {
   /** The exporter's turn needs a title of its own, because its machine may have a turn in the same run. */
   readonly title: string;
   readonly wave: number;
-  readonly found: SkipReason | { readonly place: ExporterHost; readonly id: ExporterRef; readonly now: ExporterState };
+  readonly found: SkipReason | { readonly exporterHost: ExporterHost; readonly id: ExporterRef; readonly state: ExporterState };
 }
 
 function formatExporterTitle(kind: ExporterName, { title }: Pick<ExporterHost, 'title'>): string {
   return `${kind} exporter on ${title}`;
 }
 
-async function discoverExporters(site: Runtime, seen: ClusterState): Promise<readonly DiscoveredExporter[]> {
-  const looked = exporterNames.flatMap((kind, wave) =>
-    resolveExporterHosts(site.config.exporters[kind]?.on ?? [], site.config, seen).map(async (place): Promise<DiscoveredExporter> => {
-      const title = formatExporterTitle(kind, place);
-      const found = 'why' in place ? place : await catchAsSkipReason(title, site, () => discoverExporter(kind, place, site));
-      return { title, wave, found };
-    }),
+async function discoverExporters(runtime: Runtime, cluster: ClusterState): Promise<readonly DiscoveredExporter[]> {
+  const discovered = exporterNames.flatMap((kind, wave) =>
+    resolveExporterHosts(runtime.config.exporters[kind]?.on ?? [], runtime.config, cluster).map(
+      async (exporterHost): Promise<DiscoveredExporter> => {
+        const title = formatExporterTitle(kind, exporterHost);
+        const found =
+          'why' in exporterHost
+            ? exporterHost
+            : await catchAsSkipReason(title, runtime, () => discoverExporter(kind, exporterHost, runtime));
+        return { title, wave, found };
+      },
+    ),
   );
-  return Promise.all(looked);
+  return Promise.all(discovered);
 }
 
-async function discoverExporter(kind: ExporterName, place: ExporterHost, { ports, config }: Runtime): Promise<DiscoveredExporter['found']> {
-  const on = { shell: ports.shell, host: place.host };
+async function discoverExporter(
+  kind: ExporterName,
+  exporterHost: ExporterHost,
+  { ports, config }: Runtime,
+): Promise<DiscoveredExporter['found']> {
+  const hostShell = { shell: ports.shell, host: exporterHost.host };
   try {
-    const { system, marks, hold, ...rest } = await runQueries(on, {
+    const { system, marks, hold, ...rest } = await runQueries(hostShell, {
       system: osReleaseQuery,
       marks: applianceMarkerFilesQuery,
-      hold: holdFilesQuery(place.holdPaths),
+      hold: holdFilesQuery(exporterHost.holdPaths),
       ...exporterSetupQueries(kind),
     });
     if (!system.known) return { why: `which system it runs is not known: ${system.why}` };
@@ -86,13 +95,13 @@ async function discoverExporter(kind: ExporterName, place: ExporterHost, { ports
     if (!hold.known) return { why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
     if (held !== 'none') return { why: `held by ${held.path} on it`, lift: 'remove that file' };
-    const there = toExporterSetup(rest);
-    if (!there.known) return { why: there.why };
-    const flags = getDesiredExporterFlags(kind, place.host.own, config, there.value);
+    const setup = toExporterSetup(rest);
+    if (!setup.known) return { why: setup.why };
+    const flags = getDesiredExporterFlags(kind, exporterHost.host.own, config, setup.value);
     if (isReason(flags)) return flags;
-    const id = { kind, on: place.title, name: place.name, flags };
-    const now = await readExporterState(on, id, there.value);
-    return now.known ? (findBlocker(id, now.value) ?? { place, id, now: now.value }) : { why: now.why };
+    const id = { kind, on: exporterHost.title, name: exporterHost.name, flags };
+    const now = await readExporterState(hostShell, id, setup.value);
+    return now.known ? (findBlocker(id, now.value) ?? { exporterHost, id, state: now.value }) : { why: now.why };
   } catch (error) {
     if (error instanceof ShellError) return { why: `cannot connect: ${error.detail}` };
     throw error;
@@ -104,42 +113,42 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
 }
 
 /** Returns a problem that only the administrator can fix. */
-function findBlocker(id: ExporterRef, now: ExporterState): SkipReason | undefined {
+function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
-  if (now.service.starts === 'masked')
+  if (state.service.starts === 'masked')
     return { why: 'its service is masked', lift: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
-  const other = findExporterPortConflict(id, now);
-  return other === undefined
+  const conflict = findExporterPortConflict(id, state);
+  return conflict === undefined
     ? undefined
-    : { why: `${formatExporterListenAddress(kind, id.flags, now)} is taken by ${other}`, lift: formatPortConflictFix(kind) };
+    : { why: `${formatExporterListenAddress(kind, id.flags, state)} is taken by ${conflict}`, lift: formatPortConflictFix(kind) };
 }
 
 /** Returns an empty list if the exporter needs no change. */
-function listPlannedChanges(id: ExporterRef, now: ExporterState): readonly string[] {
+function listPlannedChanges(id: ExporterRef, state: ExporterState): readonly string[] {
   const { kind, flags } = id;
-  const where = `on ${formatExporterListenAddress(kind, flags, now)}`;
-  if (now.package.is !== 'whole') return [`${getExporterPackageName(kind)}, ${where}`];
-  const due =
-    Object.keys(getExporterFilesToWrite(id, now)).length > 0 ||
-    !runsWithConfiguredFlags(now.defaults ?? '', now.commandLine) ||
-    now.service.starts !== 'yes';
+  const where = `on ${formatExporterListenAddress(kind, flags, state)}`;
+  if (state.package.is !== 'whole') return [`${getExporterPackageName(kind)}, ${where}`];
+  const needsConfiguring =
+    Object.keys(getExporterFilesToWrite(id, state)).length > 0 ||
+    !runsWithConfiguredFlags(state.defaults ?? '', state.commandLine) ||
+    state.service.starts !== 'yes';
   const folder = flags[textfileDirectoryFlag];
-  const missing = findExporterProblem(id, now);
-  if (due) return [`settings: ${where}${folder === undefined ? '' : `, with the metrics in ${folder}`}`];
-  return missing === undefined ? [] : [`start, because ${missing}`];
+  const problem = findExporterProblem(id, state);
+  if (needsConfiguring) return [`settings: ${where}${folder === undefined ? '' : `, with the metrics in ${folder}`}`];
+  return problem === undefined ? [] : [`start, because ${problem}`];
 }
 
 function planExporter(
   { title, wave }: DiscoveredExporter,
-  { place, id, now }: Exclude<DiscoveredExporter['found'], SkipReason>,
-  asksPrometheus: boolean,
+  { exporterHost, id, state }: Exclude<DiscoveredExporter['found'], SkipReason>,
+  hasPrometheus: boolean,
 ): PlannedMachine {
-  const step = (word: keyof typeof steps, why: string): MachineStep => {
-    const handler: MachineStepHandler = steps[word];
-    const { guest } = place;
-    return { ...createMachineStep(name, title, word, handler, why), exporter: id, ...(guest === undefined ? {} : { guest }) };
+  const step = (stepWord: keyof typeof steps, why: string): MachineStep => {
+    const handler: MachineStepHandler = steps[stepWord];
+    const { guest } = exporterHost;
+    return { ...createMachineStep(name, title, stepWord, handler, why), exporter: id, ...(guest === undefined ? {} : { guest }) };
   };
-  const isNew = now.package.is !== 'whole';
+  const isNew = state.package.is !== 'whole';
   return {
     stage: name,
     node: title,
@@ -147,64 +156,69 @@ function planExporter(
     wave,
     steps: [
       ...(isNew ? [step('refresh', 'to see which packages there are'), step('install', 'it is not there yet')] : []),
-      step('settings', `it must listen on ${formatExporterListenAddress(id.kind, id.flags, now)}`),
+      step('settings', `it must listen on ${formatExporterListenAddress(id.kind, id.flags, state)}`),
       step('prove', 'checking that the exporter answers'),
-      ...(asksPrometheus ? [step('scrape', 'checking that Prometheus gets its metrics')] : []),
+      ...(hasPrometheus ? [step('scrape', 'checking that Prometheus gets its metrics')] : []),
     ],
-    gets: listPlannedChanges(id, now),
+    gets: listPlannedChanges(id, state),
   };
 }
 
 /** An exporter that needs no change is reported as up to date, unless Prometheus fails to scrape it. */
 function explainUnchanged(
-  { id, now }: Exclude<DiscoveredExporter['found'], SkipReason>,
+  { id, state }: Exclude<DiscoveredExporter['found'], SkipReason>,
   targets: PrometheusTargetList | SkipReason | undefined,
-  seen: ClusterState,
+  cluster: ClusterState,
 ): SkipReason {
   if (targets === undefined) return { why: nodeUpToDateReason };
   if ('why' in targets) return targets;
-  return findScrapeProblem(getExporterEndpoint(id, now, targets.server, seen.ownNode), targets.all) ?? { why: nodeUpToDateReason };
+  return findScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? { why: nodeUpToDateReason };
 }
 
 export const exportersStage: MachineStage = {
   name,
   steps,
-  plan: async (site, seen) => {
-    if (Object.keys(site.config.exporters).length === 0) return { machines: [], left: [] };
-    const asksPrometheus = getPrometheusConfig(site.config) !== undefined;
-    const [looked, targets] = await Promise.all([discoverExporters(site, seen), asksPrometheus ? readPrometheusTargets(site) : undefined]);
+  plan: async (runtime, cluster) => {
+    if (Object.keys(runtime.config.exporters).length === 0) return { machines: [], left: [] };
+    const hasPrometheus = getPrometheusConfig(runtime.config) !== undefined;
+    const [discovered, targets] = await Promise.all([
+      discoverExporters(runtime, cluster),
+      hasPrometheus ? readPrometheusTargets(runtime) : undefined,
+    ]);
     const machines: PlannedMachine[] = [];
-    const left: SkippedMachine[] = [];
-    for (const one of looked) {
-      const { title: subject, found } = one;
-      const track = await catchAsSkipReason<PlannedMachine | SkipReason>(subject, site, () => {
+    const skipped: SkippedMachine[] = [];
+    for (const exporter of discovered) {
+      const { title: subject, found } = exporter;
+      const planned = await catchAsSkipReason<PlannedMachine | SkipReason>(subject, runtime, () => {
         if ('why' in found) return found;
-        return listPlannedChanges(found.id, found.now).length > 0
-          ? planExporter(one, found, asksPrometheus)
-          : explainUnchanged(found, targets, seen);
+        return listPlannedChanges(found.id, found.state).length > 0
+          ? planExporter(exporter, found, hasPrometheus)
+          : explainUnchanged(found, targets, cluster);
       });
-      if ('why' in track) left.push({ ...track, subject });
-      else machines.push(track);
+      if ('why' in planned) skipped.push({ ...planned, subject });
+      else machines.push(planned);
     }
-    return { machines, left };
+    return { machines, left: skipped };
   },
-  listConfiguredMachines: (config, seen) =>
-    seen.guests.known
+  listConfiguredMachines: (config, cluster) =>
+    cluster.guests.known
       ? exporterNames.flatMap((kind) =>
-          resolveExporterHosts(config.exporters[kind]?.on ?? [], config, seen).map((place) => formatExporterTitle(kind, place)),
+          resolveExporterHosts(config.exporters[kind]?.on ?? [], config, cluster).map((exporterHost) =>
+            formatExporterTitle(kind, exporterHost),
+          ),
         )
       : undefined,
-  readPatchStatus: async (site, seen) =>
-    (await discoverExporters(site, seen)).flatMap(({ title: machine, found }) => {
+  readPatchStatus: async (runtime, cluster) =>
+    (await discoverExporters(runtime, cluster)).flatMap(({ title: machine, found }) => {
       if ('why' in found) return [];
-      const packages = found.now.package.is === 'whole' ? 0 : 1;
+      const packages = found.state.package.is === 'whole' ? 0 : 1;
       return [{ machine, stage: name, packages, security: 0, restartDue: false }];
     }),
   // A machine whose own turn has failed gets no exporter.
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
-    const isLost = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
-    return isLost ? `${on ?? ''} failed; next: fix it, then: proxroll run --stage ${name}` : undefined;
+    const hasFailed = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
+    return hasFailed ? `${on ?? ''} failed; next: fix it, then: proxroll run --stage ${name}` : undefined;
   },
   undo: (step, failure, context) => planExporterUndo(step, failure, context, steps),
 };

@@ -10,10 +10,14 @@ import { guestToMachine } from '../os-patching/machine.ts';
 import { getNotRunningSkipReason } from './select-guests.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
-export async function listGuestsWithUpdates(site: Runtime, seen: ClusterState, only: readonly number[]): Promise<readonly ListedGuest[]> {
-  const all = seen.guests.known ? seen.guests.value : [];
+export async function listGuestsWithUpdates(
+  runtime: Runtime,
+  cluster: ClusterState,
+  only: readonly number[],
+): Promise<readonly ListedGuest[]> {
+  const all = cluster.guests.known ? cluster.guests.value : [];
   const wanted = all.filter(({ vmid, template }) => (only.length === 0 ? !template : only.includes(vmid)));
-  const { machines = {} } = await readMetricsHistory(site.ports.store);
+  const { machines = {} } = await readMetricsHistory(runtime.ports.store);
   return Promise.all(
     wanted.map(async (guest): Promise<ListedGuest> => {
       const { vmid, kind, name, node } = guest;
@@ -23,19 +27,19 @@ export async function listGuestsWithUpdates(site: Runtime, seen: ClusterState, o
         kind,
         name,
         node,
-        named: isGuestConfiguredForPatching(site.config, guest),
+        named: isGuestConfiguredForPatching(runtime.config, guest),
         ...(patchedAtMs === undefined ? {} : { patchedAtMs }),
       };
       const down = getNotRunningSkipReason(guest);
       if (down !== undefined) return { ...listed, ...down };
-      const inside = await inspectMachineOrSkip(guestToMachine(guest, site.config), seen, site);
-      const system = inside.system === undefined ? {} : { system: inside.system.name };
-      const { packages: pending, ...due } = (inside.kind === 'open' ? summarizePendingUpdates(inside) : inside.due) ?? {};
+      const inspection = await inspectMachineOrSkip(guestToMachine(guest, runtime.config), cluster, runtime);
+      const system = inspection.system === undefined ? {} : { system: inspection.system.name };
+      const { packages: pending, ...due } = (inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due) ?? {};
       return {
         ...listed,
         ...system,
         ...(pending === undefined ? {} : { pending, ...due }),
-        ...(inside.kind === 'open' ? {} : inside.reason),
+        ...(inspection.kind === 'patchable' ? {} : inspection.reason),
       };
     }),
   );

@@ -15,48 +15,54 @@ import { guestToMachine } from '../os-patching/machine.ts';
 
 export function selectGuestsToPatch(
   config: Pick<Config, 'guests' | 'machines'>,
-  seen: Pick<ClusterState, 'guests' | 'nodes'>,
+  cluster: Pick<ClusterState, 'guests' | 'nodes'>,
 ): MachineSelection {
   const { guests: wanted } = config;
-  const subjectOf = (vmid: string) => `guest ${vmid} (${findGuestConfigByVmid({ guests: wanted }, Number(vmid))?.name ?? ''})`;
-  if (!seen.guests.known) {
-    const subjects = [...Object.keys(wanted.patch).map(subjectOf), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
-    const why = `it is not known where it is: ${seen.guests.why}`;
+  const formatSubject = (vmid: string) => `guest ${vmid} (${findGuestConfigByVmid({ guests: wanted }, Number(vmid))?.name ?? ''})`;
+  if (!cluster.guests.known) {
+    const subjects = [...Object.keys(wanted.patch).map(formatSubject), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
+    const why = `it is not known where it is: ${cluster.guests.why}`;
     return { machines: [], left: subjects.map((subject) => ({ subject, why, lift: fixAndCheck })) };
   }
-  const all = seen.guests.value;
+  const all = cluster.guests.value;
   const guests: { readonly guest: GuestFacts; readonly settings: GuestPatchConfig }[] = [];
-  const left: SkippedMachine[] = [];
+  const skipped: SkippedMachine[] = [];
   for (const guest of all) {
-    const named = findGuestPatchConfig(config, guest);
+    const settings = findGuestPatchConfig(config, guest);
     // A guest that is listed under `machines` is patched by that stage instead.
-    if (named === undefined || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
-    const why = getGuestSkipReason(named.name, guest, wanted.never_patch_tags, 'guests.patch') ?? getNodeHoldSkipReason(guest, seen);
-    if (why === undefined) guests.push({ guest, settings: named });
-    else left.push({ subject: formatGuestTitle(guest), ...why });
+    if (settings === undefined || findMachineConfigByVmid(config, guest.vmid) !== undefined) continue;
+    const reason =
+      getGuestSkipReason(settings.name, guest, wanted.never_patch_tags, 'guests.patch') ?? getNodeHoldSkipReason(guest, cluster);
+    if (reason === undefined) guests.push({ guest, settings });
+    else skipped.push({ subject: formatGuestTitle(guest), ...reason });
   }
   for (const vmid of Object.keys(wanted.patch))
     if (!all.some((guest) => guest.vmid === Number(vmid)))
-      left.push({ subject: subjectOf(vmid), why: 'no guest of this cluster has that vmid', lift: 'correct guests.patch' });
-  const orderOf = ({ config }: GuestFacts) => (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
+      skipped.push({ subject: formatSubject(vmid), why: 'no guest of this cluster has that vmid', lift: 'correct guests.patch' });
+  const getStartOrder = ({ config }: GuestFacts) => (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
   return {
     machines: guests
-      .sort((a, b) => orderOf(a.guest) - orderOf(b.guest) || a.guest.vmid - b.guest.vmid)
+      .sort((a, b) => getStartOrder(a.guest) - getStartOrder(b.guest) || a.guest.vmid - b.guest.vmid)
       .map(({ guest, settings }) => ({ ...guestToMachine(guest, config), settings })),
-    left,
+    left: skipped,
   };
 }
 
 const fixAndCheck = 'fix that, then: proxroll check';
 
 /** @param configKey The configuration key that names the guest, for use in messages. */
-export function getGuestSkipReason(name: string, guest: GuestFacts, never: readonly string[], where: string): SkipReason | undefined {
+export function getGuestSkipReason(
+  name: string,
+  guest: GuestFacts,
+  neverPatchTags: readonly string[],
+  configKey: string,
+): SkipReason | undefined {
   const { vmid, tags } = guest;
   if (guest.name !== name)
-    return { why: `${where} calls it ${name}; a vmid may have been used again`, lift: `if it is meant: ${vmid}: ${guest.name}` };
-  const tag = tags.find((one) => never.includes(one));
+    return { why: `${configKey} calls it ${name}; a vmid may have been used again`, lift: `if it is meant: ${vmid}: ${guest.name}` };
+  const tag = tags.find((candidate) => neverPatchTags.includes(candidate));
   if (tag !== undefined) return { why: `its tag ${tag} is in guests.never_patch_tags`, lift: 'remove that tag' };
-  if (guest.template) return { why: 'it is a template', lift: `take it out of ${where}` };
+  if (guest.template) return { why: 'it is a template', lift: `take it out of ${configKey}` };
   return getNotRunningSkipReason(guest);
 }
 

@@ -9,38 +9,43 @@ import { guestToMachine, appliancesByKind, type MachineToPatch } from '../os-pat
 
 export function selectMachinesToPatch(
   config: Pick<Config, 'guests' | 'machines'>,
-  seen: Pick<ClusterState, 'guests' | 'nodes'>,
+  cluster: Pick<ClusterState, 'guests' | 'nodes'>,
 ): MachineSelection {
   const machines: MachineToPatch[] = [];
-  const left: SkippedMachine[] = [];
-  const nodes = new Set(seen.nodes.flatMap(({ name, address }) => [name, ...(address === undefined ? [] : [address])]));
+  const skipped: SkippedMachine[] = [];
+  const nodes = new Set(cluster.nodes.flatMap(({ name, address }) => [name, ...(address === undefined ? [] : [address])]));
   for (const [name, settings] of listConfiguredMachines(config)) {
     const { vmid, host = '', kind } = settings;
-    const where = `machines.${name}`;
+    const configKey = `machines.${name}`;
     if (vmid === undefined) {
       const product = appliancesByKind[kind];
-      const node = [name, host].find((word) => nodes.has(word));
+      const node = [name, host].find((reference) => nodes.has(reference));
       if (node === undefined) machines.push({ title: name, name, settings, ...(product === undefined ? {} : { product }) });
-      else left.push({ subject: name, why: `${node} is a node of this cluster, and nodes have their own turn`, lift: `take ${where} out` });
+      else
+        skipped.push({
+          subject: name,
+          why: `${node} is a node of this cluster, and nodes have their own turn`,
+          lift: `take ${configKey} out`,
+        });
       continue;
     }
-    if (!seen.guests.known) {
-      left.push({
+    if (!cluster.guests.known) {
+      skipped.push({
         subject: name,
-        why: `it is not known where guest ${vmid} is: ${seen.guests.why}`,
+        why: `it is not known where guest ${vmid} is: ${cluster.guests.why}`,
         lift: 'fix that, then: proxroll check',
       });
       continue;
     }
-    const guest = seen.guests.value.find((one) => one.vmid === vmid);
+    const guest = cluster.guests.value.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      left.push({ subject: name, why: `no guest of this cluster has the vmid ${vmid}`, lift: `correct ${where}` });
+      skipped.push({ subject: name, why: `no guest of this cluster has the vmid ${vmid}`, lift: `correct ${configKey}` });
       continue;
     }
     const machine = guestToMachine(guest, config);
-    const why = getGuestSkipReason(settings.name ?? '', guest, [], where) ?? getNodeHoldSkipReason(guest, seen);
-    if (why === undefined) machines.push(machine);
-    else left.push({ subject: machine.title, ...why });
+    const reason = getGuestSkipReason(settings.name ?? '', guest, [], configKey) ?? getNodeHoldSkipReason(guest, cluster);
+    if (reason === undefined) machines.push(machine);
+    else skipped.push({ subject: machine.title, ...reason });
   }
-  return { machines, left };
+  return { machines, left: skipped };
 }

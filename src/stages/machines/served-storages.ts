@@ -16,11 +16,11 @@ import { excludeOtherMachinesAddresses } from '../os-patching/dependents.ts';
 
 async function readServedStorages(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   const { addresses } = await runQueries(getHostShell(context, step.node), { addresses: globalIpAddressesQuery });
-  const known = context.hosts.get(step.node).ssh?.address;
+  const sshAddress = context.hosts.get(step.node).ssh?.address;
   const name = findMachineConfig(context.runtime.config, step)?.name ?? step.node;
-  const claimed = [...valueOrDefault(addresses, []), ...(known === undefined ? [] : [known])];
-  const own = excludeOtherMachinesAddresses(claimed, step, context.runtime.config);
-  return listServedStorages({ name, addresses: own, ...omitUndefined({ vmid: step.guest?.vmid }) }, context.getClusterState());
+  const claimed = [...valueOrDefault(addresses, []), ...(sshAddress === undefined ? [] : [sshAddress])];
+  const ownAddresses = excludeOtherMachinesAddresses(claimed, step, context.runtime.config);
+  return listServedStorages({ name, addresses: ownAddresses, ...omitUndefined({ vmid: step.guest?.vmid }) }, context.getClusterState());
 }
 
 /** Returns one entry for each storage and node, such as `files on pve2`, or `undefined` if the machine serves no storage. */
@@ -28,10 +28,10 @@ export async function readActiveServedStorages(
   step: MachineStep,
   context: RunContext,
 ): Promise<QueryResult<readonly string[]> | undefined> {
-  const here = await readServedStorages(step, context);
-  if (here.length === 0) return undefined;
+  const served = await readServedStorages(step, context);
+  if (served.length === 0) return undefined;
   return mapQueryResult(await readClusterResources(getLocalShell(context)), ({ storages }) =>
-    storages.filter(({ storage, available }) => available && here.includes(storage)).map(({ storage, node }) => `${storage} on ${node}`),
+    storages.filter(({ storage, available }) => available && served.includes(storage)).map(({ storage, node }) => `${storage} on ${node}`),
   );
 }
 
@@ -46,9 +46,9 @@ export interface GuestBackupActivity {
  * @throws UnreadableStateError, ShellError
  */
 export async function readGuestBackupActivity(step: MachineStep, context: RunContext): Promise<GuestBackupActivity> {
-  const here = await readServedStorages(step, context);
+  const served = await readServedStorages(step, context);
   const holdsBackups = valueOrDefault(context.getClusterState().storages, []).some(
-    ({ storage, content }) => here.includes(storage) && content.includes('backup'),
+    ({ storage, content }) => served.includes(storage) && content.includes('backup'),
   );
   if (!holdsBackups) return { running: [], next: [] };
   const { tasks, jobs } = await runQueries(getLocalShell(context), { tasks: clusterTasksQuery, jobs: backupJobsQuery });
@@ -61,7 +61,7 @@ export async function readGuestBackupActivity(step: MachineStep, context: RunCon
           `backup of ${id === '' ? 'guests' : `guest ${id}`} on ${node}, for ${formatDuration(Math.max(0, nowMs - startedAtS * 1000))}`,
       ),
     next: valueOrDefault(jobs, [])
-      .filter(({ storage }) => here.includes(storage))
+      .filter(({ storage }) => served.includes(storage))
       .map(({ storage, atMs }) => ({ what: `backup of guests to ${storage}`, atMs })),
   };
 }

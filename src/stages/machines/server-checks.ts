@@ -20,14 +20,14 @@ import { readActiveServedStorages } from './served-storages.ts';
 
 export const serverBaselineChecks: ExtraBaselineChecks = {
   read: async (step, context) => {
-    const on = getHostShell(context, step.node);
-    const said = findMachineConfig(context.runtime.config, step);
+    const hostShell = getHostShell(context, step.node);
+    const settings = findMachineConfig(context.runtime.config, step);
     const storages = await readActiveServedStorages(step, context);
     return {
-      ...(said?.kind === 'pbs' ? await readBackupServerHealth(on) : await readDiskHealth(on)),
-      ...(said?.kind === 'omv' ? keepKnownLists(await runQueries(on, { settings: omvPendingModulesQuery })) : {}),
+      ...(settings?.kind === 'pbs' ? await readBackupServerHealth(hostShell) : await readDiskHealth(hostShell)),
+      ...(settings?.kind === 'omv' ? keepKnownLists(await runQueries(hostShell, { settings: omvPendingModulesQuery })) : {}),
       ...(storages === undefined ? {} : keepKnownLists({ storages })),
-      ...(step.guest === undefined ? { interfaces: await listStableInterfaceNames(on) } : {}),
+      ...(step.guest === undefined ? { interfaces: await listStableInterfaceNames(hostShell) } : {}),
     };
   },
   missing: {
@@ -39,12 +39,12 @@ export const serverBaselineChecks: ExtraBaselineChecks = {
 };
 
 /** Lists that could not be read are left out. */
-function keepKnownLists(readings: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineBaseline {
-  return Object.fromEntries(Object.entries(readings).flatMap(([what, reading]) => (reading.known ? [[what, reading.value]] : [])));
+function keepKnownLists(results: Readonly<Record<string, QueryResult<readonly string[]>>>): MachineBaseline {
+  return Object.fromEntries(Object.entries(results).flatMap(([what, result]) => (result.known ? [[what, result.value]] : [])));
 }
 
-async function readBackupServerHealth(on: HostShell): Promise<MachineBaseline> {
-  const { stores, fingerprint, daemon } = await runQueries(on, {
+async function readBackupServerHealth(hostShell: HostShell): Promise<MachineBaseline> {
+  const { stores, fingerprint, daemon } = await runQueries(hostShell, {
     stores: usableDatastoresQuery,
     fingerprint: pbsFingerprintQuery,
     daemon: pbsDaemonVersionQuery,
@@ -55,13 +55,17 @@ async function readBackupServerHealth(on: HostShell): Promise<MachineBaseline> {
   return keepKnownLists({ stores, fingerprint: mapQueryResult(fingerprint, (text) => [text]), troubles });
 }
 
-async function readDiskHealth(on: HostShell): Promise<MachineBaseline> {
-  const { arrays, mounts, drives } = await runQueries(on, { arrays: mdArraysQuery, mounts: btrfsMountsQuery, drives: smartDisksQuery });
+async function readDiskHealth(hostShell: HostShell): Promise<MachineBaseline> {
+  const { arrays, mounts, drives } = await runQueries(hostShell, {
+    arrays: mdArraysQuery,
+    mounts: btrfsMountsQuery,
+    drives: smartDisksQuery,
+  });
   if (!arrays.known || !mounts.known || !drives.known) return {};
   const [missing, errors, healths] = await Promise.all([
-    runQueryList(on, mounts.value.map(btrfsMissingBytesQuery)),
-    runQueryList(on, mounts.value.map(btrfsDeviceErrorsQuery)),
-    runQueryList(on, drives.value.map(smartHealthQuery)),
+    runQueryList(hostShell, mounts.value.map(btrfsMissingBytesQuery)),
+    runQueryList(hostShell, mounts.value.map(btrfsDeviceErrorsQuery)),
+    runQueryList(hostShell, drives.value.map(smartHealthQuery)),
   ]);
   return {
     disks: [
@@ -78,9 +82,9 @@ async function readDiskHealth(on: HostShell): Promise<MachineBaseline> {
 }
 
 /** Lists the interfaces that will keep their names at the next boot. An interface that udev renames would come up without an address. */
-export async function listStableInterfaceNames(on: HostShell): Promise<readonly string[]> {
-  const { links } = await runQueries(on, { links: activeInterfaceNamesQuery });
+export async function listStableInterfaceNames(hostShell: HostShell): Promise<readonly string[]> {
+  const { links } = await runQueries(hostShell, { links: activeInterfaceNamesQuery });
   const names = valueOrDefault(links, []);
-  const fitting = await runQueryList(on, names.map(predictedInterfaceNamesQuery));
-  return names.filter((name, index) => fitting[index]?.known === true && fitting[index].value.includes(name));
+  const udevNames = await runQueryList(hostShell, names.map(predictedInterfaceNamesQuery));
+  return names.filter((name, index) => udevNames[index]?.known === true && udevNames[index].value.includes(name));
 }

@@ -23,17 +23,17 @@ import { btrfsMountsQuery, mdArraysQuery, btrfsScrubRunningQuery } from './clien
 import { nfsClientsQuery, nfsBytesWrittenQuery, legacySambaWritersQuery, sambaUnit, sambaWritersQuery } from './clients/file-shares.ts';
 
 export interface ServerDriver {
-  readUsage(on: HostShell, nowMs: number): Promise<ServerUsage>;
+  readUsage(hostShell: HostShell, nowMs: number): Promise<ServerUsage>;
   /** Lists the jobs that the server will start on its own schedule. */
-  listScheduledJobs(on: HostShell): Promise<readonly ScheduledServerJob[]>;
+  listScheduledJobs(hostShell: HostShell): Promise<readonly ScheduledServerJob[]>;
   /**
    * Sorts the server's datastores, or its Samba unit, into online and offline.
    *
    * @param takenOffline The services that this run has taken offline.
    */
   readServices(
-    on: HostShell,
-    lent: readonly string[],
+    hostShell: HostShell,
+    takenOffline: readonly string[],
   ): Promise<{ readonly online: readonly string[]; readonly offline: readonly string[] }>;
   takeOffline(part: string, run: string): ShellCommand;
   bringOnline(part: string): ShellCommand;
@@ -53,31 +53,31 @@ export interface ServerUsage {
   readonly clients?: readonly string[];
 }
 
-export function getServerDriver(step: MachineStep, { runtime: site }: Pick<RunContext, 'runtime'>): ServerDriver {
-  return findMachineConfig(site.config, step)?.kind === 'pbs' ? backupServerDriver : fileServerDriver;
+export function getServerDriver(step: MachineStep, { runtime }: Pick<RunContext, 'runtime'>): ServerDriver {
+  return findMachineConfig(runtime.config, step)?.kind === 'pbs' ? backupServerDriver : fileServerDriver;
 }
 
 /** The datastores go offline during patching, so that a new backup fails right away instead of halfway through. */
 const backupServerDriver: ServerDriver = {
-  readUsage: async (on, nowMs) => {
-    const said = await runQueries(on, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
-    const tasks = unwrapOrThrow(said.tasks).map(({ type, id, user, startedAtS }) => {
+  readUsage: async (hostShell, nowMs) => {
+    const results = await runQueries(hostShell, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
+    const tasks = unwrapOrThrow(results.tasks).map(({ type, id, user, startedAtS }) => {
       const age = formatDuration(Math.max(0, nowMs - startedAtS * 1000));
       return `${id === '' ? type : `${type} of ${id}`} by ${user}, for ${age}`;
     });
-    const names = unwrapOrThrow(said.stores).map(({ name }) => name);
-    const clients = (await runQueryList(on, names.map(datastoreOperationsQuery))).flatMap((active, at) => {
+    const names = unwrapOrThrow(results.stores).map(({ name }) => name);
+    const clients = (await runQueryList(hostShell, names.map(datastoreOperationsQuery))).flatMap((active, index) => {
       const count = unwrapOrThrow(active);
-      return count === 0 ? [] : [`${pluralize(count, 'client')} in datastore ${names[at] ?? ''}`];
+      return count === 0 ? [] : [`${pluralize(count, 'client')} in datastore ${names[index] ?? ''}`];
     });
     // Tasks also count as active operations, so clients are listed only if there is no task.
     return { activities: (tasks.length > 0 ? tasks : clients).map((text) => ({ text })) };
   },
   // Older releases cannot list every kind of job, so failed queries are ignored.
-  listScheduledJobs: async (on) =>
-    Object.values(await runQueries(on, pbsScheduledJobsQueries)).flatMap((jobs) => (jobs.known ? jobs.value : [])),
-  readServices: async (on) => {
-    const stores = await runQuery(on, pbsDatastoresQuery);
+  listScheduledJobs: async (hostShell) =>
+    Object.values(await runQueries(hostShell, pbsScheduledJobsQueries)).flatMap((jobs) => (jobs.known ? jobs.value : [])),
+  readServices: async (hostShell) => {
+    const stores = await runQuery(hostShell, pbsDatastoresQuery);
     return {
       online: stores.filter(({ maintenance }) => maintenance === undefined).map(({ name }) => name),
       offline: stores.filter(isTakenOfflineByProxroll).map(({ name }) => name),
@@ -91,10 +91,10 @@ const backupServerDriver: ServerDriver = {
 
 /** Samba is stopped during patching. RAID rebuilds and scrubs count as activity too, because a reboot would interrupt them. */
 const fileServerDriver: ServerDriver = {
-  readUsage: async (on) => {
-    const { written, clients, arrays, mounts, ...said } = unwrapOrThrow(
+  readUsage: async (hostShell) => {
+    const { written, clients, arrays, mounts, ...results } = unwrapOrThrow(
       combineQueryResults(
-        await runQueries(on, {
+        await runQueries(hostShell, {
           writers: sambaWritersQuery,
           written: nfsBytesWrittenQuery,
           clients: nfsClientsQuery,
@@ -103,8 +103,8 @@ const fileServerDriver: ServerDriver = {
         }),
       ),
     );
-    const writers = said.writers ?? (await runQuery(on, legacySambaWritersQuery));
-    const scrubs = await runQueryList(on, mounts.map(btrfsScrubRunningQuery));
+    const writers = results.writers ?? (await runQuery(hostShell, legacySambaWritersQuery));
+    const scrubs = await runQueryList(hostShell, mounts.map(btrfsScrubRunningQuery));
     return {
       activities: [
         ...writers.map(({ client, file, address }) => ({
@@ -112,7 +112,7 @@ const fileServerDriver: ServerDriver = {
           ...(address === undefined ? {} : { from: address }),
         })),
         ...arrays.flatMap(({ name, work }) => (work === undefined ? [] : [{ text: `${work} of array ${name}` }])),
-        ...scrubs.flatMap((runs, at) => (unwrapOrThrow(runs) ? [{ text: `scrub of ${mounts[at] ?? ''}` }] : [])),
+        ...scrubs.flatMap((isRunning, index) => (unwrapOrThrow(isRunning) ? [{ text: `scrub of ${mounts[index] ?? ''}` }] : [])),
         // A userspace NFS server has no write counter, so any connected client may be writing.
         ...(written === undefined && clients.length > 0 ? [{ text: `${clients.join(', ')} may write over NFS` }] : []),
       ],
@@ -120,9 +120,9 @@ const fileServerDriver: ServerDriver = {
     };
   },
   listScheduledJobs: () => Promise.resolve([]),
-  readServices: async (on, lent) => {
-    const running = await runQuery(on, runningServicesQuery);
-    return { online: running.filter((name) => name === sambaUnit), offline: lent.filter((name) => !running.includes(name)) };
+  readServices: async (hostShell, takenOffline) => {
+    const running = await runQuery(hostShell, runningServicesQuery);
+    return { online: running.filter((name) => name === sambaUnit), offline: takenOffline.filter((name) => !running.includes(name)) };
   },
   takeOffline: (unit) => mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', unit),
   bringOnline: (unit) => mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'start', unit),

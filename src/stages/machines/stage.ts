@@ -40,17 +40,17 @@ const steps = {
 function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler {
   return {
     ...restart,
-    run: async (step, remembered, context) => {
+    run: async (step, memo, context) => {
       const before = getBaselineList(step, 'interfaces', context) ?? [];
-      const now = before.length > 0 ? await queryBeforeChanges(listStableInterfaceNames(getHostShell(context, step.node))) : [];
-      const lost = before.filter((one) => !now.includes(one));
+      const stable = before.length > 0 ? await queryBeforeChanges(listStableInterfaceNames(getHostShell(context, step.node))) : [];
+      const lost = before.filter((interfaceName) => !stable.includes(interfaceName));
       if (lost.length > 0)
         throw new PauseError('reboot.refused', {
           what: `${step.node} was not restarted, because it might not be reached again`,
           seen: `udev would give ${lost.join(', ')} another name`,
           next: 'fix its network configuration, and restart it by hand',
         });
-      await restart.run(step, remembered, context);
+      await restart.run(step, memo, context);
     },
   };
 }
@@ -67,12 +67,12 @@ function planServerSteps(
   machine: MachineToPatch,
   { ports }: PatchableMachineInspection,
   kind: string | undefined,
-  disksOf: readonly GuestFacts[],
+  guestsWithDisks: readonly GuestFacts[],
 ): ExtraMachineSteps {
-  const dependants = disksOf.map((guest) => ({ kind: guest.kind, vmid: guest.vmid, title: formatGuestTitle(guest) }));
+  const dependants = guestsWithDisks.map((guest) => ({ kind: guest.kind, vmid: guest.vmid, title: formatGuestTitle(guest) }));
   const forGuests = dependants.length === 0 ? {} : { dependants };
-  const isNeeded = kind !== 'linux' || ports.some((place) => fileServerPortPattern.test(place));
-  if (!isNeeded) return {};
+  const hasClients = kind !== 'linux' || ports.some((socket) => fileServerPortPattern.test(socket));
+  if (!hasClients) return {};
   return {
     before: [
       { word: 'quiet', why: 'waiting until nobody uses it', handler: waitUntilIdleHandler, ...forGuests },
@@ -94,19 +94,23 @@ function planServerSteps(
 }
 
 export const machinesStage: MachineStage = {
-  ...createOsPatchingStage(name, steps, selectMachinesToPatch, (machine, inside, disksOf, config) => {
+  ...createOsPatchingStage(name, steps, selectMachinesToPatch, (machine, inspection, guestsWithDisks, config) => {
     const { kind, wave } = findMachineConfig(config, getMachineId(machine)) ?? {};
-    return { wave, steps: planServerSteps(machine, inside, kind, disksOf), stopsGuests: mayShutDownGuests(disksOf, config) };
+    return {
+      wave,
+      steps: planServerSteps(machine, inspection, kind, guestsWithDisks),
+      stopsGuests: mayShutDownGuests(guestsWithDisks, config),
+    };
   }),
   undo: (step, failure, context) => {
     const undo = planGuestRollback(step, failure, context, steps);
     // The snapshot was taken while the server was offline, so the server has to be brought online again after a rollback.
-    const after = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
-    if (undo === undefined || after === -1) return undo;
-    const again = {
+    const startIndex = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
+    if (undo === undefined || startIndex === -1) return undo;
+    const bringOnline = {
       ...createMachineStep(name, step.node, 'open', bringServerOnlineHandler, 'it was offline when its snapshot was made'),
       ...(step.guest === undefined ? {} : { guest: step.guest }),
     };
-    return { ...undo, steps: [...undo.steps.slice(0, after + 1), again, ...undo.steps.slice(after + 1)] };
+    return { ...undo, steps: [...undo.steps.slice(0, startIndex + 1), bringOnline, ...undo.steps.slice(startIndex + 1)] };
   },
 };

@@ -28,27 +28,29 @@ interface InspectedMachine {
   readonly inspection: MachineInspection;
 }
 
-export type PatchableMachineInspection = Extract<MachineInspection, { kind: 'open' }>;
+export type PatchableMachineInspection = Extract<MachineInspection, { kind: 'patchable' }>;
 
 /** @param stop If it is given, machines that are still booting are awaited until this signal aborts. */
 function inspectMachines(
   machines: readonly MachineToPatch[],
-  seen: ClusterState,
-  site: Runtime,
+  cluster: ClusterState,
+  runtime: Runtime,
   stop?: AbortSignal,
 ): Promise<readonly InspectedMachine[]> {
-  return Promise.all(machines.map(async (machine) => ({ machine, inspection: await inspectMachineOrSkip(machine, seen, site, stop) })));
+  return Promise.all(
+    machines.map(async (machine) => ({ machine, inspection: await inspectMachineOrSkip(machine, cluster, runtime, stop) })),
+  );
 }
 
 /** An unexpected error becomes a skip reason, so that it does not affect the other machines. */
 export async function inspectMachineOrSkip(
   machine: MachineToPatch,
-  seen: ClusterState,
-  site: Runtime,
+  cluster: ClusterState,
+  runtime: Runtime,
   stop?: AbortSignal,
 ): Promise<MachineInspection> {
-  const inside = await catchAsSkipReason(machine.title, site, () => inspectMachine(machine, seen, site, stop));
-  return 'why' in inside ? { kind: 'closed', reason: inside } : inside;
+  const inspection = await catchAsSkipReason(machine.title, runtime, () => inspectMachine(machine, cluster, runtime, stop));
+  return 'why' in inspection ? { kind: 'skipped', reason: inspection } : inspection;
 }
 
 /** Splits the configured machines into those to inspect and those that are skipped without being contacted. */
@@ -65,41 +67,46 @@ export interface MachineSelection {
 export function createOsPatchingStage(
   name: string,
   steps: OsPatchingHandlers,
-  allNamedIn: (config: Config, seen: ClusterState) => MachineSelection,
-  specialOf: (
+  selectAll: (config: Config, cluster: ClusterState) => MachineSelection,
+  getSpecifics: (
     machine: MachineToPatch,
-    inside: PatchableMachineInspection,
-    disksOf: readonly GuestFacts[],
+    inspection: PatchableMachineInspection,
+    guestsWithDisks: readonly GuestFacts[],
     config: Config,
   ) => StageSpecifics,
 ): MachineStage {
-  const namedIn = (config: Config, seen: ClusterState) => skipGuestsWithoutBackup(allNamedIn(config, seen), config, seen);
+  const select = (config: Config, cluster: ClusterState) => skipGuestsWithoutBackup(selectAll(config, cluster), config, cluster);
   return {
     name,
     steps,
-    refresh: async (site, seen, stop) => {
-      if (site.config.upgrade === 'none') return [];
-      return (await inspectMachines(namedIn(site.config, seen).machines, seen, site, stop)).flatMap(({ machine, inspection: inside }) => {
-        if (inside.kind === 'closed') return [];
-        const word = inside.tool === 'apt' ? 'refresh' : (`${inside.tool}-refresh` as const);
-        const refresh = nonAptSystems.find(({ tool }) => tool === inside.tool)?.refreshArgv ?? aptUpdateArgv();
-        const step = { ...createMachineStep(name, machine.title, word, steps[word], 'to see what is pending'), ...getMachineId(machine) };
-        return [{ on: getMachineHost(machine, seen, site.config), refresh, step }];
-      });
+    refresh: async (runtime, cluster, stop) => {
+      if (runtime.config.upgrade === 'none') return [];
+      return (await inspectMachines(select(runtime.config, cluster).machines, cluster, runtime, stop)).flatMap(
+        ({ machine, inspection }) => {
+          if (inspection.kind === 'skipped') return [];
+          const stepWord = inspection.tool === 'apt' ? 'refresh' : (`${inspection.tool}-refresh` as const);
+          const refresh = nonAptSystems.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
+          const step = {
+            ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'to see what is pending'),
+            ...getMachineId(machine),
+          };
+          return [{ on: getMachineHost(machine, cluster, runtime.config), refresh, step }];
+        },
+      );
     },
-    plan: async (site, seen) => {
-      const { machines, left } = namedIn(site.config, seen);
-      const plan = await planStage(name, await inspectMachines(machines, seen, site), seen, site, steps, specialOf);
+    plan: async (runtime, cluster) => {
+      const { machines, left } = select(runtime.config, cluster);
+      const plan = await planStage(name, await inspectMachines(machines, cluster, runtime), cluster, runtime, steps, getSpecifics);
       return { ...plan, left: [...left, ...plan.left] };
     },
-    listConfiguredMachines: (config, seen) => {
-      const { machines, left } = namedIn(config, seen);
-      return seen.guests.known ? [...machines.map(({ title }) => title), ...left.map(({ subject }) => subject)] : undefined;
+    listConfiguredMachines: (config, cluster) => {
+      const { machines, left } = select(config, cluster);
+      return cluster.guests.known ? [...machines.map(({ title }) => title), ...left.map(({ subject }) => subject)] : undefined;
     },
-    readPatchStatus: async (site, seen) =>
-      (await inspectMachines(namedIn(site.config, seen).machines, seen, site)).flatMap(({ machine, inspection: inside }) => {
-        const due = inside.kind === 'open' ? summarizePendingUpdates(inside) : inside.due;
-        const restartLeft = inside.kind === 'closed' || machine.settings.reboot === 'never' || isRestartedByHa(machine);
+    readPatchStatus: async (runtime, cluster) =>
+      (await inspectMachines(select(runtime.config, cluster).machines, cluster, runtime)).flatMap(({ machine, inspection }) => {
+        const due = inspection.kind === 'patchable' ? summarizePendingUpdates(inspection) : inspection.due;
+        const restartLeft = inspection.kind === 'skipped' || machine.settings.reboot === 'never' || isRestartedByHa(machine);
         return due === undefined ? [] : [{ machine: machine.title, stage: name, ...due, restartLeft }];
       }),
     getMaxConcurrency: ({ limits }) => limits.guests_at_once,
@@ -111,21 +118,24 @@ export function createOsPatchingStage(
 }
 
 /** A guest is skipped if it lacks the recent backup that `backups.newest` requires. */
-function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: Config, seen: ClusterState): MachineSelection {
-  const mostMs = getMaxBackupAgeMs(config);
-  if (mostMs === undefined) return { machines, left };
-  const judge = createBackupChecker(seen, config);
-  const lacking = machines.flatMap(({ title: subject, guest }): readonly SkippedMachine[] => {
+function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: Config, cluster: ClusterState): MachineSelection {
+  const maxAgeMs = getMaxBackupAgeMs(config);
+  if (maxAgeMs === undefined) return { machines, left };
+  const judge = createBackupChecker(cluster, config);
+  const withoutBackup = machines.flatMap(({ title: subject, guest }): readonly SkippedMachine[] => {
     if (guest === undefined) return [];
     const verdict = judge(guest);
     if (verdict.kind === 'ok') return [];
     const why =
       verdict.kind === 'unknown'
         ? `whether it has a backup is not known: ${verdict.why}`
-        : `it has no backup of the last ${formatDuration(mostMs)}: ${verdict.why}`;
+        : `it has no backup of the last ${formatDuration(maxAgeMs)}: ${verdict.why}`;
     return [{ subject, why, lift: `on ${guest.node}: vzdump ${guest.vmid}` }];
   });
-  return { machines: machines.filter(({ title }) => lacking.every(({ subject }) => subject !== title)), left: [...left, ...lacking] };
+  return {
+    machines: machines.filter(({ title }) => withoutBackup.every(({ subject }) => subject !== title)),
+    left: [...left, ...withoutBackup],
+  };
 }
 
 interface StageSpecifics {
@@ -137,70 +147,79 @@ interface StageSpecifics {
 
 async function planStage(
   stage: string,
-  looked: readonly InspectedMachine[],
-  seen: ClusterState,
-  site: Pick<Runtime, 'config' | 'onBug'>,
+  inspected: readonly InspectedMachine[],
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'config' | 'onBug'>,
   steps: OsPatchingHandlers,
-  specialOf: (
+  getSpecifics: (
     machine: MachineToPatch,
-    inside: PatchableMachineInspection,
-    disksOf: readonly GuestFacts[],
+    inspection: PatchableMachineInspection,
+    guestsWithDisks: readonly GuestFacts[],
     config: Config,
   ) => StageSpecifics,
 ): Promise<StagePlan> {
-  const places = new Map(
-    looked.flatMap(({ machine, inspection: inside }) => {
-      if (inside.kind === 'closed') return [];
-      const addresses = excludeOtherMachinesAddresses(inside.place.addresses, getMachineId(machine), site.config);
-      return [[machine, { ...inside.place, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) }] as const];
+  const identities = new Map(
+    inspected.flatMap(({ machine, inspection }) => {
+      if (inspection.kind === 'skipped') return [];
+      const addresses = excludeOtherMachinesAddresses(inspection.identity.addresses, getMachineId(machine), runtime.config);
+      return [[machine, { ...inspection.identity, addresses, ...omitUndefined({ vmid: machine.guest?.vmid }) }] as const];
     }),
   );
-  const proxies = looked.flatMap(({ inspection: inside }) => (inside.kind === 'open' ? [inside.proxy] : []));
-  const planned = (machine: MachineToPatch, inside: PatchableMachineInspection): PlannedMachine | SkipReason => {
-    const place = places.get(machine) ?? inside.place;
+  const proxies = inspected.flatMap(({ inspection }) => (inspection.kind === 'patchable' ? [inspection.proxy] : []));
+  const planOne = (machine: MachineToPatch, inspection: PatchableMachineInspection): PlannedMachine | SkipReason => {
+    const identity = identities.get(machine) ?? inspection.identity;
     const claims = findAddressClaims(
-      place,
-      [...places.values()].filter((other) => other !== place),
+      identity,
+      [...identities.values()].filter((other) => other !== identity),
     );
-    const { sharedServices: others, guestsWithDisks: disksOf } = findMachineDependents(
-      { ...place, addresses: claims.own },
-      seen,
+    const { sharedServices: others, guestsWithDisks } = findMachineDependents(
+      { ...identity, addresses: claims.own },
+      cluster,
       proxies,
-      site.config,
+      runtime.config,
     );
-    const isVoting = providesQuorumVote(place, seen);
-    const needed = [...others, ...(isVoting ? ['the quorum device runs on it'] : [])];
-    const special = specialOf(machine, inside, disksOf, site.config);
+    const isVoting = providesQuorumVote(identity, cluster);
+    const sharedServices = [...others, ...(isVoting ? ['the quorum device runs on it'] : [])];
+    const specifics = getSpecifics(machine, inspection, guestsWithDisks, runtime.config);
     const snapshot = machine.settings.snapshot !== false;
-    const cleanUp = getGuestCleanUpMode(site.config);
-    const track = planMachineTurn(
+    const cleanUp = getGuestCleanUpMode(runtime.config);
+    const plan = planMachineTurn(
       stage,
       machine,
-      { ...inside, snapshot, needed, isVoting, cleanUp, unattended: site.config.unattended_upgrades, wave: special.wave },
+      {
+        ...inspection,
+        snapshot,
+        needed: sharedServices,
+        isVoting,
+        cleanUp,
+        unattended: runtime.config.unattended_upgrades,
+        wave: specifics.wave,
+      },
       steps,
-      special.steps,
+      specifics.steps,
     );
-    if (track === undefined) return { why: nodeUpToDateReason };
+    if (plan === undefined) return { why: nodeUpToDateReason };
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(
-        { name: '', addresses: [address], servesNames: false },
-        seen,
+        { name: '', addresses: [address], isDnsServer: false },
+        cluster,
         [],
-        site.config,
+        runtime.config,
       );
       if (there.length > 0) return explainDisputedAddress(address, by, there.map(formatGuestTitle));
     }
-    return disksOf.length > 0 && special.stopsGuests !== true ? explainHostedDisks(disksOf.map(formatGuestTitle)) : track;
+    return guestsWithDisks.length > 0 && specifics.stopsGuests !== true ? explainHostedDisks(guestsWithDisks.map(formatGuestTitle)) : plan;
   };
   const machines: PlannedMachine[] = [];
-  const left: SkippedMachine[] = [];
-  for (const { machine, inspection: inside } of looked) {
+  const skipped: SkippedMachine[] = [];
+  for (const { machine, inspection } of inspected) {
     const subject = machine.title;
-    const track = inside.kind === 'closed' ? inside.reason : await catchAsSkipReason(subject, site, () => planned(machine, inside));
-    if ('why' in track) left.push({ subject, ...track });
-    else machines.push(track);
+    const plan =
+      inspection.kind === 'skipped' ? inspection.reason : await catchAsSkipReason(subject, runtime, () => planOne(machine, inspection));
+    if ('why' in plan) skipped.push({ subject, ...plan });
+    else machines.push(plan);
   }
-  return { machines: sortMachinesByWave(machines), left };
+  return { machines: sortMachinesByWave(machines), left: skipped };
 }
 
 /**

@@ -11,7 +11,7 @@ import {
 import type { GuestFacts } from '../../model/guests/guest.ts';
 
 export interface MachineNetworkIdentity extends MachineIdentity {
-  readonly servesNames: boolean;
+  readonly isDnsServer: boolean;
 }
 
 export interface MachineDependents {
@@ -40,33 +40,33 @@ export function excludeOtherMachinesAddresses(
 }
 
 export function findAddressClaims(
-  place: Pick<MachineNetworkIdentity, 'addresses'>,
+  machine: Pick<MachineNetworkIdentity, 'addresses'>,
   others: readonly Pick<MachineNetworkIdentity, 'name' | 'addresses'>[],
 ): AddressClaims {
-  const disputed = place.addresses.flatMap((address) => {
+  const disputed = machine.addresses.flatMap((address) => {
     const other = others.find(({ addresses }) => addresses.includes(address));
     return other === undefined ? [] : [{ address, by: other.name }];
   });
-  return { own: place.addresses.filter((one) => !disputed.some(({ address }) => address === one)), disputed };
+  return { own: machine.addresses.filter((candidate) => !disputed.some(({ address }) => address === candidate)), disputed };
 }
 
 /** @param proxies The apt proxy URLs that the machines are configured with. */
 export function findMachineDependents(
-  place: MachineNetworkIdentity,
+  machine: MachineNetworkIdentity,
   cluster: StorageTopology,
   proxies: readonly string[],
   { receivers }: Pick<Config, 'receivers'>,
 ): MachineDependents {
   return {
     sharedServices: [
-      ...(place.servesNames ? ['it runs DNS'] : []),
-      ...listServedStorages(place, cluster).map((storage) => `storage ${storage} is on it`),
-      ...(proxies.some((url) => hostRefersToMachine(getUrlHostname(url), place)) ? ['it is the apt proxy of other machines'] : []),
-      ...(Object.values(receivers).some((receiver) => hostRefersToMachine(getReceiverHost(receiver), place))
+      ...(machine.isDnsServer ? ['it runs DNS'] : []),
+      ...listServedStorages(machine, cluster).map((storage) => `storage ${storage} is on it`),
+      ...(proxies.some((url) => hostRefersToMachine(getUrlHostname(url), machine)) ? ['it is the apt proxy of other machines'] : []),
+      ...(Object.values(receivers).some((receiver) => hostRefersToMachine(getReceiverHost(receiver), machine))
         ? ['notifications are sent through it']
         : []),
     ],
-    guestsWithDisks: listStorageConsumers(place, cluster),
+    guestsWithDisks: listStorageConsumers(machine, cluster),
   };
 }
 

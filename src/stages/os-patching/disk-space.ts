@@ -14,8 +14,11 @@ const rebuildsInitrdPattern =
   /^(udev|kmod|lvm2|mdadm|plymouth|busybox.*|firmware-.*|linux-firmware|.*-microcode|microcode_ctl|.*initramfs.*|dracut.*|mkinitfs)$/;
 
 /** This is checked before anything else, because even apt's simulation fails on a full disk. */
-export function findFullFileSystem(room: readonly FileSystemFacts[], { root_used_percent }: Config['limits']): SkipReason | undefined {
-  for (const { mountPoint, totalBytes, freeBytes } of room) {
+export function findFullFileSystem(
+  fileSystems: readonly FileSystemFacts[],
+  { root_used_percent }: Config['limits'],
+): SkipReason | undefined {
+  for (const { mountPoint, totalBytes, freeBytes } of fileSystems) {
     const used = ((totalBytes - freeBytes) / Math.max(1, totalBytes)) * 100;
     const isRoot = mountPoint === '/';
     if (isBootMount(mountPoint) || used <= root_used_percent || (!isRoot && freeBytes >= ampleFreeBytes)) continue;
@@ -31,14 +34,14 @@ export function findFullFileSystem(room: readonly FileSystemFacts[], { root_used
  * @param kernels The installed packages that contain a kernel.
  */
 export function findFullBootPartition(
-  room: readonly FileSystemFacts[],
+  fileSystems: readonly FileSystemFacts[],
   { changes }: PackageSet,
   kernels: readonly string[],
   { boot_free_mib }: Config['limits'],
 ): SkipReason | undefined {
   const names = changes.map(({ name }) => stripArchitecture(name));
   if (!names.some((name) => isKernelImagePackage(name, kernels) || rebuildsInitrdPattern.test(name))) return undefined;
-  for (const { mountPoint, totalBytes, freeBytes } of room) {
+  for (const { mountPoint, totalBytes, freeBytes } of fileSystems) {
     // Half of the used space estimates one kernel, because there are usually two. On small boards that is far below the limit.
     const wantedBytes = Math.min(boot_free_mib * mib, (totalBytes - freeBytes) / 2);
     if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;

@@ -66,14 +66,14 @@ import { countOnlySystems, nonAptSystems, type NonAptSystem } from './non-apt-sy
 export type MachineInspection =
   /** The machine can be patched. `restart` lists why a restart is already due. */
   | {
-      readonly kind: 'open';
+      readonly kind: 'patchable';
       readonly system: OsRelease;
       readonly tool: 'apt' | NonAptSystem['tool'];
       readonly pending: PackageSet;
       readonly restart: readonly string[];
       /** These installed packages contain a kernel. */
       readonly kernels: readonly string[];
-      readonly place: MachineNetworkIdentity;
+      readonly identity: MachineNetworkIdentity;
       /** The machine listens on these sockets, each written as `ADDRESS:PORT`. */
       readonly ports: readonly string[];
       /** This is apt's proxy URL, or empty if it has none. */
@@ -83,14 +83,14 @@ export type MachineInspection =
       readonly isUnattended: boolean;
     }
   /** The machine is skipped. `system` is set if it was reachable, and `due` if its pending updates could be counted. */
-  | { readonly kind: 'closed'; readonly system?: OsRelease; readonly reason: SkipReason; readonly due?: PendingUpdateSummary };
+  | { readonly kind: 'skipped'; readonly system?: OsRelease; readonly reason: SkipReason; readonly due?: PendingUpdateSummary };
 
 export type PendingUpdateSummary = Pick<MachinePatchStatus, 'packages' | 'security' | 'restartDue'>;
 
 export function summarizePendingUpdates({
   pending,
   restart,
-}: Pick<Extract<MachineInspection, { kind: 'open' }>, 'pending' | 'restart'>): PendingUpdateSummary {
+}: Pick<Extract<MachineInspection, { kind: 'patchable' }>, 'pending' | 'restart'>): PendingUpdateSummary {
   return { packages: pending.changes.length, security: countSecurityUpdates(pending), restartDue: restart.length > 0 };
 }
 
@@ -102,14 +102,14 @@ const quickDisconnectMs = 10_000;
 /** @param stop If it is given, a booting VM's guest agent is awaited until this signal aborts. */
 export async function inspectMachine(
   machine: MachineToPatch,
-  seen: ClusterState,
+  cluster: ClusterState,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
   stop?: AbortSignal,
 ): Promise<MachineInspection> {
   const { guest } = machine;
   if (guest?.config.known === true && guest.config.value.isWindows === true)
     return skipMachine('it runs Windows', 'leave it to Windows Update');
-  const host = getMachineHost(machine, seen, config);
+  const host = getMachineHost(machine, cluster, config);
   for (let tries = 1; ; tries++) {
     const beganMs = ports.clock.elapsed();
     try {
@@ -126,7 +126,7 @@ export async function inspectMachine(
 }
 
 function skipMachine(why: string, lift?: string, system?: OsRelease): MachineInspection {
-  return { kind: 'closed', reason: { why, ...omitUndefined({ lift }) }, ...omitUndefined({ system }) };
+  return { kind: 'skipped', reason: { why, ...omitUndefined({ lift }) }, ...omitUndefined({ system }) };
 }
 
 /** Reports already print the machine's name in front of the reason. */
@@ -140,62 +140,63 @@ async function inspectReachableMachine(
   host: Host,
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<MachineInspection> {
-  const said = await queryMachine(host, { ports, config });
-  if (!said.system.known) return skipMachine(`which system it runs is not known: ${stripHostPrefix(said.system.why, host)}`);
-  const system = said.system.value;
+  const results = await queryMachine(host, { ports, config });
+  if (!results.system.known) return skipMachine(`which system it runs is not known: ${stripHostPrefix(results.system.why, host)}`);
+  const system = results.system.value;
   const { guest, product } = machine;
-  const other = findApplianceMismatch(product, detectAppliance(system, valueOrDefault(said.marks, [])));
-  if (other !== undefined) return { kind: 'closed', system, reason: other };
-  const family = nonAptSystems.find((one) => system.family.includes(one.family));
-  if (family === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
-  if (config.upgrade === 'security' && family?.marksSecurityUpdates === false)
-    return skipMachine(`${family.tool} does not say which packages are for security`, 'patch it by hand, or set upgrade: full', system);
-  const { listeners, addresses, settings, available, runsSystemd, marks: _, ...decisive } = said;
-  if (family?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
+  const mismatch = findApplianceMismatch(product, detectAppliance(system, valueOrDefault(results.marks, [])));
+  if (mismatch !== undefined) return { kind: 'skipped', system, reason: mismatch };
+  const nonApt = nonAptSystems.find((candidate) => system.family.includes(candidate.family));
+  if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
+  if (config.upgrade === 'security' && nonApt?.marksSecurityUpdates === false)
+    return skipMachine(`${nonApt.tool} does not say which packages are for security`, 'patch it by hand, or set upgrade: full', system);
+  const { listeners, addresses, settings, available, runsSystemd, marks: _, ...required } = results;
+  if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
     return skipMachine('it does not run systemd, which proxroll needs to upgrade it', noSystemdFix, system);
-  const all = combineQueryResults(
-    family === undefined ? decisive : { ...decisive, ...(await queryNonAptPackages(family, host, { ports, config })) },
+  const facts = combineQueryResults(
+    nonApt === undefined ? required : { ...required, ...(await queryNonAptPackages(nonApt, host, { ports, config })) },
   );
-  const full = findFullFileSystem(all.known ? all.value.room : valueOrDefault(said.room, []), config.limits);
-  if (!all.known && full !== undefined) return { kind: 'closed', system, reason: full };
+  const fullDisk = findFullFileSystem(facts.known ? facts.value.fileSystems : valueOrDefault(results.fileSystems, []), config.limits);
+  if (!facts.known && fullDisk !== undefined) return { kind: 'skipped', system, reason: fullDisk };
   // If another process is installing packages, the machine's turn waits for it. Until it finishes, apt may report conflicts.
-  const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(said.audit, ''));
-  if (!all.known && isBusy)
-    return skipMachine(describeRunningInstall(valueOrDefault(said.audit, '')), 'wait until that is over, then: proxroll run', system);
-  if (!all.known && family?.tool === 'dnf' && isBlockedBySelinux(host, all.why))
+  const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(results.audit, ''));
+  if (!facts.known && isBusy)
+    return skipMachine(describeRunningInstall(valueOrDefault(results.audit, '')), 'wait until that is over, then: proxroll run', system);
+  if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
     return skipMachine('SELinux does not let its guest agent run dnf', useSshFix, system);
-  if (!all.known) return skipMachine(stripHostPrefix(all.why, host), undefined, system);
-  const { pending, kernels } = all.value;
-  const restart = listDueRestartReasons(all.value, guest?.kind);
+  if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
+  const { pending, kernels } = facts.value;
+  const restart = listDueRestartReasons(facts.value, guest?.kind);
   // With `upgrade: security`, the selected packages may come from the next release without including the package that carries the release
   // version.
   const offered = [...pending.changes, ...valueOrDefault(available, emptyPackageSet).changes];
-  const reason = full ?? findSkipReason({ ...all.value, offered, audit: isBusy ? '' : all.value.audit, nowMs: ports.clock.now() }, config);
-  if (reason !== undefined) return { kind: 'closed', system, reason, due: summarizePendingUpdates({ pending, restart }) };
+  const reason =
+    fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
+  if (reason !== undefined) return { kind: 'skipped', system, reason, due: summarizePendingUpdates({ pending, restart }) };
   const listening = valueOrDefault(listeners, []).map((listener) => listener.place);
   const address = host.ssh?.address;
-  const reached = [...new Set([...(address === undefined ? [] : [address]), ...valueOrDefault(addresses, [])])];
-  const place = { name: machine.name, addresses: reached, servesNames: isDnsServer({ ports: listening }) };
+  const knownAddresses = [...new Set([...(address === undefined ? [] : [address]), ...valueOrDefault(addresses, [])])];
+  const identity = { name: machine.name, addresses: knownAddresses, isDnsServer: isDnsServer({ ports: listening }) };
   return {
-    kind: 'open',
+    kind: 'patchable',
     system,
-    tool: family?.tool ?? 'apt',
+    tool: nonApt?.tool ?? 'apt',
     pending,
     restart,
     kernels,
-    place,
+    identity,
     ports: listening,
     proxy: settings.known ? settings.value.proxy : '',
     isUnattended:
       settings.known && settings.value.unattended && valueOrDefault(await isUnattendedUpgradesActive({ shell: ports.shell, host }), false),
-    lacksAgent: family === undefined && (await needsGuestAgent(guest, { shell: ports.shell, host }, config)),
+    lacksAgent: nonApt === undefined && (await needsGuestAgent(guest, { shell: ports.shell, host }, config)),
   };
 }
 
 /** The guest agent is installed only in VMs that have an `ssh` login under `guests.patch`. */
-async function needsGuestAgent(guest: GuestFacts | undefined, on: HostShell, config: Config): Promise<boolean> {
+async function needsGuestAgent(guest: GuestFacts | undefined, hostShell: HostShell, config: Config): Promise<boolean> {
   if (guest?.kind !== 'qemu' || !guest.config.known || findGuestConfigByVmid(config, guest.vmid)?.ssh === undefined) return false;
-  return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(on, guestAgentInstalledQuery), true);
+  return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(hostShell, guestAgentInstalledQuery), true);
 }
 
 interface SkipFacts {
@@ -206,13 +207,13 @@ interface SkipFacts {
   readonly audit: string;
   readonly hold: readonly HoldFacts[];
   readonly kernels: readonly string[];
-  readonly room: readonly FileSystemFacts[];
+  readonly fileSystems: readonly FileSystemFacts[];
   readonly nowMs: number;
 }
 
 /** Returns `undefined` if the machine may be patched. */
 function findSkipReason(
-  { pending, offered, audit, hold, kernels, room, nowMs }: SkipFacts,
+  { pending, offered, audit, hold, kernels, fileSystems, nowMs }: SkipFacts,
   { allow_removals, limits }: Config,
 ): SkipReason | undefined {
   const held = findActiveHold(hold, nowMs);
@@ -231,7 +232,7 @@ function findSkipReason(
   const removed = findUnexpectedRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
     return { why: `its upgrade would remove ${removed.join(', ')}`, lift: 'upgrade it by hand, or name them in allow_removals' };
-  return findFullBootPartition(room, pending, kernels, limits);
+  return findFullBootPartition(fileSystems, pending, kernels, limits);
 }
 
 function describeRunningInstall(audit: string): string {
@@ -240,42 +241,42 @@ function describeRunningInstall(audit: string): string {
 }
 
 /** Returns a skip reason if the machine is a different appliance than the configuration says. */
-function findApplianceMismatch(wanted: Appliance | undefined, found: string | undefined): SkipReason | undefined {
-  if (wanted?.name === found) return undefined;
+function findApplianceMismatch(wanted: Appliance | undefined, detected: string | undefined): SkipReason | undefined {
+  if (wanted?.name === detected) return undefined;
   if (wanted !== undefined)
     return {
-      why: `it is ${found ?? 'a plain system'}, and the configuration calls it ${wanted.name}`,
+      why: `it is ${detected ?? 'a plain system'}, and the configuration calls it ${wanted.name}`,
       lift: 'correct its kind under machines',
     };
-  const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === found) ?? [];
+  const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === detected) ?? [];
   const lift = kind === undefined ? 'take it out of the configuration' : `name it under machines, with kind: ${kind}`;
-  return { why: `it is ${found ?? ''}, which has its own way of updating`, lift };
+  return { why: `it is ${detected ?? ''}, which has its own way of updating`, lift };
 }
 
-async function inspectUnsupportedSystem(system: OsRelease, on: HostShell): Promise<MachineInspection> {
-  const left = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it by its own means', system);
+async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
+  const unsupported = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it by its own means', system);
   const counted = countOnlySystems.find(({ family }) => system.family.includes(family));
-  if (counted === undefined) return left;
-  const { waiting } = await runQueries(on, { waiting: counted.query });
+  if (counted === undefined) return unsupported;
+  const { waiting } = await runQueries(hostShell, { waiting: counted.query });
   const reason = { why: `it runs ${system.name}, whose packages are only counted`, lift: `in it: ${counted.upgrade}` };
-  return { kind: 'closed', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
+  return { kind: 'skipped', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
 }
 
 async function isBooting({ message }: ShellError, { through }: Host, { shell }: Pick<Runtime['ports'], 'shell'>): Promise<boolean> {
   if (through?.kind !== 'qemu' || !/guest agent is not running/.test(message)) return false;
-  const now = await tryQuery({ shell, host: through.node }, guestStatusQuery(through));
-  return now.known && now.value.kind === 'here' && (now.value.uptimeS ?? agentBootGraceS) < agentBootGraceS;
+  const status = await tryQuery({ shell, host: through.node }, guestStatusQuery(through));
+  return status.known && status.value.kind === 'here' && (status.value.uptimeS ?? agentBootGraceS) < agentBootGraceS;
 }
 
 async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
-  const { mark, packages, times, nowMs, uptimeS, ...said } = await runQueries(
+  const { mark, packages, times, nowMs, uptimeS, ...results } = await runQueries(
     { shell: ports.shell, host },
     {
       system: osReleaseQuery,
       pending: upgradeSimulationQuery,
       audit: dpkgAuditQuery,
       hold: holdFilesQuery(config.hold_paths),
-      room: packageDiskSpaceQuery,
+      fileSystems: packageDiskSpaceQuery,
       mark: rebootRequiredFileQuery,
       packages: rebootRequiredPackagesQuery,
       times: kernelAndRebootInstallTimesQuery,
@@ -290,22 +291,22 @@ async function queryMachine(host: Host, { ports, config }: Pick<Runtime, 'ports'
     },
   );
   return {
-    ...said,
-    available: said.pending,
-    pending: await applyUpgradeScope(said.pending, host, { ports, config }),
-    asked: listPackagesRequiringReboot(mark, packages),
+    ...results,
+    available: results.pending,
+    pending: await applyUpgradeScope(results.pending, host, { ports, config }),
+    rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
     changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
   };
 }
 
-async function queryNonAptPackages(other: NonAptSystem, host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
-  const { pending, changed, kernels, room } = await other.readPackages({ shell: ports.shell, host });
+async function queryNonAptPackages(system: NonAptSystem, host: Host, { ports, config }: Pick<Runtime, 'ports' | 'config'>) {
+  const { pending, changed, kernels, fileSystems } = await system.readPackages({ shell: ports.shell, host });
   const wanted = mapQueryResult(pending, (set): PackageSet => {
     if (config.upgrade === 'full') return set;
     const chosen = selectSecurityUpdates(set, config.upgrade_also);
     return { ...set, changes: set.changes.filter(({ name, to }) => chosen.includes(`${name}=${to}`)), chosen };
   });
-  return { pending: wanted, changed, kernels, room, audit: knownValue(''), asked: knownValue([]) };
+  return { pending: wanted, changed, kernels, fileSystems, audit: knownValue(''), rebootRequiredBy: knownValue([]) };
 }
 
 /** Narrows the pending updates to those that the `upgrade` setting selects. */

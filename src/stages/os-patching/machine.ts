@@ -47,11 +47,11 @@ export function getMachineId({ title: node, guest }: Pick<MachineToPatch, 'title
   return guest === undefined ? { node } : { node, guest: { kind: guest.kind, vmid: guest.vmid } };
 }
 
-export function getMachineHost(machine: MachineToPatch, seen: Pick<ClusterState, 'nodes' | 'ownNode'>, config: Config): Host {
+export function getMachineHost(machine: MachineToPatch, cluster: Pick<ClusterState, 'nodes' | 'ownNode'>, config: Config): Host {
   const { title: name, guest } = machine;
   return guest === undefined
     ? { name, own: false, ...getMachineSshTarget(config, getMachineId(machine)) }
-    : getGuestHost(guest, seen, config);
+    : getGuestHost(guest, cluster, config);
 }
 
 export function getEffectiveMachineConfig({ settings }: MachineToPatch, config: Config): Config {

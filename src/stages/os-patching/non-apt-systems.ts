@@ -30,25 +30,25 @@ import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJob
 /** Runs a long command so that it survives a lost connection: as a systemd unit, or as a detached process if there is no systemd. */
 export interface BackgroundJobRunner {
   /** Does nothing if the job is already running. */
-  start(on: HostShell, name: string, argv: Argv): Promise<void>;
-  state(on: HostShell, name: string): Promise<SystemdJobState>;
+  start(hostShell: HostShell, name: string, argv: Argv): Promise<void>;
+  state(hostShell: HostShell, name: string): Promise<SystemdJobState>;
   /** Removes what is left of a finished job. */
-  drop(on: HostShell, name: string, ended: 'succeeded' | 'failed'): Promise<void>;
+  drop(hostShell: HostShell, name: string, ended: 'succeeded' | 'failed'): Promise<void>;
 }
 
 const systemdJobRunner: BackgroundJobRunner = { start: startSystemdJob, state: readSystemdJobState, drop: removeSystemdJob };
 
 const detachedJobRunner: BackgroundJobRunner = {
-  start: async (on, name, argv) => {
-    if ((await runQuery(on, detachedJobStateQuery(name))).kind === 'working') return;
-    await runOrThrow(on, removeDetachedJobCommand(name));
-    await runOrThrow(on, startDetachedJobCommand(name, argv));
+  start: async (hostShell, name, argv) => {
+    if ((await runQuery(hostShell, detachedJobStateQuery(name))).kind === 'working') return;
+    await runOrThrow(hostShell, removeDetachedJobCommand(name));
+    await runOrThrow(hostShell, startDetachedJobCommand(name, argv));
   },
-  state: async (on, name) => {
-    const state = await runQuery(on, detachedJobStateQuery(name));
+  state: async (hostShell, name) => {
+    const state = await runQuery(hostShell, detachedJobStateQuery(name));
     if (state.kind !== 'ended') return { kind: state.kind };
     if (state.exitCode === 0) return { kind: 'succeeded' };
-    const log = await runQuery(on, detachedJobLogQuery(name));
+    const log = await runQuery(hostShell, detachedJobLogQuery(name));
     return {
       kind: 'failed',
       log,
@@ -57,7 +57,7 @@ const detachedJobRunner: BackgroundJobRunner = {
       killed: state.exitCode > 128,
     };
   },
-  drop: async (on, name) => void (await runOrThrow(on, removeDetachedJobCommand(name))),
+  drop: async (hostShell, name) => void (await runOrThrow(hostShell, removeDetachedJobCommand(name))),
 };
 
 export interface NonAptSystem {
@@ -70,7 +70,7 @@ export interface NonAptSystem {
   readonly needsSystemd: boolean;
   readonly refreshArgv: Argv;
   upgradeArgv(set: PackageSet): Argv;
-  readPackages(on: HostShell): Promise<NonAptPackageState>;
+  readPackages(hostShell: HostShell): Promise<NonAptPackageState>;
 }
 
 export interface NonAptPackageState {
@@ -79,7 +79,7 @@ export interface NonAptPackageState {
   readonly changed: QueryResult<readonly string[]>;
   /** These packages contain the running kernel. */
   readonly kernels: QueryResult<readonly string[]>;
-  readonly room: QueryResult<readonly FileSystemFacts[]>;
+  readonly fileSystems: QueryResult<readonly FileSystemFacts[]>;
 }
 
 const fedora: NonAptSystem = {
@@ -90,19 +90,19 @@ const fedora: NonAptSystem = {
   needsSystemd: true,
   refreshArgv: dnfRefreshArgv(),
   upgradeArgv: ({ changes }) => dnfUpgradeArgv(changes),
-  readPackages: async (on) => {
-    const { room, ...said } = await runQueries(on, {
+  readPackages: async (hostShell) => {
+    const { fileSystems, ...results } = await runQueries(hostShell, {
       upgrades: dnfUpgradesQuery,
       security: dnfSecurityUpgradesQuery,
       installed: rpmInstalledQuery,
       nowMs: hostTimeQuery,
       uptimeS: uptimeQuery,
       running: runningKernelQuery,
-      room: packageDiskSpaceQuery,
+      fileSystems: packageDiskSpaceQuery,
     });
-    const all = combineQueryResults(said);
+    const all = combineQueryResults(results);
     return {
-      room,
+      fileSystems,
       pending: mapQueryResult(all, ({ upgrades, security, installed }) => {
         const versions = new Map(installed.map(({ name, version }) => [name, version]));
         const isSecurity = new Set(security.map(({ name, to }) => `${name}=${to}`));
@@ -134,14 +134,14 @@ const alpine: NonAptSystem = {
   refreshArgv: apkRefreshArgv(),
   upgradeArgv: apkUpgradeArgv,
   // apk does not record when packages were installed, so `changed` is always empty.
-  readPackages: async (on) => {
-    const { running, ...said } = await runQueries(on, {
+  readPackages: async (hostShell) => {
+    const { running, ...results } = await runQueries(hostShell, {
       pending: apkSimulationQuery,
-      room: posixDiskSpaceQuery,
+      fileSystems: posixDiskSpaceQuery,
       running: runningKernelQuery,
     });
     // The suffix of the release names the package: `6.12.8-0-lts` comes from `linux-lts`.
-    return { ...said, changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
+    return { ...results, changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
   },
 };
 

@@ -41,17 +41,20 @@ export function filterPackagesNeedingRestart(
 /** A machine reports these facts about its installed packages. */
 export interface RestartFacts {
   /** These packages created `/run/reboot-required`. */
-  readonly asked: readonly string[];
+  readonly rebootRequiredBy: readonly string[];
   /** These packages were installed since the last boot. */
   readonly changed: readonly string[];
   readonly kernels: readonly string[];
 }
 
 /** Returns why the packages that are already installed need a restart; the list is empty if they do not. */
-export function listDueRestartReasons({ asked, changed, kernels }: RestartFacts, kind: GuestFacts['kind'] | undefined): readonly string[] {
-  const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !asked.includes(name));
+export function listDueRestartReasons(
+  { rebootRequiredBy, changed, kernels }: RestartFacts,
+  kind: GuestFacts['kind'] | undefined,
+): readonly string[] {
+  const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !rebootRequiredBy.includes(name));
   return [
-    ...(asked.length === 0 ? [] : [`asked for by ${asked.join(', ')}`]),
+    ...(rebootRequiredBy.length === 0 ? [] : [`asked for by ${rebootRequiredBy.join(', ')}`]),
     ...(since.length === 0 ? [] : [`${since.join(', ')} installed since its last start`]),
   ];
 }
@@ -151,19 +154,21 @@ export function planMachineTurn(
 ): PlannedMachine | undefined {
   const { guest, title: node, settings } = machine;
   const due = listMachineRestartReasons(pending, restart, guest?.kind, kernels);
-  const isTheirs = isRestartedByHa(machine) && due.length > 0;
-  const isLeft = isTheirs || settings.reboot === 'never';
-  const reasons = isLeft ? [] : due;
+  const isLeftToHa = isRestartedByHa(machine) && due.length > 0;
+  const skipsRestart = isLeftToHa || settings.reboot === 'never';
+  const reasons = skipsRestart ? [] : due;
   if (isEmptyPackageSet(pending) && reasons.length === 0) return undefined;
   const getsAgent = lacksAgent && reasons.length > 0;
-  const removes = isUnattended && unattended === 'remove';
+  const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const notes = [
     ...(needed.length === 0 ? [] : [`alone, because ${needed.join(', ')}`]),
     ...(getsAgent ? ['it gets the guest agent with its restart'] : []),
-    ...(isUnattended ? [removes ? 'unattended-upgrades is removed from it' : 'unattended-upgrades installs packages in it, too'] : []),
+    ...(isUnattended
+      ? [removesUnattended ? 'unattended-upgrades is removed from it' : 'unattended-upgrades installs packages in it, too']
+      : []),
   ];
-  const own = ({ word, why, handler, dependants }: ExtraMachineStep): MachineStep => {
+  const extraStep = ({ word, why, handler, dependants }: ExtraMachineStep): MachineStep => {
     return {
       ...createMachineStep(stage, node, word, handler, why),
       ...getMachineId(machine),
@@ -171,7 +176,7 @@ export function planMachineTurn(
     };
   };
   const step = (word: keyof typeof steps, why: string, more: Partial<MachineStep> = {}): MachineStep => {
-    return { ...own({ word, why, handler: steps[word] }), ...more };
+    return { ...extraStep({ word, why, handler: steps[word] }), ...more };
   };
   const restartStep = (why: string) => step('restart', why, isVoting ? { isVoting } : {});
   const mayRestart = settings.reboot !== 'never' && !isRestartedByHa(machine);
@@ -191,7 +196,7 @@ export function planMachineTurn(
     steps: [
       step('look', 'recording what runs in it'),
       ...(tool === 'apt' && !isEmptyPackageSet(pending) ? [step('fetch', 'before anything is changed in it', { set: pending })] : []),
-      ...before.map(own),
+      ...before.map(extraStep),
       ...(snapshot && !isEmptyPackageSet(pending) ? [step('snapshot', 'to go back if something breaks')] : []),
       ...(isEmptyPackageSet(pending)
         ? []
@@ -200,23 +205,23 @@ export function planMachineTurn(
               set: pending,
             }),
           ]),
-      ...(isEmptyPackageSet(pending) ? [] : afterUpgrade.map(own)),
+      ...(isEmptyPackageSet(pending) ? [] : afterUpgrade.map(extraStep)),
       ...(getsAgent ? [step('agent', 'it has none'), step('agent-device', 'it comes with the restart')] : []),
       ...(reasons.length === 0 ? [] : [restartStep(reasons.join('; '))]),
-      ...afterRestart.map(own),
-      ...(cleansUp || removes ? [step('clean-up', cleansUp ? `clean_up: ${cleanUp}` : 'unattended_upgrades: remove')] : []),
+      ...afterRestart.map(extraStep),
+      ...(cleansUp || removesUnattended ? [step('clean-up', cleansUp ? `clean_up: ${cleanUp}` : 'unattended_upgrades: remove')] : []),
       step('prove', 'checking that everything runs as before'),
-      ...afterProof.map(own),
+      ...afterProof.map(extraStep),
       ...(snapshot ? [step('drop-snapshot', 'it runs as before')] : []),
     ],
     gets: [
       ...(isEmptyPackageSet(pending) ? [] : [packages]),
       ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
-      ...(isLeft && due.length > 0
-        ? [`no restart, though one is due (${due.join('; ')}): ${isTheirs ? 'the HA manager has it in hand' : 'reboot is set to never'}`]
+      ...(skipsRestart && due.length > 0
+        ? [`no restart, though one is due (${due.join('; ')}): ${isLeftToHa ? 'the HA manager has it in hand' : 'reboot is set to never'}`]
         : []),
     ],
-    ...(isTheirs ? { getsWithNode: [...(isEmptyPackageSet(pending) ? [] : [packages]), `restart (${due.join('; ')})`] } : {}),
+    ...(isLeftToHa ? { getsWithNode: [...(isEmptyPackageSet(pending) ? [] : [packages]), `restart (${due.join('; ')})`] } : {}),
     ...(isEmptyPackageSet(pending) ? {} : { set: pending }),
   };
 }
@@ -235,7 +240,9 @@ export function isRestartedByHa({ guest }: MachineToPatch): boolean {
 
 /** Within each wave, the machines that others depend on come first. */
 export function sortMachinesByWave(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
-  const waveOf = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
-  const lastOf = ({ alone }: PlannedMachine): number => (alone === true ? 0 : 1);
-  return [...machines].sort((one, other) => (waveOf(one) === waveOf(other) ? lastOf(one) - lastOf(other) : waveOf(one) - waveOf(other)));
+  const getWave = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
+  const getRank = ({ alone }: PlannedMachine): number => (alone === true ? 0 : 1);
+  return [...machines].sort((one, other) =>
+    getWave(one) === getWave(other) ? getRank(one) - getRank(other) : getWave(one) - getWave(other),
+  );
 }

@@ -25,18 +25,18 @@ import { listDueRestartReasons } from './plan-machine.ts';
  */
 export async function readRestartReasons(step: MachineStep, context: RunContext): Promise<readonly string[]> {
   await locateMachine(step, context);
-  const on = getHostShell(context, step.node);
-  const other = nonAptSystems.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
-  const { asked, changed, kernels } =
-    other === undefined ? await readDpkgFacts(on) : { ...(await other.readPackages(on)), asked: knownValue([]) };
+  const hostShell = getHostShell(context, step.node);
+  const nonApt = nonAptSystems.find(({ tool }) => context.state().steps.has(getSiblingStepId(step, `${tool}-upgrade`)));
+  const { rebootRequiredBy, changed, kernels } =
+    nonApt === undefined ? await readDpkgFacts(hostShell) : { ...(await nonApt.readPackages(hostShell)), rebootRequiredBy: knownValue([]) };
   return listDueRestartReasons(
-    { asked: unwrapOrThrow(asked), changed: unwrapOrThrow(changed), kernels: unwrapOrThrow(kernels) },
+    { rebootRequiredBy: unwrapOrThrow(rebootRequiredBy), changed: unwrapOrThrow(changed), kernels: unwrapOrThrow(kernels) },
     step.guest?.kind,
   );
 }
 
-async function readDpkgFacts(on: HostShell) {
-  const { mark, packages, times, nowMs, uptimeS, kernels } = await runQueries(on, {
+async function readDpkgFacts(hostShell: HostShell) {
+  const { mark, packages, times, nowMs, uptimeS, kernels } = await runQueries(hostShell, {
     mark: rebootRequiredFileQuery,
     packages: rebootRequiredPackagesQuery,
     times: kernelAndRebootInstallTimesQuery,
@@ -44,5 +44,9 @@ async function readDpkgFacts(on: HostShell) {
     uptimeS: uptimeQuery,
     kernels: kernelPackagesQuery,
   });
-  return { asked: listPackagesRequiringReboot(mark, packages), changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS), kernels };
+  return {
+    rebootRequiredBy: listPackagesRequiringReboot(mark, packages),
+    changed: listPackagesChangedSinceBoot(times, nowMs, uptimeS),
+    kernels,
+  };
 }

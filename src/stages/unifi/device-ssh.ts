@@ -33,9 +33,9 @@ export async function readDeviceBootTimeS(host: Host, { ports: { shell, clock } 
 }
 
 /** @throws ShellError or CommandFailedError if the device did not receive the command. */
-export async function restartDeviceOverSsh(at: HostShell): Promise<void> {
+export async function restartDeviceOverSsh(hostShell: HostShell): Promise<void> {
   try {
-    await runOrThrow(at, mutatingCommand(commandTimeoutsMs.file, 'reboot'));
+    await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'reboot'));
   } catch (error) {
     // The device may go down before it can respond.
     if (!(error instanceof ShellError) || error.kind !== 'no-answer') throw error;

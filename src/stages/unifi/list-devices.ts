@@ -12,14 +12,14 @@ export interface UnifiDeviceList {
 }
 
 /** @param only Limits the list to the controller with this name. */
-export async function listUnifiDevices(site: Runtime, seen: ClusterState, only?: string): Promise<UnifiDeviceList> {
+export async function listUnifiDevices(runtime: Runtime, cluster: ClusterState, only?: string): Promise<UnifiDeviceList> {
   const devices: ListedDevice[] = [];
   const silent: UnreachableController[] = [];
-  for (const [controller, said] of listUnifiControllers(site.config)) {
+  for (const [controller, settings] of listUnifiControllers(runtime.config)) {
     if (only !== undefined && controller !== only) continue;
-    const network = await discoverUnifiNetwork(controller, seen, site);
+    const network = await discoverUnifiNetwork(controller, cluster, runtime);
     if ('why' in network) silent.push({ controller, ...network });
-    else devices.push(...network.devices.map((device) => toListedDevice(controller, device, said, network.devices)));
+    else devices.push(...network.devices.map((device) => toListedDevice(controller, device, settings, network.devices)));
   }
   return { devices, silent };
 }
@@ -27,7 +27,7 @@ export async function listUnifiDevices(site: Runtime, seen: ClusterState, only?:
 function toListedDevice(
   controller: string,
   device: NetworkDevice,
-  said: UnifiControllerConfig,
+  settings: UnifiControllerConfig,
   all: readonly NetworkDevice[],
 ): ListedDevice {
   const { mac, name, model, kind, version, newer, startedAtS, seenAtS, condition } = device;
@@ -37,7 +37,7 @@ function toListedDevice(
     name,
     model,
     kind,
-    ...omitUndefined({ version, newer, called: said.devices[mac], uplink: all.find((other) => other.mac === device.uplink)?.name }),
+    ...omitUndefined({ version, newer, called: settings.devices[mac], uplink: all.find((other) => other.mac === device.uplink)?.name }),
     ...(startedAtS === undefined || seenAtS === undefined ? {} : { upForS: Math.max(0, seenAtS - startedAtS) }),
     ...(condition.is === 'up' ? {} : { condition: condition.what }),
   };

@@ -25,33 +25,33 @@ const otherNetwork = 'elsewhere';
 /** Machines in this partition can still reach the gateway. */
 const gatewaySide = 'outside';
 
-export function assessDeviceOutage(device: string, network: NetworkTopology, seen: ClusterFacts): DeviceOutageImpact {
+export function assessDeviceOutage(device: string, network: NetworkTopology, cluster: ClusterFacts): DeviceOutageImpact {
   const { nodes, devices, wired } = network;
   // The controller lists no clients for a device that it has lost contact with, so such a device may carry anything.
   const isAway = devices.find(({ mac }) => mac === device)?.condition.is === 'away';
-  const carries = isAway || wired.some(({ at }) => at === device || listUplinkChain(at, devices).includes(device));
-  if (!carries) return { nodes: [] };
+  const carriesTraffic = isAway || wired.some(({ at }) => at === device || listUplinkChain(at, devices).includes(device));
+  if (!carriesTraffic) return { nodes: [] };
   if (!nodes.known)
     return {
       nodes: [],
       blocker: { why: `it is not known which nodes are connected to it: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
     };
   /** Machines in the same partition can still reach each other during the restart. */
-  const partOf: GetPartition = (mac) => {
-    const at = wired.find((one) => one.mac === mac)?.at;
-    if (at === undefined) return otherNetwork;
-    if (at === device) return `alone ${mac ?? ''}`;
-    const way = [at, ...listUplinkChain(at, devices)];
-    const place = way.indexOf(device);
-    return place === -1 ? gatewaySide : (way[place - 1] ?? gatewaySide);
+  const getPartition: GetPartition = (mac) => {
+    const uplink = wired.find((client) => client.mac === mac)?.at;
+    if (uplink === undefined) return otherNetwork;
+    if (uplink === device) return `alone ${mac ?? ''}`;
+    const path = [uplink, ...listUplinkChain(uplink, devices)];
+    const position = path.indexOf(device);
+    return position === -1 ? gatewaySide : (path[position - 1] ?? gatewaySide);
   };
-  const dark = nodes.value.filter((node) => losesNetwork(node, partOf));
-  const against = findQuorumRisk(nodes.value, partOf, seen) ?? findStorageRisk(nodes.value, partOf, network, seen);
+  const disconnected = nodes.value.filter((node) => losesNetwork(node, getPartition));
+  const blocker = findQuorumRisk(nodes.value, getPartition, cluster) ?? findStorageRisk(nodes.value, getPartition, network, cluster);
   const unlisted =
-    against === undefined ? findQuorumRisk(nodes.value, isolateUnlistedLinks(partOf, network, nodes.value), seen) : undefined;
+    blocker === undefined ? findQuorumRisk(nodes.value, isolateUnlistedLinks(getPartition, network, nodes.value), cluster) : undefined;
   if (unlisted !== undefined)
-    return { nodes: dark.map(({ name }) => name), blocker: explainUnlistedLinks(nodes.value, network), isTransient: true };
-  return { nodes: dark.map(({ name }) => name), ...(against === undefined ? {} : { blocker: against }) };
+    return { nodes: disconnected.map(({ name }) => name), blocker: explainUnlistedLinks(nodes.value, network), isTransient: true };
+  return { nodes: disconnected.map(({ name }) => name), ...(blocker === undefined ? {} : { blocker }) };
 }
 
 type GetPartition = (mac: string | undefined) => string;
@@ -60,14 +60,14 @@ type GetPartition = (mac: string | undefined) => string;
  * A controller may omit a machine whose port is up, and is slow to list one after its link was down. An unlisted link may therefore run
  * through this device. Only if no node at all is listed is the cluster assumed to use another network.
  */
-function isolateUnlistedLinks(partOf: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeCabling[]): GetPartition {
-  const isListed = (mac: string | undefined) => wired.some((one) => one.mac === mac);
-  if (!nodes.some(({ interfaces }) => interfaces.some(({ mac }) => isListed(mac)))) return partOf;
-  return (mac) => (isListed(mac) ? partOf(mac) : `unlisted ${mac ?? ''}`);
+function isolateUnlistedLinks(getPartition: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeCabling[]): GetPartition {
+  const isListed = (mac: string | undefined) => wired.some((client) => client.mac === mac);
+  if (!nodes.some(({ interfaces }) => interfaces.some(({ mac }) => isListed(mac)))) return getPartition;
+  return (mac) => (isListed(mac) ? getPartition(mac) : `unlisted ${mac ?? ''}`);
 }
 
 function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkTopology): SkipReason {
-  const unlisted = nodes.filter(({ links }) => links.some((mac) => mac !== undefined && !wired.some((one) => one.mac === mac)));
+  const unlisted = nodes.filter(({ links }) => links.some((mac) => mac !== undefined && !wired.some((client) => client.mac === mac)));
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
     why: `the cluster might lose its quorum: the controller does not list where a link of ${names} is plugged in`,
@@ -76,21 +76,27 @@ function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkT
 }
 
 /** A node loses the network if none of its listed interfaces still leads to the gateway. */
-function losesNetwork({ interfaces }: NodeCabling, partOf: GetPartition): boolean {
-  const parts = interfaces.map(({ mac }) => partOf(mac)).filter((part) => part !== otherNetwork);
+function losesNetwork({ interfaces }: NodeCabling, getPartition: GetPartition): boolean {
+  const parts = interfaces.map(({ mac }) => getPartition(mac)).filter((part) => part !== otherNetwork);
   return parts.length > 0 && !parts.includes(gatewaySide);
 }
 
 const secondLinkFix =
   'give corosync a second link that goes over another switch, and see that it is connected (corosync-cfgtool -s); or restart it by hand';
 
-function findQuorumRisk(nodes: readonly NodeCabling[], partOf: GetPartition, { membership, ha }: ClusterFacts): SkipReason | undefined {
+function findQuorumRisk(
+  nodes: readonly NodeCabling[],
+  getPartition: GetPartition,
+  { membership, ha }: ClusterFacts,
+): SkipReason | undefined {
   if (membership.kind === 'lone') return undefined;
-  const reach = (one: NodeCabling, other: NodeCabling): boolean =>
-    one.links.some((mac, link) => mac !== undefined && other.links[link] !== undefined && partOf(mac) === partOf(other.links[link]));
+  const canReach = (first: NodeCabling, other: NodeCabling): boolean =>
+    first.links.some(
+      (mac, link) => mac !== undefined && other.links[link] !== undefined && getPartition(mac) === getPartition(other.links[link]),
+    );
   const groups: NodeCabling[][] = [];
   for (const node of nodes) {
-    const near = groups.filter((group) => group.some((other) => reach(node, other)));
+    const near = groups.filter((group) => group.some((other) => canReach(node, other)));
     const joined = [...near.flat(), node];
     groups.splice(0, groups.length, ...groups.filter((group) => !near.includes(group)), joined);
   }
@@ -107,45 +113,45 @@ function findQuorumRisk(nodes: readonly NodeCabling[], partOf: GetPartition, { m
 /** A node's watchdog is armed while its HA resource manager (LRM) is active, which lasts for minutes after its last HA guest has left. */
 function hasActiveWatchdog(node: string, ha: Extract<ClusterFacts['ha'], { known: true }>['value']): boolean {
   if (ha.kind === 'unused') return false;
-  return ha.nodes[node]?.lrmState === 'active' || ha.services.some((one) => one.node === node && one.requested !== 'ignored');
+  return ha.nodes[node]?.lrmState === 'active' || ha.services.some((service) => service.node === node && service.requested !== 'ignored');
 }
 
 /** Many guests report I/O errors if a disk does not respond for minutes. */
 function findStorageRisk(
   nodes: readonly NodeCabling[],
-  partOf: GetPartition,
+  getPartition: GetPartition,
   { wired, cephNetworks }: NetworkTopology,
   { guests, storages, storageServers = {} }: ClusterFacts,
 ): SkipReason | undefined {
   if (!guests.known) return { why: `it is not known which guests would lose their disks: ${guests.why}`, lift: 'fix that first' };
-  const ofCeph = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
-  const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => partOf(findMacInNetwork(network, node)))).size > 1);
+  const cephStorages = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
+  const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => getPartition(findMacInNetwork(network, node)))).size > 1);
   const losesServer = (node: NodeCabling, server: string): boolean => {
-    const place = partOf(wired.find(({ ip }) => ip === server)?.mac);
+    const partition = getPartition(wired.find(({ ip }) => ip === server)?.mac);
     const direct = node.interfaces.find(({ networks }) =>
       networks.some((network) => filterAddressesInNetwork(network, [server])?.length === 1),
     );
-    if (direct !== undefined) return partOf(direct.mac) !== place;
-    return losesNetwork(node, partOf);
+    if (direct !== undefined) return getPartition(direct.mac) !== partition;
+    return losesNetwork(node, getPartition);
   };
   const loses = (guest: GuestFacts): boolean => {
     const node = nodes.find(({ name }) => name === guest.node);
     if (node === undefined) return false;
     return listRequiredStorages(guest).some((storage) => {
       const server = storageServers[storage];
-      return ofCeph.has(storage) ? isCephCut : server !== undefined && losesServer(node, server);
+      return cephStorages.has(storage) ? isCephCut : server !== undefined && losesServer(node, server);
     });
   };
-  const standing = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);
-  if (standing.length === 0) return undefined;
-  const named = standing.length > 5 ? `${standing.slice(0, 5).join(', ')} and ${standing.length - 5} more` : standing.join(', ');
+  const affected = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);
+  if (affected.length === 0) return undefined;
+  const named = affected.length > 5 ? `${affected.slice(0, 5).join(', ')} and ${affected.length - 5} more` : affected.join(', ');
   return { why: `${named} would lose their disks meanwhile`, lift: 'shut them down and restart it by hand' };
 }
 
 function findMacInNetwork(network: string, { interfaces }: NodeCabling): string | undefined {
-  const own = interfaces.find(({ networks }) => {
-    const addresses = networks.map((one) => one.split('/')[0] ?? '');
+  const match = interfaces.find(({ networks }) => {
+    const addresses = networks.map((cidr) => cidr.split('/')[0] ?? '');
     return (filterAddressesInNetwork(network, addresses) ?? []).length > 0;
   });
-  return own?.mac;
+  return match?.mac;
 }

@@ -24,12 +24,16 @@ const name = 'unifi';
 const steps = { backup: backUpControllerHandler, calm: waitForIdleNetworkHandler, restart: restartDeviceHandler };
 
 /** Returns a skip reason if the controller cannot be queried. */
-export async function discoverUnifiNetwork(controller: string, seen: ClusterState, site: Runtime): Promise<NetworkTopology | SkipReason> {
-  const session = getControllerSession(controller, site);
+export async function discoverUnifiNetwork(
+  controller: string,
+  cluster: ClusterState,
+  runtime: Runtime,
+): Promise<NetworkTopology | SkipReason> {
+  const session = getControllerSession(controller, runtime);
   if (session === undefined) return { why: 'what opens it cannot be read', lift: 'proxroll config check' };
   try {
     await assertUnifiSiteWritable(session);
-    return await readNetworkTopology(session, seen, site);
+    return await readNetworkTopology(session, cluster, runtime);
   } catch (error) {
     if (error instanceof WebServiceError) return serviceErrorToSkipReason(error);
     throw error;
@@ -38,52 +42,54 @@ export async function discoverUnifiNetwork(controller: string, seen: ClusterStat
 
 async function planController(
   controller: string,
-  said: UnifiControllerConfig,
+  settings: UnifiControllerConfig,
   network: NetworkTopology,
-  seen: ClusterState,
-  site: Runtime,
+  cluster: ClusterState,
+  runtime: Runtime,
 ): Promise<StagePlan> {
-  const left: SkippedMachine[] = [];
+  const skipped: SkippedMachine[] = [];
   const wanted: NetworkDevice[] = [];
-  for (const [mac, title] of Object.entries(said.devices)) {
-    const device = network.devices.find((one) => one.mac === mac);
-    const why = await catchAsSkipReason(title, site, () => getDeviceSkipReason(controller, title, device, said, network, seen, site));
-    if (why !== undefined) left.push({ subject: title, ...why });
+  for (const [mac, title] of Object.entries(settings.devices)) {
+    const device = network.devices.find((candidate) => candidate.mac === mac);
+    const reason = await catchAsSkipReason(title, runtime, () =>
+      getDeviceSkipReason(controller, title, device, settings, network, cluster, runtime),
+    );
+    if (reason !== undefined) skipped.push({ subject: title, ...reason });
     else if (device !== undefined) wanted.push({ ...device, name: title });
   }
   const machines: PlannedMachine[] = [];
   for (const device of sortDownstreamFirst(wanted, network.devices)) {
-    const track = await catchAsSkipReason(device.name, site, () => planDevice(controller, said, device, network, seen));
-    if ('why' in track) left.push({ subject: device.name, ...track });
-    else machines.push(track);
+    const planned = await catchAsSkipReason(device.name, runtime, () => planDevice(controller, settings, device, network, cluster));
+    if ('why' in planned) skipped.push({ subject: device.name, ...planned });
+    else machines.push(planned);
   }
-  return { machines, left };
+  return { machines, left: skipped };
 }
 
 async function getDeviceSkipReason(
   controller: string,
   title: string,
   device: NetworkDevice | undefined,
-  said: UnifiControllerConfig,
+  settings: UnifiControllerConfig,
   network: NetworkTopology,
-  seen: ClusterState,
-  site: Runtime,
+  cluster: ClusterState,
+  runtime: Runtime,
 ): Promise<SkipReason | undefined> {
-  if (seen.nodes.some((node) => node.name === title))
+  if (cluster.nodes.some((node) => node.name === title))
     return { why: 'a node of the cluster has that name', lift: 'call the device otherwise' };
   if (device === undefined) return { why: 'its controller has no such device', lift: 'see what there is: proxroll devices' };
   if (device.kind === 'power outlet')
     return { why: 'it powers other devices', lift: 'restart it by hand, or take it out of the configuration' };
   if (device.condition.is === 'away') {
-    const against = await findSshRestartBlocker(controller, device, device.condition.what, site);
-    if (against !== undefined) return against;
+    const blocker = await findSshRestartBlocker(controller, device, device.condition.what, runtime);
+    if (blocker !== undefined) return blocker;
   } else if (device.condition.is === 'out')
     return { why: device.condition.what, lift: 'check the device, or take it out of the configuration' };
-  else if (getFirmwareToInstall(device, said) === undefined && said.action === 'upgrade')
+  else if (getFirmwareToInstall(device, settings) === undefined && settings.action === 'upgrade')
     return device.kind === 'console' && device.newer !== undefined
       ? { why: `${device.newer} waits for it, and its own firmware is for a person`, lift: 'install it in the settings of the console' }
       : { why: nodeUpToDateReason };
-  const { blocker: against } = assessDeviceOutage(device.mac, network, seen);
+  const { blocker: against } = assessDeviceOutage(device.mac, network, cluster);
   return against;
 }
 
@@ -95,13 +101,13 @@ async function findSshRestartBlocker(
   controller: string,
   device: NetworkDevice,
   why: string,
-  site: Runtime,
+  runtime: Runtime,
 ): Promise<SkipReason | undefined> {
-  const host = getDeviceSshHost(controller, device, site);
+  const host = getDeviceSshHost(controller, device, runtime);
   if (device.kind !== 'access point')
     return { why, lift: 'check it; if you restart it by hand, whatever is plugged into it loses its network meanwhile' };
   if (host === undefined) return { why, lift: formatManualRestartFix(controller) };
-  const started = await readDeviceBootTimeS(host, site);
+  const started = await readDeviceBootTimeS(host, runtime);
   return started.known
     ? undefined
     : { why: `${why}, and ssh does not get in: ${started.why}`, lift: 'switch it off and on, or take it out of the configuration' };
@@ -114,13 +120,13 @@ function getFirmwareToInstall({ kind, newer, condition }: NetworkDevice, { actio
 
 function planDevice(
   controller: string,
-  said: UnifiControllerConfig,
+  settings: UnifiControllerConfig,
   device: NetworkDevice,
   network: NetworkTopology,
-  seen: ClusterState,
+  cluster: ClusterState,
 ): PlannedMachine {
-  const { mac, model, kind, condition, version: now = 'an unknown version' } = device;
-  const version = getFirmwareToInstall(device, said);
+  const { mac, model, kind, condition, version: currentVersion = 'an unknown version' } = device;
+  const version = getFirmwareToInstall(device, settings);
   const id: NetworkDeviceRef = {
     controller,
     mac,
@@ -129,14 +135,18 @@ function planDevice(
     ...(kind === 'console' || kind === 'gateway' ? { isWayOut: true } : {}),
     ...(condition.is === 'away' ? { isAway: true } : {}),
   };
-  const step = (word: keyof typeof steps, handler: MachineStepHandler, why: string): MachineStep => {
-    return { ...createMachineStep(name, device.name, word, handler, why), device: id };
+  const step = (stepWord: keyof typeof steps, handler: MachineStepHandler, why: string): MachineStep => {
+    return { ...createMachineStep(name, device.name, stepWord, handler, why), device: id };
   };
   const isAway = condition.is === 'away';
-  const gets = isAway ? 'restart over ssh' : version === undefined ? 'restart' : `firmware ${version} instead of ${now}, with a restart`;
+  const gets = isAway
+    ? 'restart over ssh'
+    : version === undefined
+      ? 'restart'
+      : `firmware ${version} instead of ${currentVersion}, with a restart`;
   const why = condition.is === 'away' ? condition.what : version === undefined ? 'the configuration asks for a restart in every run' : gets;
-  const { nodes } = assessDeviceOutage(mac, network, seen);
-  const dark = nodes.map((node) => (node === seen.ownNode ? `${node} (proxroll itself)` : node));
+  const { nodes } = assessDeviceOutage(mac, network, cluster);
+  const disconnected = nodes.map((node) => (node === cluster.ownNode ? `${node} (proxroll itself)` : node));
   return {
     stage: name,
     node: device.name,
@@ -146,7 +156,7 @@ function planDevice(
       step('restart', restartDeviceHandler, why),
     ],
     gets: [gets],
-    ...(dark.length === 0 ? {} : { note: `without a network meanwhile: ${dark.join(', ')}` }),
+    ...(disconnected.length === 0 ? {} : { note: `without a network meanwhile: ${disconnected.join(', ')}` }),
   };
 }
 
@@ -166,12 +176,12 @@ function toMachineCondition(machine: string, { newer, version, startedAtS }: Net
 export const unifiStage: MachineStage = {
   name,
   steps,
-  plan: async (site, seen) => {
+  plan: async (runtime, cluster) => {
     const plans = await Promise.all(
-      listUnifiControllers(site.config).map(async ([controller, said]): Promise<StagePlan> => {
-        const plan = await catchAsSkipReason(controller, site, async () => {
-          const network = await discoverUnifiNetwork(controller, seen, site);
-          return 'why' in network ? network : planController(controller, said, network, seen, site);
+      listUnifiControllers(runtime.config).map(async ([controller, settings]): Promise<StagePlan> => {
+        const plan = await catchAsSkipReason(controller, runtime, async () => {
+          const network = await discoverUnifiNetwork(controller, cluster, runtime);
+          return 'why' in network ? network : planController(controller, settings, network, cluster, runtime);
         });
         return 'why' in plan ? { machines: [], left: [{ subject: controller, ...plan }] } : plan;
       }),
@@ -180,16 +190,16 @@ export const unifiStage: MachineStage = {
   },
   configHintCommand: 'proxroll devices',
   listConfiguredMachines: (config) => listUnifiControllers(config).flatMap(([, { devices }]) => Object.values(devices)),
-  readPatchStatus: async (site, seen) => {
-    const looked = listUnifiControllers(site.config).map(async ([controller, said]): Promise<readonly MachinePatchStatus[]> => {
-      const network = await catchAsSkipReason(controller, site, () => discoverUnifiNetwork(controller, seen, site));
+  readPatchStatus: async (runtime, cluster) => {
+    const statuses = listUnifiControllers(runtime.config).map(async ([controller, settings]): Promise<readonly MachinePatchStatus[]> => {
+      const network = await catchAsSkipReason(controller, runtime, () => discoverUnifiNetwork(controller, cluster, runtime));
       if ('why' in network) return [];
       return network.devices.flatMap((device) => {
-        const machine = said.devices[device.mac];
+        const machine = settings.devices[device.mac];
         return machine === undefined ? [] : [toMachineCondition(machine, device)];
       });
     });
-    return (await Promise.all(looked)).flat();
+    return (await Promise.all(statuses)).flat();
   },
   getMaxConcurrency: () => 1,
   findSkipReason: findFailedSameModel,
@@ -207,8 +217,9 @@ export const unifiStage: MachineStage = {
 /** Once a device has failed, other devices of the same model are skipped. */
 function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: RunContext): string | undefined {
   const { nodesDone, plan } = context.state();
-  const modelOf = (machine: string): string | undefined => plan?.machines?.find((track) => track.node === machine)?.steps[0]?.device?.model;
-  const failed = nodesDone.find((done) => done.node !== node && done.failed === true && modelOf(done.node) === first?.device?.model);
+  const getModel = (machine: string): string | undefined =>
+    plan?.machines?.find((planned) => planned.node === machine)?.steps[0]?.device?.model;
+  const failed = nodesDone.find((done) => done.node !== node && done.failed === true && getModel(done.node) === first?.device?.model);
   return failed === undefined
     ? undefined
     : `${failed.node} is of the same model and failed; next: check it, then: proxroll run --stage ${name}`;

@@ -32,15 +32,15 @@ export interface NodeCabling {
 
 export async function readNetworkTopology(
   controller: UnifiController,
-  seen: ClusterState,
-  site: Pick<Runtime, 'ports'>,
+  cluster: ClusterState,
+  runtime: Pick<Runtime, 'ports'>,
 ): Promise<NetworkTopology> {
-  const own = { shell: site.ports.shell, host: { name: seen.ownNode, own: true } };
+  const localShell = { shell: runtime.ports.shell, host: { name: cluster.ownNode, own: true } };
   const [devices, wired, nodes, { ceph }] = await Promise.all([
     fetchUnifiDevices(controller),
     fetchWiredClients(controller),
-    readNodeCabling(seen, site),
-    runQueries(own, { ceph: cephNetworksQuery }),
+    readNodeCabling(cluster, runtime),
+    runQueries(localShell, { ceph: cephNetworksQuery }),
   ]);
   return { devices, wired, nodes: ceph.known ? nodes : ceph, cephNetworks: valueOrDefault(ceph, []) };
 }
@@ -51,29 +51,29 @@ async function readNodeCabling(
   { nodes, ownNode }: ClusterState,
   { ports: { shell } }: Pick<Runtime, 'ports'>,
 ): Promise<QueryResult<readonly NodeCabling[]>> {
-  const looked = nodes.map(async ({ name, address }) => {
+  const queries = nodes.map(async ({ name, address }) => {
     const host = buildNodeHost({ name, address }, ownNode);
     return { name, address, ...(await runQueries({ shell, host }, cablingQueries)) };
   });
-  const settled = await Promise.allSettled(looked);
-  const found: NodeCabling[] = [];
-  for (const one of settled) {
-    if (one.status === 'rejected') {
-      if (one.reason instanceof ShellError) return { known: false, why: one.reason.message };
-      throw one.reason;
+  const settled = await Promise.allSettled(queries);
+  const cabling: NodeCabling[] = [];
+  for (const outcome of settled) {
+    if (outcome.status === 'rejected') {
+      if (outcome.reason instanceof ShellError) return { known: false, why: outcome.reason.message };
+      throw outcome.reason;
     }
-    const { name, address, members, interfaces, connected } = one.value;
+    const { name, address, members, interfaces, connected } = outcome.value;
     if (!members.known) return members;
     if (!interfaces.known) return interfaces;
     const { votes = 1, addresses = [] } = members.value.find((member) => member.name === name) ?? {};
-    const behind = (wanted: string): string | undefined =>
+    const findMac = (wanted: string): string | undefined =>
       interfaces.value.find((link) => link.addresses.includes(wanted) || (wanted === name && link.addresses.includes(address ?? '')))?.mac;
     // A controller may omit the machines on a switch that is off, so corosync is asked which links still work.
     const isConnected = (link: number): boolean => connected.known && (connected.value === 'untold' || connected.value.has(link));
-    const links = addresses.map((wanted, link) => (wanted !== undefined && isConnected(link) ? behind(wanted) : undefined));
-    found.push({ name, votes, interfaces: interfaces.value, links });
+    const links = addresses.map((wanted, link) => (wanted !== undefined && isConnected(link) ? findMac(wanted) : undefined));
+    cabling.push({ name, votes, interfaces: interfaces.value, links });
   }
-  return knownValue(found);
+  return knownValue(cabling);
 }
 
 /** One session for each controller, because it blocks frequent logins. */
@@ -82,11 +82,11 @@ const sessions = new WeakMap<NonNullable<Runtime['logins']>, Map<string, UnifiCo
 /** Returns `undefined` if the credentials of the controller `machines.NAME` could not be read. */
 export function getControllerSession(name: string, { config, logins, ports }: Runtime): UnifiController | undefined {
   const login = logins?.[`machines.${name}`];
-  const [, said] = listUnifiControllers(config).find(([other]) => other === name) ?? [];
-  if (logins === undefined || login === undefined || !('key' in login || 'user' in login) || said === undefined) return undefined;
+  const [, settings] = listUnifiControllers(config).find(([other]) => other === name) ?? [];
+  if (logins === undefined || login === undefined || !('key' in login || 'user' in login) || settings === undefined) return undefined;
   const begun = sessions.get(logins) ?? new Map<string, UnifiController>();
   sessions.set(logins, begun);
-  const session = begun.get(name) ?? new UnifiController({ name, ...said }, login, ports.http, ports.clock);
+  const session = begun.get(name) ?? new UnifiController({ name, ...settings }, login, ports.http, ports.clock);
   begun.set(name, session);
   return session;
 }

@@ -5,13 +5,13 @@ import { knownValue } from '../../../src/model/query-result.ts';
 import { findAddressClaims, findMachineDependents, excludeOtherMachinesAddresses } from '../../../src/stages/os-patching/dependents.ts';
 import { guest, volume } from '../../builders.ts';
 
-const place = { name: 'nas', addresses: ['192.0.2.5'], servesNames: false };
+const place = { name: 'nas', addresses: ['192.0.2.5'], isDnsServer: false };
 const nobody = { guests: knownValue([]) };
 const { receivers } = configSchema.parse({});
 
 test('who needs a guest must be read from how the machines are set up', () => {
   assert.deepEqual(findMachineDependents(place, nobody, [''], { receivers }).sharedServices, []);
-  assert.deepEqual(findMachineDependents({ ...place, servesNames: true }, nobody, [], { receivers }).sharedServices, ['it runs DNS']);
+  assert.deepEqual(findMachineDependents({ ...place, isDnsServer: true }, nobody, [], { receivers }).sharedServices, ['it runs DNS']);
   assert.deepEqual(findMachineDependents(place, nobody, ['', 'http://192.0.2.5:3142'], { receivers }).sharedServices, [
     'it is the apt proxy of other machines',
   ]);

@@ -60,23 +60,23 @@ const signTimeoutMs = 60_000;
  * @throws CommandFailedError, ShellError
  */
 export async function signCertificateRequest(
-  on: HostShell,
+  hostShell: HostShell,
   authority: CertificateAuthority,
   request: string,
   days: number,
 ): Promise<IssuedCertificate> {
   const argv = buildSigningArgv(authority, days);
-  const answer = await on.shell.run(on.host, { argv, stdin: request, deadlineMs: signTimeoutMs, effect: 'changes' });
-  if (answer.exitCode !== 0) throw new CommandFailedError(on.host.name, argv, answer);
-  const [issued = '', root = ''] = answer.stdout.split(`${caCertificateMarker}\n`);
-  const begins = issued.indexOf('-----BEGIN');
-  return { certificate: begins === -1 ? '' : issued.slice(begins), root: authority.kind === 'command' ? authority.root : root };
+  const result = await hostShell.shell.run(hostShell.host, { argv, stdin: request, deadlineMs: signTimeoutMs, effect: 'changes' });
+  if (result.exitCode !== 0) throw new CommandFailedError(hostShell.host.name, argv, result);
+  const [issued = '', root = ''] = result.stdout.split(`${caCertificateMarker}\n`);
+  const start = issued.indexOf('-----BEGIN');
+  return { certificate: start === -1 ? '' : issued.slice(start), root: authority.kind === 'command' ? authority.root : root };
 }
 
-export async function readCaCertificate(on: HostShell, authority: CertificateAuthority): Promise<string> {
+export async function readCaCertificate(hostShell: HostShell, authority: CertificateAuthority): Promise<string> {
   if (authority.kind === 'command') return authority.root;
   const script = authority.kind === 'openssl' ? [opensslRootScript, 'root', authority.certificate] : [stepCaRootScript];
-  return runOrThrow(on, readOnlyCommand(signTimeoutMs, 'runuser', '-u', authority.user, '--', 'sh', '-c', ...script));
+  return runOrThrow(hostShell, readOnlyCommand(signTimeoutMs, 'runuser', '-u', authority.user, '--', 'sh', '-c', ...script));
 }
 
 /** Matches lines that explain nothing: positions in openssl's source code, and `step` confirming its choices. */
@@ -98,7 +98,7 @@ export function explainSigningFailure({ answer }: Pick<CommandFailedError, 'answ
   const why =
     lines.find((line) => /can't open|could not|unable|unknown option|not |refused|denied|missing/i.test(line))?.trim() ??
     summarizeCommandOutput(lines.length === 0 ? answer : { ...answer, stderr: lines.join('\n') });
-  return stepErrorTranslations.reduce((text, [said, means]) => text.replace(said, means), why);
+  return stepErrorTranslations.reduce((text, [pattern, replacement]) => text.replace(pattern, replacement), why);
 }
 
 function buildSigningArgv(authority: CertificateAuthority, days: number): Argv {

@@ -18,9 +18,9 @@ export interface KeyFiles {
 
 export type KeyPairGeneration = 'now' | 'next' | 'before';
 
-function getGenerationPath(path: string, which: KeyPairGeneration): string {
-  const at = path.lastIndexOf('/') + 1;
-  return which === 'now' ? path : `${path.slice(0, at)}.${path.slice(at)}.proxroll-${which}`;
+function getGenerationPath(path: string, generation: KeyPairGeneration): string {
+  const nameStart = path.lastIndexOf('/') + 1;
+  return generation === 'now' ? path : `${path.slice(0, nameStart)}.${path.slice(nameStart)}.proxroll-${generation}`;
 }
 
 /** The new key always gets a file of its own, even if key and certificate will share one. */
@@ -59,17 +59,17 @@ export const newKeyScript = 'umask 077; rm -f "$1"; set -C\nexec 3>"$1" || exit 
  *
  * @throws CommandFailedError, ShellError
  */
-export async function createKeyAndSigningRequest(on: HostShell, files: KeyFiles, names: readonly string[]): Promise<string> {
-  const alternatives = names.map((name) => `${isIP(name) === 0 ? 'DNS' : 'IP'}:${name}`).join(',');
+export async function createKeyAndSigningRequest(hostShell: HostShell, files: KeyFiles, names: readonly string[]): Promise<string> {
+  const altNames = names.map((name) => `${isIP(name) === 0 ? 'DNS' : 'IP'}:${name}`).join(',');
   const key = getNextKeyPath(files);
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '-m', '700', key.slice(0, key.lastIndexOf('/'))));
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', '-m', '700', key.slice(0, key.lastIndexOf('/'))));
   const argv: Argv = [
     ...(['sh', '-c', newKeyScript, 'new', key] as const),
     ...['openssl', 'req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'],
-    ...['-subj', `/${buildCertificateSubject(names)}`, '-addext', `subjectAltName=${alternatives}`],
+    ...['-subj', `/${buildCertificateSubject(names)}`, '-addext', `subjectAltName=${altNames}`],
   ];
-  const printed = await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, ...argv));
-  return printed.slice(Math.max(0, printed.indexOf('-----BEGIN')));
+  const output = await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, ...argv));
+  return output.slice(Math.max(0, output.indexOf('-----BEGIN')));
 }
 
 /** These options make openssl print only the parts of a request that are checked. */
@@ -85,15 +85,15 @@ const headings = new Set(['Attributes:', '(none)', 'Requested Extensions:']);
  * @returns `undefined` if the request is invalid.
  */
 export async function inspectSigningRequest(
-  on: HostShell,
-  foreign: string,
+  hostShell: HostShell,
+  untrustedRequest: string,
 ): Promise<(SigningRequest & { readonly request: string }) | undefined> {
-  const rewritten = await on.shell.run(on.host, {
+  const rewritten = await hostShell.shell.run(hostShell.host, {
     ...readOnlyCommand(commandTimeoutsMs.file, 'openssl', 'req', '-outform', 'PEM'),
-    stdin: foreign,
+    stdin: untrustedRequest,
   });
   if (rewritten.exitCode !== 0) return undefined;
-  const contents = await runQuery(on, signingRequestQuery(rewritten.stdout));
+  const contents = await runQuery(hostShell, signingRequestQuery(rewritten.stdout));
   return contents === undefined ? undefined : { ...contents, request: rewritten.stdout };
 }
 
@@ -113,11 +113,11 @@ export function signingRequestQuery(request: string): Query<SigningRequest | und
     // Only the first line is the subject. A later line that looks like one comes from a name that contains a line break.
     const [first = '', ...lines] = nonEmptyLines(stdout).map((line) => line.trim());
     if (exitCode !== 0 || !first.startsWith('Subject:')) return undefined;
-    const isNames = (line: string | undefined): boolean => line === 'X509v3 Subject Alternative Name:';
+    const isNamesHeading = (line: string | undefined): boolean => line === 'X509v3 Subject Alternative Name:';
     return {
       subject: first.replace(/^Subject: ?/, ''),
-      names: lines.flatMap((line, index) => (isNames(lines[index - 1]) ? parseSubjectAltNames(line) : [])),
-      otherExtensions: lines.filter((line, index) => !headings.has(line) && !isNames(line) && !isNames(lines[index - 1])),
+      names: lines.flatMap((line, index) => (isNamesHeading(lines[index - 1]) ? parseSubjectAltNames(line) : [])),
+      otherExtensions: lines.filter((line, index) => !headings.has(line) && !isNamesHeading(line) && !isNamesHeading(lines[index - 1])),
     };
   });
 }
@@ -125,9 +125,9 @@ export function signingRequestQuery(request: string): Query<SigningRequest | und
 /** The result is `undefined` if no new key has been generated. */
 export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'openssl', 'pkey', '-in', getNextKeyPath(files), '-pubout');
-  return rawQuery(command, (answer, _source, fail) => {
-    if (answer.exitCode === 0) return answer.stdout;
-    if (/No such file/i.test(answer.stderr)) return undefined;
+  return rawQuery(command, (result, _source, fail) => {
+    if (result.exitCode === 0) return result.stdout;
+    if (/No such file/i.test(result.stderr)) return undefined;
     throw fail();
   });
 }
@@ -136,16 +136,16 @@ export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
 export const printCertificatesScript = `[ -e "$1" ] || exit 0; sed -n '/-----BEGIN CERTIFICATE-----/,/-----END CERTIFICATE-----/p' "$1"`;
 
 /** The result is empty if the file does not exist. */
-export function certificateFileQuery({ certificate }: KeyFiles, which: KeyPairGeneration): Query<string> {
+export function certificateFileQuery({ certificate }: KeyFiles, generation: KeyPairGeneration): Query<string> {
   return textQuery(
-    readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', printCertificatesScript, 'read', getGenerationPath(certificate, which)),
+    readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', printCertificatesScript, 'read', getGenerationPath(certificate, generation)),
     (text) => text,
   );
 }
 
 /** The result is a secret and must not be logged. It is `undefined` if the file does not exist. */
-export function privateKeyQuery(files: KeyFiles, which: KeyPairGeneration): Query<string | undefined> {
-  const path = which === 'next' ? getNextKeyPath(files) : getGenerationPath(files.key, which);
+export function privateKeyQuery(files: KeyFiles, generation: KeyPairGeneration): Query<string | undefined> {
+  const path = generation === 'next' ? getNextKeyPath(files) : getGenerationPath(files.key, generation);
   return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), undefined, (text) => text);
 }
 
@@ -153,29 +153,32 @@ export function privateKeyQuery(files: KeyFiles, which: KeyPairGeneration): Quer
 export const savePemScript = `${safeOpenFunction}
 umask "$2"; [ -z "$3" ] || reach "$3"; rm -f "$1"; set -C; cat - \${3:+/proc/self/fd/3} >"$1"`;
 
-async function savePemFile(on: HostShell, path: string, text: string, umask: '022' | '077', key = ''): Promise<void> {
-  await runOrThrow(on, { ...mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', savePemScript, 'keep', path, umask, key), stdin: text });
+async function savePemFile(hostShell: HostShell, path: string, text: string, umask: '022' | '077', key = ''): Promise<void> {
+  await runOrThrow(hostShell, {
+    ...mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', savePemScript, 'keep', path, umask, key),
+    stdin: text,
+  });
 }
 
-export async function saveNextCertificate(on: HostShell, files: KeyFiles, certificate: string): Promise<void> {
-  const isOne = files.key === files.certificate;
+export async function saveNextCertificate(hostShell: HostShell, files: KeyFiles, certificate: string): Promise<void> {
+  const isSingleFile = files.key === files.certificate;
   await savePemFile(
-    on,
+    hostShell,
     getGenerationPath(files.certificate, 'next'),
     certificate,
-    isOne ? '077' : '022',
-    isOne ? getNextKeyPath(files) : '',
+    isSingleFile ? '077' : '022',
+    isSingleFile ? getNextKeyPath(files) : '',
   );
 }
 
 /** Saves a copy of the key pair that a service such as Nginx Proxy Manager has been using, so that it can be restored. */
 export async function savePreviousKeyPair(
-  on: HostShell,
+  hostShell: HostShell,
   files: KeyFiles,
   pair: { readonly certificate: string; readonly key: string },
 ): Promise<void> {
-  await savePemFile(on, getGenerationPath(files.key, 'before'), pair.key, '077');
-  await savePemFile(on, getGenerationPath(files.certificate, 'before'), pair.certificate, '077');
+  await savePemFile(hostShell, getGenerationPath(files.key, 'before'), pair.key, '077');
+  await savePemFile(hostShell, getGenerationPath(files.certificate, 'before'), pair.certificate, '077');
 }
 
 /**
@@ -202,13 +205,16 @@ export const installKeyPairScript = [
 ].join('\n');
 
 /** It is safe to call this twice. The certificate is installed last, so its presence proves that the key is in place too. */
-export async function installNextKeyPair(on: HostShell, files: KeyFiles): Promise<void> {
-  const words = [...new Set([files.key, files.certificate])].flatMap((path) => [
+export async function installNextKeyPair(hostShell: HostShell, files: KeyFiles): Promise<void> {
+  const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [
     path,
     getGenerationPath(path, 'next'),
     getGenerationPath(path, 'before'),
   ]);
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', installKeyPairScript, 'use', files.owner ?? '', ...words));
+  await runOrThrow(
+    hostShell,
+    mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', installKeyPairScript, 'use', files.owner ?? '', ...paths),
+  );
 }
 
 /** The script takes two paths for each file: the live file and its backup. */
@@ -216,13 +222,13 @@ export const restoreKeyPairScript = `${safeCopyFunction}
 while [ $# -gt 0 ]; do if [ -e "$2" ]; then copy "$2" "$1" && rm -f "$2" || exit 1; fi; shift 2; done`;
 
 /** It is safe to call this twice. */
-export async function restorePreviousKeyPair(on: HostShell, files: KeyFiles): Promise<void> {
-  const words = [...new Set([files.key, files.certificate])].flatMap((path) => [path, getGenerationPath(path, 'before')]);
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', restoreKeyPairScript, 'back', ...words));
+export async function restorePreviousKeyPair(hostShell: HostShell, files: KeyFiles): Promise<void> {
+  const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [path, getGenerationPath(path, 'before')]);
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', restoreKeyPairScript, 'back', ...paths));
 }
 
-export async function deleteUnusedKeyFiles(on: HostShell, files: KeyFiles): Promise<void> {
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', ...listUnusedPaths(files)));
+export async function deleteUnusedKeyFiles(hostShell: HostShell, files: KeyFiles): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'rm', '-f', ...listUnusedPaths(files)));
 }
 
 /** Lists the next and previous keys and certificates that are still on disk. */

@@ -98,29 +98,31 @@ export class ProxyManagerClient {
   ) {}
 
   async listCertificates(): Promise<readonly ProxyManagerCertificate[]> {
-    const version = await this.#version();
-    const told = allKinds.filter((kind) => compareVersions(version, minVersionByHostKind[kind]) >= 0);
-    const expand = told.length === 0 ? '' : `?expand=${told.join(',')}`;
-    const rows = this.#read(
+    const version = await this.#readVersion();
+    const expandable = allKinds.filter((kind) => compareVersions(version, minVersionByHostKind[kind]) >= 0);
+    const expand = expandable.length === 0 ? '' : `?expand=${expandable.join(',')}`;
+    const rows = this.#parse(
       z.array(certificateSchema),
-      await this.#asked({ method: 'GET', path: `/nginx/certificates${expand}`, effect: 'reads' }),
+      await this.#request({ method: 'GET', path: `/nginx/certificates${expand}`, effect: 'reads' }),
     );
-    const others = await Promise.all(allKinds.map(async (kind) => [kind, told.includes(kind) ? [] : await this.#hosts(kind)] as const));
-    return rows.map((one) => ({
-      id: one.id,
-      name: one.nice_name,
-      provider: one.provider,
-      certificate: joinChain(metaSchema.safeParse(one.meta).data),
-      hosts: others.flatMap(([kind, listed]) =>
-        [...(one[kind] ?? []), ...listed.filter((other) => other.certificate_id === one.id)].map((user) => toHost(kind, user)),
+    const separateHosts = await Promise.all(
+      allKinds.map(async (kind) => [kind, expandable.includes(kind) ? [] : await this.#listHosts(kind)] as const),
+    );
+    return rows.map((row) => ({
+      id: row.id,
+      name: row.nice_name,
+      provider: row.provider,
+      certificate: joinChain(metaSchema.safeParse(row.meta).data),
+      hosts: separateHosts.flatMap(([kind, listed]) =>
+        [...(row[kind] ?? []), ...listed.filter((host) => host.certificate_id === row.id)].map((host) => toHost(kind, host)),
       ),
     }));
   }
 
   /** Returns whether this account also sees the items of other users. */
   async canSeeAllItems(): Promise<boolean> {
-    const answer = await this.#asked({ method: 'GET', path: '/users/me?expand=permissions', effect: 'reads' });
-    return this.#read(userSchema, answer).permissions.visibility === 'all';
+    const response = await this.#request({ method: 'GET', path: '/users/me?expand=permissions', effect: 'reads' });
+    return this.#parse(userSchema, response).permissions.visibility === 'all';
   }
 
   /**
@@ -129,41 +131,41 @@ export class ProxyManagerClient {
    * @returns `false` if there is no host that can be saved.
    */
   async reloadNginx(all: readonly ProxyManagerCertificate[], first: ProxyManagerCertificate): Promise<boolean> {
-    const users = [first, ...all].flatMap(({ id, hosts }) => hosts.map((user) => ({ ...user, certificate: id })));
-    const plain = async () => {
-      const hosts = await this.#hosts('proxy_hosts');
-      return hosts.filter((one) => (one.certificate_id ?? 0) === 0).map((one) => ({ ...toHost('proxy_hosts', one), certificate: 0 }));
+    const usedHosts = [first, ...all].flatMap(({ id, hosts }) => hosts.map((user) => ({ ...user, certificate: id })));
+    const listHostsWithoutTls = async () => {
+      const hosts = await this.#listHosts('proxy_hosts');
+      return hosts.filter((host) => (host.certificate_id ?? 0) === 0).map((host) => ({ ...toHost('proxy_hosts', host), certificate: 0 }));
     };
     const canBeSaved = ({ kind, served }: ProxyManagerHost): boolean => served && kind !== 'dead_hosts';
-    const one = users.find(canBeSaved) ?? (await plain()).find(canBeSaved);
-    if (one === undefined) return false;
-    await this.saveHost(one, one.certificate);
+    const candidate = usedHosts.find(canBeSaved) ?? (await listHostsWithoutTls()).find(canBeSaved);
+    if (candidate === undefined) return false;
+    await this.saveHost(candidate, candidate.certificate);
     return true;
   }
 
   /** Returns `undefined` before the first upload. */
   async getKeyPair(id: number): Promise<{ readonly certificate: string; readonly key: string } | undefined> {
-    const one = this.#read(certificateSchema, await this.#asked({ method: 'GET', path: `/nginx/certificates/${id}`, effect: 'reads' }));
-    const said = metaSchema.safeParse(one.meta).data;
-    return said?.certificate_key === undefined ? undefined : { certificate: joinChain(said), key: said.certificate_key };
+    const row = this.#parse(certificateSchema, await this.#request({ method: 'GET', path: `/nginx/certificates/${id}`, effect: 'reads' }));
+    const meta = metaSchema.safeParse(row.meta).data;
+    return meta?.certificate_key === undefined ? undefined : { certificate: joinChain(meta), key: meta.certificate_key };
   }
 
   /** Creates an empty certificate entry and returns its ID. */
   async createCertificate(name: string): Promise<number> {
     const body = { provider: 'other', nice_name: name };
-    const answer = await this.#asked({ method: 'POST', path: '/nginx/certificates', body, effect: 'changes' });
-    return this.#read(z.object({ id: z.number() }), answer).id;
+    const response = await this.#request({ method: 'POST', path: '/nginx/certificates', body, effect: 'changes' });
+    return this.#parse(z.object({ id: z.number() }), response).id;
   }
 
   /** Replaces the certificate and key of an existing entry. */
   async uploadCertificate(id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> {
-    const [own, ...between] = parseCertificateChain(pair.certificate) ?? [];
-    if (own === undefined) throw new Error('no certificate to upload');
+    const [leaf, ...intermediates] = parseCertificateChain(pair.certificate) ?? [];
+    if (leaf === undefined) throw new Error('no certificate to upload');
     // A part that is left out of the upload keeps its old content.
     const parts = {
-      certificate: own.pem,
+      certificate: leaf.pem,
       certificate_key: pair.key,
-      ...(between.length === 0 ? {} : { intermediate_certificate: between.map(({ pem }) => pem).join('') }),
+      ...(intermediates.length === 0 ? {} : { intermediate_certificate: intermediates.map(({ pem }) => pem).join('') }),
     };
     const boundary = 'proxroll-part';
     const body = [
@@ -178,25 +180,25 @@ export class ProxyManagerClient {
       '',
     ].join('\r\n');
     const type = `multipart/form-data; boundary=${boundary}`;
-    await this.#asked({ method: 'POST', path: `/nginx/certificates/${id}/upload`, body, type, effect: 'changes' });
+    await this.#request({ method: 'POST', path: `/nginx/certificates/${id}/upload`, body, type, effect: 'changes' });
   }
 
   /** Saving a host unchanged makes nginx test its configuration and reload. */
   async saveHost({ kind, id }: Pick<ProxyManagerHost, 'kind' | 'id'>, certificate: number): Promise<void> {
     const path = `/nginx/${kind.replace('_', '-')}/${id}`;
-    const answer = await this.#asked({ method: 'PUT', path, body: { certificate_id: certificate }, effect: 'changes' });
+    const response = await this.#request({ method: 'PUT', path, body: { certificate_id: certificate }, effect: 'changes' });
     // The API accepts the ID of a certificate that no longer exists, which leaves the host without TLS.
-    const { certificate: shown } = this.#read(z.object({ certificate: z.unknown() }), answer);
+    const { certificate: shown } = this.#parse(z.object({ certificate: z.unknown() }), response);
     if (certificate !== 0 && (shown === null || shown === undefined))
       throw new WebServiceError('refused', `it has no certificate ${certificate} any more`, 'see which one its hosts should have');
   }
 
   /** Returns an empty list if this account may not see hosts of this kind. */
-  async #hosts(kind: HostKind): Promise<readonly z.infer<typeof hostSchema>[]> {
+  async #listHosts(kind: HostKind): Promise<readonly z.infer<typeof hostSchema>[]> {
     try {
-      return this.#read(
+      return this.#parse(
         z.array(hostSchema),
-        await this.#asked({ method: 'GET', path: `/nginx/${kind.replace('_', '-')}`, effect: 'reads' }),
+        await this.#request({ method: 'GET', path: `/nginx/${kind.replace('_', '-')}`, effect: 'reads' }),
       );
     } catch (error) {
       if (error instanceof PermissionDeniedError) return [];
@@ -205,56 +207,56 @@ export class ProxyManagerClient {
   }
 
   /** The version can be read without logging in. */
-  async #version(): Promise<string> {
-    const answer = await this.#send({ method: 'GET', path: '/', effect: 'reads' }, {});
-    if (answer.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${answer.status})`, '');
-    const { major, minor, revision } = this.#read(versionSchema, answer).version;
+  async #readVersion(): Promise<string> {
+    const response = await this.#send({ method: 'GET', path: '/', effect: 'reads' }, {});
+    if (response.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${response.status})`, '');
+    const { major, minor, revision } = this.#parse(versionSchema, response).version;
     return `${major}.${minor}.${revision}`;
   }
 
-  async #asked(order: ApiRequest): Promise<HttpResponse> {
+  async #request(request: ApiRequest): Promise<HttpResponse> {
     for (const isLast of [false, true]) {
       const token = tokens.get(this.account) ?? (await this.#logIn());
-      const answer = await this.#send(order, { authorization: `Bearer ${token}` });
-      if (answer.status < 300) return answer;
-      const said = getErrorMessage(answer);
+      const response = await this.#send(request, { authorization: `Bearer ${token}` });
+      if (response.status < 300) return response;
+      const message = getErrorMessage(response);
       // The API never returns 401. It reports an expired token as a bad request and an invalid token as a server error.
-      if (!isLast && (/token/i.test(said) || answer.status === 500)) {
+      if (!isLast && (/token/i.test(message) || response.status === 500)) {
         tokens.delete(this.account);
         continue;
       }
-      throw this.#refusal(answer, said, order);
+      throw this.#toError(response, message, request);
     }
-    throw new Error('nobody gets here');
+    throw new Error('unreachable: the last attempt returns or throws');
   }
 
   async #logIn(): Promise<string> {
     const { user: identity, password: secret } = this.account;
-    const answer = await this.#send({ method: 'POST', path: '/tokens', body: { identity, secret }, effect: 'reads' }, {});
-    if (answer.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${answer.status})`, '');
-    const reason = getErrorMessage(answer);
-    if (answer.status >= 400 && /password|user found/i.test(reason))
+    const response = await this.#send({ method: 'POST', path: '/tokens', body: { identity, secret }, effect: 'reads' }, {});
+    if (response.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${response.status})`, '');
+    const reason = getErrorMessage(response);
+    if (response.status >= 400 && /password|user found/i.test(reason))
       throw new WebServiceError('refused', `it does not let ${identity} in`, 'see whether user and password in npm.login are right');
-    if (answer.status >= 400) throw this.#refusal(answer, reason, { method: 'POST', path: '/tokens', effect: 'reads' });
-    const said = parseJsonResponse(answer, z.object({ token: z.string().optional(), requires_2fa: z.boolean().optional() }));
-    if (said?.requires_2fa === true)
+    if (response.status >= 400) throw this.#toError(response, reason, { method: 'POST', path: '/tokens', effect: 'reads' });
+    const login = parseJsonResponse(response, z.object({ token: z.string().optional(), requires_2fa: z.boolean().optional() }));
+    if (login?.requires_2fa === true)
       throw new WebServiceError(
         'refused',
         `${identity} needs a second factor`,
         'make an account without one for proxroll, which may manage hosts and certificates',
       );
-    if (said?.token === undefined)
+    if (login?.token === undefined)
       throw new WebServiceError('refused', 'what answers there is no Nginx Proxy Manager', 'see whether host and port are right');
-    tokens.set(this.account, said.token);
-    return said.token;
+    tokens.set(this.account, login.token);
+    return login.token;
   }
 
   async #send(
     { method, path, body, type = 'application/json', effect }: ApiRequest,
-    identity: Readonly<Record<string, string>>,
+    authHeaders: Readonly<Record<string, string>>,
   ): Promise<HttpResponse> {
     const content = body === undefined ? {} : { body: typeof body === 'string' ? body : JSON.stringify(body) };
-    const headers = { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': type }), ...identity };
+    const headers = { accept: 'application/json', ...(body === undefined ? {} : { 'content-type': type }), ...authHeaders };
     const url = `${this.origin}/api${path}`;
     const { trusts } = this.account;
     return sendServiceRequest(
@@ -278,7 +280,7 @@ export class ProxyManagerClient {
     );
   }
 
-  #refusal({ status }: HttpResponse, said: string, { method, effect }: ApiRequest): WebServiceError {
+  #toError({ status }: HttpResponse, message: string, { method, effect }: ApiRequest): WebServiceError {
     // The nginx in front of the API returns these codes while the API is starting.
     if (status === 502 || status === 504)
       return new WebServiceError(effect === 'changes' ? 'lost' : 'silent', `it starts (it answers ${status})`, '');
@@ -287,17 +289,17 @@ export class ProxyManagerClient {
       return new WebServiceError('refused', 'nginx does not accept its configuration', 'see why, in its container: nginx -t');
     return new WebServiceError(
       'refused',
-      said === '' ? `it answers ${status}` : truncateWithEllipsis(said, 200),
+      message === '' ? `it answers ${status}` : truncateWithEllipsis(message, 200),
       'see what its own pages say',
     );
   }
 
   /** @throws WebServiceError, whose message never quotes the response because that may contain keys. */
-  #read<T>(shape: z.ZodType<T>, answer: HttpResponse): T {
-    const said = parseJsonResponse(answer, shape);
-    if (said === undefined)
+  #parse<T>(schema: z.ZodType<T>, response: HttpResponse): T {
+    const parsed = parseJsonResponse(response, schema);
+    if (parsed === undefined)
       throw new WebServiceError('refused', 'its answer makes no sense', 'see whether host and port are those of Nginx Proxy Manager');
-    return said;
+    return parsed;
   }
 }
 
@@ -314,11 +316,11 @@ function toHost(
   };
 }
 
-function joinChain(said: z.infer<typeof metaSchema> | undefined): string {
-  return [said?.certificate, said?.intermediate_certificate].flatMap((text) => (text === undefined ? [] : [text.trim(), ''])).join('\n');
+function joinChain(meta: z.infer<typeof metaSchema> | undefined): string {
+  return [meta?.certificate, meta?.intermediate_certificate].flatMap((text) => (text === undefined ? [] : [text.trim(), ''])).join('\n');
 }
 
-function getErrorMessage(answer: HttpResponse): string {
-  const error = parseJsonResponse(answer, errorSchema)?.error;
+function getErrorMessage(response: HttpResponse): string {
+  const error = parseJsonResponse(response, errorSchema)?.error;
   return typeof error === 'string' ? error : (error?.message ?? '');
 }

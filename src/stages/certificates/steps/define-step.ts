@@ -17,9 +17,9 @@ export interface CertificateStepInput {
 }
 
 export interface CertificateStepDefinition<R extends StepMemo> {
-  remember?(on: CertificateStepInput): Promise<R>;
-  run(on: CertificateStepInput, remembered: R): Promise<void>;
-  satisfied(on: CertificateStepInput, remembered: R): Promise<StepProbeResult>;
+  remember?(input: CertificateStepInput): Promise<R>;
+  run(input: CertificateStepInput, memo: R): Promise<void>;
+  satisfied(input: CertificateStepInput, memo: R): Promise<StepProbeResult>;
 }
 
 /**
@@ -28,39 +28,40 @@ export interface CertificateStepDefinition<R extends StepMemo> {
  * @param what Completes the headline of a failure, such as `was not renewed`.
  */
 export function defineCertificateStep<R extends StepMemo>(
-  about: Omit<StepTraits, 'attempts' | 'work'>,
+  traits: Omit<StepTraits, 'attempts' | 'work'>,
   what: string,
   { remember, run, satisfied }: CertificateStepDefinition<R>,
 ): MachineStepHandler {
-  const failed = (step: MachineStep, seen: string, next: string): PauseError => {
+  const createFailure = (step: MachineStep, seen: string, next: string): PauseError => {
     return new PauseError('certificate.failed', { what: `${step.node} ${what}`, seen, next });
   };
-  const found = async <T>(step: MachineStep, context: RunContext, act: (on: CertificateStepInput) => Promise<T>): Promise<T> => {
+  const withTarget = async <T>(step: MachineStep, context: RunContext, action: (input: CertificateStepInput) => Promise<T>): Promise<T> => {
     const name = step.certificate ?? '';
-    const said = context.runtime.config.certificates[name];
-    if (said === undefined) throw failed(step, 'the configuration does not name it any more', `name it again: certificates.${name}`);
+    const settings = context.runtime.config.certificates[name];
+    if (settings === undefined)
+      throw createFailure(step, 'the configuration does not name it any more', `name it again: certificates.${name}`);
     try {
-      return await act({
+      return await action({
         step,
         context,
-        settings: said,
-        target: await openCertificateTarget(name, said, context.runtime, context.getClusterState()),
+        settings,
+        target: await openCertificateTarget(name, settings, context.runtime, context.getClusterState()),
       });
     } catch (error) {
-      if (error instanceof CertificateTargetError) throw failed(step, error.why, error.next);
-      if (error instanceof WebServiceError && error.kind === 'refused') throw failed(step, error.message, error.next);
+      if (error instanceof CertificateTargetError) throw createFailure(step, error.why, error.next);
+      if (error instanceof WebServiceError && error.kind === 'refused') throw createFailure(step, error.message, error.next);
       throw error;
     }
   };
   const handler: StepHandler<MachineStep, R> = {
-    remember: (step, context) => found(step, context, async (on) => (await remember?.(on)) ?? ({} as R)),
-    run: (step, remembered, context) => found(step, context, (on) => run(on, remembered)),
-    probe: (step, remembered, context) => found(step, context, (on) => satisfied(on, remembered)),
+    remember: (step, context) => withTarget(step, context, async (input) => (await remember?.(input)) ?? ({} as R)),
+    run: (step, memo, context) => withTarget(step, context, (input) => run(input, memo)),
+    probe: (step, memo, context) => withTarget(step, context, (input) => satisfied(input, memo)),
     pollMs: 2000,
     onTimeout: (step, seen, next = 'fix that, then: proxroll run --stage certificates') => {
-      const { code, reason } = failed(step, seen, next);
+      const { code, reason } = createFailure(step, seen, next);
       return { code, reason };
     },
   };
-  return { ...(handler as unknown as StepHandler<MachineStep>), traits: { ...about, attempts: 'other', work: 'certificates' } };
+  return { ...(handler as unknown as StepHandler<MachineStep>), traits: { ...traits, attempts: 'other', work: 'certificates' } };
 }

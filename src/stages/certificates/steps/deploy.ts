@@ -33,29 +33,29 @@ export const deployCertificateHandler = defineCertificateStep<CertificateDeploym
   { deadlineKeys: ['maintenance'], awaited: 'its server to have the new certificate', usuallyS: 5 },
   'was not replaced',
   {
-    remember: async ({ context, target: place }) => {
-      const [next] = parseCertificateChain(await runQuery(place.on, certificateFileQuery(place.files, 'next'))) ?? [];
+    remember: async ({ context, target }) => {
+      const [next] = parseCertificateChain(await runQuery(target.hostShell, certificateFileQuery(target.files, 'next'))) ?? [];
       if (next === undefined) throw new UnreadableStateError('the new certificate cannot be read');
-      const shown = await fetchServedCertificates(place, context.runtime.ports.net);
+      const shown = await fetchServedCertificates(target, context.runtime.ports.net);
       return {
         fingerprint: next.fingerprint,
-        before: getInstalledCertificate(place)?.fingerprint ?? '',
+        before: getInstalledCertificate(target)?.fingerprint ?? '',
         names: shown.map(({ name }) => name),
-        shown: shown.map((one) => ('certificate' in one ? one.certificate.fingerprint : '')),
+        shown: shown.map((entry) => ('certificate' in entry ? entry.certificate.fingerprint : '')),
       };
     },
-    run: async ({ target: place }, { fingerprint }) => {
-      if (getInstalledCertificate(place)?.fingerprint !== fingerprint) {
+    run: async ({ target }, { fingerprint }) => {
+      if (getInstalledCertificate(target)?.fingerprint !== fingerprint) {
         // A trial reload comes first, so that a server with a broken configuration is left unchanged. It is skipped for the first
         // certificate, because the configuration may then refer to files that do not exist yet.
-        if (getInstalledCertificate(place) !== undefined) await place.reload();
-        await place.installNext();
+        if (getInstalledCertificate(target) !== undefined) await target.reload();
+        await target.installNext();
       }
-      await place.reload();
+      await target.reload();
     },
-    satisfied: ({ target: place }, { fingerprint }) =>
+    satisfied: ({ target }, { fingerprint }) =>
       Promise.resolve(
-        getInstalledCertificate(place)?.fingerprint === fingerprint
+        getInstalledCertificate(target)?.fingerprint === fingerprint
           ? { yes: true }
           : { yes: false, seen: 'it has the one before', again: true },
       ),
@@ -66,21 +66,21 @@ export const restoreCertificateHandler = defineCertificateStep(
   { deadlineKeys: ['maintenance'], awaited: 'the certificate before to be shown again', usuallyS: 5, restoresNode: true },
   'is not as it was before',
   {
-    run: async ({ context, target: place, step }) => {
-      if (getInstalledCertificate(place)?.fingerprint !== getCertificateDeployment(step, context)?.before) await place.restorePrevious();
-      await place.reload();
+    run: async ({ context, target, step }) => {
+      if (getInstalledCertificate(target)?.fingerprint !== getCertificateDeployment(step, context)?.before) await target.restorePrevious();
+      await target.reload();
     },
-    satisfied: async ({ context, target: place, step }) => {
+    satisfied: async ({ context, target, step }) => {
       const { before = '', names = [], shown = [] } = getCertificateDeployment(step, context) ?? {};
-      if (getInstalledCertificate(place)?.fingerprint !== before)
+      if (getInstalledCertificate(target)?.fingerprint !== before)
         return { yes: false, seen: 'its server still has the new one', again: true };
-      const now = await fetchServedCertificates(place, context.runtime.ports.net);
-      const worse = names.filter((name, at) => {
-        const one = now.find((other) => other.name === name);
-        const fingerprint = one !== undefined && 'certificate' in one ? one.certificate.fingerprint : '';
-        return shown[at] !== '' && fingerprint !== shown[at];
+      const served = await fetchServedCertificates(target, context.runtime.ports.net);
+      const changedNames = names.filter((name, index) => {
+        const entry = served.find((candidate) => candidate.name === name);
+        const fingerprint = entry !== undefined && 'certificate' in entry ? entry.certificate.fingerprint : '';
+        return shown[index] !== '' && fingerprint !== shown[index];
       });
-      return worse.length === 0 ? { yes: true } : { yes: false, seen: `${worse.join(', ')} shows another one than before` };
+      return changedNames.length === 0 ? { yes: true } : { yes: false, seen: `${changedNames.join(', ')} shows another one than before` };
     },
   },
 );
@@ -89,10 +89,10 @@ export const deleteUnusedKeysHandler = defineCertificateStep(
   { deadlineKeys: ['maintenance'], awaited: 'keys that are not in use to be gone', usuallyS: 1, restoresNode: true },
   'has left a key behind',
   {
-    run: ({ target: { on, files } }) => deleteUnusedKeyFiles(on, files),
-    satisfied: async ({ target: { on, files } }) => {
-      const left = await runQuery(on, unusedKeyFilesQuery(files));
-      return left.length === 0 ? { yes: true } : { yes: false, seen: `${left.join(', ')} still there`, again: true };
+    run: ({ target: { hostShell, files } }) => deleteUnusedKeyFiles(hostShell, files),
+    satisfied: async ({ target: { hostShell, files } }) => {
+      const remaining = await runQuery(hostShell, unusedKeyFilesQuery(files));
+      return remaining.length === 0 ? { yes: true } : { yes: false, seen: `${remaining.join(', ')} still there`, again: true };
     },
   },
 );
@@ -108,33 +108,33 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
   { deadlineKeys: ['maintenance'], awaited: 'every name to show it', usuallyS: 5, restoresNode: true },
   'is not shown to clients',
   {
-    remember: ({ context, target: place, step }) =>
+    remember: ({ context, target, step }) =>
       Promise.resolve({
-        fingerprint: getInstalledCertificate(place)?.fingerprint ?? '',
+        fingerprint: getInstalledCertificate(target)?.fingerprint ?? '',
         first: getCertificateDeployment(step, context)?.before === '',
       }),
-    run: async ({ context, target: place, step }, { fingerprint }) => {
+    run: async ({ context, target, step }, { fingerprint }) => {
       const { net, clock } = context.runtime.ports;
-      if (listServedCertificateMismatches(await fetchServedCertificates(place, net), fingerprint).length > 0) await place.reload();
+      if (listServedCertificateMismatches(await fetchServedCertificates(target, net), fingerprint).length > 0) await target.reload();
       lastReloadMs(context).set(step.id, clock.elapsed());
     },
-    satisfied: async ({ context, target: place, step }, { fingerprint, first }) => {
+    satisfied: async ({ context, target, step }, { fingerprint, first }) => {
       const { net, clock } = context.runtime.ports;
-      const wrong = listServedCertificateMismatches(await fetchServedCertificates(place, net), fingerprint);
-      if (place.names.length > 0 && wrong.length === 0) return { yes: true, detail: place.names.join(', ') };
+      const mismatches = listServedCertificateMismatches(await fetchServedCertificates(target, net), fingerprint);
+      if (target.names.length > 0 && mismatches.length === 0) return { yes: true, detail: target.names.join(', ') };
       const waitedMs = clock.elapsed() - (lastReloadMs(context).get(step.id) ?? Number.NEGATIVE_INFINITY);
-      if (waitedMs < handoverMs && place.names.length > 0) return { yes: false, seen: wrong.join('; ') };
+      if (waitedMs < handoverMs && target.names.length > 0) return { yes: false, seen: mismatches.join('; ') };
       // The server may not be configured to use its first certificate yet, which is only worth a warning.
-      if (place.names.length > 0 && !(first && wrong.length === place.names.length))
-        return { yes: false, seen: wrong.join('; '), again: true };
+      if (target.names.length > 0 && !(first && mismatches.length === target.names.length))
+        return { yes: false, seen: mismatches.join('; '), again: true };
       await context.record({
         type: 'warned',
         subject: step.node,
         what: 'it is there, and no server shows it yet',
         next:
-          place.needsCaCertificate === true
+          target.needsCaCertificate === true
             ? 'choose it for its hosts in Nginx Proxy Manager'
-            : `have your server use ${place.files.certificate}`,
+            : `have your server use ${target.files.certificate}`,
       });
       return { yes: true, detail: 'not in use yet' };
     },

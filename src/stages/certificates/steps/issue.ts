@@ -13,6 +13,7 @@ import { runQuery } from '../../../clients/core/query.ts';
 import {
   parseCertificateChain,
   formatIsoDay,
+  certificateHasPublicKey,
   findCertificateProblems,
   findSigningRequestProblems,
   isSelfSignedCertificate,
@@ -32,71 +33,68 @@ export const issueCertificateHandler = defineCertificateStep(
   { deadlineKeys: ['maintenance'], awaited: 'its authority to sign it', usuallyS: 5 },
   'was not renewed',
   {
-    run: async ({ step, context, settings: said, target: { on, files, needsCaCertificate: wantsRoot } }) => {
-      const { runtime: site } = context;
-      const around = { ports: site.ports, config: site.config, seen: context.getClusterState() };
-      await deleteUnusedKeyFiles(on, files);
+    run: async ({ step, context, settings, target: { hostShell, files, needsCaCertificate: wantsRoot } }) => {
+      const { runtime } = context;
+      const lookup = { ports: runtime.ports, config: runtime.config, cluster: context.getClusterState() };
+      await deleteUnusedKeyFiles(hostShell, files);
       // The request is checked on the local node, because it comes from another machine and a CA signs whatever it is given.
-      const request = await inspectSigningRequest(getOwnNodeShell(around), await createKeyAndSigningRequest(on, files, said.names));
-      const unwanted = request === undefined ? ['it is damaged'] : findSigningRequestProblems(request, said.names);
-      if (request === undefined || unwanted.length > 0)
+      const request = await inspectSigningRequest(
+        getOwnNodeShell(lookup),
+        await createKeyAndSigningRequest(hostShell, files, settings.names),
+      );
+      const requestProblems = request === undefined ? ['it is damaged'] : findSigningRequestProblems(request, settings.names);
+      if (request === undefined || requestProblems.length > 0)
         throw new CertificateTargetError(
-          `the request that ${on.host.name} has made is not signed: ${unwanted.join('; ')}`,
+          `the request that ${hostShell.host.name} has made is not signed: ${requestProblems.join('; ')}`,
           'see what its openssl adds to requests, in openssl.cnf there',
         );
-      const { certificate, root } = await signWithConfiguredCa(said.ca, request.request, around).catch((error: unknown) => {
+      const { certificate, root } = await signWithConfiguredCa(settings.ca, request.request, lookup).catch((error: unknown) => {
         if (!(error instanceof CommandFailedError)) throw error;
         throw new CertificateTargetError(
           `its authority does not sign: ${explainSigningFailure(error)}`,
           `check it on ${error.host}, and certificates.${step.certificate ?? ''}.ca`,
         );
       });
-      const publicKey = (await runQuery(on, nextPublicKeyQuery(files))) ?? '';
-      const nowMs = site.ports.clock.now();
-      const faults = findCertificateProblems({ certificate, publicKey }, { names: said.names, root, nowMs });
-      if (faults.length > 0)
+      const publicKey = (await runQuery(hostShell, nextPublicKeyQuery(files))) ?? '';
+      const nowMs = runtime.ports.clock.now();
+      const problems = findCertificateProblems({ certificate, publicKey }, { names: settings.names, root, nowMs });
+      if (problems.length > 0)
         throw new CertificateTargetError(
-          `what its authority has issued cannot be served: ${faults.join('; ')}`,
+          `what its authority has issued cannot be served: ${problems.join('; ')}`,
           'have it sign what it is asked for, no less and no more; for openssl: -copy_extensions copy',
         );
-      const [own, ...between] = parseCertificateChain(certificate) ?? [];
+      const [leaf, ...intermediates] = parseCertificateChain(certificate) ?? [];
       const [authority] = parseCertificateChain(root) ?? [];
-      if (own === undefined || authority === undefined) throw new Error('a certificate without faults is one');
+      if (leaf === undefined || authority === undefined) throw new Error('a certificate without faults is one');
       // Clients have the root certificate but not an intermediate one, so the server has to send that.
-      const also = between.length === 0 && (wantsRoot === true || !isSelfSignedCertificate(authority)) ? [authority] : between;
-      await saveNextCertificate(on, files, [own, ...also].map(({ pem }) => pem).join(''));
-      const first = findIssuerChain(certificate, parseCertificateChain(root) ?? [])?.find(
-        ({ validUntilMs: untilMs }) => untilMs < own.validUntilMs,
+      const chain = intermediates.length === 0 && (wantsRoot === true || !isSelfSignedCertificate(authority)) ? [authority] : intermediates;
+      await saveNextCertificate(hostShell, files, [leaf, ...chain].map(({ pem }) => pem).join(''));
+      const expiringIssuer = findIssuerChain(certificate, parseCertificateChain(root) ?? [])?.find(
+        ({ validUntilMs: untilMs }) => untilMs < leaf.validUntilMs,
       );
-      if (first !== undefined)
+      if (expiringIssuer !== undefined)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `${first.subject}, which has signed it, ends on ${formatIsoDay(first.validUntilMs)} and this certificate with it`,
+          what: `${expiringIssuer.subject}, which has signed it, ends on ${formatIsoDay(expiringIssuer.validUntilMs)} and this certificate with it`,
           next: 'make a new authority before that, and have clients trust it',
         });
-      if (own.validUntilMs - nowMs < minLifetimeMs)
+      if (leaf.validUntilMs - nowMs < minLifetimeMs)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `its authority lets it live for ${formatRemainingValidity(own.validUntilMs - nowMs)} only`,
+          what: `its authority lets it live for ${formatRemainingValidity(leaf.validUntilMs - nowMs)} only`,
           next: 'allow it more time there (step-ca: maxTLSCertDuration), or run proxroll more often',
         });
     },
-    satisfied: async ({ context, settings: said, target: { on, files } }) => {
-      const publicKey = await runQuery(on, nextPublicKeyQuery(files));
-      const certificate = await runQuery(on, certificateFileQuery(files, 'next'));
-      const [own] = parseCertificateChain(certificate) ?? [];
-      const isWhole = publicKey !== undefined && own !== undefined && hasKey(certificate, publicKey);
-      if (!isWhole || getRenewalReason(own, said.names, context.runtime.ports.clock.now()) !== undefined)
+    satisfied: async ({ context, settings, target: { hostShell, files } }) => {
+      const publicKey = await runQuery(hostShell, nextPublicKeyQuery(files));
+      const certificate = await runQuery(hostShell, certificateFileQuery(files, 'next'));
+      const [leaf] = parseCertificateChain(certificate) ?? [];
+      const isComplete = publicKey !== undefined && leaf !== undefined && certificateHasPublicKey(leaf, publicKey);
+      if (!isComplete || getRenewalReason(leaf, settings.names, context.runtime.ports.clock.now()) !== undefined)
         return { yes: false, seen: 'there is no new certificate yet', again: true };
-      return { yes: true, detail: `valid until ${new Date(own.validUntilMs).toISOString().slice(0, 10)}` };
+      return { yes: true, detail: `valid until ${new Date(leaf.validUntilMs).toISOString().slice(0, 10)}` };
     },
   },
 );
-
-function hasKey(certificate: string, publicKey: string): boolean {
-  return !findCertificateProblems({ certificate, publicKey }, { names: [], root: certificate, nowMs: 0 }).includes(
-    'it belongs to another key',
-  );
-}

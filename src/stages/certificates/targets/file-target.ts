@@ -16,36 +16,40 @@ import { CertificateTargetError, type CertificateTarget } from './target.ts';
 
 export async function openFileCertificateTarget(
   { names }: CertificateConfig,
-  said: CertificateFilesConfig,
-  around: HostLookupContext,
+  settings: CertificateFilesConfig,
+  lookup: HostLookupContext,
 ): Promise<CertificateTarget> {
-  const on = { shell: around.ports.shell, host: await resolveCertificateHost(said.on, around) };
-  const unwritable = on.host.own ? (explainUnwritablePath(said.certificate) ?? explainUnwritablePath(said.key)) : undefined;
+  const hostShell = { shell: lookup.ports.shell, host: await resolveCertificateHost(settings.on, lookup) };
+  const unwritable = hostShell.host.own ? (explainUnwritablePath(settings.certificate) ?? explainUnwritablePath(settings.key)) : undefined;
   if (unwritable !== undefined)
     throw new CertificateTargetError(unwritable, 'keep it in a folder below /etc, and have its server read it there');
-  const address = await resolveHostAddress(on);
-  const files = { certificate: said.certificate, key: said.key, ...(said.owner === undefined ? {} : { owner: said.owner }) };
+  const address = await resolveHostAddress(hostShell);
+  const files = {
+    certificate: settings.certificate,
+    key: settings.key,
+    ...(settings.owner === undefined ? {} : { owner: settings.owner }),
+  };
   const run = async (command: ShellCommand): Promise<void> => {
-    const answer = await on.shell.run(on.host, command);
-    if (answer.exitCode === 0) return;
+    const result = await hostShell.shell.run(hostShell.host, command);
+    if (result.exitCode === 0) return;
     const line = command.argv.join(' ');
     throw new CertificateTargetError(
-      `${line} failed on ${on.host.name}: ${summarizeCommandOutput(answer)}`,
+      `${line} failed on ${hostShell.host.name}: ${summarizeCommandOutput(result)}`,
       `fix that there, then try it by hand: ${line}`,
     );
   };
-  const test = said.test as Argv | undefined;
-  const reload = said.reload as unknown as Argv;
+  const test = settings.test as Argv | undefined;
+  const reload = settings.reload as unknown as Argv;
   return {
-    on,
+    hostShell,
     files,
-    certificate: await runQuery(on, certificateFileQuery(files, 'now')),
-    server: { host: address, port: said.port },
+    certificate: await runQuery(hostShell, certificateFileQuery(files, 'now')),
+    server: { host: address, port: settings.port },
     // A wildcard is not the name of a real host, so it cannot be probed.
     names: names.filter((name) => !name.startsWith('*')),
     unconfiguredNames: [],
-    installNext: () => installNextKeyPair(on, files),
-    restorePrevious: () => restorePreviousKeyPair(on, files),
+    installNext: () => installNextKeyPair(hostShell, files),
+    restorePrevious: () => restorePreviousKeyPair(hostShell, files),
     reload: async () => {
       if (test !== undefined) await run(readOnlyCommand(commandTimeoutsMs.systemd, ...test));
       await run(mutatingCommand(commandTimeoutsMs.systemd, ...reload));
@@ -53,9 +57,9 @@ export async function openFileCertificateTarget(
   };
 }
 
-export async function resolveHostAddress(on: HostShell): Promise<string> {
-  const { address, ssh, name } = on.host;
-  const found = address ?? ssh?.address ?? (await runQuery(on, globalIpAddressesQuery))[0];
-  if (found === undefined) throw new CertificateTargetError(`${name} has no address`, 'check its network');
-  return found;
+export async function resolveHostAddress(hostShell: HostShell): Promise<string> {
+  const { address, ssh, name } = hostShell.host;
+  const resolved = address ?? ssh?.address ?? (await runQuery(hostShell, globalIpAddressesQuery))[0];
+  if (resolved === undefined) throw new CertificateTargetError(`${name} has no address`, 'check its network');
+  return resolved;
 }

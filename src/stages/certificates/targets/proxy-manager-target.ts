@@ -24,72 +24,73 @@ const stagingFolder = '/var/lib/proxroll/certificates';
 export async function openProxyManagerTarget(
   name: string,
   names: readonly string[],
-  said: NginxProxyManagerConfig,
+  settings: NginxProxyManagerConfig,
   account: PasswordCredentials,
-  around: HostLookupContext,
+  lookup: HostLookupContext,
 ): Promise<CertificateTarget> {
-  const { shell, http } = around.ports;
-  const inside = said.vmid === undefined ? undefined : { shell, host: await resolveCertificateHost(said.vmid, around) };
-  const host = said.host ?? (inside === undefined ? '' : await resolveHostAddress(inside));
-  const origin = `${said.https ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${said.port}`;
+  const { shell, http } = lookup.ports;
+  const guestShell = settings.vmid === undefined ? undefined : { shell, host: await resolveCertificateHost(settings.vmid, lookup) };
+  const host = settings.host ?? (guestShell === undefined ? '' : await resolveHostAddress(guestShell));
+  const origin = `${settings.https ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${settings.port}`;
   const manager = new ProxyManagerClient(origin, account, http);
   const all = await manager.listCertificates();
-  const entry = findProxyManagerCertificate(all, name, names, said.certificate);
+  const entry = findProxyManagerCertificate(all, name, names, settings.certificate);
   if (entry === undefined && !(await manager.canSeeAllItems()))
     throw new CertificateTargetError(
       `${account.user} sees only its own items, so it is not known whether there is a certificate already`,
       'let that account see the items of all: Users, Edit Permissions, Item Visibility',
     );
   const files: KeyFiles = { certificate: `${stagingFolder}/${name}/certificate.pem`, key: `${stagingFolder}/${name}/key.pem` };
-  const on = getOwnNodeShell(around);
+  const hostShell = getOwnNodeShell(lookup);
   const hosts = (entry?.hosts ?? []).filter(({ served }) => served);
-  const shown = [...new Set(hosts.flatMap((one) => one.names))];
+  const servedNames = [...new Set(hosts.flatMap((proxyHost) => proxyHost.names))];
   // A stream has no hostnames of its own, so its clients may use any of the configured names.
-  const stream = shown.length === 0 ? hosts.find(({ port }) => port !== undefined) : undefined;
+  const stream = servedNames.length === 0 ? hosts.find(({ port }) => port !== undefined) : undefined;
   const reload = async (): Promise<void> => {
     if (entry === undefined || hosts.length === 0) return;
     try {
       if (await manager.reloadNginx(all, entry)) return;
     } catch (error) {
       if (!(error instanceof WebServiceError) || error.kind !== 'refused') throw error;
-      if (inside === undefined || said.container === undefined) throw new CertificateTargetError(error.message, error.next);
+      if (guestShell === undefined || settings.container === undefined) throw new CertificateTargetError(error.message, error.next);
     }
-    if (inside === undefined || said.container === undefined)
+    if (guestShell === undefined || settings.container === undefined)
       throw new CertificateTargetError(
         'only 404 hosts use it, and saving those takes their certificate away',
         'say where nginx runs: npm.container',
       );
-    await reloadNginxInContainer(inside, said.container);
+    await reloadNginxInContainer(guestShell, settings.container);
   };
   const upload = async (id: number, pair: { readonly certificate: string; readonly key: string }): Promise<void> => {
     // With a mismatched key nginx would not start again, which would take all of its sites down.
-    const fault = findKeyPairProblem(pair.key, pair.certificate);
-    if (fault !== undefined) throw new CertificateTargetError(fault, 'proxroll run --stage certificates --renew, which makes a new one');
+    const problem = findKeyPairProblem(pair.key, pair.certificate);
+    if (problem !== undefined)
+      throw new CertificateTargetError(problem, 'proxroll run --stage certificates --renew, which makes a new one');
     await manager.uploadCertificate(id, pair);
   };
   return {
-    on,
+    hostShell,
     files,
     certificate: entry?.certificate ?? '',
-    server: { host, port: stream?.port ?? said.sites_port },
-    names: stream === undefined ? shown : names,
-    unconfiguredNames: shown.filter((one) => !names.some((wanted) => certificateNameCovers(wanted, one))),
+    server: { host, port: stream?.port ?? settings.sites_port },
+    names: stream === undefined ? servedNames : names,
+    unconfiguredNames: servedNames.filter((hostname) => !names.some((wanted) => certificateNameCovers(wanted, hostname))),
     needsCaCertificate: true,
     installNext: async () => {
       const [certificate, key] = [
-        await runQuery(on, certificateFileQuery(files, 'next')),
-        await runQuery(on, privateKeyQuery(files, 'next')),
+        await runQuery(hostShell, certificateFileQuery(files, 'next')),
+        await runQuery(hostShell, privateKeyQuery(files, 'next')),
       ];
       if (key === undefined) throw new CertificateTargetError('the new key is gone', 'proxroll run --stage certificates');
       const id = entry?.id ?? (await manager.createCertificate(name));
       const before = await manager.getKeyPair(id);
-      if (before !== undefined && !isSameCertificate(before.certificate, certificate)) await savePreviousKeyPair(on, files, before);
+      if (before !== undefined && !isSameCertificate(before.certificate, certificate)) await savePreviousKeyPair(hostShell, files, before);
       await upload(id, { certificate, key });
     },
     restorePrevious: async () => {
       const [certificate, key] = [
-        await runQuery(on, certificateFileQuery(files, 'before')),
-        await runQuery(on, privateKeyQuery(files, 'before')),
+        await runQuery(hostShell, certificateFileQuery(files, 'before')),
+        await runQuery(hostShell, privateKeyQuery(files, 'before')),
       ];
       if (entry !== undefined && key !== undefined && certificate !== '') await upload(entry.id, { certificate, key });
     },
@@ -97,8 +98,8 @@ export async function openProxyManagerTarget(
   };
 }
 
-function isSameCertificate(one: string, other: string): boolean {
-  return parseCertificateChain(one)?.[0]?.fingerprint === parseCertificateChain(other)?.[0]?.fingerprint;
+function isSameCertificate(pem: string, otherPem: string): boolean {
+  return parseCertificateChain(pem)?.[0]?.fingerprint === parseCertificateChain(otherPem)?.[0]?.fingerprint;
 }
 
 /**
@@ -111,21 +112,22 @@ export function findProxyManagerCertificate(
   all: readonly ProxyManagerCertificate[],
   name: string,
   names: readonly string[],
-  told: string | number | undefined,
+  configured: string | number | undefined,
 ): ProxyManagerCertificate | undefined {
-  const called = all.filter((one) =>
-    told === undefined ? one.name === name && one.provider === 'other' : [one.id, one.name].includes(told),
+  const byName = all.filter((entry) =>
+    configured === undefined ? entry.name === name && entry.provider === 'other' : [entry.id, entry.name].includes(configured),
   );
   const used = all.filter(({ hosts }) =>
-    hosts.some((host) => host.names.some((one) => names.some((wanted) => certificateNameCovers(wanted, one)))),
+    hosts.some((host) => host.names.some((hostname) => names.some((wanted) => certificateNameCovers(wanted, hostname)))),
   );
-  const found = told !== undefined || used.length === 0 ? called : used;
-  const [one, another] = found.length > 1 ? found.filter((some) => some.name === name) : found;
-  if (found.length > 1 && (one === undefined || another !== undefined)) {
-    const listed = found.map((some) => `${some.id} (${some.name})`).join(', ');
+  const candidates = configured !== undefined || used.length === 0 ? byName : used;
+  const [one, another] = candidates.length > 1 ? candidates.filter((candidate) => candidate.name === name) : candidates;
+  if (candidates.length > 1 && (one === undefined || another !== undefined)) {
+    const listed = candidates.map((candidate) => `${candidate.id} (${candidate.name})`).join(', ');
     throw new CertificateTargetError(`it has several certificates that may be meant: ${listed}`, 'say which one: npm.certificate: NUMBER');
   }
-  if (told !== undefined && one === undefined) throw new CertificateTargetError(`it has no certificate ${told}`, 'correct npm.certificate');
+  if (configured !== undefined && one === undefined)
+    throw new CertificateTargetError(`it has no certificate ${configured}`, 'correct npm.certificate');
   if (one !== undefined && one.provider !== 'other')
     throw new CertificateTargetError(
       `${one.name} is one of ${one.provider}, which it renews itself`,
@@ -139,30 +141,33 @@ export function findProxyManagerCertificate(
  *
  * @throws CertificateTargetError
  */
-async function reloadNginxInContainer(on: HostShell, wanted: string): Promise<void> {
-  const container = findContainerByName(await runQuery(on, dockerContainersQuery), wanted);
-  const tested = await on.shell.run(on.host, readOnlyCommand(commandTimeoutsMs.systemd, 'docker', 'exec', container, 'nginx', '-t'));
+async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Promise<void> {
+  const container = findContainerByName(await runQuery(hostShell, dockerContainersQuery), wanted);
+  const tested = await hostShell.shell.run(
+    hostShell.host,
+    readOnlyCommand(commandTimeoutsMs.systemd, 'docker', 'exec', container, 'nginx', '-t'),
+  );
   if (tested.exitCode !== 0)
     throw new CertificateTargetError(
       `nginx does not accept its configuration: ${summarizeCommandOutput(tested)}`,
       `fix it, then: docker exec ${container} nginx -t`,
     );
-  const told = await on.shell.run(
-    on.host,
+  const reloaded = await hostShell.shell.run(
+    hostShell.host,
     mutatingCommand(commandTimeoutsMs.systemd, 'docker', 'exec', container, 'nginx', '-s', 'reload'),
   );
-  if (told.exitCode !== 0)
-    throw new CertificateTargetError(`nginx does not reload: ${summarizeCommandOutput(told)}`, `see its log: docker logs ${container}`);
+  if (reloaded.exitCode !== 0)
+    throw new CertificateTargetError(`nginx does not reload: ${summarizeCommandOutput(reloaded)}`, `see its log: docker logs ${container}`);
 }
 
 /** @throws CertificateTargetError unless exactly one running container matches. */
 export function findContainerByName(running: readonly string[], wanted: string): string {
   if (running.includes(wanted)) return wanted;
-  const like = running.filter((name) => name.includes(wanted));
-  const [only] = like;
-  if (only !== undefined && like.length === 1) return only;
+  const matches = running.filter((name) => name.includes(wanted));
+  const [only] = matches;
+  if (only !== undefined && matches.length === 1) return only;
   throw new CertificateTargetError(
-    only === undefined ? `no container is called ${wanted}` : `${wanted} may be any of ${like.join(', ')}`,
+    only === undefined ? `no container is called ${wanted}` : `${wanted} may be any of ${matches.join(', ')}`,
     `write its full name: npm.container${only === undefined && running.length > 0 ? `; there are ${running.join(', ')}` : ''}`,
   );
 }

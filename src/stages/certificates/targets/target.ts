@@ -5,7 +5,7 @@ import type { KeyFiles } from '../clients/key-files.ts';
 
 export interface CertificateTarget {
   /** The next key is generated on this host. */
-  readonly on: HostShell;
+  readonly hostShell: HostShell;
   readonly files: KeyFiles;
   /** This is the installed PEM chain, or empty if there is none. The server may not have loaded it yet. */
   readonly certificate: string;

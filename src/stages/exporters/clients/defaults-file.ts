@@ -20,11 +20,11 @@ interface Token {
 
 /** Returns the text unchanged if the flags already have these values. */
 export function setFlagsInDefaultsFile(text: string, flags: ExporterFlags): string {
-  const found = findArgsAssignment(text);
-  const before = found?.value ?? '';
+  const assignment = findArgsAssignment(text);
+  const before = assignment?.value ?? '';
   const after = Object.entries(flags).reduce((value, [name, wanted]) => setFlag(value, name, wanted), before);
   if (after === before) return text;
-  if (found !== undefined) return `${text.slice(0, found.from)}${quoteValue(after)}${text.slice(found.to)}`;
+  if (assignment !== undefined) return `${text.slice(0, assignment.from)}${quoteValue(after)}${text.slice(assignment.to)}`;
   return `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}ARGS=${quoteValue(after)}\n`;
 }
 
@@ -39,14 +39,16 @@ export function getArgsFromDefaultsFile(text: string): string {
 }
 
 function setFlag(args: string, name: string, wanted: string): string {
-  const there = findFlags(args, name);
-  if ((there.length === 1 || repeatableFlags.includes(name)) && there.some(({ value }) => value === wanted)) return args;
-  const [first, ...others] = there;
-  const word = `--${name}=${/^[\w./:[\]-]+$/.test(wanted) ? wanted : `"${wanted.replace(/["\\]/g, '\\$&')}"`}`;
-  if (first === undefined) return args.trim() === '' ? word : `${trimTrailingBlanks(args)} ${word}`;
+  const existing = findFlags(args, name);
+  if ((existing.length === 1 || repeatableFlags.includes(name)) && existing.some(({ value }) => value === wanted)) return args;
+  const [first, ...others] = existing;
+  const argument = `--${name}=${/^[\w./:[\]-]+$/.test(wanted) ? wanted : `"${wanted.replace(/["\\]/g, '\\$&')}"`}`;
+  if (first === undefined) return args.trim() === '' ? argument : `${trimTrailingBlanks(args)} ${argument}`;
   // Duplicates are removed because exporters reject most repeated flags. Working backwards keeps the earlier positions valid.
-  const once = [...others].reverse().reduce((rest, { from, to }) => `${trimTrailingBlanks(rest.slice(0, from))}${rest.slice(to)}`, args);
-  return `${once.slice(0, first.from)}${word}${once.slice(first.to)}`;
+  const deduplicated = [...others]
+    .reverse()
+    .reduce((rest, { from, to }) => `${trimTrailingBlanks(rest.slice(0, from))}${rest.slice(to)}`, args);
+  return `${deduplicated.slice(0, first.from)}${argument}${deduplicated.slice(first.to)}`;
 }
 
 /** `trimEnd` would be wrong here, because an escaped blank belongs to the last word. */
@@ -57,11 +59,11 @@ function trimTrailingBlanks(args: string): string {
 /** Recognizes `--name=value` and `--name value`, with one or two dashes. */
 function findFlags(args: string, name: string): readonly Token[] {
   const words = splitWords(args);
-  return words.flatMap(({ value, from, to }, at) => {
+  return words.flatMap(({ value, from, to }, index) => {
     const bare = value.replace(/^--?/, '');
     if (bare === value) return [];
     if (bare.startsWith(`${name}=`)) return [{ value: bare.slice(name.length + 1), from, to }];
-    const next = words[at + 1];
+    const next = words[index + 1];
     return bare === name ? [{ value: next?.value ?? '', from, to: next?.to ?? to }] : [];
   });
 }
@@ -82,19 +84,19 @@ function quoteValue(value: string): string {
 
 /** If `ARGS` is assigned several times, the last assignment wins. */
 function findArgsAssignment(text: string): Token | undefined {
-  let found: Token | undefined;
-  for (let at = 0; at < text.length;) {
-    const [line = ''] = /^[^\n]*/.exec(text.slice(at)) ?? [];
+  let assignment: Token | undefined;
+  for (let position = 0; position < text.length;) {
+    const [line = ''] = /^[^\n]*/.exec(text.slice(position)) ?? [];
     const equals = /^\s*[#;]/.test(line) ? -1 : line.indexOf('=');
     if (equals === -1) {
-      at += line.length + 1;
+      position += line.length + 1;
       continue;
     }
-    const one = parseValue(text, at + equals + 1);
-    if (line.slice(0, equals).trim() === 'ARGS') found = one;
-    at = one.to + 1;
+    const token = parseValue(text, position + equals + 1);
+    if (line.slice(0, equals).trim() === 'ARGS') assignment = token;
+    position = token.to + 1;
   }
-  return found;
+  return assignment;
 }
 
 /**
@@ -107,24 +109,24 @@ function parseValue(text: string, start: number): Token {
   let within: 'nothing' | 'word' | '"' | "'" = 'nothing';
   /** The first `kept` characters are never trimmed, because trailing blanks count if they are quoted or escaped. */
   let kept = 0;
-  let at = start;
-  for (; at < text.length; at++) {
-    const one = text.charAt(at);
+  let position = start;
+  for (; position < text.length; position++) {
+    const char = text.charAt(position);
     const isOpen = within === '"' || within === "'";
-    if (!isOpen && one === '\n') break;
-    if (one === within) {
+    if (!isOpen && char === '\n') break;
+    if (char === within) {
       within = 'nothing';
       kept = value.length;
-    } else if (within === 'nothing' && (one === '"' || one === "'")) within = one;
-    else if (one === '\\' && within !== "'") {
-      const next = text.charAt(++at);
-      if (next !== '\n') value += isOpen && !/["\\$`]/.test(next) ? one + next : next;
+    } else if (within === 'nothing' && (char === '"' || char === "'")) within = char;
+    else if (char === '\\' && within !== "'") {
+      const next = text.charAt(++position);
+      if (next !== '\n') value += isOpen && !/["\\$`]/.test(next) ? char + next : next;
       if (!isOpen) within = 'word';
       kept = value.length;
-    } else if (within !== 'nothing' || !/\s/.test(one)) {
-      value += one;
+    } else if (within !== 'nothing' || !/\s/.test(char)) {
+      value += char;
       if (!isOpen) within = 'word';
     }
   }
-  return { value: value.slice(0, kept) + value.slice(kept).trimEnd(), from: start, to: at };
+  return { value: value.slice(0, kept) + value.slice(kept).trimEnd(), from: start, to: position };
 }

@@ -133,11 +133,11 @@ export function exporterMetricsQuery(kind: ExporterName, address: string, port: 
  *
  * @throws CommandFailedError, ShellError
  */
-export async function replaceFileOnHost(on: HostShell, path: string, text: string): Promise<void> {
-  const beside = `${assertNotOption(path)}.proxroll-new`;
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', path.replace(/\/[^/]*$/, '')));
-  await runOrThrow(on, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', beside), stdin: text });
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.file, 'mv', '-f', beside, path));
+export async function replaceFileOnHost(hostShell: HostShell, path: string, text: string): Promise<void> {
+  const temporaryPath = `${assertNotOption(path)}.proxroll-new`;
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mkdir', '-p', path.replace(/\/[^/]*$/, '')));
+  await runOrThrow(hostShell, { ...mutatingCommand(commandTimeoutsMs.file, 'tee', temporaryPath), stdin: text });
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'mv', '-f', temporaryPath, path));
 }
 
 export function removeFileCommand(path: string): ShellCommand {
@@ -146,11 +146,14 @@ export function removeFileCommand(path: string): ShellCommand {
 
 export const daemonReloadCommand = mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'daemon-reload');
 
-export function exporterServiceCommand(kind: ExporterName, how: 'enable' | 'disable' | 'reset-failed' | 'restart' | 'stop'): ShellCommand {
+export function exporterServiceCommand(
+  kind: ExporterName,
+  action: 'enable' | 'disable' | 'reset-failed' | 'restart' | 'stop',
+): ShellCommand {
   return mutatingCommand(
-    how === 'stop' || how === 'restart' ? commandTimeoutsMs.systemdStop : commandTimeoutsMs.systemd,
+    action === 'stop' || action === 'restart' ? commandTimeoutsMs.systemdStop : commandTimeoutsMs.systemd,
     'systemctl',
-    how,
+    action,
     getExporterPackageName(kind),
   );
 }

@@ -41,7 +41,7 @@ export async function fetchPrometheusTargets(
   { server, authorization, trusts }: PrometheusConnection,
   http: Http,
 ): Promise<readonly PrometheusTarget[]> {
-  const answer = await http
+  const response = await http
     .send({
       method: 'GET',
       url: `${server.replace(/\/+$/, '')}/api/v1/targets?state=active`,
@@ -56,10 +56,10 @@ export async function fetchPrometheusTargets(
         throw new WebServiceError(error.kind === 'certificate' ? 'refused' : 'silent', error.message, suggestedFix);
       throw error;
     });
-  const said = parseJsonResponse(answer, targetsSchema);
-  if (said !== undefined) return said.data.activeTargets.flatMap(toTarget);
-  const isPassing = answer.status >= 500 || answer.status === 429;
-  throw new WebServiceError(isPassing ? 'silent' : 'refused', `it answers ${answer.status} and no list of targets`, suggestedFix);
+  const parsed = parseJsonResponse(response, targetsSchema);
+  if (parsed !== undefined) return parsed.data.activeTargets.flatMap(toTarget);
+  const isTransient = response.status >= 500 || response.status === 429;
+  throw new WebServiceError(isTransient ? 'silent' : 'refused', `it answers ${response.status} and no list of targets`, suggestedFix);
 }
 
 function toTarget({

@@ -32,29 +32,30 @@ export const configureExporterHandler: MachineStepHandler = {
   traits: { ...exporterConfigStepTraits, awaited: 'its service to run with its settings' },
   pollMs: 2000,
   remember: async (step, context): Promise<PreviousExporterSettings> => {
-    const { now } = await assertExporterPortFree(step, context);
-    const { defaults = '', patience, service } = now;
+    const { state } = await assertExporterPortFree(step, context);
+    const { defaults = '', patience, service } = state;
     return { defaults, hadPatience: patience !== undefined, ran: service.is === 'running', started: service.starts === 'yes' };
   },
-  run: async (step, _remembered, context) => {
-    const { on, id, now } = await observeExporter(step, context);
-    const due = getExporterFilesToWrite(id, now);
+  run: async (step, _memo, context) => {
+    const { hostShell, id, state } = await observeExporter(step, context);
+    const due = getExporterFilesToWrite(id, state);
     for (const [path, text] of Object.entries(due)) {
-      await replaceFileOnHost(on, path, text);
-      if (path === getRestartDropInPath(id.kind)) await runOrThrow(on, daemonReloadCommand);
+      await replaceFileOnHost(hostShell, path, text);
+      if (path === getRestartDropInPath(id.kind)) await runOrThrow(hostShell, daemonReloadCommand);
     }
-    const defaults = due[getExporterDefaultsPath(id.kind)] ?? now.defaults ?? '';
-    if (now.service.starts !== 'yes') await runOrThrow(on, exporterServiceCommand(id.kind, 'enable'));
-    if (now.service.is !== 'running' || !runsWithConfiguredFlags(defaults, now.commandLine)) await restartExporter(on, id);
+    const defaults = due[getExporterDefaultsPath(id.kind)] ?? state.defaults ?? '';
+    if (state.service.starts !== 'yes') await runOrThrow(hostShell, exporterServiceCommand(id.kind, 'enable'));
+    if (state.service.is !== 'running' || !runsWithConfiguredFlags(defaults, state.commandLine)) await restartExporter(hostShell, id);
   },
-  probe: async (step, _remembered, context) => {
-    const { id, now } = await observeExporter(step, context);
-    if (Object.keys(getExporterFilesToWrite(id, now)).length > 0) return { yes: false, seen: 'its settings are not written', again: true };
-    if (now.service.starts !== 'yes') return { yes: false, seen: 'it would not start with its machine', again: true };
+  probe: async (step, _memo, context) => {
+    const { id, state } = await observeExporter(step, context);
+    if (Object.keys(getExporterFilesToWrite(id, state)).length > 0)
+      return { yes: false, seen: 'its settings are not written', again: true };
+    if (state.service.starts !== 'yes') return { yes: false, seen: 'it would not start with its machine', again: true };
     // A crashing service is left to the verification step, which reports why it fails.
-    if (now.service.is !== 'running')
-      return now.service.is === 'down' ? { yes: false, seen: 'it does not run', again: true } : { yes: true };
-    return runsWithConfiguredFlags(now.defaults ?? '', now.commandLine)
+    if (state.service.is !== 'running')
+      return state.service.is === 'down' ? { yes: false, seen: 'it does not run', again: true } : { yes: true };
+    return runsWithConfiguredFlags(state.defaults ?? '', state.commandLine)
       ? { yes: true }
       : { yes: false, seen: 'it runs with its old settings', again: true };
   },
@@ -66,7 +67,7 @@ export const configureExporterHandler: MachineStepHandler = {
 };
 
 /** The failed state is reset first, because systemd's start rate limit would otherwise refuse the restart. */
-export async function restartExporter(on: HostShell, { kind }: LocatedExporter['id']): Promise<void> {
-  await on.shell.run(on.host, exporterServiceCommand(kind, 'reset-failed'));
-  await runOrThrow(on, exporterServiceCommand(kind, 'restart'));
+export async function restartExporter(hostShell: HostShell, { kind }: LocatedExporter['id']): Promise<void> {
+  await hostShell.shell.run(hostShell.host, exporterServiceCommand(kind, 'reset-failed'));
+  await runOrThrow(hostShell, exporterServiceCommand(kind, 'restart'));
 }

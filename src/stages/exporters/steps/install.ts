@@ -35,11 +35,11 @@ const refreshListsHandler = createAptRefreshHandler();
 
 export const refreshExporterListsHandler: MachineStepHandler = {
   traits: traitsByStepKind.refresh,
-  run: async (step, _remembered, context) =>
-    startSystemdJob((await locateExporter(step, context)).on, refreshUnitName(context.state().run), aptUpdateArgv()),
-  probe: async (step, remembered, context) => {
+  run: async (step, _memo, context) =>
+    startSystemdJob((await locateExporter(step, context)).hostShell, refreshUnitName(context.state().run), aptUpdateArgv()),
+  probe: async (step, memo, context) => {
     const { id } = await locateExporter(step, context);
-    return refreshListsHandler.probe({ node: id.on }, remembered, context);
+    return refreshListsHandler.probe({ node: id.on }, memo, context);
   },
   onTimeout: (step, seen, next) => refreshListsHandler.onTimeout({ node: step.exporter?.on ?? step.node }, seen, next),
 };
@@ -47,46 +47,50 @@ export const refreshExporterListsHandler: MachineStepHandler = {
 export const installExporterHandler: MachineStepHandler = {
   traits: { ...traitsByStepKind.upgrade, awaited: 'apt-get install to end', usuallyS: 20 },
   remember: async (step, context) => {
-    const { on, id } = await assertExporterPortFree(step, context);
-    const { audit, hold } = await runQueries(on, { audit: dpkgAuditQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) });
+    const { hostShell, id } = await assertExporterPortFree(step, context);
+    const { audit, hold } = await runQueries(hostShell, { audit: dpkgAuditQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) });
     assertMachineNotOnHold(id.on, hold, context);
     return { whole: audit.known && audit.value === '' };
   },
   run: async (step, { whole }, context) => {
-    const { on, id } = await locateExporter(step, context);
+    const { hostShell, id } = await locateExporter(step, context);
     const unit = exporterUnitName(id.kind, context.state().run);
-    if ((await readSystemdJobState(on, unit)).kind === 'working') return;
+    if ((await readSystemdJobState(hostShell, unit)).kind === 'working') return;
     const repair = await checkDpkgRepair(id.on, context);
     if (typeof repair === 'object') return;
-    const audit = await runQuery(on, dpkgAuditQuery);
+    const audit = await runQuery(hostShell, dpkgAuditQuery);
     if (wasDpkgBusyDuringAudit(audit)) return;
     if (audit !== '' && repair === 'none') {
       if (!mayRepair(audit, id, whole === true, context)) throw createUnfinishedPackagesPause(id, audit);
       return startDpkgRepair(id.on, context);
     }
     await startSystemdJob(
-      on,
+      hostShell,
       unit,
       aptInstallArgv(getExporterPackageName(id.kind), listPackagesNeedingReinstall(audit).includes(getExporterPackageName(id.kind))),
     );
     if (repair === 'over') await removeDpkgRepairUnit(id.on, context);
   },
-  probe: async (step, _remembered, context) => {
-    const { on, id } = await locateExporter(step, context);
+  probe: async (step, _memo, context) => {
+    const { hostShell, id } = await locateExporter(step, context);
     const unit = exporterUnitName(id.kind, context.state().run);
-    const state = await readSystemdJobState(on, unit);
+    const state = await readSystemdJobState(hostShell, unit);
     if (state.kind === 'working') return jobStillRunningResult(unit, id.on);
     if (state.kind === 'absent') {
       const repair = await checkDpkgRepair(id.on, context);
       if (typeof repair === 'object') return repair;
     }
-    const found = await runQuery(on, exporterPackageQuery(id.kind));
-    if (state.kind === 'succeeded' || state.kind === 'failed') await removeSystemdJob(on, unit, state.kind);
-    if (found.is === 'whole') return { yes: true, ...(found.version === undefined ? {} : { detail: found.version }) };
+    const packageState = await runQuery(hostShell, exporterPackageQuery(id.kind));
+    if (state.kind === 'succeeded' || state.kind === 'failed') await removeSystemdJob(hostShell, unit, state.kind);
+    if (packageState.is === 'whole') return { yes: true, ...(packageState.version === undefined ? {} : { detail: packageState.version }) };
     if (state.kind !== 'failed') {
-      const audit = await runQuery(on, dpkgAuditQuery);
+      const audit = await runQuery(hostShell, dpkgAuditQuery);
       if (wasDpkgBusyDuringAudit(audit)) return waitingForPackageLock('dpkg', id.on, 'somebody else');
-      return { yes: false, seen: found.is === 'half' ? 'its package is half installed' : 'its package is not installed', again: true };
+      return {
+        yes: false,
+        seen: packageState.is === 'half' ? 'its package is half installed' : 'its package is not installed',
+        again: true,
+      };
     }
     if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', id.on, state.failure.by);
     if (state.killed || state.failure.kind === 'interrupted')
@@ -105,13 +109,13 @@ export const installExporterHandler: MachineStepHandler = {
 };
 
 /** By default only packages that this step left unfinished are repaired. `repair_dpkg: always` extends that to all packages. */
-function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasWhole: boolean, { runtime: site }: RunContext): boolean {
-  const { repair_dpkg: policy } = site.config;
+function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasDpkgClean: boolean, { runtime }: RunContext): boolean {
+  const { repair_dpkg: policy } = runtime.config;
   if (policy === 'always') return true;
   // The exporter's dependencies are not known here, so any library counts as one.
   return (
     policy === 'own' &&
-    wasWhole &&
+    wasDpkgClean &&
     listHalfInstalledPackages(audit).every((name) => name === getExporterPackageName(kind) || name.startsWith('lib'))
   );
 }
@@ -126,13 +130,13 @@ function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: str
 
 /** @throws PauseError if another program uses the exporter's port. */
 export async function assertExporterPortFree(step: MachineStep, context: RunContext): ReturnType<typeof observeExporter> {
-  const looked = await observeExporter(step, context);
-  const other = findExporterPortConflict(looked.id, looked.now);
-  if (other === undefined) return looked;
+  const exporter = await observeExporter(step, context);
+  const conflict = findExporterPortConflict(exporter.id, exporter.state);
+  if (conflict === undefined) return exporter;
   throw new PauseError('check.blocked', {
     what: `${step.node} would get no port`,
-    seen: `${other} has it`,
-    next: formatPortConflictFix(looked.id.kind),
+    seen: `${conflict} has it`,
+    next: formatPortConflictFix(exporter.id.kind),
   });
 }
 

@@ -7,7 +7,7 @@ import { locateMachine } from '../../os-patching/steps/define-step.ts';
 import { readExporterState, type ExporterState } from '../exporter-state.ts';
 
 export interface LocatedExporter {
-  readonly on: HostShell;
+  readonly hostShell: HostShell;
   readonly id: ExporterRef;
 }
 
@@ -17,10 +17,13 @@ export async function locateExporter(step: MachineStep, context: RunContext): Pr
   if (id === undefined) throw new Error(`${step.id} is about no exporter`);
   const isNode = context.getClusterState().nodes.some(({ name }) => name === id.on);
   if (!isNode) await locateMachine({ ...step, node: id.on }, context);
-  return { on: getHostShell(context, id.on), id };
+  return { hostShell: getHostShell(context, id.on), id };
 }
 
-export async function observeExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter & { readonly now: ExporterState }> {
-  const there = await locateExporter(step, context);
-  return { ...there, now: unwrapOrThrow(await readExporterState(there.on, there.id)) };
+export async function observeExporter(
+  step: MachineStep,
+  context: RunContext,
+): Promise<LocatedExporter & { readonly state: ExporterState }> {
+  const located = await locateExporter(step, context);
+  return { ...located, state: unwrapOrThrow(await readExporterState(located.hostShell, located.id)) };
 }

@@ -30,11 +30,15 @@ export function planExporterUndo(
   const isNew = context.state().steps.has(getSiblingStepId(step, 'install'));
   // A new exporter that Prometheus cannot reach still works, so it stays enabled.
   if (isNew && step.kind.endsWith(':scrape')) return undefined;
-  const word = isNew ? 'switch-off' : 'put-back';
+  const stepWord = isNew ? 'switch-off' : 'put-back';
   const why = isNew ? 'its service fails again and again' : 'it does not work with its new settings';
   return {
     steps: [
-      { ...createMachineStep('exporters', step.node, word, handlers[word], why), exporter, ...(guest === undefined ? {} : { guest }) },
+      {
+        ...createMachineStep('exporters', step.node, stepWord, handlers[stepWord], why),
+        exporter,
+        ...(guest === undefined ? {} : { guest }),
+      },
     ],
     undone: isNew
       ? `it stays installed, and is switched off; next: ${reason.next}`
@@ -50,24 +54,24 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
   traits: { ...exporterConfigStepTraits, awaited: 'its settings from before', restoresNode: true },
   pollMs: 2000,
   remember: (step, context) => Promise.resolve(getPreviousSettings(step, context) ?? {}),
-  run: async (step, remembered, context) => {
-    const before = remembered as PreviousExporterSettings;
-    const { on, id, now } = await observeExporter(step, context);
+  run: async (step, memo, context) => {
+    const before = memo as PreviousExporterSettings;
+    const { hostShell, id, state } = await observeExporter(step, context);
     const { kind } = id;
-    if ((now.defaults ?? '') !== before.defaults) await replaceFileOnHost(on, getExporterDefaultsPath(kind), before.defaults);
-    if (now.patience !== undefined && !before.hadPatience) {
-      await runOrThrow(on, removeFileCommand(getRestartDropInPath(kind)));
-      await runOrThrow(on, daemonReloadCommand);
+    if ((state.defaults ?? '') !== before.defaults) await replaceFileOnHost(hostShell, getExporterDefaultsPath(kind), before.defaults);
+    if (state.patience !== undefined && !before.hadPatience) {
+      await runOrThrow(hostShell, removeFileCommand(getRestartDropInPath(kind)));
+      await runOrThrow(hostShell, daemonReloadCommand);
     }
-    if (!before.started && now.service.starts === 'yes') await runOrThrow(on, exporterServiceCommand(kind, 'disable'));
-    if (before.ran && (now.service.is !== 'running' || !runsWithConfiguredFlags(before.defaults, now.commandLine)))
-      await restartExporter(on, id);
-    if (!before.ran) await stopExporter(on, id);
+    if (!before.started && state.service.starts === 'yes') await runOrThrow(hostShell, exporterServiceCommand(kind, 'disable'));
+    if (before.ran && (state.service.is !== 'running' || !runsWithConfiguredFlags(before.defaults, state.commandLine)))
+      await restartExporter(hostShell, id);
+    if (!before.ran) await stopExporter(hostShell, id);
   },
-  probe: async (step, remembered, context) => {
-    const { now } = await observeExporter(step, context);
-    const missing = findUnrestoredSetting(remembered as PreviousExporterSettings, now);
-    return missing === undefined ? { yes: true } : { yes: false, seen: missing, again: true };
+  probe: async (step, memo, context) => {
+    const { state } = await observeExporter(step, context);
+    const problem = findUnrestoredSetting(memo as PreviousExporterSettings, state);
+    return problem === undefined ? { yes: true } : { yes: false, seen: problem, again: true };
   },
   onTimeout: (step, seen) => {
     const { code, reason } = describeExporterTimeout(step, seen);
@@ -75,30 +79,30 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
   },
 };
 
-function findUnrestoredSetting(before: PreviousExporterSettings, now: ExporterState): string | undefined {
-  if ((now.defaults ?? '') !== before.defaults) return 'its settings are not those from before';
-  if (now.patience !== undefined && !before.hadPatience) return 'a file of ours is still there';
-  if (!before.ran) return now.service.is === 'down' ? undefined : 'its service is not switched off';
-  if (now.service.is !== 'running') return 'its service does not run';
-  return runsWithConfiguredFlags(before.defaults, now.commandLine) ? undefined : 'it runs with other settings than before';
+function findUnrestoredSetting(before: PreviousExporterSettings, state: ExporterState): string | undefined {
+  if ((state.defaults ?? '') !== before.defaults) return 'its settings are not those from before';
+  if (state.patience !== undefined && !before.hadPatience) return 'a file of ours is still there';
+  if (!before.ran) return state.service.is === 'down' ? undefined : 'its service is not switched off';
+  if (state.service.is !== 'running') return 'its service does not run';
+  return runsWithConfiguredFlags(before.defaults, state.commandLine) ? undefined : 'it runs with other settings than before';
 }
 
-async function stopExporter(on: LocatedExporter['on'], { kind }: LocatedExporter['id']): Promise<void> {
-  await runOrThrow(on, exporterServiceCommand(kind, 'stop'));
+async function stopExporter(hostShell: LocatedExporter['hostShell'], { kind }: LocatedExporter['id']): Promise<void> {
+  await runOrThrow(hostShell, exporterServiceCommand(kind, 'stop'));
   // Without the reset, systemd would keep listing the exporter as a failed unit.
-  await on.shell.run(on.host, exporterServiceCommand(kind, 'reset-failed'));
+  await hostShell.shell.run(hostShell.host, exporterServiceCommand(kind, 'reset-failed'));
 }
 
 export const disableExporterHandler: MachineStepHandler = {
   traits: { ...exporterConfigStepTraits, awaited: 'its service to be off', restoresNode: true },
   pollMs: 2000,
-  run: async (step, _remembered, context) => {
-    const { on, id } = await observeExporter(step, context);
-    await runOrThrow(on, exporterServiceCommand(id.kind, 'disable'));
-    await stopExporter(on, id);
+  run: async (step, _memo, context) => {
+    const { hostShell, id } = await observeExporter(step, context);
+    await runOrThrow(hostShell, exporterServiceCommand(id.kind, 'disable'));
+    await stopExporter(hostShell, id);
   },
-  probe: async (step, _remembered, context) => {
-    const { service } = (await observeExporter(step, context)).now;
+  probe: async (step, _memo, context) => {
+    const { service } = (await observeExporter(step, context)).state;
     return service.is === 'down' && service.starts !== 'yes' ? { yes: true } : { yes: false, seen: 'its service is not off', again: true };
   },
   onTimeout: restoreExporterSettingsHandler.onTimeout,

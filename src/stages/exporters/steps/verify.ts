@@ -28,10 +28,10 @@ const lastObservations = createPerRunState(() => new Map<string, { readonly what
 
 function measureUnchangedMs({ id }: MachineStep, what: string, context: RunContext): number {
   const nowMs = context.runtime.ports.clock.elapsed();
-  const seen = lastObservations(context);
-  const last = seen.get(id);
+  const observations = lastObservations(context);
+  const last = observations.get(id);
   if (last?.what === what) return nowMs - last.sinceMs;
-  seen.set(id, { what, sinceMs: nowMs });
+  observations.set(id, { what, sinceMs: nowMs });
   return 0;
 }
 
@@ -39,16 +39,16 @@ export const verifyExporterHandler: MachineStepHandler = {
   traits: { ...about, awaited: 'it to answer', usuallyS: 10 },
   pollMs: 2000,
   run: () => Promise.resolve(),
-  probe: async (step, _remembered, context) => {
-    const { on, id, now } = await observeExporter(step, context);
-    const missing = findExporterProblem(id, now);
-    const forMs = measureUnchangedMs(step, missing ?? '', context);
-    if (missing === undefined) return forMs >= stableForMs ? { yes: true } : { yes: false, seen: 'it answers, for a moment' };
+  probe: async (step, _memo, context) => {
+    const { hostShell, id, state } = await observeExporter(step, context);
+    const problem = findExporterProblem(id, state);
+    const unchangedMs = measureUnchangedMs(step, problem ?? '', context);
+    if (problem === undefined) return unchangedMs >= stableForMs ? { yes: true } : { yes: false, seen: 'it answers, for a moment' };
     // systemd does not restart a service in the `failed` state, so there is no point in waiting for one.
-    if (now.service.is !== 'failed' && forMs < giveUpAfterMs) return { yes: false, seen: missing };
+    if (state.service.is !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
     throw new PauseError('rejoin.deadline', {
       what: `${step.node} does not work`,
-      seen: `${missing}${await readLastLogLine(on, id, now)}`,
+      seen: `${problem}${await readLastLogLine(hostShell, id, state)}`,
       next: `on ${id.on}: journalctl -u ${getExporterPackageName(id.kind)}`,
     });
   },
@@ -64,9 +64,13 @@ export function describeExporterTimeout({ node, exporter }: MachineStep, seen: s
 const systemdNoisePattern = /^(prometheus-\S+\.service: |Started |Starting |Stopping |Stopped |Failed to start |-- )/;
 
 /** Returns the exporter's last log line as a suffix for a message, or an empty string if the exporter is running. */
-async function readLastLogLine(on: LocatedExporter['on'], { kind }: LocatedExporter['id'], { service }: ExporterState): Promise<string> {
+async function readLastLogLine(
+  hostShell: LocatedExporter['hostShell'],
+  { kind }: LocatedExporter['id'],
+  { service }: ExporterState,
+): Promise<string> {
   if (service.is === 'running') return '';
-  const log = await runQuery(on, unitLogQuery(getExporterPackageName(kind), 50));
+  const log = await runQuery(hostShell, unitLogQuery(getExporterPackageName(kind), 50));
   const last = log
     .split('\n')
     .filter((line) => line.trim() !== '' && !systemdNoisePattern.test(line))
@@ -78,34 +82,35 @@ export const verifyScrapeHandler: MachineStepHandler = {
   traits: { ...about, awaited: 'Prometheus to ask it', usuallyS: 60 },
   pollMs: 5000,
   remember: async (step, context) => {
-    const { id, now } = await observeExporter(step, context);
+    const { id, state } = await observeExporter(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     // A new scrape is recognized by a changed timestamp, so Prometheus's clock need not agree with ours.
     return {
-      before: 'all' in targets ? findTargetsOfExporter(getEndpoint(id, now, context), targets.all).map(({ lastScrape }) => lastScrape) : [],
+      before:
+        'all' in targets ? findTargetsOfExporter(getEndpoint(id, state, context), targets.all).map(({ lastScrape }) => lastScrape) : [],
     };
   },
   run: () => Promise.resolve(),
-  probe: async (step, remembered, context): Promise<StepProbeResult> => {
-    const { id, now } = await observeExporter(step, context);
+  probe: async (step, memo, context): Promise<StepProbeResult> => {
+    const { id, state } = await observeExporter(step, context);
     const targets = await readPrometheusTargets(context.runtime);
     if ('why' in targets) {
       if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, seen: targets.why };
       return succeedWithWarning(step, targets.why, 'check whether Prometheus runs, then: proxroll plan --stage exporters', context);
     }
-    const reached = getEndpoint(id, now, context);
-    const its = findTargetsOfExporter(reached, targets.all);
-    const before = remembered['before'] as readonly string[];
-    const since = its.filter(({ lastScrape, health }) => health !== 'unknown' && !before.includes(lastScrape));
-    const missing = findScrapeProblem(reached, its.length === 0 ? its : since);
-    if (missing === undefined) return { yes: true, detail: 'up in Prometheus' };
-    if (its.length === 0) return succeedWithWarning(step, missing.why, missing.lift ?? '', context);
-    if (since.length === 0) return { yes: false, seen: 'Prometheus has not asked it since' };
-    if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, seen: missing.why };
+    const endpoint = getEndpoint(id, state, context);
+    const ownTargets = findTargetsOfExporter(endpoint, targets.all);
+    const before = memo['before'] as readonly string[];
+    const scrapedSince = ownTargets.filter(({ lastScrape, health }) => health !== 'unknown' && !before.includes(lastScrape));
+    const problem = findScrapeProblem(endpoint, ownTargets.length === 0 ? ownTargets : scrapedSince);
+    if (problem === undefined) return { yes: true, detail: 'up in Prometheus' };
+    if (ownTargets.length === 0) return succeedWithWarning(step, problem.why, problem.lift ?? '', context);
+    if (scrapedSince.length === 0) return { yes: false, seen: 'Prometheus has not asked it since' };
+    if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, seen: problem.why };
     throw new PauseError('rejoin.deadline', {
       what: `${step.node} does not reach Prometheus`,
-      seen: missing.why,
-      next: missing.lift ?? '',
+      seen: problem.why,
+      next: problem.lift ?? '',
     });
   },
   onTimeout: (step, seen) => {
@@ -114,8 +119,8 @@ export const verifyScrapeHandler: MachineStepHandler = {
   },
 };
 
-function getEndpoint(id: LocatedExporter['id'], now: ExporterState, { runtime: site, hosts }: RunContext): ExporterEndpoint {
-  return getExporterEndpoint(id, now, getPrometheusConfig(site.config)?.server ?? '', hosts.own);
+function getEndpoint(id: LocatedExporter['id'], state: ExporterState, { runtime, hosts }: RunContext): ExporterEndpoint {
+  return getExporterEndpoint(id, state, getPrometheusConfig(runtime.config)?.server ?? '', hosts.own);
 }
 
 /** A problem on the Prometheus side is only a warning, because the exporter itself works. */

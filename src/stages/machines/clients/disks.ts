@@ -31,13 +31,13 @@ export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
       .slice(1)
       .map((text) => {
         const [, name = '', state = ''] = /^(\S+) : (\S+)/.exec(text) ?? [];
-        const [, wanted, there] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(text) ?? [];
-        const [, work, share] = /\b(check|resync|recovery|reshape)\s*=\s*(\S+)/.exec(text) ?? [];
+        const [, wanted, present] = /\[(\d+)\/(\d+)\] \[[U_]+\]/.exec(text) ?? [];
+        const [, work, progress] = /\b(check|resync|recovery|reshape)\s*=\s*(\S+)/.exec(text) ?? [];
         // A RAID 0 array has no disk counts, so it is complete whenever it is active.
         return {
           name,
-          isComplete: state === 'active' && wanted === there,
-          ...(work === undefined ? {} : { work: `${work} (${share ?? ''})` }),
+          isComplete: state === 'active' && wanted === present,
+          ...(work === undefined ? {} : { work: `${work} (${progress ?? ''})` }),
         };
       });
   },
@@ -51,13 +51,13 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
     const lines = nonEmptyLines(text);
     if (lines.length === 0) throw unparsableOutput(source, 'a mount', text);
     for (const line of lines) {
-      const [device = '', place = '', kind] = line.split(' ');
-      if (!place.startsWith('/')) throw unparsableOutput(source, 'a mount', line);
+      const [device = '', mountPoint = '', kind] = line.split(' ');
+      if (!mountPoint.startsWith('/')) throw unparsableOutput(source, 'a mount', line);
       // A file system appears once for every mounted subvolume.
       if (kind === 'btrfs' && !byDevice.has(device))
         byDevice.set(
           device,
-          place.replaceAll(/\\(\d{3})/g, (_whole, code: string) => String.fromCharCode(Number.parseInt(code, 8))),
+          mountPoint.replaceAll(/\\(\d{3})/g, (_whole, code: string) => String.fromCharCode(Number.parseInt(code, 8))),
         );
     }
     return [...byDevice.values()].sort();

@@ -97,7 +97,7 @@ export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
     }),
   ),
   (packages, source) => {
-    const server = packages.find((one) => one.Package === backupServerPackage);
+    const server = packages.find((entry) => entry.Package === backupServerPackage);
     const [, running] = /^running version: (\S+)/.exec(server?.ExtraInfo ?? '') ?? [];
     const installed = (server?.OldVersion ?? server?.Version)?.replace(/-[^-]*$/, '');
     if (running === undefined || installed === undefined) throw unparsableOutput(source, backupServerPackage, JSON.stringify(server));
@@ -124,10 +124,10 @@ const jobsSchema = z.array(
   z.object({ store: optionalField(z.string()), 'next-run': optionalField(lenientNumber), disable: optionalField(z.boolean()) }),
 );
 
-function scheduledJobsQuery(path: string, word: string): Query<readonly ScheduledServerJob[]> {
+function scheduledJobsQuery(path: string, jobType: string): Query<readonly ScheduledServerJob[]> {
   return jsonQuery(apiGetCommand(path), jobsSchema, (jobs) =>
     jobs.flatMap(({ store = '', disable, 'next-run': atS }) =>
-      atS === undefined || disable === true ? [] : [{ what: `${word} of ${store}`, atMs: atS * 1000 }],
+      atS === undefined || disable === true ? [] : [{ what: `${jobType} of ${store}`, atMs: atS * 1000 }],
     ),
   );
 }

@@ -22,10 +22,14 @@ interface PendingModules {
 async function readPendingModules(step: MachineStep, context: RunContext): Promise<PendingModules> {
   const before = getBaselineList(step, 'settings', context);
   const all = await runQuery(getHostShell(context, step.node), omvPendingModulesQuery);
-  const now = all.filter((part) => !omvNetworkModules.includes(part));
+  const applicable = all.filter((module) => !omvNetworkModules.includes(module));
   // If the list from before the upgrade is missing, any module may hold an administrator's changes.
-  const theirs = now.filter((part) => before?.includes(part) ?? true);
-  return { ours: now.filter((part) => !theirs.includes(part)), theirs, network: all.filter((part) => omvNetworkModules.includes(part)) };
+  const theirs = applicable.filter((module) => before?.includes(module) ?? true);
+  return {
+    ours: applicable.filter((module) => !theirs.includes(module)),
+    theirs,
+    network: all.filter((module) => omvNetworkModules.includes(module)),
+  };
 }
 
 export const applyOmvSettingsHandler = defineMachineStep(
@@ -39,16 +43,16 @@ export const applyOmvSettingsHandler = defineMachineStep(
     runsDetached: true,
   },
   {
-    run: async (step, _remembered, context) => {
+    run: async (step, _memo, context) => {
       const { ours } = await readPendingModules(step, context);
       if (ours.length > 0)
         await startSystemdJob(getHostShell(context, step.node), settingsUnitName(context.state().run), omvApplyModulesArgv(ours));
     },
-    probe: async (step, _remembered, context) => {
-      const [on, unit] = [getHostShell(context, step.node), settingsUnitName(context.state().run)];
-      const job = await readSystemdJobState(on, unit);
+    probe: async (step, _memo, context) => {
+      const [hostShell, unit] = [getHostShell(context, step.node), settingsUnitName(context.state().run)];
+      const job = await readSystemdJobState(hostShell, unit);
       if (job.kind === 'working') return jobStillRunningResult(unit, step.node);
-      if (job.kind !== 'absent') await removeSystemdJob(on, unit, job.kind);
+      if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
       const { ours, theirs, network } = await readPendingModules(step, context);
       if (job.kind === 'failed')
         throw new PauseError('upgrade.incomplete', {

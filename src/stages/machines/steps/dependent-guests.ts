@@ -14,7 +14,7 @@ import { getHostShell, getLocalShell, pauseOnTimeout, getStepElapsedMs, type Run
 import { revertTemporaryChanges } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRecoveryGate, recordGuestBaselines } from '../../../engine/safety/recovery-gate.ts';
 import { removeSystemdJob, readSystemdJobState } from '../../debian/systemd-job.ts';
-import { isGuestStopped as isDownOn, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
+import { isGuestStopped, requestGuestShutdown } from '../../os-patching/steps/guest-jobs.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 
 interface LocatedDependant extends DependentGuest {
@@ -23,16 +23,16 @@ interface LocatedDependant extends DependentGuest {
 }
 
 async function locateDependants({ dependants = [] }: MachineStep, context: RunContext): Promise<readonly LocatedDependant[]> {
-  const places = new Map((await runQuery(getLocalShell(context), guestLocationsQuery)).map(({ vmid, node }) => [vmid, node]));
-  const found = dependants.map(async (guest): Promise<readonly LocatedDependant[]> => {
-    const node = places.get(guest.vmid);
-    return node === undefined ? [] : [{ ...guest, node, isDown: await isDownOn(getHostShell(context, node), guest) }];
+  const nodesByVmid = new Map((await runQuery(getLocalShell(context), guestLocationsQuery)).map(({ vmid, node }) => [vmid, node]));
+  const located = dependants.map(async (guest): Promise<readonly LocatedDependant[]> => {
+    const node = nodesByVmid.get(guest.vmid);
+    return node === undefined ? [] : [{ ...guest, node, isDown: await isGuestStopped(getHostShell(context, node), guest) }];
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(located)).flat();
 }
 
 function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly Extract<TemporaryChange, { kind: 'guest-stopped' }>[] {
-  return context.state().loans.flatMap((loan) => (loan.kind === 'guest-stopped' && loan.sake === node ? [loan] : []));
+  return context.state().loans.flatMap((change) => (change.kind === 'guest-stopped' && change.sake === node ? [change] : []));
 }
 
 /** The wait for a slow guest is limited, because the other guests are already down. */
@@ -41,7 +41,7 @@ const maxShutdownWaitMs = 10 * 60_000;
 export const shutDownDependentGuestsHandler = defineMachineStep(
   { deadlineKeys: ['guest'], attempts: 'other', awaited: 'guests with disks there to shut down', usuallyS: 30, work: 'moving guests away' },
   {
-    run: async (step, _remembered, context) => {
+    run: async (step, _memo, context) => {
       const { run } = context.state();
       const vmids = new Set(step.dependants?.map(({ vmid }) => vmid));
       await recordGuestBaselines(
@@ -51,18 +51,19 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       );
       for (const { kind, vmid, title, node, isDown } of await locateDependants(step, context)) {
         if (isDown) continue;
-        const loan: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
-        if (!listStoppedGuests(step, context).some((other) => other.vmid === vmid)) await context.record({ type: 'loan.taken', loan });
+        const change: TemporaryChange = { kind: 'guest-stopped', vmid, guest: kind, title, home: node, sake: step.node };
+        if (!listStoppedGuests(step, context).some((other) => other.vmid === vmid))
+          await context.record({ type: 'loan.taken', loan: change });
         await requestGuestShutdown(getHostShell(context, node), guestUnitName(vmid, run, 0), { kind, vmid });
       }
     },
-    probe: async (step, _remembered, context) => {
+    probe: async (step, _memo, context) => {
       const guests = await locateDependants(step, context);
       let hasEnded = false;
       let isLate = false;
       for (const { vmid, title, node, isDown } of guests) {
-        const [on, unit] = [getHostShell(context, node), guestUnitName(vmid, context.state().run, 0)];
-        const job = await readSystemdJobState(on, unit);
+        const [hostShell, unit] = [getHostShell(context, node), guestUnitName(vmid, context.state().run, 0)];
+        const job = await readSystemdJobState(hostShell, unit);
         if (job.kind === 'working') return { yes: false, seen: `${title} shuts down` };
         const neverAsked = job.kind === 'failed' && failedBeforeReachingGuest(job.log);
         // `qm` or `pct` has stopped waiting, but the guest may still be shutting down.
@@ -70,11 +71,11 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
           isLate = true;
           continue;
         }
-        if (job.kind !== 'absent') await removeSystemdJob(on, unit, job.kind);
+        if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
         hasEnded ||= job.kind === 'succeeded';
         if (job.kind !== 'failed' || isDown) continue;
-        const loan = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
-        if (neverAsked && loan !== undefined) await context.record({ type: 'loan.returned', loan, detail: 'it runs on' });
+        const change = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
+        if (neverAsked && change !== undefined) await context.record({ type: 'loan.returned', loan: change, detail: 'it runs on' });
         throw new PauseError('check.blocked', {
           what: `${title} does not shut down, so ${step.node} was left as it is`,
           seen: job.cause,
@@ -105,11 +106,11 @@ export const startDependentGuestsHandler = defineMachineStep(
     restoresNode: true,
   },
   {
-    run: async (step, _remembered, context) => {
+    run: async (step, _memo, context) => {
       await revertTemporaryChanges(listStoppedGuests(step, context), context);
       await waitForRecoveryGate(step.node, context);
     },
-    probe: (step, _remembered, context) => {
+    probe: (step, _memo, context) => {
       const down = listStoppedGuests(step, context).map(({ title }) => title);
       return Promise.resolve({ yes: true, ...(down.length === 0 ? {} : { detail: `${down.join(', ')} is still down` }) });
     },

@@ -20,7 +20,7 @@ import { pauseOnBusyServer, formatServerActivities, listServerActivities } from 
 type OfflineChange = Extract<TemporaryChange, { kind: 'closed' }>;
 
 function findOfflineChange({ node }: MachineStep, context: RunContext): OfflineChange | undefined {
-  return context.state().loans.find((loan): loan is OfflineChange => loan.kind === 'closed' && loan.node === node);
+  return context.state().loans.find((change): change is OfflineChange => change.kind === 'closed' && change.node === node);
 }
 
 async function readServices(step: MachineStep, context: RunContext) {
@@ -32,16 +32,16 @@ const stepTraits = { attempts: 'other', usuallyS: 5, work: 'settings of the clus
 export const bringServerOnlineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['maintenance'], awaited: 'it to be online again', restoresNode: true },
   {
-    run: async (step, _remembered, context) => {
+    run: async (step, _memo, context) => {
       const server = getServerDriver(step, context);
-      for (const part of (await readServices(step, context)).offline)
-        await runOrThrow(getHostShell(context, step.node), server.bringOnline(part));
+      for (const service of (await readServices(step, context)).offline)
+        await runOrThrow(getHostShell(context, step.node), server.bringOnline(service));
     },
-    probe: async (step, _remembered, context) => {
+    probe: async (step, _memo, context) => {
       const { offline } = await readServices(step, context);
       if (offline.length > 0) return { yes: false, seen: `${offline.join(', ')} is still offline`, again: true };
-      const loan = findOfflineChange(step, context);
-      if (loan !== undefined) await context.record({ type: 'loan.returned', loan });
+      const change = findOfflineChange(step, context);
+      if (change !== undefined) await context.record({ type: 'loan.returned', loan: change });
       return { yes: true };
     },
     onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} is still offline`, 'bring it online by hand; proxroll loans says how'),
@@ -53,7 +53,7 @@ const pollMs = 5000;
 export const takeServerOfflineHandler = defineMachineStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the last clients to finish' },
   {
-    run: async (step, _remembered, context) => {
+    run: async (step, _memo, context) => {
       const server = getServerDriver(step, context);
       const { online } = await readServices(step, context);
       if (online.length === 0) return;
@@ -68,13 +68,13 @@ export const takeServerOfflineHandler = defineMachineStep(
           node: step.node,
           doors,
           text: server.describeOffline(doors, step.node),
-          byHand: doors.map((part) => server.bringOnline(part).argv.join(' ')).join('; '),
+          byHand: doors.map((service) => server.bringOnline(service).argv.join(' ')).join('; '),
           back: { ...back, id: `put-back/${step.node}/open`, ...(step.guest === undefined ? {} : { guest: step.guest }) },
         },
       });
-      for (const part of online) await runOrThrow(getHostShell(context, step.node), server.takeOffline(part, context.state().run));
+      for (const service of online) await runOrThrow(getHostShell(context, step.node), server.takeOffline(service, context.state().run));
     },
-    probe: async (step, _remembered, context) => {
+    probe: async (step, _memo, context) => {
       const { online } = await readServices(step, context);
       if (online.length > 0) return { yes: false, seen: `${online.join(', ')} is still online`, again: true };
       const seen = await describeActivity(step, context);
@@ -86,8 +86,8 @@ export const takeServerOfflineHandler = defineMachineStep(
 );
 
 async function describeActivity(step: MachineStep, context: RunContext): Promise<string | undefined> {
-  const users = await listServerActivities(step, context);
-  return users.length === 0 ? undefined : formatServerActivities(users);
+  const activities = await listServerActivities(step, context);
+  return activities.length === 0 ? undefined : formatServerActivities(activities);
 }
 
 /**
@@ -97,10 +97,10 @@ async function describeActivity(step: MachineStep, context: RunContext): Promise
 export function withServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {
     ...inner,
-    run: async (step, remembered, context) => {
+    run: async (step, memo, context) => {
       const wasOffline = context.state().steps.get(getSiblingStepId(step, 'close'))?.status === 'done';
       if (wasOffline) await queryBeforeChanges(takeOfflineAgain(step, context));
-      await inner.run(step, remembered, context);
+      await inner.run(step, memo, context);
     },
   };
 }
@@ -108,8 +108,8 @@ export function withServerOffline(inner: MachineStepHandler): MachineStepHandler
 async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise<void> {
   await takeServerOfflineHandler.run(step, {}, context);
   await waitUntilClear(step, context, async () => {
-    const found = await takeServerOfflineHandler.probe(step, {}, context);
-    return found.yes ? undefined : found.seen;
+    const result = await takeServerOfflineHandler.probe(step, {}, context);
+    return result.yes ? undefined : result.seen;
   });
 }
 
@@ -118,11 +118,11 @@ async function takeOfflineAgain(step: MachineStep, context: RunContext): Promise
  * @throws PauseError after `deadlines.drain`.
  * @throws ProcessStoppedError
  */
-async function waitUntilClear(step: MachineStep, context: RunContext, missing: () => Promise<string | undefined>): Promise<void> {
+async function waitUntilClear(step: MachineStep, context: RunContext, findBlocker: () => Promise<string | undefined>): Promise<void> {
   const { clock } = context.runtime.ports;
   const untilMs = clock.elapsed() + context.runtime.config.deadlines.drain * 60_000;
   for (;;) {
-    const seen = await missing();
+    const seen = await findBlocker();
     if (seen === undefined) return;
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     const { code, reason } = takeServerOfflineHandler.onTimeout(step, seen);

@@ -15,7 +15,7 @@ const firstIdleObservations = createPerRunState(() => new Map<string, ServerUsag
 
 /** Estimates an upper limit for the machine's turn. 19 of 20 steps take less than twice their usual time. */
 function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
-  const { steps = [] } = context.state().plan?.machines?.find((track) => track.node === node) ?? {};
+  const { steps = [] } = context.state().plan?.machines?.find((planned) => planned.node === node) ?? {};
   return steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
 }
 
@@ -31,22 +31,22 @@ export async function listServerActivities(step: MachineStep, context: RunContex
 type UsageWithSchedule = ServerUsage & Pick<GuestBackupActivity, 'next'>;
 
 async function readUsage(step: MachineStep, context: RunContext): Promise<UsageWithSchedule> {
-  const busy = await getServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
+  const usage = await getServerDriver(step, context).readUsage(getHostShell(context, step.node), context.runtime.ports.clock.now());
   const { running, next } = await readGuestBackupActivity(step, context);
   // The cluster's backup tasks are only a fallback, because a backup server reports the same tasks in more detail.
-  return { ...busy, activities: busy.activities.length > 0 ? busy.activities : running.map((text) => ({ text })), next };
+  return { ...usage, activities: usage.activities.length > 0 ? usage.activities : running.map((text) => ({ text })), next };
 }
 
 /** Traffic from the nodes is ignored if dependent guests will be shut down, because those guests keep writing until then. */
-function ignoreDependentGuests(busy: UsageWithSchedule, { dependants }: MachineStep, context: RunContext): UsageWithSchedule {
-  if (dependants === undefined) return busy;
+function ignoreDependentGuests(usage: UsageWithSchedule, { dependants }: MachineStep, context: RunContext): UsageWithSchedule {
+  if (dependants === undefined) return usage;
   const nodes = context.getClusterState().nodes.map(({ address }) => address);
-  const { written: _, ...rest } = busy;
-  return { ...rest, activities: busy.activities.filter(({ from }) => from === undefined || !nodes.includes(from)) };
+  const { written: _, ...rest } = usage;
+  return { ...rest, activities: usage.activities.filter(({ from }) => from === undefined || !nodes.includes(from)) };
 }
 
-export function formatServerActivities(users: readonly string[]): string {
-  return `${users.slice(0, 3).join('; ')}${users.length > 3 ? `; ${users.length - 3} more` : ''}`;
+export function formatServerActivities(activities: readonly string[]): string {
+  return `${activities.slice(0, 3).join('; ')}${activities.length > 3 ? `; ${activities.length - 3} more` : ''}`;
 }
 
 export const pauseOnBusyServer = pauseOnTimeout(
@@ -59,28 +59,28 @@ export const waitUntilIdleHandler = defineMachineStep(
   { deadlineKeys: ['drain'], attempts: 'other', awaited: 'backups and clients to finish', usuallyS: 65, work: 'settings of the cluster' },
   {
     run: () => Promise.resolve(),
-    probe: async (step, _remembered, context) => {
+    probe: async (step, _memo, context) => {
       const { clock } = context.runtime.ports;
-      const looks = firstIdleObservations(context);
-      const now = ignoreDependentGuests(await readUsage(step, context), step, context);
-      const first = looks.get(step.id);
-      looks.set(step.id, { ...now, atMs: clock.elapsed() });
-      if (now.activities.length > 0) {
-        looks.delete(step.id);
-        return { yes: false, seen: formatServerActivities(now.activities.map(({ text }) => text)) };
+      const observations = firstIdleObservations(context);
+      const usage = ignoreDependentGuests(await readUsage(step, context), step, context);
+      const first = observations.get(step.id);
+      observations.set(step.id, { ...usage, atMs: clock.elapsed() });
+      if (usage.activities.length > 0) {
+        observations.delete(step.id);
+        return { yes: false, seen: formatServerActivities(usage.activities.map(({ text }) => text)) };
       }
       if (first === undefined) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs };
-      if (first.written !== now.written) {
-        const clients = new Set([...(first.clients ?? []), ...(now.clients ?? [])]);
+      if (first.written !== usage.written) {
+        const clients = new Set([...(first.clients ?? []), ...(usage.clients ?? [])]);
         return { yes: false, seen: `${[...clients].join(', ') || 'a client'} writes over NFS`, afterMs: idleIntervalMs };
       }
-      looks.set(step.id, first);
+      observations.set(step.id, first);
       const idleMs = clock.elapsed() - first.atMs;
       if (idleMs < idleIntervalMs) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs - idleMs };
-      const soonMs = estimateTurnMs(step, context);
-      const next = [...(await getServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...now.next]
+      const turnMs = estimateTurnMs(step, context);
+      const next = [...(await getServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
         .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
-        .find(({ inMs }) => inMs > 0 && inMs < soonMs);
+        .find(({ inMs }) => inMs > 0 && inMs < turnMs);
       return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} begins in ${formatDuration(next.inMs)}` };
     },
     pollMs: 5000,

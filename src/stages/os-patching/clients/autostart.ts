@@ -31,12 +31,12 @@ export const mountedAtBootQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/fstab'),
   (text, source) =>
     nonEmptyLines(text).flatMap((line) => {
-      const [, place = '', kind, options = ''] = line.trim().split(/\s+/);
+      const [, location = '', kind, options = ''] = line.trim().split(/\s+/);
       if (line.trim().startsWith('#')) return [];
-      if (kind === undefined || !/^(\/|(none|swap|-)$)/.test(place)) throw unparsableOutput(source, 'a line of fstab', line);
-      if (!place.startsWith('/')) return [];
+      if (kind === undefined || !/^(\/|(none|swap|-)$)/.test(location)) throw unparsableOutput(source, 'a line of fstab', line);
+      if (!location.startsWith('/')) return [];
       const has = (option: string) => options.split(',').includes(option);
-      return has('noauto') || has('x-systemd.automount') || (has('nofail') && networkFileSystemPattern.test(kind)) ? [] : [place];
+      return has('noauto') || has('x-systemd.automount') || (has('nofail') && networkFileSystemPattern.test(kind)) ? [] : [location];
     }),
 );
 
@@ -97,14 +97,14 @@ export interface AutostartFacts {
 }
 
 /** Returns the items as keys made by `buildAutostartKey`. */
-export function listAutostartedItems({ enabled, listeners, owners, ...own }: AutostartFacts): readonly string[] {
+export function listAutostartedItems({ enabled, listeners, owners, ...facts }: AutostartFacts): readonly string[] {
   const byPid = new Map(owners.map((owner) => [owner.pid, owner]));
   const ports = listeners.filter(({ pids = [] }) => pids.some((pid) => isAutostartedPort(byPid.get(pid), enabled)));
-  const mounts = own.mounts.filter((place) => place === '/' || own.mountedAtBoot.includes(place));
-  const containers = own.containers.filter((name) => own.restarted.includes(name) || (own.isSwarmAlone && isSwarmTask(name)));
+  const mounts = facts.mounts.filter((location) => location === '/' || facts.mountedAtBoot.includes(location));
+  const containers = facts.containers.filter((name) => facts.restarted.includes(name) || (facts.isSwarmAlone && isSwarmTask(name)));
   return [
     ...ports.map(({ place }) => buildAutostartKey('ports', place)),
-    ...mounts.map((place) => buildAutostartKey('mounts', place)),
+    ...mounts.map((location) => buildAutostartKey('mounts', location)),
     ...new Set(containers.map((name) => buildAutostartKey('containers', getContainerServiceName(name)))),
   ];
 }

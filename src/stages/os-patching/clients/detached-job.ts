@@ -40,10 +40,10 @@ export function detachedJobStateQuery(name: string): Query<DetachedJobState> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', detachedJobStateScript, 'proxroll', getJobFolder(name)),
     (text, source) => {
-      const [, word, code] = /^(absent|working|ended)(?: (\d+))?$/m.exec(text) ?? [];
-      if (word === 'ended' && code !== undefined) return { kind: 'ended', exitCode: Number(code) };
-      if (word !== 'absent' && word !== 'working') throw unparsableOutput(source, 'the job', text);
-      return { kind: word };
+      const [, status, code] = /^(absent|working|ended)(?: (\d+))?$/m.exec(text) ?? [];
+      if (status === 'ended' && code !== undefined) return { kind: 'ended', exitCode: Number(code) };
+      if (status !== 'absent' && status !== 'working') throw unparsableOutput(source, 'the job', text);
+      return { kind: status };
     },
   );
 }

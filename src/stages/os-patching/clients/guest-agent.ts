@@ -14,10 +14,10 @@ export const guestAgentPackage = 'qemu-guest-agent';
 
 export const guestAgentInstalledQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-d', '/usr/sbin/qemu-ga'),
-  (answer, source, fail) => {
-    if (isFileNotFound(answer)) return false;
-    if (answer.exitCode !== 0) throw fail();
-    if (answer.stdout.trim() !== '/usr/sbin/qemu-ga') throw unparsableOutput(source, 'a path', answer.stdout);
+  (result, source, fail) => {
+    if (isFileNotFound(result)) return false;
+    if (result.exitCode !== 0) throw fail();
+    if (result.stdout.trim() !== '/usr/sbin/qemu-ga') throw unparsableOutput(source, 'a path', result.stdout);
     return true;
   },
 );
@@ -42,6 +42,6 @@ export function guestAgentSettingQuery(vmid: number): Query<string | undefined> 
 }
 
 /** The option takes effect only after the VM is shut down and started. Source: the recording `qm-set-agent-running`. */
-export async function setGuestAgentOption(on: HostShell, vmid: number, value: string): Promise<void> {
-  await runOrThrow(on, mutatingCommand(commandTimeoutsMs.guestTool, 'qm', 'set', `${vmid}`, '--agent', assertNotOption(value)));
+export async function setGuestAgentOption(hostShell: HostShell, vmid: number, value: string): Promise<void> {
+  await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.guestTool, 'qm', 'set', `${vmid}`, '--agent', assertNotOption(value)));
 }

@@ -9,8 +9,8 @@ export const openrcStartedServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/run/openrc/started'),
   (text, source) => {
     const names = nonEmptyLines(text);
-    const odd = names.find((name) => !/^[\w.@+-]+$/.test(name));
-    if (odd !== undefined) throw unparsableOutput(source, 'a service', odd);
+    const invalid = names.find((name) => !/^[\w.@+-]+$/.test(name));
+    if (invalid !== undefined) throw unparsableOutput(source, 'a service', invalid);
     return [...names].sort();
   },
 );
@@ -20,8 +20,8 @@ export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-1', '/etc/runlevels/sysinit', '/etc/runlevels/boot', '/etc/runlevels/default'),
   (text, source) => {
     const names = nonEmptyLines(text).filter((line) => !line.endsWith(':'));
-    const odd = names.find((name) => !/^[\w.@+-]+$/.test(name));
-    if (odd !== undefined || names.length === 0) throw unparsableOutput(source, 'a service', odd);
+    const invalid = names.find((name) => !/^[\w.@+-]+$/.test(name));
+    if (invalid !== undefined || names.length === 0) throw unparsableOutput(source, 'a service', invalid);
     return names;
   },
 );
@@ -30,14 +30,14 @@ export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
 export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'netstat', '-l', '-t', '-n'),
   (text, source) => {
-    const [first = '', heads = '', ...rows] = nonEmptyLines(text);
-    if (!first.startsWith('Active Internet connections') || !heads.startsWith('Proto '))
+    const [first = '', headings = '', ...rows] = nonEmptyLines(text);
+    if (!first.startsWith('Active Internet connections') || !headings.startsWith('Proto '))
       throw unparsableOutput(source, 'the heading', text);
-    const places = rows.map((row) => {
-      const [place] = matchOrThrow(row, /^tcp6?\s+\d+\s+\d+\s+(\S+:\d+)\s+\S+\s+LISTEN\s*$/, 'a port', source);
-      return place;
+    const sockets = rows.map((row) => {
+      const [socket] = matchOrThrow(row, /^tcp6?\s+\d+\s+\d+\s+(\S+:\d+)\s+\S+\s+LISTEN\s*$/, 'a port', source);
+      return socket;
     });
-    return [...new Set(places)].sort().map((place) => ({ place }));
+    return [...new Set(sockets)].sort().map((socket) => ({ place: socket }));
   },
 );
 

@@ -79,18 +79,18 @@ export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 't
 /** Once a package script has failed, apk exits with 1 and prints an error count on every later call, so that alone is not a failure. */
 export const apkSimulationQuery: Query<PackageSet> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', 'upgrade'),
-  (answer, source, fail) => {
-    const lines = nonEmptyLines(answer.stdout);
-    const isWhole = /^(OK: |\d+ errors?; )/.test(lines.at(-1) ?? '');
-    if (answer.exitCode > 1 || (answer.exitCode === 1 && !isWhole)) throw fail();
-    if (!isWhole) throw unparsableOutput(source, 'its last line', answer.stdout);
+  (result, source, fail) => {
+    const lines = nonEmptyLines(result.stdout);
+    const isComplete = /^(OK: |\d+ errors?; )/.test(lines.at(-1) ?? '');
+    if (result.exitCode > 1 || (result.exitCode === 1 && !isComplete)) throw fail();
+    if (!isComplete) throw unparsableOutput(source, 'its last line', result.stdout);
     const changes: PackageChange[] = [];
     const removals: string[] = [];
     for (const line of lines.slice(0, -1)) {
       const [, verb = '', name = '', from, to = ''] = /^\(\d+\/\d+\) (\w+) (\S+) \((?:(\S+) -> )?(\S+)\)$/.exec(line) ?? [];
-      const found = { name, ...(from === undefined ? {} : { from }), to, origin: 'apk' };
+      const change = { name, ...(from === undefined ? {} : { from }), to, origin: 'apk' };
       if (verb === 'Purging' && isValidPackageName(name)) removals.push(name);
-      else if (/^(Upgrading|Installing|Downgrading)$/.test(verb) && isValidPackageChange(found)) changes.push(found);
+      else if (/^(Upgrading|Installing|Downgrading)$/.test(verb) && isValidPackageChange(change)) changes.push(change);
       else if (!/^(Reinstalling|Replacing)$/.test(verb) && !line.startsWith('WARNING: ')) throw unparsableOutput(source, 'a package', line);
     }
     return { changes, removals, keptBack: [] };
@@ -108,26 +108,26 @@ export function apkUpgradeArgv(): Argv {
 /** pacman exits with 1 both when there are no updates and when it has no package lists. Ignored packages are not counted. */
 export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'pacman', '-Qu'),
-  (answer, source, fail) => {
-    if (answer.exitCode === 1 && `${answer.stdout}${answer.stderr}` === '') return 0;
-    if (answer.exitCode !== 0) throw fail();
-    if (answer.stdout === '') throw unparsableOutput(source, 'a package', answer.stdout);
-    return countUpdateLines(answer.stdout, source, /^\S+ \S+ -> \S+( \[ignored\])?$/, (line) => !line.endsWith(']'));
+  (result, source, fail) => {
+    if (result.exitCode === 1 && `${result.stdout}${result.stderr}` === '') return 0;
+    if (result.exitCode !== 0) throw fail();
+    if (result.stdout === '') throw unparsableOutput(source, 'a package', result.stdout);
+    return countUpdateLines(result.stdout, source, /^\S+ \S+ -> \S+( \[ignored\])?$/, (line) => !line.endsWith(']'));
   },
 );
 
 /** zypper prints nothing if there are no updates. */
 export const zypperUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'zypper', '-q', 'lu'),
-  (answer, source, fail) => {
-    if (answer.exitCode !== 0) throw fail();
-    return countUpdateLines(answer.stdout, source, /^(S |--|v ).*[|+]/, (line) => line.startsWith('v '));
+  (result, source, fail) => {
+    if (result.exitCode !== 0) throw fail();
+    return countUpdateLines(result.stdout, source, /^(S |--|v ).*[|+]/, (line) => line.startsWith('v '));
   },
 );
 
-function countUpdateLines(text: string, source: OutputOrigin, known: RegExp, waits: (line: string) => boolean): number {
+function countUpdateLines(text: string, source: OutputOrigin, linePattern: RegExp, isPending: (line: string) => boolean): number {
   const lines = nonEmptyLines(text);
-  const strange = lines.find((line) => !known.test(line));
-  if (strange !== undefined) throw unparsableOutput(source, 'a package', strange);
-  return lines.filter(waits).length;
+  const unexpected = lines.find((line) => !linePattern.test(line));
+  if (unexpected !== undefined) throw unparsableOutput(source, 'a package', unexpected);
+  return lines.filter(isPending).length;
 }

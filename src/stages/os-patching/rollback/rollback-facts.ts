@@ -61,11 +61,11 @@ export function describeKeptSnapshot(step: MachineStep, context: RunContext): re
   if (name === undefined || getShortStepKind(step.kind) === 'drop-snapshot') return [];
   // The guest has no known node if it was deleted while the run was paused.
   if (context.hosts.get(step.node).through === undefined) return [];
-  const { on, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getGuestNodeShell(step, context);
   const commands = [`${getGuestCliTool(guest.kind)} rollback ${guest.vmid} ${name}`, `${getGuestCliTool(guest.kind)} start ${guest.vmid}`];
   // HA has to ignore the guest during the rollback, or it would start it.
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
-  const back = `on ${on.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
+  const back = `on ${hostShell.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
   return [
     `its snapshot ${name} is kept (${describeAge(step, name, context)}); back to it, without what was written since: ${back}`,
     `to delete it: ${formatDeleteSnapshotCommand(guest, name)}`,

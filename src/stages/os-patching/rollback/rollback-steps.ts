@@ -51,23 +51,23 @@ export function planGuestRollback(
 ): UndoPlan | undefined {
   const { node, guest } = step;
   if (guest === undefined || getTurnSnapshotName(step, context) === undefined) return undefined;
-  const next = (word: keyof typeof handlers, why: string) => ({
-    ...createMachineStep(getStepStageName(step), node, word, handlers[word], why),
+  const buildStep = (stepWord: keyof typeof handlers, why: string) => ({
+    ...createMachineStep(getStepStageName(step), node, stepWord, handlers[stepWord], why),
     guest,
   });
-  const drop = next('drop-snapshot', 'it is not needed any more');
+  const drop = buildStep('drop-snapshot', 'it is not needed any more');
   if (upgradeWords.includes(getShortStepKind(step.kind)) && untouchedPauseCodes.includes(code))
     return { steps: [drop], undone: `nothing was changed in it; next: ${reason.next}` };
-  const statusOf = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
-  const hasUpgradeStarted = upgradeWords.some((word) => statusOf(word) !== 'waiting');
-  const failure = { code, hasUpgradeStarted, isVerified: statusOf('prove') === 'done' };
+  const getStatus = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
+  const hasUpgradeStarted = upgradeWords.some((word) => getStatus(word) !== 'waiting');
+  const failure = { code, hasUpgradeStarted, isVerified: getStatus('prove') === 'done' };
   if (!consultRollbackGate(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
   return {
     steps: [
-      next('shut-down', 'it goes back to its snapshot'),
-      next('roll-back', 'it does not run as before'),
-      next('start', 'it ran before'),
-      next('prove', 'checking that everything runs as before'),
+      buildStep('shut-down', 'it goes back to its snapshot'),
+      buildStep('roll-back', 'it does not run as before'),
+      buildStep('start', 'it ran before'),
+      buildStep('prove', 'checking that everything runs as before'),
       drop,
     ],
     undone: `it is back at its snapshot from before, and runs as it did then; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
@@ -92,15 +92,15 @@ async function saveGuestJournal({ node }: MachineStep, context: RunContext): Pro
 export const shutDownForRollbackHandler = defineGuestJobStep(
   { ...stepTraits, awaited: 'its shutdown' },
   {
-    run: async (step, { on, guest, unit }, context) => {
+    run: async (step, { hostShell, guest, unit }, context) => {
       await saveGuestJournal(step, context);
       assertRollbackAllowed(step, context);
       // The temporary change is recorded first, so that an interrupted run still knows that it stopped the guest.
-      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, on.host.name) });
-      if (!(await isGuestStopped(on, guest))) await requestGuestShutdown(on, unit, guest);
+      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, hostShell.host.name) });
+      if (!(await isGuestStopped(hostShell, guest))) await requestGuestShutdown(hostShell, unit, guest);
     },
-    satisfied: async (_step, { on, guest, job }) => {
-      if (await isGuestStopped(on, guest)) return { yes: true };
+    satisfied: async (_step, { hostShell, guest, job }) => {
+      if (await isGuestStopped(hostShell, guest)) return { yes: true };
       // The request never reached the guest, for example because a backup holds its lock, so it is retried.
       if (job.kind === 'failed' && failedBeforeReachingGuest(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
       // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
@@ -112,21 +112,21 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
 );
 
 /** Detects that the node lost power after the rollback was requested and then started the guest at boot. */
-async function hasStartedSince(step: MachineStep, { on, guest }: GuestJobOnNode, context: RunContext): Promise<boolean> {
-  const upS = await readGuestUptimeS(on, guest);
+async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobOnNode, context: RunContext): Promise<boolean> {
+  const upS = await readGuestUptimeS(hostShell, guest);
   return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
 }
 
 export const rollBackGuestHandler = defineGuestJobStep(
   { ...stepTraits, awaited: 'its disks to be as before' },
   {
-    run: async (step, { on, unit, guest }, context) => {
+    run: async (step, { hostShell, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
       // The guest may still be running, in which case the rollback stops it.
-      const loan = buildGuestStoppedChange(step, on.host.name);
-      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(loan)))
-        await context.record({ type: 'loan.taken', loan });
-      await startSystemdJob(on, unit, rollBackSnapshotArgv(guest, getTurnSnapshotName(step, context) ?? ''));
+      const change = buildGuestStoppedChange(step, hostShell.host.name);
+      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
+        await context.record({ type: 'loan.taken', loan: change });
+      await startSystemdJob(hostShell, unit, rollBackSnapshotArgv(guest, getTurnSnapshotName(step, context) ?? ''));
     },
     satisfied: async (step, tool, context) => {
       assertGuestJobNotFailed(tool, 'rejoin.deadline', {
@@ -149,15 +149,15 @@ export const rollBackGuestHandler = defineGuestJobStep(
 export const startAfterRollbackHandler = defineGuestJobStep(
   { ...stepTraits, awaited: 'its start' },
   {
-    run: async (_step, { on, guest, unit }) => {
-      if (await isGuestStopped(on, guest)) await requestGuestStart(on, unit, guest);
+    run: async (_step, { hostShell, guest, unit }) => {
+      if (await isGuestStopped(hostShell, guest)) await requestGuestStart(hostShell, unit, guest);
     },
     satisfied: async (step, tool, context) => {
-      const { on, guest } = tool;
+      const { hostShell, guest } = tool;
       assertGuestJobNotFailed(tool, 'rejoin.deadline', { what: `${step.node} does not start`, next: 'see its tasks in Proxmox VE' });
-      if (await isGuestStopped(on, guest)) return { yes: false, seen: 'it is down', again: true };
-      await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, on.host.name) });
-      return { yes: true, detail: `on ${on.host.name}` };
+      if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'it is down', again: true };
+      await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name) });
+      return { yes: true, detail: `on ${hostShell.host.name}` };
     },
     onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} has not started`, 'look at its console'),
   },

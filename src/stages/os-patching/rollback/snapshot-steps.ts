@@ -19,8 +19,8 @@ import { startSystemdJob } from '../../debian/systemd-job.ts';
 import { repairInterruptedSnapshot, defineGuestJobStep, assertGuestJobNotFailed, type GuestJobOnNode } from '../steps/guest-jobs.ts';
 
 /** Lists the snapshots that any run has taken of the guest, oldest first. */
-async function listProxrollSnapshots({ on, guest }: GuestJobOnNode): Promise<readonly string[]> {
-  return (await runQuery(on, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
+async function listProxrollSnapshots({ hostShell, guest }: GuestJobOnNode): Promise<readonly string[]> {
+  return (await runQuery(hostShell, guestSnapshotsQuery(guest))).filter(isProxrollSnapshot);
 }
 
 export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobOnNode['guest'], name: string): string {
@@ -36,12 +36,12 @@ export const takeSnapshotHandler = defineGuestJobStep(
     remember: async ({ guest }, context) => {
       const { resources } = await readHaState(getLocalShell(context));
       const sid = guest === undefined ? '' : getHaServiceId(guest);
-      return { managed: resources.some((one) => one.sid === sid && one.requested !== 'ignored') };
+      return { managed: resources.some((resource) => resource.sid === sid && resource.requested !== 'ignored') };
     },
     run: async (_step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
       if (!(await listProxrollSnapshots(tool)).includes(name))
-        await startSystemdJob(tool.on, tool.unit, takeSnapshotArgv(tool.guest, name));
+        await startSystemdJob(tool.hostShell, tool.unit, takeSnapshotArgv(tool.guest, name));
     },
     satisfied: async (step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
@@ -50,8 +50,8 @@ export const takeSnapshotHandler = defineGuestJobStep(
         what: `there is no snapshot of ${step.node}, so nothing is changed in it`,
         next: 'put its disks where snapshots can be made, or take snapshot: true out of the configuration',
       });
-      const cut = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
-      if (cut !== undefined) return cut;
+      const repair = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
+      if (repair !== undefined) return repair;
       return exists ? { yes: true, detail: name } : { yes: false, seen: 'there is none yet', again: true };
     },
     onTimeout: pauseOnTimeout('protect.failed', (node) => `the snapshot of ${node} was not made in time`, 'see its tasks in Proxmox VE'),
@@ -64,25 +64,25 @@ export const deleteSnapshotHandler = defineGuestJobStep(
     run: async (_step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
       if ((await listProxrollSnapshots(tool)).includes(name))
-        await startSystemdJob(tool.on, tool.unit, deleteSnapshotArgv(tool.guest, name));
+        await startSystemdJob(tool.hostShell, tool.unit, deleteSnapshotArgv(tool.guest, name));
     },
     satisfied: async (step, tool, context) => {
-      const { on, guest, job } = tool;
+      const { hostShell, guest, job } = tool;
       const name = getRunSnapshotName(context.state().run);
       const names = await listProxrollSnapshots(tool);
       if (!names.includes(name)) {
         await warnOfEarlierSnapshots(step, tool, names, context);
         return { yes: true };
       }
-      const cut = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
-      if (cut !== undefined) return cut;
+      const repair = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
+      if (repair !== undefined) return repair;
       if (job.kind !== 'failed') return { yes: false, seen: `${name} is still there`, again: true };
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
         type: 'warned',
         subject: step.node,
         what: `its snapshot ${name} could not be removed: ${job.cause}`,
-        next: `remove it: on ${on.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+        next: `remove it: on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
       });
       return { yes: true, detail: 'it is still there' };
     },
@@ -97,7 +97,7 @@ export const deleteSnapshotHandler = defineGuestJobStep(
 /** An earlier run kept these snapshots for the administrator, and they may hold the only working state of the guest. */
 async function warnOfEarlierSnapshots(
   step: MachineStep,
-  { on, guest }: GuestJobOnNode,
+  { hostShell, guest }: GuestJobOnNode,
   names: readonly string[],
   context: RunContext,
 ): Promise<void> {
@@ -106,7 +106,7 @@ async function warnOfEarlierSnapshots(
       type: 'warned',
       subject: step.node,
       what: `its snapshot ${name} from an earlier run is still there`,
-      next: `when you no longer need it: on ${on.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+      next: `when you no longer need it: on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
     });
 }
 

@@ -18,7 +18,7 @@ export async function classifyGuestStartFailure(
   { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
   context: RunContext,
 ): Promise<PauseError> {
-  const { on, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getGuestNodeShell(step, context);
   const wereStoragesActive = await areStoragesActive(step, context);
   await context.runtime.ports.clock.sleep(storageStatusLagMs, context.stop);
   const isDamaged = isStartFailureCausedByUpgrade({
@@ -29,16 +29,16 @@ export async function classifyGuestStartFailure(
   return new PauseError(isDamaged ? 'reboot.deadline' : 'reboot.refused', {
     what: `${step.node} was shut down for its restart and does not start`,
     seen: cause,
-    next: `see its tasks in Proxmox VE, and start it by hand on ${on.host.name}`,
+    next: `see its tasks in Proxmox VE, and start it by hand on ${hostShell.host.name}`,
   });
 }
 
 /** Returns whether every storage that holds a volume of the guest is known to be active on its node. */
 async function areStoragesActive(step: MachineStep, context: RunContext): Promise<boolean> {
-  const { on, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getGuestNodeShell(step, context);
   const config = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === guest.vmid)?.config;
   const resources = await readClusterResources(getLocalShell(context));
   if (config?.known !== true || !resources.known) return false;
-  const active = resources.value.storages.filter(({ node, available }) => available && node === on.host.name);
+  const active = resources.value.storages.filter(({ node, available }) => available && node === hostShell.host.name);
   return config.value.volumes.every((volume) => active.some(({ storage }) => storage === volume.storage));
 }

@@ -31,20 +31,20 @@ export const refreshMachineListsHandler = defineMachineStep(traitsByStepKind.ref
 export const downloadMachinePackagesHandler = defineMachineStep(
   { ...traitsByStepKind.fetch, awaited: 'its packages' },
   {
-    run: ({ node, set }, _remembered, context) =>
+    run: ({ node, set }, _memo, context) =>
       startSystemdJob(getHostShell(context, node), downloadUnitName(context.state().run), distUpgradeArgv('download-only', set?.chosen)),
-    probe: async ({ node }, _remembered, context) => {
-      const [on, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
-      const job = await readSystemdJobState(on, unit);
+    probe: async ({ node }, _memo, context) => {
+      const [hostShell, unit] = [getHostShell(context, node), downloadUnitName(context.state().run)];
+      const job = await readSystemdJobState(hostShell, unit);
       if (job.kind === 'working') return jobStillRunningResult(unit, node);
       if (job.kind === 'absent') {
         // Waiting for another process, such as unattended-upgrades, does not count as a failed attempt.
-        const audit = await runQuery(on, dpkgAuditQuery);
+        const audit = await runQuery(hostShell, dpkgAuditQuery);
         if (wasDpkgBusyDuringAudit(audit))
           return { ...waitingForPackageLock('dpkg', node, `somebody who is at ${listAuditedPackages(audit).join(', ')}`), afterMs: 60_000 };
         return { yes: false, seen: `${unit} does not run in ${node}`, again: true };
       }
-      await removeSystemdJob(on, unit, job.kind);
+      await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
       if (job.failure.kind === 'locked') return { ...waitingForPackageLock('apt', node, job.failure.by), afterMs: 60_000 };
       return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
@@ -68,10 +68,10 @@ async function isUntouched({ node, set = emptyPackageSet }: MachineStep, context
 
 export const upgradeMachineHandler = defineMachineStep(traitsByStepKind.upgrade, {
   remember: (step, context) => aptUpgradeHandler.remember(withPackageSet(step), context),
-  run: (step, remembered, context) => aptUpgradeHandler.run(withPackageSet(step), remembered, context),
-  probe: async (step, remembered, context) => {
+  run: (step, memo, context) => aptUpgradeHandler.run(withPackageSet(step), memo, context),
+  probe: async (step, memo, context) => {
     try {
-      return await aptUpgradeHandler.probe(withPackageSet(step), remembered, context);
+      return await aptUpgradeHandler.probe(withPackageSet(step), memo, context);
     } catch (error) {
       if (!(error instanceof PauseError) || !aptFailureCodes.includes(error.code) || !(await isUntouched(step, context))) throw error;
       throw new PauseError('check.blocked', error.reason);
@@ -82,5 +82,5 @@ export const upgradeMachineHandler = defineMachineStep(traitsByStepKind.upgrade,
 
 export const cleanUpMachineHandler = defineMachineStep(
   traitsByStepKind['clean-up'],
-  createPackageCleanUpHandler('machine', (_step: MachineStep, { runtime: site }) => getGuestCleanUpMode(site.config)),
+  createPackageCleanUpHandler('machine', (_step: MachineStep, { runtime }) => getGuestCleanUpMode(runtime.config)),
 );

@@ -21,14 +21,14 @@ import { getStepMemo } from '../../../engine/journal/run-state.ts';
 /** Updates the run's host registry, so that later commands reach the machine where it is now. */
 export async function locateMachine(step: MachineStep, context: RunContext): Promise<void> {
   const { node: title, guest } = step;
-  const way = getMachineSshTarget(context.runtime.config, step);
+  const access = getMachineSshTarget(context.runtime.config, step);
   if (guest === undefined) {
-    if (way.ssh !== undefined) return context.hosts.registerMachine(title, way);
+    if (access.ssh !== undefined) return context.hosts.registerMachine(title, access);
     throw createMachineGonePause(title, 'the configuration does not name it any more', 'name it again under machines');
   }
-  const place = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === guest.vmid);
-  if (place === undefined) throw createMachineGonePause(title, 'no node has its config any more', 'take it out of the configuration');
-  context.hosts.registerMachine(title, { through: { node: context.hosts.get(place.node), ...guest }, ...way });
+  const location = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === guest.vmid);
+  if (location === undefined) throw createMachineGonePause(title, 'no node has its config any more', 'take it out of the configuration');
+  context.hosts.registerMachine(title, { through: { node: context.hosts.get(location.node), ...guest }, ...access });
 }
 
 function createMachineGonePause(title: string, seen: string, next: string): PauseError {
@@ -39,11 +39,11 @@ function createMachineGonePause(title: string, seen: string, next: string): Paus
 export function getGuestNodeShell(
   { node: title }: MachineStep,
   context: RunContext,
-): { readonly on: HostShell; readonly guest: Omit<GuestAccess, 'node'> } {
+): { readonly hostShell: HostShell; readonly guest: Omit<GuestAccess, 'node'> } {
   const { through } = context.hosts.get(title);
   if (through === undefined) throw new Error(`nobody has looked where ${title} is`);
   const { node: host, ...guest } = through;
-  return { on: { shell: context.runtime.ports.shell, host }, guest };
+  return { hostShell: { shell: context.runtime.ports.shell, host }, guest };
 }
 
 /** Returns one list of the baseline that the first step of this machine's turn recorded. */
@@ -52,24 +52,25 @@ export function getBaselineList(step: MachineStep, what: string, context: RunCon
   return Array.isArray(noted) ? noted : undefined;
 }
 
-export function defineMachineStep<R extends StepMemo>(about: StepTraits, handler: StepHandler<MachineStep, R>): MachineStepHandler {
+export function defineMachineStep<R extends StepMemo>(traits: StepTraits, handler: StepHandler<MachineStep, R>): MachineStepHandler {
   const withSettings = (step: MachineStep, context: RunContext): RunContext => {
-    const { runtime: site } = context;
-    const config = applyMachineSettings(site.config, getMachineSettings(site.config, step));
-    return config === site.config ? context : { ...context, runtime: { ...site, config } };
+    const { runtime } = context;
+    const config = applyMachineSettings(runtime.config, getMachineSettings(runtime.config, step));
+    return config === runtime.config ? context : { ...context, runtime: { ...runtime, config } };
   };
-  const found = async <T>(step: MachineStep, context: RunContext, act: (there: RunContext) => Promise<T>): Promise<T> => {
+  const withMachine = async <T>(step: MachineStep, context: RunContext, action: (machineContext: RunContext) => Promise<T>): Promise<T> => {
     await locateMachine(step, context);
-    return act(withSettings(step, context));
+    return action(withSettings(step, context));
   };
   return {
     ...(handler as StepHandler<MachineStep>),
-    traits: about,
-    remember: (step, context) => found(step, context, async (there) => (await handler.remember?.(step, there)) ?? {}),
-    run: async (step, remembered, context) => {
+    traits,
+    remember: (step, context) =>
+      withMachine(step, context, async (machineContext) => (await handler.remember?.(step, machineContext)) ?? {}),
+    run: async (step, memo, context) => {
       await queryBeforeChanges(locateMachine(step, context));
-      await handler.run(step, remembered as R, withSettings(step, context));
+      await handler.run(step, memo as R, withSettings(step, context));
     },
-    probe: (step, remembered, context) => found(step, context, (there) => handler.probe(step, remembered as R, there)),
+    probe: (step, memo, context) => withMachine(step, context, (machineContext) => handler.probe(step, memo as R, machineContext)),
   };
 }

@@ -24,13 +24,13 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSy
   return defineMachineStep(
     { ...traitsByStepKind.refresh, awaited: refreshArgv.join(' ') },
     {
-      run: ({ node }, _remembered, context) => jobs.start(getHostShell(context, node), refreshUnitName(context.state().run), refreshArgv),
-      probe: async ({ node }, _remembered, context) => {
-        const [on, unit] = [getHostShell(context, node), refreshUnitName(context.state().run)];
-        const job = await jobs.state(on, unit);
+      run: ({ node }, _memo, context) => jobs.start(getHostShell(context, node), refreshUnitName(context.state().run), refreshArgv),
+      probe: async ({ node }, _memo, context) => {
+        const [hostShell, unit] = [getHostShell(context, node), refreshUnitName(context.state().run)];
+        const job = await jobs.state(hostShell, unit);
         if (job.kind === 'absent') return { yes: false, seen: `${tool} does not run in ${node}`, again: true };
         if (job.kind === 'working') return jobStillRunningResult(unit, node);
-        await jobs.drop(on, unit, job.kind);
+        await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
         if (databaseLockedPattern.test(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
         throw new PauseError('refresh.failed', {
@@ -50,7 +50,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSy
 
 export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHandler {
   const { tool, jobs } = system;
-  const pendingIn = async ({ node }: MachineStep, context: RunContext) => {
+  const readPending = async ({ node }: MachineStep, context: RunContext) => {
     return unwrapOrThrow((await system.readPackages(getHostShell(context, node))).pending);
   };
   return defineMachineStep(
@@ -61,31 +61,31 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
         assertMachineNotOnHold(node, hold, context);
         return {};
       },
-      run: async (step, _remembered, context) => {
+      run: async (step, _memo, context) => {
         const { node, set = emptyPackageSet } = step;
-        const [on, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
-        if ((await jobs.state(on, unit)).kind === 'working') return;
-        const now = await pendingIn(step, context);
+        const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
+        if ((await jobs.state(hostShell, unit)).kind === 'working') return;
+        const pending = await readPending(step, context);
         // If the plan selects only some packages, others are expected to remain pending.
-        if (set.chosen === undefined && !isPackageSubset(now, set))
+        if (set.chosen === undefined && !isPackageSubset(pending, set))
           throw new PauseError('plan.moved', {
             what: `${node} would now get other packages than planned`,
-            seen: `new: ${diffPackageSets(set, now).added}`,
+            seen: `new: ${diffPackageSets(set, pending).added}`,
             next: 'proxroll run makes a new plan',
           });
-        await jobs.start(on, unit, system.upgradeArgv(set));
+        await jobs.start(hostShell, unit, system.upgradeArgv(set));
       },
-      probe: async (step, _remembered, context) => {
+      probe: async (step, _memo, context) => {
         const { node, set = emptyPackageSet } = step;
-        const [on, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
-        const job = await jobs.state(on, unit);
+        const [hostShell, unit] = [getHostShell(context, node), upgradeUnitName(context.state().run)];
+        const job = await jobs.state(hostShell, unit);
         if (job.kind === 'working') return jobStillRunningResult(unit, node);
         if (job.kind === 'failed')
           await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName('upgrade', node), job.log);
-        const now = new Set((await pendingIn(step, context)).changes.map(({ name, to }) => `${name}=${to}`));
-        const left = set.changes.filter(({ name, to }) => now.has(`${name}=${to}`)).map(({ name }) => name);
-        if (job.kind !== 'absent') await jobs.drop(on, unit, job.kind);
-        if (left.length === 0) {
+        const pending = new Set((await readPending(step, context)).changes.map(({ name, to }) => `${name}=${to}`));
+        const remaining = set.changes.filter(({ name, to }) => pending.has(`${name}=${to}`)).map(({ name }) => name);
+        if (job.kind !== 'absent') await jobs.drop(hostShell, unit, job.kind);
+        if (remaining.length === 0) {
           if (job.kind === 'failed')
             await context.record({
               type: 'warned',
@@ -95,13 +95,13 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
             });
           return { yes: true, detail: pluralize(set.changes.length, 'package') };
         }
-        if (job.kind === 'absent') return { yes: false, seen: `not installed: ${left.join(', ')}`, again: true };
+        if (job.kind === 'absent') return { yes: false, seen: `not installed: ${remaining.join(', ')}`, again: true };
         if (job.kind === 'failed' && databaseLockedPattern.test(job.log))
           return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
-        const isUntouched = left.length === set.changes.length;
+        const isUntouched = remaining.length === set.changes.length;
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
-          what: `${tool} has not installed ${left.join(', ')} in ${node}`,
+          what: `${tool} has not installed ${remaining.join(', ')} in ${node}`,
           seen: job.kind === 'failed' ? job.cause : 'it says nothing of them',
           next: `in it: ${tool} upgrade`,
         });

@@ -35,17 +35,17 @@ async function continueWithoutAgent({ node }: MachineStep, why: string, next: st
 const stepTraits = { ...traitsByStepKind.upgrade, awaited: 'its guest agent', usuallyS: 20 };
 
 export const installGuestAgentHandler = defineMachineStep(stepTraits, {
-  run: async ({ node }, _remembered, context) => {
-    const on = getHostShell(context, node);
-    if (!(await runQuery(on, guestAgentInstalledQuery)))
-      await startSystemdJob(on, upgradeUnitName(context.state().run), aptInstallArgv(guestAgentPackage));
+  run: async ({ node }, _memo, context) => {
+    const hostShell = getHostShell(context, node);
+    if (!(await runQuery(hostShell, guestAgentInstalledQuery)))
+      await startSystemdJob(hostShell, upgradeUnitName(context.state().run), aptInstallArgv(guestAgentPackage));
   },
-  probe: async (step, _remembered, context) => {
-    const [on, unit] = [getHostShell(context, step.node), upgradeUnitName(context.state().run)];
-    const job = await readSystemdJobState(on, unit);
+  probe: async (step, _memo, context) => {
+    const [hostShell, unit] = [getHostShell(context, step.node), upgradeUnitName(context.state().run)];
+    const job = await readSystemdJobState(hostShell, unit);
     if (job.kind === 'working') return jobStillRunningResult(unit, step.node);
-    if (job.kind !== 'absent') await removeSystemdJob(on, unit, job.kind);
-    if (await runQuery(on, guestAgentInstalledQuery)) return { yes: true };
+    if (job.kind !== 'absent') await removeSystemdJob(hostShell, unit, job.kind);
+    if (await runQuery(hostShell, guestAgentInstalledQuery)) return { yes: true };
     if (job.kind !== 'failed') return { yes: false, seen: `${guestAgentPackage} is not installed`, again: true };
     if (job.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, job.failure.by);
     return continueWithoutAgent(step, job.cause, `in it: apt install ${guestAgentPackage}`, context);
@@ -60,26 +60,26 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
 export const enableGuestAgentHandler = defineMachineStep(
   { ...stepTraits, usuallyS: 5 },
   {
-    run: async (step, _remembered, context) => {
-      const { on, guest } = getGuestNodeShell(step, context);
-      const now = await runQuery(on, guestAgentSettingQuery(guest.vmid));
-      if (isGuestAgentEnabled(now) || !(await runQuery(getHostShell(context, step.node), guestAgentInstalledQuery))) return;
+    run: async (step, _memo, context) => {
+      const { hostShell, guest } = getGuestNodeShell(step, context);
+      const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
+      if (isGuestAgentEnabled(option) || !(await runQuery(getHostShell(context, step.node), guestAgentInstalledQuery))) return;
       try {
-        await setGuestAgentOption(on, guest.vmid, withGuestAgentEnabled(now));
+        await setGuestAgentOption(hostShell, guest.vmid, withGuestAgentEnabled(option));
       } catch (error) {
         if (!(error instanceof CommandFailedError)) throw error;
         await continueWithoutAgent(
           step,
           error.message,
-          `on ${on.host.name}: qm set ${guest.vmid} --agent ${withGuestAgentEnabled(now)}`,
+          `on ${hostShell.host.name}: qm set ${guest.vmid} --agent ${withGuestAgentEnabled(option)}`,
           context,
         );
       }
     },
-    probe: async (step, _remembered, context) => {
-      const { on, guest } = getGuestNodeShell(step, context);
-      const now = await runQuery(on, guestAgentSettingQuery(guest.vmid));
-      return { yes: true, detail: isGuestAgentEnabled(now) ? `agent: ${now ?? ''}` : 'none' };
+    probe: async (step, _memo, context) => {
+      const { hostShell, guest } = getGuestNodeShell(step, context);
+      const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
+      return { yes: true, detail: isGuestAgentEnabled(option) ? `agent: ${option ?? ''}` : 'none' };
     },
     onTimeout: pauseOnTimeout('upgrade.deadline', (node) => `the settings of ${node} could not be read in time`, 'look at its node'),
   },

@@ -28,7 +28,7 @@ import { repairSnapshotArgv, type snapshotRepairScripts } from '../clients/guest
 type GuestRef = Omit<GuestAccess, 'node'>;
 
 export interface GuestJobOnNode {
-  readonly on: HostShell;
+  readonly hostShell: HostShell;
   readonly guest: GuestRef;
   readonly unit: string;
   /** This is the state of the last job. A finished job is reported only once, because reading it removes its unit. */
@@ -42,31 +42,31 @@ interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remembe
 }
 
 /** Defines a step that the guest's node executes as a job. */
-export function defineGuestJobStep(about: StepTraits, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
-  return defineMachineStep(about, {
+export function defineGuestJobStep(traits: StepTraits, { run, satisfied, ...others }: GuestJobStepDefinition): MachineStepHandler {
+  return defineMachineStep(traits, {
     ...others,
-    dependencies: async (step, _remembered, context) => {
+    dependencies: async (step, _memo, context) => {
       const dependencies = await readRollbackDependencies(step, context);
       if (dependencies.length === 0) return [];
       // A guest that is already stopped cannot disrupt anything further.
       await locateMachine(step, context);
-      const { on, guest } = getGuestNodeShell(step, context);
-      return (await isGuestStopped(on, guest)) ? [] : dependencies;
+      const { hostShell, guest } = getGuestNodeShell(step, context);
+      return (await isGuestStopped(hostShell, guest)) ? [] : dependencies;
     },
-    run: async (step, _remembered, context) => run(step, await readGuestJob(step, context), context),
-    probe: async (step, _remembered, context) => {
+    run: async (step, _memo, context) => run(step, await readGuestJob(step, context), context),
+    probe: async (step, _memo, context) => {
       const tool = await readGuestJob(step, context);
-      return tool.job.kind === 'working' ? { yes: false, seen: `${tool.on.host.name} works on it` } : satisfied(step, tool, context);
+      return tool.job.kind === 'working' ? { yes: false, seen: `${tool.hostShell.host.name} works on it` } : satisfied(step, tool, context);
     },
   });
 }
 
 async function readGuestJob(step: MachineStep, context: RunContext): Promise<GuestJobOnNode> {
-  const { on, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getGuestNodeShell(step, context);
   const unit = guestUnitName(guest.vmid, context.state().run, 0);
-  const job = await readSystemdJobState(on, unit);
-  if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(on, unit, job.kind);
-  return { on, guest, unit, job };
+  const job = await readSystemdJobState(hostShell, unit);
+  if (job.kind === 'succeeded' || job.kind === 'failed') await removeSystemdJob(hostShell, unit, job.kind);
+  return { hostShell, guest, unit, job };
 }
 
 export function assertGuestJobNotFailed({ job }: GuestJobOnNode, code: PauseCode, { what, next }: Omit<PauseReason, 'seen'>): void {
@@ -91,23 +91,23 @@ const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, reado
  */
 export async function repairInterruptedSnapshot(
   { node }: MachineStep,
-  { on, unit, guest, job }: GuestJobOnNode,
+  { hostShell, unit, guest, job }: GuestJobOnNode,
   name: string,
-  what: keyof typeof snapshotRepairScripts,
+  repair: keyof typeof snapshotRepairScripts,
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
   // The job's unit does not survive a reboot, so an existing unit rules out a power loss.
   if (job.kind !== 'absent') return undefined;
-  const now = await runQuery(on, guestStatusQuery(guest));
-  if (now.kind === 'not-here' || now.status.kind !== 'stopped' || !repairableLocks[what].includes(now.lock)) return undefined;
-  const { name: host } = on.host;
+  const current = await runQuery(hostShell, guestStatusQuery(guest));
+  if (current.kind === 'not-here' || current.status.kind !== 'stopped' || !repairableLocks[repair].includes(current.lock)) return undefined;
+  const { name: host } = hostShell.host;
   // A node without quorum cannot change a guest's configuration.
-  if (!(await runQuery(on, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };
+  if (!(await runQuery(hostShell, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };
   const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find(({ id }) => id === `${guest.vmid}`);
   if (task !== undefined) return { yes: false, seen: `somebody else works on ${node} (${task.type} on ${task.node})` };
-  const why = `${host} lost power while it worked on its snapshot, and left the guest locked (${now.lock ?? ''})`;
+  const why = `${host} lost power while it worked on its snapshot, and left the guest locked (${current.lock ?? ''})`;
   await context.record({ type: 'warned', subject: node, what: `${why}; no task works on it, so the lock is removed`, next: '' });
-  await startSystemdJob(on, unit, repairSnapshotArgv(guest, name, what));
+  await startSystemdJob(hostShell, unit, repairSnapshotArgv(guest, name, repair));
   return { yes: false, seen: `${host} repairs the snapshot` };
 }
 
@@ -118,21 +118,21 @@ export const guestShutdownTimeoutS = 180;
  *
  * @throws UnreadableStateError while the guest is migrating.
  */
-export async function readGuestUptimeS(on: HostShell, guest: GuestRef): Promise<number | undefined> {
-  const now = await runQuery(on, guestStatusQuery(guest));
-  if (now.kind === 'not-here')
+export async function readGuestUptimeS(hostShell: HostShell, guest: GuestRef): Promise<number | undefined> {
+  const current = await runQuery(hostShell, guestStatusQuery(guest));
+  if (current.kind === 'not-here')
     throw new UnreadableStateError(`${guest.kind === 'qemu' ? 'vm' : 'ct'} ${guest.vmid} is on its way to another node`);
-  return now.status.kind === 'stopped' ? undefined : (now.uptimeS ?? 0);
+  return current.status.kind === 'stopped' ? undefined : (current.uptimeS ?? 0);
 }
 
-export async function isGuestStopped(on: HostShell, guest: GuestRef): Promise<boolean> {
-  return (await readGuestUptimeS(on, guest)) === undefined;
+export async function isGuestStopped(hostShell: HostShell, guest: GuestRef): Promise<boolean> {
+  return (await readGuestUptimeS(hostShell, guest)) === undefined;
 }
 
-export async function requestGuestStart(on: HostShell, unit: string, guest: GuestRef): Promise<void> {
-  await startSystemdJob(on, unit, guestStartArgv(guest));
+export async function requestGuestStart(hostShell: HostShell, unit: string, guest: GuestRef): Promise<void> {
+  await startSystemdJob(hostShell, unit, guestStartArgv(guest));
 }
 
-export async function requestGuestShutdown(on: HostShell, unit: string, guest: GuestRef): Promise<void> {
-  await startSystemdJob(on, unit, guestShutdownArgv(guest, guestShutdownTimeoutS));
+export async function requestGuestShutdown(hostShell: HostShell, unit: string, guest: GuestRef): Promise<void> {
+  await startSystemdJob(hostShell, unit, guestShutdownArgv(guest, guestShutdownTimeoutS));
 }

@@ -34,6 +34,6 @@ const sharedHandlers = {
 
 export type OsPatchingHandlers = typeof sharedHandlers & ReturnType<typeof createBaselineHandlers>;
 
-export function createOsPatchingHandlers(own?: ExtraBaselineChecks): OsPatchingHandlers {
-  return { ...sharedHandlers, ...createBaselineHandlers(own) };
+export function createOsPatchingHandlers(extraChecks?: ExtraBaselineChecks): OsPatchingHandlers {
+  return { ...sharedHandlers, ...createBaselineHandlers(extraChecks) };
 }

@@ -2,7 +2,7 @@
 import { guestRestartArgv, failedBeforeReachingGuest } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery, runQueries, tryQuery } from '../../../clients/core/query.ts';
-import { scheduleReboot as orderReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
+import { scheduleReboot, isShuttingDownQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
 import { guestUnitName, rebootUnitName } from '../../../clients/linux/unit-names.ts';
 import { rollbackWindowMs } from '../../../gates/rollback.ts';
 import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/temporary-change.ts';
@@ -47,8 +47,8 @@ async function readGuestBootId(step: MachineStep, context: RunContext): Promise<
     const isLastChance = (getSnapshotAgeMs(step, context) ?? 0) >= rollbackWindowMs - rollbackMarginMs;
     if (!isLastChance || !(error instanceof ShellError) || getUnresponsiveHostName(error) !== step.node) throw error;
     if (!consultRollbackGate(step, context, { isCausedByUpgrade: true }).allowed) throw error;
-    const { on, guest } = getGuestNodeShell(step, context);
-    if (((await readGuestUptimeS(on, guest)) ?? 0) < minBootS) throw error;
+    const { hostShell, guest } = getGuestNodeShell(step, context);
+    if (((await readGuestUptimeS(hostShell, guest)) ?? 0) < minBootS) throw error;
     throw new PauseError('reboot.deadline', describeNotBack(step.node, error.message));
   }
 }
@@ -69,9 +69,9 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
     service: unitStateQuery(unit),
   });
   if (unwrapOrThrow(now) !== start) return { yes: true, detail: 'by itself' };
-  const isOrdered =
+  const isScheduled =
     !stopping.known || stopping.value || Object.values(order).some((state) => !state.known || state.value.kind !== 'absent');
-  return { yes: false, seen: notRestarted, ...(isOrdered ? {} : { again: true, afterMs: 10_000 }) };
+  return { yes: false, seen: notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
 }
 
 /** This numbers the unit that starts a guest after a late shutdown. It is high because the guest's other units count up from 1. */
@@ -91,27 +91,27 @@ async function handleShutdownTimeout(
   { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,
   context: RunContext,
 ): Promise<StepProbeResult | undefined> {
-  const { on, guest } = getGuestNodeShell(step, context);
+  const { hostShell, guest } = getGuestNodeShell(step, context);
   const unit = guestUnitName(guest.vmid, context.state().run, lateStartUnitNumber);
-  const start = await readSystemdJobState(on, unit);
-  if (start.kind === 'working') return { yes: false, seen: `${on.host.name} starts it` };
-  const upS = await readGuestUptimeS(on, guest);
+  const start = await readSystemdJobState(hostShell, unit);
+  if (start.kind === 'working') return { yes: false, seen: `${hostShell.host.name} starts it` };
+  const upS = await readGuestUptimeS(hostShell, guest);
   if (upS === undefined) {
-    if (start.kind !== 'absent') await removeSystemdJob(on, unit, start.kind);
+    if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     if (start.kind === 'failed') throw await classifyGuestStartFailure(step, start, context);
-    await requestGuestStart(on, unit, guest);
+    await requestGuestStart(hostShell, unit, guest);
     return { yes: false, seen: 'it went down late, and is started' };
   }
   if (upS * 1000 < getStepElapsedMs(step, context)) {
-    if (start.kind !== 'absent') await removeSystemdJob(on, unit, start.kind);
+    if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     return undefined;
   }
   if (!failedBeforeReachingGuest(log) && !(await isIgnoringShutdown(step, context))) return { yes: false, seen: stillRuns };
-  await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, on.host.name), detail: 'it runs on' });
+  await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name), detail: 'it runs on' });
   throw new PauseError('reboot.refused', {
     what: `${step.node} was to be restarted and was not`,
     seen: cause,
-    next: `see whether it runs, and restart it by hand on ${on.host.name}`,
+    next: `see whether it runs, and restart it by hand on ${hostShell.host.name}`,
   });
 }
 
@@ -133,34 +133,34 @@ export const restartMachineHandler = defineMachineStep(
   },
   {
     remember: async (step, context) => {
-      const now = await runQuery(getHostShell(context, step.node), machineStartIdQuery);
-      const before = getBaselineList(step, 'start', context)?.[0] ?? now;
+      const bootId = await runQuery(getHostShell(context, step.node), machineStartIdQuery);
+      const before = getBaselineList(step, 'start', context)?.[0] ?? bootId;
       // A reboot or power loss of its node may have restarted the guest since the upgrade, which makes another restart unnecessary.
-      return { start: before !== now && (await readRestartReasons(step, context)).length === 0 ? before : now };
+      return { start: before !== bootId && (await readRestartReasons(step, context)).length === 0 ? before : bootId };
     },
     dependencies: (step, { start }, context) => readRestartDependencies(step, start, context),
     run: async (step, { start }, context) => {
       if ((await queryBeforeChanges(runQuery(getHostShell(context, step.node), machineStartIdQuery))) !== start) return;
-      if (step.guest === undefined) return orderReboot(getHostShell(context, step.node), context.state().run);
-      const { on, guest } = getGuestNodeShell(step, context);
-      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, on.host.name) });
-      await startSystemdJob(on, getRestartUnit(step, context), guestRestartArgv(guest, guestShutdownTimeoutS));
+      if (step.guest === undefined) return scheduleReboot(getHostShell(context, step.node), context.state().run);
+      const { hostShell, guest } = getGuestNodeShell(step, context);
+      await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, hostShell.host.name) });
+      await startSystemdJob(hostShell, getRestartUnit(step, context), guestRestartArgv(guest, guestShutdownTimeoutS));
     },
     probe: async (step, { start }, context) => {
       if (step.guest === undefined) return probeSelfReboot(step, start, context);
-      const { on } = getGuestNodeShell(step, context);
-      const job = await readSystemdJobState(on, getRestartUnit(step, context));
-      if (job.kind === 'working') return { yes: false, seen: `${on.host.name} restarts it` };
+      const { hostShell } = getGuestNodeShell(step, context);
+      const job = await readSystemdJobState(hostShell, getRestartUnit(step, context));
+      if (job.kind === 'working') return { yes: false, seen: `${hostShell.host.name} restarts it` };
       const late = job.kind === 'failed' ? await handleShutdownTimeout(step, job, context) : undefined;
       if (late !== undefined) return late;
       if ((await readGuestBootId(step, context)) === start)
         return { yes: false, seen: notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
-      if (job.kind !== 'absent') await removeSystemdJob(on, getRestartUnit(step, context), job.kind);
-      const loan = buildGuestStoppedChange(step, on.host.name);
-      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(loan)))
+      if (job.kind !== 'absent') await removeSystemdJob(hostShell, getRestartUnit(step, context), job.kind);
+      const change = buildGuestStoppedChange(step, hostShell.host.name);
+      if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
         return { yes: true, detail: 'in the turn of its node' };
-      await context.record({ type: 'loan.returned', loan });
-      return { yes: true, detail: `by ${on.host.name}` };
+      await context.record({ type: 'loan.returned', loan: change });
+      return { yes: true, detail: `by ${hostShell.host.name}` };
     },
     pollMs: 2000,
     onTimeout: ({ node }, seen) => ({

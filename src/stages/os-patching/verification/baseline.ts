@@ -78,8 +78,13 @@ const baselineQueries = {
 };
 
 /** @param isFirstReading If it is set, the result also records what the machine starts by itself. */
-async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBaselineChecks, atFirst: boolean): Promise<MachineBaseline> {
-  const on = getHostShell(context, step.node);
+async function readBaseline(
+  step: MachineStep,
+  context: RunContext,
+  extra: ExtraBaselineChecks,
+  isFirstReading: boolean,
+): Promise<MachineBaseline> {
+  const hostShell = getHostShell(context, step.node);
   const {
     listeners: withPrograms,
     plainListeners,
@@ -90,13 +95,13 @@ async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBa
     started,
     runlevels,
     start,
-    ...seen
-  } = await runQueries(on, baselineQueries);
+    ...facts
+  } = await runQueries(hostShell, baselineQueries);
   // The boot ID comes from files that every Linux has. If it is unreadable, so is everything else, and there would be nothing to compare
   // later.
-  if (atFirst && !start.known) throw new UnreadableStateError(start.why);
-  const goes = context.runtime.config.unattended_upgrades === 'remove' ? unattendedUpgradesService : undefined;
-  const enabled = mapQueryResult(allEnabled, (all) => all.filter((name) => name !== goes));
+  if (isFirstReading && !start.known) throw new UnreadableStateError(start.why);
+  const removedService = context.runtime.config.unattended_upgrades === 'remove' ? unattendedUpgradesService : undefined;
+  const enabled = mapQueryResult(allEnabled, (all) => all.filter((name) => name !== removedService));
   // Systems without systemd or `ss` fall back to OpenRC and `netstat`.
   const services =
     running.known && enabled.known
@@ -108,26 +113,28 @@ async function readBaseline(step: MachineStep, context: RunContext, own: ExtraBa
   // The `docker` command may be an alias for Podman, so duplicates are removed.
   const names = docker.known && podman.known ? knownValue([...new Set([...docker.value, ...podman.value])].sort()) : docker;
   const containers = mapQueryResult(names, (all) => [...new Set(all.map(getContainerServiceName))]);
-  const lists = Object.entries({ ...seen, start: mapQueryResult(start, (value) => [value]), services, ports, programs, containers });
+  const lists = Object.entries({ ...facts, start: mapQueryResult(start, (value) => [value]), services, ports, programs, containers });
   const answers = await listPassingServiceChecks(
     step,
-    { addresses: valueOrDefault(seen.addresses, []), ports: valueOrDefault(ports, []) },
+    { addresses: valueOrDefault(facts.addresses, []), ports: valueOrDefault(ports, []) },
     context,
   );
-  const found = Object.fromEntries(lists.flatMap(([what, reading]) => (reading.known ? [[what, reading.value]] : [])));
-  const lasting = atFirst
+  const readable = Object.fromEntries(lists.flatMap(([what, result]) => (result.known ? [[what, result.value]] : [])));
+  const lasting = isFirstReading
     ? listAutostartedItems({
         enabled: valueOrDefault(enabled, []),
         listeners: valueOrDefault(listeners, []),
-        mounts: valueOrDefault(seen.mounts, []),
+        mounts: valueOrDefault(facts.mounts, []),
         ...(await readAutostartFacts(
-          on,
+          hostShell,
           { docker: valueOrDefault(docker, []), podman: valueOrDefault(podman, []) },
           valueOrDefault(enabled, []),
         )),
       })
-    : listFailedEnabledUnits(valueOrDefault(seen.failed, []), valueOrDefault(enabled, [])).map((name) => buildAutostartKey('failed', name));
-  return { ...found, answers, lasting, ...(await own.read(step, context)) };
+    : listFailedEnabledUnits(valueOrDefault(facts.failed, []), valueOrDefault(enabled, [])).map((name) =>
+        buildAutostartKey('failed', name),
+      );
+  return { ...readable, answers, lasting, ...(await extra.read(step, context)) };
 }
 
 /** Services that were started by hand are not expected to come back after a restart. */
@@ -139,14 +146,14 @@ function keepRunlevelServices(
 }
 
 async function readAutostartFacts(
-  on: HostShell,
+  hostShell: HostShell,
   { docker, podman }: Readonly<Record<'docker' | 'podman', readonly string[]>>,
   enabled: readonly string[],
 ): Promise<Pick<AutostartFacts, 'owners' | 'mountedAtBoot' | 'containers' | 'restarted' | 'isSwarmAlone'>> {
   // Podman has no daemon, so its containers start at boot only if this service is enabled.
   const ofPodman = enabled.includes('podman-restart.service') ? podman : [];
-  const { owners, mountedAtBoot } = await runQueries(on, { owners: processOwnersQuery, mountedAtBoot: mountedAtBootQuery });
-  const restarted = await runQueryList(on, [
+  const { owners, mountedAtBoot } = await runQueries(hostShell, { owners: processOwnersQuery, mountedAtBoot: mountedAtBootQuery });
+  const restarted = await runQueryList(hostShell, [
     ...(docker.length === 0 ? [] : [autostartContainersQuery('docker', docker)]),
     ...(ofPodman.length === 0 ? [] : [autostartContainersQuery('podman', ofPodman)]),
   ]);
@@ -155,16 +162,16 @@ async function readAutostartFacts(
     mountedAtBoot: valueOrDefault(mountedAtBoot, []),
     containers: [...docker, ...podman],
     restarted: restarted.flatMap((names) => valueOrDefault(names, [])),
-    isSwarmAlone: docker.some(isSwarmTask) && valueOrDefault((await runQueries(on, { nodes: swarmNodeCountQuery })).nodes, 0) === 1,
+    isSwarmAlone: docker.some(isSwarmTask) && valueOrDefault((await runQueries(hostShell, { nodes: swarmNodeCountQuery })).nodes, 0) === 1,
   };
 }
 
 /** Returns the steps that record a machine's baseline and compare the machine with it. */
-export function createBaselineHandlers(own = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
+export function createBaselineHandlers(extra = noExtraChecks): Readonly<Record<'look' | 'precheck' | 'prove', MachineStepHandler>> {
   return {
-    look: createRecordBaselineHandler(own),
-    precheck: compareWithBaseline(own, finishTurnNow),
-    prove: compareWithBaseline(own, failTurn),
+    look: createRecordBaselineHandler(extra),
+    precheck: compareWithBaseline(extra, finishTurnNow),
+    prove: compareWithBaseline(extra, failTurn),
   };
 }
 
@@ -175,18 +182,18 @@ export function createBaselineHandlers(own = noExtraChecks): Readonly<Record<'lo
  */
 async function readGuestLock(step: MachineStep, context: RunContext): Promise<string | undefined> {
   if (step.guest === undefined) return undefined;
-  const { on, guest } = getGuestNodeShell(step, context);
-  const now = await runQuery(on, guestStatusQuery(guest));
-  if (now.kind === 'not-here') throw new UnreadableStateError(`${step.node} is on its way to another node`);
-  return now.lock;
+  const { hostShell, guest } = getGuestNodeShell(step, context);
+  const status = await runQuery(hostShell, guestStatusQuery(guest));
+  if (status.kind === 'not-here') throw new UnreadableStateError(`${step.node} is on its way to another node`);
+  return status.lock;
 }
 
 /** The step also waits while another task holds a lock on the guest. */
-const createRecordBaselineHandler = (own: ExtraBaselineChecks) =>
+const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
   defineMachineStep(
     { deadlineKeys: ['drain'], attempts: 'other', awaited: 'other work on it to end', usuallyS: 5, work: 'settings of the cluster' },
     {
-      remember: (step, context) => readBaseline(step, context, own, true),
+      remember: (step, context) => readBaseline(step, context, extra, true),
       run: () => Promise.resolve(),
       probe: async (step, before: MachineBaseline, context) => {
         const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
@@ -236,30 +243,34 @@ const hardwareLists: readonly string[] = ['disks'];
 const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
 
 /** Returns what has disappeared or failed since the baseline was recorded. */
-export function diffBaselines(before: MachineBaseline, now: MachineBaseline, own: ExtraBaselineChecks['missing'] = {}): BaselineDifference {
+export function diffBaselines(
+  before: MachineBaseline,
+  current: MachineBaseline,
+  extra: ExtraBaselineChecks['missing'] = {},
+): BaselineDifference {
   const counts = (what: string, name: string): boolean | 'not-undone' => {
     if (hardwareLists.includes(what)) return 'not-undone';
     return !autostartOnlyLists.includes(what) || before['lasting']?.includes(buildAutostartKey(what, name)) === true;
   };
-  const told = { ...missingItemMessages, ...own };
-  const lost = Object.entries(told).flatMap(([what, tell]) =>
-    now[what] === undefined
+  const messages = { ...missingItemMessages, ...extra };
+  const lost = Object.entries(messages).flatMap(([what, format]) =>
+    current[what] === undefined
       ? []
       : (before[what] ?? [])
-          .filter((name) => now[what]?.includes(name) === false)
-          .map((name) => ({ counts: counts(what, name), text: tell(name, before) })),
+          .filter((name) => current[what]?.includes(name) === false)
+          .map((name) => ({ counts: counts(what, name), text: format(name, before) })),
   );
-  const since = (what: string) => (now[what] ?? []).filter((name) => before[what]?.includes(name) === false);
+  const since = (what: string) => (current[what] ?? []).filter((name) => before[what]?.includes(name) === false);
   const failed = since('failed').map((name) => {
-    return { counts: now['lasting']?.includes(buildAutostartKey('failed', name)) === true, text: `${name} has failed` };
+    return { counts: current['lasting']?.includes(buildAutostartKey('failed', name)) === true, text: `${name} has failed` };
   });
-  const unseen = Object.keys(told).flatMap((what) =>
-    before[what] !== undefined && now[what] === undefined ? [`${what} cannot be seen`] : [],
+  const unreadable = Object.keys(messages).flatMap((what) =>
+    before[what] !== undefined && current[what] === undefined ? [`${what} cannot be seen`] : [],
   );
   const all = [...lost, ...failed, ...since('troubles').map((text) => ({ counts: true, text }))];
   return {
     regressions: all.flatMap(({ counts: is, text }) => (is === true ? [text] : [])),
-    beyondRollback: [...unseen, ...all.flatMap(({ counts: is, text }) => (is === 'not-undone' ? [text] : []))],
+    beyondRollback: [...unreadable, ...all.flatMap(({ counts: is, text }) => (is === 'not-undone' ? [text] : []))],
     notAutostarted: all.flatMap(({ counts: is, text }) => (is === false ? [text] : [])),
   };
 }
@@ -291,7 +302,7 @@ function describeDamage({ regressions: worse, beyondRollback: notUndone }: Basel
   return [...worse, ...notUndone].join('; ');
 }
 
-const compareWithBaseline = (own: ExtraBaselineChecks, onDifference: OnDifference) =>
+const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDifference) =>
   defineMachineStep(
     {
       deadlineKeys: ['rejoin'],
@@ -302,28 +313,28 @@ const compareWithBaseline = (own: ExtraBaselineChecks, onDifference: OnDifferenc
     },
     {
       run: () => Promise.resolve(),
-      probe: async (step, _remembered, context) => {
+      probe: async (step, _memo, context) => {
         const { clock } = context.runtime.ports;
         const { steps } = context.state();
         const before = (getStepMemo(context.state(), getSiblingStepId(step, 'look')) ?? {}) as MachineBaseline;
-        const now = await readBaseline(step, context, own, false);
-        const found = diffBaselines(before, now, own.missing);
-        const worse = describeDamage(found);
-        const isDown = (before['services'] ?? []).some((name) => now['services']?.includes(name) === false);
-        const seen = lastObservations(context);
+        const current = await readBaseline(step, context, extra, false);
+        const difference = diffBaselines(before, current, extra.missing);
+        const damage = describeDamage(difference);
+        const isDown = (before['services'] ?? []).some((name) => current['services']?.includes(name) === false);
+        const observations = lastObservations(context);
         // The key includes the step's start time, so that the check after a rollback gets the full timeout again.
         const begun = steps.get(step.id);
         const key = `${step.id} ${begun?.status === 'in-flight' ? begun.startedAtMs : 0}`;
-        if (seen.get(key)?.worse !== worse) seen.set(key, { worse, sinceMs: clock.elapsed() });
-        const forMs = clock.elapsed() - (seen.get(key)?.sinceMs ?? 0);
-        if (worse === '' && forMs < stableForMs)
+        if (observations.get(key)?.worse !== damage) observations.set(key, { worse: damage, sinceMs: clock.elapsed() });
+        const unchangedMs = clock.elapsed() - (observations.get(key)?.sinceMs ?? 0);
+        if (damage === '' && unchangedMs < stableForMs)
           return { yes: false, seen: 'everything runs again; this is checked once more in a moment' };
-        if (worse === '') {
-          await warnOfNotAutostarted(step, found.notAutostarted, context);
+        if (damage === '') {
+          await warnOfNotAutostarted(step, difference.notAutostarted, context);
           return { yes: true };
         }
-        if (forMs >= (isDown ? giveUpAfterMs.service : giveUpAfterMs.other)) return onDifference(step, found, context);
-        return { yes: false, seen: worse };
+        if (unchangedMs >= (isDown ? giveUpAfterMs.service : giveUpAfterMs.other)) return onDifference(step, difference, context);
+        return { yes: false, seen: damage };
       },
       pollMs: 2000,
       onTimeout: (step, seen) => ({ code: 'rejoin.deadline', reason: describeRegression(step, seen) }),

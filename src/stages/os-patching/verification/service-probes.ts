@@ -9,7 +9,7 @@ import type { MachineStep } from '../../../model/plan/step.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
 
 const dnsTransports = ['udp', 'tcp'] as const;
-const formatDnsProbeName = (over: (typeof dnsTransports)[number]): string => `DNS over ${over.toUpperCase()}`;
+const formatDnsProbeName = (transport: (typeof dnsTransports)[number]): string => `DNS over ${transport.toUpperCase()}`;
 
 export interface MachineEndpoints {
   readonly addresses: readonly string[];
@@ -19,23 +19,25 @@ export interface MachineEndpoints {
 
 /** Detects any DNS server, such as Pi-hole, AdGuard Home, Unbound or BIND, by a non-loopback listener on port 53. */
 export function isDnsServer({ ports }: Pick<MachineEndpoints, 'ports'>): boolean {
-  return ports.some((place) => place.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(place));
+  return ports.some((socket) => socket.endsWith(':53') && !/^(127\.|\[?::1\]?:)/.test(socket));
 }
 
 export async function listPassingServiceChecks(
   step: MachineStep,
-  reached: MachineEndpoints,
-  { runtime: site }: RunContext,
+  endpoints: MachineEndpoints,
+  { runtime }: RunContext,
 ): Promise<readonly string[]> {
-  const [own] = reached.addresses;
-  const names = own === undefined || !isDnsServer(reached) ? [] : dnsTransports;
-  const found = await Promise.all([
-    ...getConfiguredServiceChecks(step, site).map(async (check) =>
-      (await findServiceCheckFailure(check, own, site.ports)) === undefined ? [check.text] : [],
+  const [address] = endpoints.addresses;
+  const names = address === undefined || !isDnsServer(endpoints) ? [] : dnsTransports;
+  const passing = await Promise.all([
+    ...getConfiguredServiceChecks(step, runtime).map(async (check) =>
+      (await findServiceCheckFailure(check, address, runtime.ports)) === undefined ? [check.text] : [],
     ),
-    ...names.map(async (over) => ((await isDnsServerResponding(own ?? '', over, site.ports)) ? [formatDnsProbeName(over)] : [])),
+    ...names.map(async (transport) =>
+      (await isDnsServerResponding(address ?? '', transport, runtime.ports)) ? [formatDnsProbeName(transport)] : [],
+    ),
   ]);
-  return found.flat();
+  return passing.flat();
 }
 
 export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<RunContext['runtime'], 'config'>): readonly ServiceCheck[] {

@@ -39,11 +39,11 @@ interface ApiRequest {
 
 export class UnifiController {
   #cookies: string | undefined;
-  #token = '';
+  #csrfToken = '';
   #isClassic = false;
-  #entering: Promise<void> | undefined;
+  #pendingLogin: Promise<void> | undefined;
   #nextLoginMs = Number.NEGATIVE_INFINITY;
-  #logins = 0;
+  #failedLogins = 0;
 
   /** Error messages are redacted, because the controller may echo the credentials. */
   readonly #redact: (text: string) => string;
@@ -59,95 +59,98 @@ export class UnifiController {
 
   /** Lists the sites that this account can see, each with the account's role. */
   listSites(): Promise<readonly unknown[]> {
-    return this.#rows({ path: '/api/self/sites', effect: 'reads' });
+    return this.#requestRows({ path: '/api/self/sites', effect: 'reads' });
   }
 
   /** @param path A path within the site, such as `stat/device`. */
   async read(path: string, body?: object): Promise<readonly unknown[]> {
-    return this.#rows({ path: `/api/s/${this.address.site}/${path}`, ...(body === undefined ? {} : { body }), effect: 'reads' });
+    return this.#requestRows({ path: `/api/s/${this.address.site}/${path}`, ...(body === undefined ? {} : { body }), effect: 'reads' });
   }
 
   /** Success only means that the controller accepted the command, not that the device has executed it. */
   async sendCommand(path: string, body: object): Promise<readonly unknown[]> {
-    return this.#rows({ path: `/api/s/${this.address.site}/${path}`, body, effect: 'changes' });
+    return this.#requestRows({ path: `/api/s/${this.address.site}/${path}`, body, effect: 'changes' });
   }
 
   /** Restarts the controller itself, which only consoles support. */
   async restart(): Promise<void> {
-    const answer = await this.#asked({ path: '/api/system/reboot', body: {}, effect: 'changes' }, '');
-    if (answer.status >= 400 && 'key' in this.login)
-      throw this.#refused(
-        `it does not restart for an API key (it answers ${answer.status})`,
+    const response = await this.#request({ path: '/api/system/reboot', body: {}, effect: 'changes' }, '');
+    if (response.status >= 400 && 'key' in this.login)
+      throw this.#permanentError(
+        `it does not restart for an API key (it answers ${response.status})`,
         `name a local account in its place: machines.${this.address.name}.login`,
       );
-    if (answer.status >= 300) throw this.#refusal(answer);
+    if (response.status >= 300) throw this.#toError(response);
   }
 
-  async #rows(order: ApiRequest): Promise<readonly unknown[]> {
-    const answer = await this.#asked(order, '/proxy/network');
-    const said = parseJsonResponse(answer, responseSchema);
-    if (said?.meta.rc === 'ok') return said.data;
-    throw this.#refusal(answer, said?.meta.msg);
+  async #requestRows(request: ApiRequest): Promise<readonly unknown[]> {
+    const response = await this.#request(request, '/proxy/network');
+    const parsed = parseJsonResponse(response, responseSchema);
+    if (parsed?.meta.rc === 'ok') return parsed.data;
+    throw this.#toError(response, parsed?.meta.msg);
   }
 
   /** Logs in again, once, if the session has expired. */
-  async #asked(order: ApiRequest, prefix: string): Promise<HttpResponse> {
+  async #request(request: ApiRequest, prefix: string): Promise<HttpResponse> {
     for (const isLast of [false, true]) {
-      await this.#enter();
-      const answer = await this.#send({ ...order, path: `${this.#isClassic ? '' : prefix}${order.path}` }, this.#identity(order));
-      this.#token = answer.headers['x-updated-csrf-token'] ?? answer.headers['x-csrf-token'] ?? this.#token;
+      await this.#ensureLoggedIn();
+      const response = await this.#send(
+        { ...request, path: `${this.#isClassic ? '' : prefix}${request.path}` },
+        this.#getAuthHeaders(request),
+      );
+      this.#csrfToken = response.headers['x-updated-csrf-token'] ?? response.headers['x-csrf-token'] ?? this.#csrfToken;
       // A proxy in front of the controller returns 5xx when it does not know the outcome, so the command may have been executed.
-      if (answer.status >= 500 && order.effect === 'changes') throw new WebServiceError('lost', `it answers ${answer.status}`, '');
-      if (answer.status !== 401 || isLast || 'key' in this.login) return answer;
+      if (response.status >= 500 && request.effect === 'changes') throw new WebServiceError('lost', `it answers ${response.status}`, '');
+      if (response.status !== 401 || isLast || 'key' in this.login) return response;
       this.#cookies = undefined;
     }
-    throw new Error('nobody gets here');
+    throw new Error('unreachable: the last attempt returns or throws');
   }
 
-  #identity({ body }: ApiRequest): Readonly<Record<string, string>> {
+  #getAuthHeaders({ body }: ApiRequest): Readonly<Record<string, string>> {
     if ('key' in this.login) return { 'x-api-key': this.login.key };
-    return { cookie: this.#cookies ?? '', ...(body === undefined || this.#token === '' ? {} : { 'x-csrf-token': this.#token }) };
+    return { cookie: this.#cookies ?? '', ...(body === undefined || this.#csrfToken === '' ? {} : { 'x-csrf-token': this.#csrfToken }) };
   }
 
-  async #enter(): Promise<void> {
+  async #ensureLoggedIn(): Promise<void> {
     if ('key' in this.login || this.#cookies !== undefined) return;
-    this.#entering ??= this.#logIn(this.login).finally(() => (this.#entering = undefined));
-    return this.#entering;
+    this.#pendingLogin ??= this.#logIn(this.login).finally(() => (this.#pendingLogin = undefined));
+    return this.#pendingLogin;
   }
 
   async #logIn({ user: username, password }: Exclude<ApiKeyCredentials | PasswordCredentials, { readonly key: string }>): Promise<void> {
-    if (this.clock.elapsed() < this.#nextLoginMs) throw this.#silent('it takes no more logins for a moment');
+    if (this.clock.elapsed() < this.#nextLoginMs) throw this.#transientError('it takes no more logins for a moment');
     const front = await this.#send({ path: '/', effect: 'reads' }, {});
-    if (front.status >= 500) throw this.#silent(`it starts (it answers ${front.status})`);
+    if (front.status >= 500) throw this.#transientError(`it starts (it answers ${front.status})`);
     this.#isClassic = front.status !== 200;
-    this.#logins++;
-    this.#nextLoginMs = this.clock.elapsed() + loginBackoffMs * Math.min(this.#logins, 10);
-    const answer = await this.#send(
+    this.#failedLogins++;
+    this.#nextLoginMs = this.clock.elapsed() + loginBackoffMs * Math.min(this.#failedLogins, 10);
+    const response = await this.#send(
       { path: this.#isClassic ? '/api/login' : '/api/auth/login', body: { username, password, rememberMe: true }, effect: 'reads' },
       {},
     );
-    const said = parseJsonResponse(answer, responseSchema.partial())?.meta;
-    if (answer.status === 499 || said?.msg === 'api.err.Ubic2faTokenRequired')
-      throw this.#refused(
+    const parsed = parseJsonResponse(response, responseSchema.partial())?.meta;
+    if (response.status === 499 || parsed?.msg === 'api.err.Ubic2faTokenRequired')
+      throw this.#permanentError(
         `the account ${username} wants a second factor`,
         `make a local account without one for proxroll, or an API key, and name it in machines.${this.address.name}`,
       );
-    if (answer.status >= 400 && answer.status < 500 && answer.status !== 429)
-      throw this.#refused(
+    if (response.status >= 400 && response.status < 500 && response.status !== 429)
+      throw this.#permanentError(
         `it does not let ${username} in`,
         `see whether user and password in machines.${this.address.name}.login are right`,
       );
-    const cookies = extractSessionCookies(answer);
-    if (answer.status !== 200 || cookies === '') throw this.#silent(`it takes no logins now (it answers ${answer.status})`);
+    const cookies = extractSessionCookies(response);
+    if (response.status !== 200 || cookies === '') throw this.#transientError(`it takes no logins now (it answers ${response.status})`);
     this.#cookies = cookies;
-    this.#logins = 0;
+    this.#failedLogins = 0;
     this.#nextLoginMs = Number.NEGATIVE_INFINITY;
-    this.#token = answer.headers['x-updated-csrf-token'] ?? answer.headers['x-csrf-token'] ?? '';
+    this.#csrfToken = response.headers['x-updated-csrf-token'] ?? response.headers['x-csrf-token'] ?? '';
   }
 
-  async #send({ path, body, effect }: ApiRequest, identity: Readonly<Record<string, string>>): Promise<HttpResponse> {
+  async #send({ path, body, effect }: ApiRequest, authHeaders: Readonly<Record<string, string>>): Promise<HttpResponse> {
     const url = `${formatHttpsOrigin(this.address)}${path}`;
-    const headers = { accept: 'application/json', ...identity };
+    const headers = { accept: 'application/json', ...authHeaders };
     const request =
       body === undefined
         ? ({ method: 'GET', url, headers } as const)
@@ -155,42 +158,42 @@ export class UnifiController {
     return sendServiceRequest(
       this.http,
       { ...request, deadlineMs: requestTimeoutMs, effect, accepted: true, maxBodyLength: maxResponseBytes },
-      (detail) => this.#refused(detail, `proxroll trust ${this.address.name}`),
+      (detail) => this.#permanentError(detail, `proxroll trust ${this.address.name}`),
     );
   }
 
-  #refusal(answer: HttpResponse, code?: string): WebServiceError {
+  #toError(response: HttpResponse, code?: string): WebServiceError {
     const { name, site } = this.address;
-    const said = parseJsonResponse(answer, errorSchema);
-    if (answer.status >= 500 || answer.status === 429 || (said === undefined && answer.status !== 404))
-      return this.#silent(`it starts or has too much to do (it answers ${answer.status})`);
-    if (code === 'api.err.DeviceBusy') return this.#silent('the device is busy');
-    if (code === 'api.err.NoSiteContext' || answer.status === 404)
-      return this.#refused(
+    const parsed = parseJsonResponse(response, errorSchema);
+    if (response.status >= 500 || response.status === 429 || (parsed === undefined && response.status !== 404))
+      return this.#transientError(`it starts or has too much to do (it answers ${response.status})`);
+    if (code === 'api.err.DeviceBusy') return this.#transientError('the device is busy');
+    if (code === 'api.err.NoSiteContext' || response.status === 404)
+      return this.#permanentError(
         `it has no site ${site}`,
         `write the short name of the site, as in the address of its pages: machines.${name}.site`,
       );
-    if (answer.status === 401 || code === 'api.err.LoginRequired')
+    if (response.status === 401 || code === 'api.err.LoginRequired')
       return 'key' in this.login
-        ? this.#refused('it does not know this API key', `see whether machines.${name}.key is the one that it has made`)
-        : this.#silent('the session has ended');
-    if (answer.status === 403 || code === 'api.err.NoPermission')
-      return this.#refused('this account may not do that', `give it a role that may restart and update devices`);
-    const text = code ?? said?.message ?? said?.error?.message ?? `answer ${answer.status}`;
-    return this.#refused(truncateWithEllipsis(this.#redact(text), 200), 'see what its own pages say');
+        ? this.#permanentError('it does not know this API key', `see whether machines.${name}.key is the one that it has made`)
+        : this.#transientError('the session has ended');
+    if (response.status === 403 || code === 'api.err.NoPermission')
+      return this.#permanentError('this account may not do that', `give it a role that may restart and update devices`);
+    const text = code ?? parsed?.message ?? parsed?.error?.message ?? `answer ${response.status}`;
+    return this.#permanentError(truncateWithEllipsis(this.#redact(text), 200), 'see what its own pages say');
   }
 
-  #silent(what: string): WebServiceError {
+  #transientError(what: string): WebServiceError {
     return new WebServiceError('silent', what, '');
   }
 
-  #refused(what: string, next: string): WebServiceError {
+  #permanentError(what: string, next: string): WebServiceError {
     return new WebServiceError('refused', what, next);
   }
 }
 
 /** Keeps the session cookies and drops those that only a browser needs. */
 function extractSessionCookies({ headers }: HttpResponse): string {
-  const found = (headers['set-cookie'] ?? '').matchAll(/(?:^|,\s*)((?:TOKEN|unifises|csrf_token)=[^;,]+)/g);
-  return [...found].map(([, cookie]) => cookie ?? '').join('; ');
+  const matches = (headers['set-cookie'] ?? '').matchAll(/(?:^|,\s*)((?:TOKEN|unifises|csrf_token)=[^;,]+)/g);
+  return [...matches].map(([, cookie]) => cookie ?? '').join('; ');
 }

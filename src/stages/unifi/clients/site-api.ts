@@ -68,43 +68,43 @@ const siteSchema = z.object({ name: labelSchema, role: optionalField(z.string())
 
 /** Checks that the site exists and that the account is not read-only. */
 export async function assertUnifiSiteWritable(controller: UnifiController): Promise<void> {
-  const { address: place } = controller;
+  const { address } = controller;
   const sites = parseRows(siteSchema, await controller.listSites());
-  const own = sites.find(({ name }) => name === place.site);
-  if (own === undefined)
+  const configured = sites.find(({ name }) => name === address.site);
+  if (configured === undefined)
     throw new WebServiceError(
       'refused',
-      `it has no site ${place.site}, but ${sites.map(({ name }) => name).join(', ') || 'none'}`,
-      `write the short name of the site: machines.${place.name}.site`,
+      `it has no site ${address.site}, but ${sites.map(({ name }) => name).join(', ') || 'none'}`,
+      `write the short name of the site: machines.${address.name}.site`,
     );
-  if (/read-?only/i.test(own.role ?? ''))
+  if (/read-?only/i.test(configured.role ?? ''))
     throw new WebServiceError('refused', 'this account may only look', 'give it a role that may restart and update devices');
 }
 
 export async function fetchUnifiDevices(controller: UnifiController): Promise<readonly NetworkDevice[]> {
   const rows = parseRows(deviceSchema, await controller.read('stat/device'));
-  const macs = new Set(rows.map(({ mac: of }) => of));
-  return rows.map((one) => toNetworkDevice(one, macs));
+  const macs = new Set(rows.map(({ mac: macAddress }) => macAddress));
+  return rows.map((row) => toNetworkDevice(row, macs));
 }
 
 /** @param macs The MAC addresses of all devices of the site. */
-function toNetworkDevice(one: DeviceRow, macs: ReadonlySet<string>): NetworkDevice {
-  const { version, upgrade_to_firmware: newer, model = '', x_ssh_hostkey_fingerprint: hostKey = '' } = one;
-  const startedAtS = one.startup_timestamp ?? (one.uptime === undefined ? undefined : (one.last_seen ?? 0) - one.uptime);
+function toNetworkDevice(row: DeviceRow, macs: ReadonlySet<string>): NetworkDevice {
+  const { version, upgrade_to_firmware: newer, model = '', x_ssh_hostkey_fingerprint: hostKey = '' } = row;
+  const startedAtS = row.startup_timestamp ?? (row.uptime === undefined ? undefined : (row.last_seen ?? 0) - row.uptime);
   // The last known uplink is used while the link is briefly down.
-  const uplink = one.uplink?.uplink_mac ?? one.last_uplink?.uplink_mac;
+  const uplink = row.uplink?.uplink_mac ?? row.last_uplink?.uplink_mac;
   return {
-    mac: one.mac,
-    name: [one.name, model].find((text) => text !== undefined && text !== '') ?? one.mac,
+    mac: row.mac,
+    name: [row.name, model].find((text) => text !== undefined && text !== '') ?? row.mac,
     model,
-    kind: getDeviceKind(one, uplink !== undefined && uplink !== one.mac && macs.has(uplink)),
-    condition: getDeviceCondition(one),
-    ...omitUndefined({ version, startedAtS, seenAtS: one.last_seen, uplink }),
-    ...(one.ip === undefined || isIP(one.ip) === 0 ? {} : { address: one.ip }),
+    kind: getDeviceKind(row, uplink !== undefined && uplink !== row.mac && macs.has(uplink)),
+    condition: getDeviceCondition(row),
+    ...omitUndefined({ version, startedAtS, seenAtS: row.last_seen, uplink }),
+    ...(row.ip === undefined || isIP(row.ip) === 0 ? {} : { address: row.ip }),
     ...(/^(([0-9a-fA-F]{2}:){15}[0-9a-fA-F]{2}|SHA256:[A-Za-z0-9+/]{43}=?)$/.test(hostKey) ? { hostKey } : {}),
-    ...(one.upgradable === true && newer !== undefined && version !== undefined && isNewerFirmware(newer, version) ? { newer } : {}),
+    ...(row.upgradable === true && newer !== undefined && version !== undefined && isNewerFirmware(newer, version) ? { newer } : {}),
     // Devices report to the controller every 23 to 60 seconds.
-    everyS: Math.min(Math.max(one.next_interval ?? 30, 1), 120),
+    everyS: Math.min(Math.max(row.next_interval ?? 30, 1), 120),
   };
 }
 
@@ -133,10 +133,10 @@ const clientSchema = z.object({
 /** Lists the wired clients, each with the device that it is plugged into. */
 export async function fetchWiredClients(controller: UnifiController): Promise<readonly WiredClient[]> {
   return parseRows(clientSchema, await controller.read('stat/sta')).flatMap(
-    ({ mac: of, ip, is_wired: isWired, sw_mac: at, ap_mac: radio }) =>
+    ({ mac: macAddress, ip, is_wired: isWired, sw_mac: at, ap_mac: radio }) =>
       // The controller marks some wired clients as wireless. They can be recognized by having no access point.
       at !== undefined && (isWired === true || radio === undefined)
-        ? [{ mac: of, at, ...(ip === undefined || isIP(ip) === 0 ? {} : { ip }) }]
+        ? [{ mac: macAddress, at, ...(ip === undefined || isIP(ip) === 0 ? {} : { ip }) }]
         : [],
   );
 }
@@ -144,15 +144,15 @@ export async function fetchWiredClients(controller: UnifiController): Promise<re
 /** A soft restart keeps PoE on, so the devices that this one powers stay up. */
 export async function requestDeviceRestart(
   controller: UnifiController,
-  { mac: of, kind }: Pick<NetworkDevice, 'mac' | 'kind'>,
+  { mac: macAddress, kind }: Pick<NetworkDevice, 'mac' | 'kind'>,
 ): Promise<void> {
   if (kind === 'console') return controller.restart();
-  await controller.sendCommand('cmd/devmgr', { cmd: 'restart', mac: of, reboot_type: 'soft' });
+  await controller.sendCommand('cmd/devmgr', { cmd: 'restart', mac: macAddress, reboot_type: 'soft' });
 }
 
 /** Installs the newest version that the controller offers. */
-export async function requestFirmwareUpgrade(controller: UnifiController, { mac: of }: Pick<NetworkDevice, 'mac'>): Promise<void> {
-  await controller.sendCommand('cmd/devmgr', { cmd: 'upgrade', mac: of });
+export async function requestFirmwareUpgrade(controller: UnifiController, { mac: macAddress }: Pick<NetworkDevice, 'mac'>): Promise<void> {
+  await controller.sendCommand('cmd/devmgr', { cmd: 'upgrade', mac: macAddress });
 }
 
 const backupSchema = z.object({ time: optionalField(lenientNumber), url: optionalField(z.string()) });
@@ -170,11 +170,11 @@ export async function createControllerBackup(controller: UnifiController): Promi
 }
 
 /** @throws WebServiceError that names the first invalid field. */
-function parseRows<T>(shape: z.ZodType<T>, rows: readonly unknown[]): readonly T[] {
-  return rows.map((one) => {
-    const read = shape.safeParse(one);
-    if (read.success) return read.data;
-    const [issue] = read.error.issues;
+function parseRows<T>(schema: z.ZodType<T>, rows: readonly unknown[]): readonly T[] {
+  return rows.map((row) => {
+    const parsed = schema.safeParse(row);
+    if (parsed.success) return parsed.data;
+    const [issue] = parsed.error.issues;
     throw new WebServiceError('silent', `its answer makes no sense: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`, '');
   });
 }

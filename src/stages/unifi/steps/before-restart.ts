@@ -21,7 +21,7 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
   traits: { deadlineKeys: ['rejoin'], attempts: 'other', awaited: 'the network to be idle', usuallyS: 5, work: 'settings of the cluster' },
   pollMs: 10_000,
   run: () => Promise.resolve(),
-  probe: async (step, _remembered, context) => {
+  probe: async (step, _memo, context) => {
     const { id } = getDeviceController(step, context);
     const { devices } = await assertDeviceRestartSafe(step, context);
     const device = devices.find(({ mac }) => mac === id.mac);
@@ -93,12 +93,12 @@ export const backUpControllerHandler: MachineStepHandler = {
     work: 'settings of the cluster',
   },
   pollMs: 5000,
-  run: async (step, _remembered, context) => {
+  run: async (step, _memo, context) => {
     if (await hasRecentBackup(step, context)) return;
     await pauseIfControllerRefuses(step, createControllerBackup(getDeviceController(step, context).controller));
     stepsWithBackup(context).add(step.id);
   },
-  probe: async (step, _remembered, context) =>
+  probe: async (step, _memo, context) =>
     stepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
       : { yes: false, seen: 'its newest backup is older than a day', again: true },

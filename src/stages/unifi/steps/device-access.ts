@@ -18,9 +18,9 @@ export interface ObservedDevice {
 
 export function getDeviceController(
   { node, device }: MachineStep,
-  { runtime: site }: RunContext,
+  { runtime }: RunContext,
 ): { readonly controller: UnifiController; readonly id: NetworkDeviceRef } {
-  const controller = device === undefined ? undefined : getControllerSession(device.controller, site);
+  const controller = device === undefined ? undefined : getControllerSession(device.controller, runtime);
   if (device !== undefined && controller !== undefined) return { controller, id: device };
   throw new PauseError('reboot.refused', {
     what: `the controller of ${node} cannot be asked`,
@@ -38,9 +38,9 @@ export async function observeDevice(step: MachineStep, context: RunContext): Pro
 }
 
 /** An error that only the administrator can fix ends the device's turn. */
-export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep, act: Promise<T>): Promise<T> {
+export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep, request: Promise<T>): Promise<T> {
   try {
-    return await act;
+    return await request;
   } catch (error) {
     if (!(error instanceof WebServiceError) || error.kind !== 'refused') throw error;
     const seen = `${device?.controller ?? 'its controller'}: ${error.message}`;
@@ -49,9 +49,9 @@ export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep,
 }
 
 /** The login has worked earlier in the turn, so any error now is treated as coming from a controller that is still starting. */
-export async function retryLaterOnControllerError<T>(act: Promise<T>): Promise<T> {
+export async function retryLaterOnControllerError<T>(request: Promise<T>): Promise<T> {
   try {
-    return await act;
+    return await request;
   } catch (error) {
     throw error instanceof WebServiceError ? new UnreadableStateError(`its controller: ${error.message}`) : error;
   }

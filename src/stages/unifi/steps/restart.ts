@@ -52,21 +52,21 @@ export const restartDeviceHandler: MachineStepHandler = {
   pollMs,
   remember: async (step, context) => {
     const { device, devices } = await pauseIfControllerRefuses(step, observeDevice(step, context));
-    const said = device.condition.is === 'up' ? device.startedAtS : undefined;
-    const startedAtS = step.device?.isAway === true ? (await connectOverSsh(step, device, context)).startedAtS : said;
+    const reportedAtS = device.condition.is === 'up' ? device.startedAtS : undefined;
+    const startedAtS = step.device?.isAway === true ? (await connectOverSsh(step, device, context)).startedAtS : reportedAtS;
     if (startedAtS === undefined) throw new UnreadableStateError('it does not say since when it runs');
     const up = new Set(devices.filter(({ condition }) => condition.is === 'up').map(({ mac }) => mac));
     getSentCommands(context).begun.add(step.id);
     return { startedAtS, below: listDownstreamDevices(device.mac, devices).filter((mac) => up.has(mac)) };
   },
-  dependencies: async (step, _remembered, context) => {
+  dependencies: async (step, _memo, context) => {
     // An earlier process may have sent the command already. `waitForCommandOutcome` finds that out, and consults the gate before another
     // command is sent.
     const mayBeRestarting = step.device?.isAway !== true && !getSentCommands(context).begun.has(step.id);
     return mayBeRestarting ? [] : [(await readNetworkDependency(step, context)).dependency];
   },
-  run: async (step, remembered, context) => {
-    const before = remembered as unknown as StateBeforeRestart;
+  run: async (step, memo, context) => {
+    const before = memo as unknown as StateBeforeRestart;
     const { begun, accepted } = getSentCommands(context);
     // SSH is the fallback if the controller cannot reach the device, or if the device ignored the controller's command.
     if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
@@ -99,34 +99,34 @@ export const restartDeviceHandler: MachineStepHandler = {
     }
     accepted.set(step.id, seenAtS);
   },
-  probe: async (step, remembered, context) => {
-    const before = remembered as unknown as StateBeforeRestart;
+  probe: async (step, memo, context) => {
+    const before = memo as unknown as StateBeforeRestart;
     const first = await retryLaterOnControllerError(observeDevice(step, context));
     const { device, id } = first;
     if (!hasRestarted(device, before)) {
       const { accepted, overSsh: tried } = getSentCommands(context);
-      const orderedS = accepted.get(step.id);
-      if (orderedS !== undefined && hasIgnoredCommand(device, orderedS, id.version)) {
-        const isOpen = getDeviceSshHost(id.controller, device, context.runtime) !== undefined;
+      const sentAtS = accepted.get(step.id);
+      if (sentAtS !== undefined && hasIgnoredCommand(device, sentAtS, id.version)) {
+        const hasSshLogin = getDeviceSshHost(id.controller, device, context.runtime) !== undefined;
         // A firmware update never falls back to SSH, because a device must not be interrupted while it writes its firmware.
-        if (isOpen && id.version === undefined && !tried.has(step.id))
+        if (hasSshLogin && id.version === undefined && !tried.has(step.id))
           return { yes: false, seen: `${id.controller} accepted the order, and it was not followed; now over ssh`, again: true };
         throw new PauseError('reboot.refused', {
           what: `${step.node} was told to ${id.version === undefined ? 'restart' : `install ${id.version}`} and did not`,
           seen: `${id.controller} accepted it, and the device still runs from before`,
-          next: isOpen || id.version !== undefined ? 'switch it off and on' : formatManualRestartFix(id.controller),
+          next: hasSshLogin || id.version !== undefined ? 'switch it off and on' : formatManualRestartFix(id.controller),
         });
       }
       return { yes: false, seen: device.condition.is === 'up' ? 'it still runs from before' : device.condition.what };
     }
-    const missing = findRecoveryProblem(first, before);
-    if (missing !== undefined) return { yes: false, seen: missing };
+    const problem = findRecoveryProblem(first, before);
+    if (problem !== undefined) return { yes: false, seen: problem };
     // The device has to report twice, because it may reconnect only for a moment.
     await context.runtime.ports.clock.sleep(device.everyS * 1000, context.stop);
     const again = await retryLaterOnControllerError(observeDevice(step, context));
-    const still = findRecoveryProblem(again, before);
-    if (still !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
-      return { yes: false, seen: still ?? 'it was heard of once' };
+    const laterProblem = findRecoveryProblem(again, before);
+    if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
+      return { yes: false, seen: laterProblem ?? 'it was heard of once' };
     if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
       throw new PauseError('upgrade.incomplete', {
         what: `${step.node} has restarted without its new firmware`,
@@ -160,10 +160,10 @@ async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, con
 async function connectOverSsh(
   step: MachineStep,
   device: NetworkDevice,
-  { runtime: site }: RunContext,
+  { runtime }: RunContext,
 ): Promise<{ readonly host: Host; readonly startedAtS: number }> {
-  const host = getDeviceSshHost(step.device?.controller ?? '', device, site);
-  const started = host === undefined ? unknownValue('its login cannot be read') : await readDeviceBootTimeS(host, site);
+  const host = getDeviceSshHost(step.device?.controller ?? '', device, runtime);
+  const started = host === undefined ? unknownValue('its login cannot be read') : await readDeviceBootTimeS(host, runtime);
   if (host !== undefined && started.known) return { host, startedAtS: started.value };
   const seen = `it does not listen to ${step.device?.controller ?? 'its controller'}, and ssh does not get in: ${started.known ? '' : started.why}`;
   throw new PauseError('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'switch it off and on' });
@@ -173,8 +173,8 @@ function hasRestarted({ startedAtS }: NetworkDevice, before: StateBeforeRestart)
   return startedAtS !== undefined && startedAtS > before.startedAtS + bootTimeToleranceS;
 }
 
-function hasIgnoredCommand({ condition, seenAtS = 0 }: NetworkDevice, orderedS: number, version: string | undefined): boolean {
-  return condition.is === 'up' && seenAtS >= orderedS + (version === undefined ? ignoredAfterS.restart : ignoredAfterS.firmware);
+function hasIgnoredCommand({ condition, seenAtS = 0 }: NetworkDevice, sentAtS: number, version: string | undefined): boolean {
+  return condition.is === 'up' && seenAtS >= sentAtS + (version === undefined ? ignoredAfterS.restart : ignoredAfterS.firmware);
 }
 
 /** A device has recovered only when the devices downstream of it are back as well. */
@@ -198,7 +198,7 @@ function findRecoveryProblem(
 async function waitForCommandOutcome(
   step: MachineStep,
   before: StateBeforeRestart,
-  orderedS: number,
+  sentAtS: number,
   context: RunContext,
 ): Promise<boolean> {
   const { clock } = context.runtime.ports;
@@ -207,7 +207,7 @@ async function waitForCommandOutcome(
     try {
       const { device, id } = await retryLaterOnControllerError(observeDevice(step, context));
       if (hasRestarted(device, before) || device.condition.is !== 'up') return true;
-      if (hasIgnoredCommand(device, orderedS, id.version)) {
+      if (hasIgnoredCommand(device, sentAtS, id.version)) {
         // The network may have changed during the wait.
         await assertDeviceRestartSafe(step, context);
         return false;
