@@ -95,7 +95,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
 }
 
 function formatSkippedMachines({ left: skipped }: Plan): string {
-  const withPendingWork = skipped.filter(({ why }) => !isUpToDate(why));
+  const withPendingWork = skipped.filter((skipped) => !isUpToDate(skipped));
   return withPendingWork.length === 0
     ? 'no node has anything pending'
     : withPendingWork.map(({ subject, why }) => `${subject}: ${why}`).join('; ');

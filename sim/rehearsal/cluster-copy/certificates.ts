@@ -15,7 +15,7 @@ const dayMs = 86_400_000;
 export function omitSkippedCertificates(config: Config, { machines = [], left }: Plan): Config {
   const stays = (name: string): boolean =>
     machines.some(({ steps }) => steps.some(({ certificate }) => certificate === name)) ||
-    left.some(({ subject, why }) => subject === `certificate ${name}` && isUpToDate(why));
+    left.some((skipped) => skipped.subject === `certificate ${name}` && isUpToDate(skipped));
   return { ...config, certificates: Object.fromEntries(Object.entries(config.certificates).filter(([name]) => stays(name))) };
 }
 

@@ -19,7 +19,7 @@ export function addOperatingSystemsToWorld(
   { machines = [], left }: Plan,
   config: Pick<Config, 'guests' | 'machines'>,
 ): WorldSpec {
-  const needsNoUpdate = (title: string): boolean => left.some(({ subject, why }) => isUpToDate(why) && subject === title);
+  const needsNoUpdate = (title: string): boolean => left.some((skipped) => isUpToDate(skipped) && skipped.subject === title);
   const guests = Object.entries(world.guests ?? {}).map(([id, spec]): readonly [string, GuestSpec] => {
     const [vmid, name] = [Number(id), spec.name ?? ''];
     if (!isGuestConfiguredForPatching(config, { vmid, name, tags: spec.tags ?? [] })) return [id, spec];

@@ -39,7 +39,7 @@ function buildDeviceSpec(name: string, track: MachinePlan | undefined): UnifiDev
 /** Removes skipped devices from the configuration, because the copy cannot reproduce why they were skipped. */
 export function omitSkippedDevices(config: Config, { machines = [], left }: Plan): Config {
   const stays = (name: string): boolean =>
-    machines.some(({ node }) => node === name) || left.some(({ subject, why }) => subject === name && isUpToDate(why));
+    machines.some(({ node }) => node === name) || left.some((skipped) => skipped.subject === name && isUpToDate(skipped));
   const kept = Object.entries(config.machines).flatMap(([name, machine]): readonly (readonly [string, Config['machines'][string]])[] => {
     if (machine.kind !== 'unifi') return [[name, machine]];
     const devices = Object.fromEntries(Object.entries(machine.devices).filter(([, called]) => stays(called)));

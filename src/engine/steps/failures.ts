@@ -51,7 +51,7 @@ export async function catchAsSkipReason<T>(
   machine: string,
   runtime: Pick<Runtime, 'onBug'>,
   work: () => T | Promise<T>,
-): Promise<T | Required<SkipReason>> {
+): Promise<T | Required<Pick<SkipReason, 'why' | 'lift'>>> {
   try {
     return await work();
   } catch (error) {

@@ -122,27 +122,26 @@ export interface GreedyPlacementResult {
 
 export interface SkippedMachine extends SkipReason {
   readonly subject: string;
-  /** True if the machine is skipped because it needs nothing. Use {@link isUpToDate} to read it. */
-  readonly upToDate?: true;
 }
 
 export interface SkipReason {
   readonly why: string;
   /** What the user can do to have the machine patched. It is missing if no action is needed, and in plans of 0.1.0. */
   readonly lift?: string;
+  /** True if the machine is skipped because it needs nothing. Use {@link isUpToDate} to read it. */
+  readonly upToDate?: true;
 }
 
 export const nodeUpToDateReason = 'nothing pending, no reboot due';
-export const certificateValidReason = 'valid for long enough';
 
 export const nothingPendingReason = { why: nodeUpToDateReason, upToDate: true } as const;
-export const certificateNotDueReason = { why: certificateValidReason, upToDate: true } as const;
+export const certificateNotDueReason = { why: 'valid for long enough', upToDate: true } as const;
 
 /** Plans and journals of 0.3.0 and earlier have no `upToDate` field, and always used one of these sentences. */
 const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot due', 'valid for long enough'];
 
 /** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */
-export function isUpToDate(reason: Pick<SkippedMachine, 'why' | 'upToDate'> | string): boolean {
+export function isUpToDate(reason: SkipReason | string): boolean {
   const { why, upToDate } = typeof reason === 'string' ? { why: reason, upToDate: undefined } : reason;
   return upToDate ?? legacyUpToDateReasons.includes(why);
 }

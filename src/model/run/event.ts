@@ -8,7 +8,7 @@ import type { FinalGuestState } from '../guests/final-guest-state.ts';
 import type { GuestBaseline, HealthProblem } from './health.ts';
 import type { TemporaryChange } from './temporary-change.ts';
 import type { PauseCode, PauseReason } from './pause.ts';
-import type { Plan } from '../plan/plan.ts';
+import { isUpToDate, type Plan } from '../plan/plan.ts';
 import type { NodeBaseline, Step, StepId } from '../plan/step.ts';
 
 export type RunEvent =
@@ -222,4 +222,9 @@ export function getGuestStayReason({ stays, what }: Extract<RunEvent, { type: 'w
 
 export function wasNodeGivenUp({ givenUp, left }: Extract<RunEvent, { type: 'node.done' }>): boolean {
   return givenUp ?? left.some((why) => why.startsWith('given up: '));
+}
+
+/** Lists what a finished turn left undone. A node that was skipped because it is up to date has nothing left. */
+export function listRemainingWork({ upToDate, left }: Pick<EventPayload<'node.done'>, 'upToDate' | 'left'>): readonly string[] {
+  return upToDate === true ? [] : left.filter((why) => !isUpToDate({ why }));
 }

@@ -4,11 +4,12 @@ import { WebServiceError, serviceErrorToSkipReason } from '../../clients/core/we
 import type { CertificateConfig } from '../../config/sections/certificates.ts';
 import { parseCertificateChain, formatIsoDay, findIssuerChain, findUnconfiguredNames, getRenewalReason, type Certificate } from './x509.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
-import { certificateValidReason, type SkipReason } from '../../model/plan/plan.ts';
+import { certificateNotDueReason, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { createMachineStep, buildMachineStepId } from '../../engine/run-context.ts';
+import { createMachineStep } from '../../engine/steps/step-handler.ts';
+import { buildMachineStepId } from '../../engine/steps/step-ids.ts';
 import { catchAsSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
 import { readCaCertificateIfReachable } from './signing.ts';
@@ -142,7 +143,7 @@ function planCertificate(
       why: `its authority ${earliestIssuer.subject} ends on ${formatIsoDay(earliestIssuer.validUntilMs)}, and this certificate with it`,
       lift: 'make a new authority before that, and have clients trust it',
     };
-  if (mismatches.length === 0) return { why: certificateValidReason };
+  if (mismatches.length === 0) return certificateNotDueReason;
   return {
     stage: name,
     node,

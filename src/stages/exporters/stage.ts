@@ -8,11 +8,11 @@ import { runQueries } from '../../clients/core/query.ts';
 import { getPrometheusConfig } from '../../config/sections/exporters.ts';
 import { exporterNames, getExporterPackageName, type ExporterName } from '../../model/packages/exporter.ts';
 import { findActiveHold } from '../../model/cluster/hold.ts';
-import { nodeUpToDateReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
+import { nothingPendingReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { ExporterRef, MachineStep } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
-import { createMachineStep, type MachineStepHandler } from '../../engine/run-context.ts';
+import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import { catchAsSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachineStage } from '../../engine/runtime.ts';
 import {
@@ -170,9 +170,9 @@ function explainUnchanged(
   targets: PrometheusTargetList | SkipReason | undefined,
   cluster: ClusterState,
 ): SkipReason {
-  if (targets === undefined) return { why: nodeUpToDateReason };
+  if (targets === undefined) return nothingPendingReason;
   if ('why' in targets) return targets;
-  return findScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? { why: nodeUpToDateReason };
+  return findScrapeProblem(getExporterEndpoint(id, state, targets.server, cluster.ownNode), targets.all) ?? nothingPendingReason;
 }
 
 export const exportersStage: MachineStage = {

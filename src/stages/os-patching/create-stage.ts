@@ -7,9 +7,9 @@ import { pluralize, formatDuration } from '../../model/text/format.ts';
 import { providesQuorumVote } from '../../gates/dependencies.ts';
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { formatGuestTitle, type GuestFacts } from '../../model/guests/guest.ts';
-import { nodeUpToDateReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
+import { nothingPendingReason, type SkippedMachine, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { createMachineStep } from '../../engine/run-context.ts';
+import { createMachineStep } from '../../engine/steps/step-handler.ts';
 import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
 import { catchAsSkipReason } from '../../engine/steps/failures.ts';
 import { summarizePendingUpdates, inspectMachine, type MachineInspection } from './inspect-machine.ts';
@@ -198,7 +198,7 @@ async function planStage(
       steps,
       specifics.steps,
     );
-    if (plan === undefined) return { why: nodeUpToDateReason };
+    if (plan === undefined) return nothingPendingReason;
     for (const { address, by } of claims.disputed) {
       const { guestsWithDisks: there } = findMachineDependents(
         { name: '', addresses: [address], isDnsServer: false },
@@ -226,14 +226,14 @@ async function planStage(
  * If two machines claim a storage address, neither choice is safe: a restart may cut guests off from their disks, and shutting them down
  * may be pointless.
  */
-function explainDisputedAddress(address: string, by: string, guests: readonly string[]): Required<SkipReason> {
+function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
     why: `disks of ${formatGuestList(guests)} lie at ${address}, and ${by} says that it has this address too`,
     lift: `name the machine that serves them by that address: machines.NAME.host: ${address}`,
   };
 }
 
-function explainHostedDisks(guests: readonly string[]): Required<SkipReason> {
+function explainHostedDisks(guests: readonly string[]): SkipReason {
   return {
     why: `disks of ${formatGuestList(guests)} are on it`,
     lift: 'let them be shut down for it: guests.by_vmid: { VMID: shutdown }; or patch it by hand',

@@ -5,7 +5,7 @@ import { pluralize } from '../../model/text/format.ts';
 import type { GuestFacts } from '../../model/guests/guest.ts';
 import { stripArchitecture, countSecurityUpdates, isEmptyPackageSet, type PackageSet } from '../../model/packages/package-set.ts';
 import type { DependentGuest, MachineStep } from '../../model/plan/step.ts';
-import { createMachineStep, type MachineStepHandler } from '../../engine/run-context.ts';
+import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import type { PlannedMachine } from '../../engine/runtime.ts';
 import { getMachineId, type MachineToPatch } from './machine.ts';
 

@@ -12,7 +12,8 @@ import { kernelAndRebootInstallTimesQuery, kernelPackagesQuery } from '../../cli
 import { runQueries } from '../../clients/core/query.ts';
 import { knownValue } from '../../model/query-result.ts';
 import type { MachineStep } from '../../model/plan/step.ts';
-import { getHostShell, getSiblingStepId, type RunContext } from '../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import { getSiblingStepId } from '../../engine/steps/step-ids.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import { locateMachine } from './steps/define-step.ts';
 import { nonAptSystems } from './non-apt-systems.ts';

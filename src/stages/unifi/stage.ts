@@ -7,10 +7,11 @@ import { listUnifiControllers, type UnifiControllerConfig } from '../../config/m
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import type { MachinePatchStatus } from '../../model/metrics.ts';
 import { sortDownstreamFirst, type NetworkDevice } from '../../model/network/network-device.ts';
-import { nodeUpToDateReason, type SkippedMachine, type MachinePlan, type SkipReason } from '../../model/plan/plan.ts';
+import { nothingPendingReason, type SkippedMachine, type MachinePlan, type SkipReason } from '../../model/plan/plan.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkDeviceRef, MachineStep } from '../../model/plan/step.ts';
-import { createMachineStep, type RunContext, type MachineStepHandler } from '../../engine/run-context.ts';
+import type { RunContext } from '../../engine/run-context.ts';
+import { createMachineStep, type MachineStepHandler } from '../../engine/steps/step-handler.ts';
 import { catchAsSkipReason } from '../../engine/steps/failures.ts';
 import type { Runtime, PlannedMachine, MachineStage, StagePlan } from '../../engine/runtime.ts';
 import { assessDeviceOutage } from './outage-impact.ts';
@@ -88,7 +89,7 @@ async function getDeviceSkipReason(
   else if (getFirmwareToInstall(device, settings) === undefined && settings.action === 'upgrade')
     return device.kind === 'console' && device.newer !== undefined
       ? { why: `${device.newer} waits for it, and its own firmware is for a person`, lift: 'install it in the settings of the console' }
-      : { why: nodeUpToDateReason };
+      : nothingPendingReason;
   const { blocker: against } = assessDeviceOutage(device.mac, network, cluster);
   return against;
 }
@@ -132,6 +133,7 @@ function planDevice(
     mac,
     model,
     ...(version === undefined ? {} : { version }),
+    ...(device.version === undefined ? {} : { installedVersion: device.version }),
     ...(kind === 'console' || kind === 'gateway' ? { isWayOut: true } : {}),
     ...(condition.is === 'away' ? { isAway: true } : {}),
   };

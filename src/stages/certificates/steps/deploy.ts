@@ -4,7 +4,8 @@
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getSiblingStepId, type RunContext } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { parseCertificateChain } from '../x509.ts';

@@ -7,7 +7,7 @@ import {
   daemonReloadCommand,
   replaceFileOnHost,
 } from '../clients/exporter-service.ts';
-import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import type { StepMemo } from '../../../model/run/event.ts';
 import { getExporterFilesToWrite, runsWithConfiguredFlags } from '../exporter-state.ts';
 import { assertExporterPortFree } from './install.ts';

@@ -10,7 +10,9 @@ import {
 } from '../clients/exporter-service.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getSiblingStepId, createMachineStep, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { createMachineStep, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import type { UndoPlan } from '../../../engine/runtime.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { runsWithConfiguredFlags, type ExporterState } from '../exporter-state.ts';

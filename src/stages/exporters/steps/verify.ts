@@ -4,7 +4,8 @@ import { unitLogQuery } from '../../../clients/linux/systemd.ts';
 import { getExporterPackageName } from '../../../model/packages/exporter.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import type { RunContext, StepProbeResult, MachineStepHandler } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import type { StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { getPrometheusConfig } from '../../../config/sections/exporters.ts';
 import { findExporterProblem, type ExporterState } from '../exporter-state.ts';
 import {

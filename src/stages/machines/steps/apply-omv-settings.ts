@@ -6,7 +6,8 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { settingsUnitName } from '../../../clients/linux/unit-names.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, jobStillRunningResult } from '../../debian/systemd-job.ts';
 import { getBaselineList, defineMachineStep } from '../../os-patching/steps/define-step.ts';
 

@@ -3,14 +3,9 @@ import { runOrThrow } from '../../../clients/core/command.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { getStepStageName, type MachineStep } from '../../../model/plan/step.ts';
-import {
-  getHostShell,
-  getSiblingStepId,
-  createMachineStep,
-  pauseOnTimeout,
-  type RunContext,
-  type MachineStepHandler,
-} from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { createMachineStep, pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { ProcessStoppedError } from '../../../engine/lifecycle/control-requests.ts';
 import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';

@@ -1,7 +1,8 @@
 /** Waits until nobody uses a server. It must be idle in two checks a minute apart, because backups often run back to back. */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { defineMachineStep } from '../../os-patching/steps/define-step.ts';
 import { readGuestBackupActivity, type GuestBackupActivity } from '../served-storages.ts';

@@ -7,15 +7,9 @@ import { isCausedByUpgrade } from '../../../gates/rollback.ts';
 import { getTemporaryChangeId } from '../../../model/run/temporary-change.ts';
 import type { PauseError, PauseCode } from '../../../model/run/pause.ts';
 import { getStepStageName, getShortStepKind, type MachineStep } from '../../../model/plan/step.ts';
-import {
-  getHostShell,
-  getSiblingStepId,
-  createMachineStep,
-  pauseOnTimeout,
-  getStepElapsedMs,
-  type RunContext,
-  type MachineStepHandler,
-} from '../../../engine/run-context.ts';
+import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
+import { createMachineStep, pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
 import type { UndoPlan } from '../../../engine/runtime.ts';
 import { buildMachineLogFileName, startSystemdJob } from '../../debian/systemd-job.ts';

@@ -8,7 +8,8 @@ import { stripArchitecture, emptyPackageSet } from '../../../model/packages/pack
 import { PauseError, type PauseCode } from '../../../model/run/pause.ts';
 import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';
 import { createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
 import { createAptUpgradeHandler } from '../../debian/upgrade.ts';

@@ -8,13 +8,9 @@ import { PauseError } from '../../../model/run/pause.ts';
 import type { StepTraits } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { GuestAccess } from '../../../ports/shell.ts';
-import {
-  getLocalShell,
-  getSiblingStepId,
-  type RunContext,
-  type StepHandler,
-  type MachineStepHandler,
-} from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepHandler, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 

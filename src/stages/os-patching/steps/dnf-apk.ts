@@ -10,7 +10,8 @@ import { emptyPackageSet, isPackageSubset, diffPackageSets } from '../../../mode
 import { PauseError } from '../../../model/run/pause.ts';
 import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { saveRunFile } from '../../../engine/journal/stored-runs.ts';
 import { assertMachineNotOnHold } from '../../debian/machine-hold.ts';

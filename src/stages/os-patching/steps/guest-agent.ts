@@ -9,7 +9,8 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { traitsByStepKind } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout } from '../../../engine/steps/step-handler.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,

@@ -12,13 +12,8 @@ import { PauseError, type PauseCode, type PauseReason } from '../../../model/run
 import type { StepTraits } from '../../../model/plan/step-traits.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import type { GuestAccess } from '../../../ports/shell.ts';
-import {
-  getLocalShell,
-  type RunContext,
-  type StepHandler,
-  type StepProbeResult,
-  type MachineStepHandler,
-} from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepHandler, StepProbeResult, MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';
 import { readRollbackDependencies } from './dependencies.ts';

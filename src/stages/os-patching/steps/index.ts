@@ -1,5 +1,5 @@
 /** Collects the step handlers for guests and other machines, keyed by the word that ends their step IDs. */
-import type { MachineStepHandler } from '../../../engine/run-context.ts';
+import type { MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { nonAptSystems, type NonAptSystem } from '../non-apt-systems.ts';
 import { enableGuestAgentHandler, installGuestAgentHandler } from './guest-agent.ts';
 import { createBaselineHandlers, type ExtraBaselineChecks } from '../verification/baseline.ts';

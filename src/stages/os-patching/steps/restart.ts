@@ -9,7 +9,8 @@ import { getTemporaryChangeId, type TemporaryChange } from '../../../model/run/t
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
-import { getHostShell, getStepElapsedMs, type RunContext, type StepProbeResult } from '../../../engine/run-context.ts';
+import { getHostShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { queryBeforeChanges, unwrapOrThrow } from '../../../engine/steps/transient-errors.ts';
 import { getUnresponsiveHostName } from '../../../engine/steps/unresponsive-hosts.ts';
 import { removeSystemdJob, readSystemdJobState, startSystemdJob, type SystemdJobState } from '../../debian/systemd-job.ts';

@@ -33,14 +33,9 @@ import { pluralize } from '../../../model/text/format.ts';
 import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { knownValue, mapQueryResult, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import {
-  getHostShell,
-  getSiblingStepId,
-  pauseOnTimeout,
-  type RunContext,
-  type StepProbeResult,
-  type MachineStepHandler,
-} from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type StepProbeResult, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
+import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { getMachineTurnSteps } from '../../../engine/machines/turn-steps.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';

@@ -3,7 +3,8 @@ import { assessDisruption, type Dependency } from '../../../gates/disruption.ts'
 import { omitUndefined } from '../../../model/omit-undefined.ts';
 import { knownValue, type QueryResult } from '../../../model/query-result.ts';
 import type { MachineStep } from '../../../model/plan/step.ts';
-import { pauseOnTimeout, type RunContext, type MachineStepHandler } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type MachineStepHandler } from '../../../engine/steps/step-handler.ts';
 import { createDisruptionPause } from '../../../engine/safety/disruption-gate.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 import { refreshClusterState } from '../../pve/discovery/refresh.ts';
