@@ -1,4 +1,4 @@
-/** The stages of a run, in their order. A new one is a folder beside this file and its word in `later`. */
+/** Lists the stages of a run in order. To add a stage, create a folder next to this file and add the stage to `later`. */
 import type { Stages } from '../engine/runtime.ts';
 import { certificatesStage } from './certificates/stage.ts';
 import { exportersStage } from './exporters/stage.ts';

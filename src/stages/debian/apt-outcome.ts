@@ -9,11 +9,11 @@ export async function reportBootWarnings(machine: string, log: string, context: 
 }
 
 /**
- * apt exits with 100 if a hook fails after dpkg has done all its work. That is reported as a warning. Call this before the unit is
+ * apt exits with 100 if a hook fails after dpkg has done all its work. This reports that case as a warning. Call it before the unit is
  * removed, so that the warning survives a crash.
  *
- * @param isDone tells from the installed packages whether the job has reached its goal.
- * @returns whether only a hook failed. It is false if the state of the packages cannot be read.
+ * @param isDone Decides from the installed packages whether the job has reached its goal.
+ * @returns Whether only a hook failed. This is false if the state of the packages cannot be read.
  */
 export async function tolerateAptHookFailure(
   machine: string,
@@ -38,7 +38,7 @@ export async function tolerateAptHookFailure(
 
 export const aptHookFailureAdvice = 'correct or remove that hook in /etc/apt/apt.conf.d';
 
-/** A resumed step reads the same log again. */
+/** Duplicates are skipped, because a resumed step reads the same log again. */
 async function warnOnce(machine: string, { what, fix }: AptWarning, context: RunContext): Promise<void> {
   if (context.state().warnings.some((warning) => warning.subject === machine && warning.what === what)) return;
   await context.record({ type: 'warned', subject: machine, what, next: `on ${machine}: ${fix}` });

@@ -1,6 +1,6 @@
 /**
- * Finishes an interrupted dpkg run. `dpkg --configure -a` runs once: apt refuses to work before, and it configures what is unpacked. Packages that
- * were being unpacked are reinstalled by apt, with the rest of the upgrade.
+ * Finishes an interrupted dpkg run. `dpkg --configure -a` runs once to configure the unpacked packages, because apt refuses to work until
+ * then. apt reinstalls the half-unpacked packages along with the rest of the upgrade.
  */
 import { dpkgConfigureArgv } from '../../clients/apt/apt-get.ts';
 import { listPackagesNeedingReinstall, listHalfInstalledPackages } from '../../clients/apt/dpkg.ts';
@@ -18,7 +18,7 @@ import {
   jobStillRunningResult,
 } from './systemd-job.ts';
 
-/** Whether we may finish the work: dpkg was healthy when this step began, and only its packages are unfinished. */
+/** With the policy `own`, we only repair if dpkg was healthy when the step began and all unfinished packages belong to this upgrade. */
 export function mayRepairDpkg(
   { set }: Pick<UpgradeStep, 'set'>,
   { whole }: { readonly whole: boolean },
@@ -30,7 +30,7 @@ export function mayRepairDpkg(
   return policy === 'own' && whole && listHalfInstalledPackages(audit).every((name) => ours.includes(name));
 }
 
-/** Packages to reinstall, as `name=version`: apt would take a first version that was being unpacked for installed. */
+/** Lists the half-unpacked packages as `name=version`. Without a reinstall, apt would treat a half-unpacked new package as installed. */
 export function listPackagesToReinstall(audit: string, { changes }: PackageSet): readonly string[] {
   const names = listPackagesNeedingReinstall(audit);
   return changes.filter(({ name }) => names.includes(stripArchitecture(name))).map(({ name, to }) => `${name}=${to}`);
@@ -40,23 +40,23 @@ export async function startDpkgRepair(node: string, context: RunContext): Promis
   await startSystemdJob(getHostShell(context, node), repairUnitName(context.state().run), dpkgConfigureArgv());
 }
 
-/** @returns `over` after it has ended, with any result; its state while it runs or waits for a lock */
+/** Returns `none` if no repair was started, `over` if it has ended with any result, and a pending result while it runs or is locked out. */
 export async function checkDpkgRepair(node: string, context: RunContext): Promise<'none' | 'over' | StepProbeResult> {
-  const on = getHostShell(context, node);
+  const shell = getHostShell(context, node);
   const unit = repairUnitName(context.state().run);
-  const state = await readSystemdJobState(on, unit);
+  const state = await readSystemdJobState(shell, unit);
   if (state.kind === 'absent') return 'none';
   if (state.kind === 'working') return jobStillRunningResult(unit, node);
   await saveAptJobLog(node, unit, context, 'repair');
   if (state.kind === 'succeeded' || state.failure.kind !== 'locked') return 'over';
-  await removeSystemdJob(on, unit, 'failed');
+  await removeSystemdJob(shell, unit, 'failed');
   return retryAfterPackageLock('dpkg', node, state.failure.by);
 }
 
-/** When the upgrade continues or is over, so that the next interruption gets its own repair. */
+/** Removes the finished unit once the upgrade continues or ends, so that the next interruption gets its own repair. */
 export async function removeDpkgRepairUnit(node: string, context: RunContext): Promise<void> {
-  const on = getHostShell(context, node);
+  const shell = getHostShell(context, node);
   const unit = repairUnitName(context.state().run);
-  const { kind } = await readSystemdJobState(on, unit);
-  if (kind === 'succeeded' || kind === 'failed') await removeSystemdJob(on, unit, kind);
+  const { kind } = await readSystemdJobState(shell, unit);
+  if (kind === 'succeeded' || kind === 'failed') await removeSystemdJob(shell, unit, kind);
 }

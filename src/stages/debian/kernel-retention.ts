@@ -1,24 +1,26 @@
-/** Decides which of the packages that apt calls unused may be removed. The kernels that a machine may still boot stay complete. */
+/**
+ * Decides which of the packages that apt calls unused may be removed. Every kernel that the machine may still boot keeps all its packages.
+ */
 import type { KernelFacts } from '../../model/cluster/node.ts';
 import { stripArchitecture, findForbiddenRemovals, type PackageSet } from '../../model/packages/package-set.ts';
 import { compareVersions } from '../../model/packages/version.ts';
 
 export interface KernelInventory extends Pick<KernelFacts, 'running' | 'expected' | 'installed'> {
-  /** The kernels that somebody has pinned, added to proxmox-boot-tool, or chosen in GRUB. */
+  /** Someone has pinned these kernels, added them to proxmox-boot-tool, or chosen them in GRUB. */
   readonly selected: readonly string[];
 }
 
 export interface KernelRetentionInput {
   readonly scope: 'kernels' | 'autoremove';
-  /** If the kernels are unknown, all their packages stay. */
+  /** If this is `undefined`, the kernels are unknown and all kernel packages are kept. */
   readonly kernels: KernelInventory | undefined;
-  /** The kernel that ran before this run rebooted the machine. */
+  /** This kernel was running before the run rebooted the machine. */
   readonly kernelBefore: string | undefined;
-  /** Packages with a running program or service, which apt does not know about. */
+  /** These packages own a running program or service, which apt does not take into account. */
   readonly packagesInUse: readonly string[];
 }
 
-/** Read-only simulations of apt. */
+/** Simulates removals with apt, without changing anything. */
 export interface RemovalSimulator {
   /** Simulates `apt-get autoremove` as if these packages were needed. */
   autoremove(kept: readonly string[]): Promise<PackageSet>;
@@ -27,16 +29,16 @@ export interface RemovalSimulator {
 
 export interface CleanUpPlan {
   readonly removes: readonly string[];
-  /** The packages within the scope that apt would have removed as well. */
+  /** apt would have removed these packages too, but they are protected. */
   readonly keeps: readonly string[];
 }
 
-/** @param unused the removals of `apt-get autoremove`. */
+/** @param unused The packages that `apt-get autoremove` would remove. */
 export async function planCleanUp(unused: readonly string[], input: KernelRetentionInput, apt: RemovalSimulator): Promise<CleanUpPlan> {
   const candidates = input.scope === 'kernels' ? unused.filter(isKernelPackage) : unused;
   const allBut = (names: readonly string[]) => candidates.filter((name) => !names.includes(name));
   let removes = candidates;
-  // A package that stays may depend on a kernel, whose headers then have to stay too.
+  // A kept package may depend on a kernel, whose headers must then be kept too.
   for (
     let allowed = listRemovablePackages(removes, input);
     allowed.length < removes.length;
@@ -49,7 +51,7 @@ export async function planCleanUp(unused: readonly string[], input: KernelRetent
   return { removes, keeps: allBut(removes) };
 }
 
-/** Whether apt would remove these packages and change nothing else. */
+/** Returns whether apt would remove exactly these packages and change nothing else. */
 export function removesExactly({ changes, removals }: PackageSet, names: readonly string[]): boolean {
   return changes.length === 0 && removals.length === names.length && removals.every((name) => names.includes(name));
 }
@@ -71,7 +73,7 @@ function listRemovablePackages(
   });
 }
 
-/** These are the protected kernels, and all others whose image apt does not want to remove. */
+/** Lists the protected kernels, and all other kernels whose image apt does not want to remove. */
 function listRetainedKernels(kernels: KernelInventory, kernelBefore: string | undefined, unused: readonly string[]): readonly string[] {
   const { running, expected, installed, selected } = kernels;
   const fallback = installed
@@ -83,13 +85,13 @@ function listRetainedKernels(kernels: KernelInventory, kernelBefore: string | un
   return [running, expected, kernelBefore ?? running, ...selected, ...fallback, ...others];
 }
 
-/** @returns `6.14.8-2-pve` for `proxmox-kernel-6.14.8-2-pve-signed`, and the series `6.14` for `proxmox-headers-6.14`. */
+/** Returns `6.14.8-2-pve` for `proxmox-kernel-6.14.8-2-pve-signed`, and the series `6.14` for `proxmox-headers-6.14`. */
 function parseKernelVersion(name: string): string | undefined {
   return /^(?:proxmox|pve|linux)-[a-z-]+-(\d+\.\d.*?)(?:-signed|-unsigned)?$/.exec(stripArchitecture(name))?.[1];
 }
 
 /**
- * The meta packages of a series bring its later kernels and their headers, so they stay with any kernel of that series. Flavours share
+ * The metapackages of a series pull in its later kernels and headers, so they are kept with any kernel of that series. Flavours share
  * packages: `6.1.0-18-common` belongs to `6.1.0-18-amd64`.
  */
 function belongsTo(version: string, kernel: string): boolean {

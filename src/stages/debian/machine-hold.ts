@@ -1,4 +1,4 @@
-/** A hold counts in the middle of a node's turn too: then its packages are not changed, and it is not rebooted. */
+/** A hold also applies in the middle of a machine's turn: the machine is then neither upgraded nor rebooted. */
 import { findActiveHold, formatHoldSummary, formatUnholdHint } from '../../model/cluster/hold.ts';
 import type { HoldFacts } from '../../model/cluster/node.ts';
 import { PauseError } from '../../model/run/pause.ts';
@@ -6,7 +6,11 @@ import type { QueryResult } from '../../model/query-result.ts';
 import type { RunContext } from '../../engine/run-context.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 
-/** @param files as they were just read @throws PauseError if one of them exists, UnreadableStateError if they are unknown */
+/**
+ * @param files The hold files, freshly read from the machine.
+ * @throws PauseError if a hold file exists.
+ * @throws UnreadableStateError if the files could not be read.
+ */
 export function assertMachineNotOnHold(node: string, files: QueryResult<readonly HoldFacts[]>, context: RunContext): void {
   const hold = findActiveHold(unwrapOrThrow(files), context.runtime.ports.clock.now());
   if (hold === 'none') return;

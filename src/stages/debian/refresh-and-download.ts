@@ -6,7 +6,7 @@ import type { FetchStep, Step } from '../../model/plan/step.ts';
 import { getHostShell, type RunContext, type StepHandler, type StepProbeResult } from '../../engine/run-context.ts';
 import { removeSystemdJob, pollSystemdJob, retryAfterPackageLock, startSystemdJob } from './systemd-job.ts';
 
-/** @param onEnd called when the job has succeeded, just before that is in the journal */
+/** A handler calls this when its job has succeeded, just before the result is journaled. */
 type JobSuccessCallback<S> = (step: S, context: RunContext) => void;
 
 export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(onEnd?: JobSuccessCallback<S>): StepHandler<S> => ({
@@ -53,7 +53,7 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<FetchStep
   }),
 });
 
-/** A lock is temporary; other errors of apt need a person. */
+/** A locked apt is retried. Any other apt error pauses the run. */
 async function checkRepeatableJob(
   node: string,
   unit: string,
@@ -62,8 +62,8 @@ async function checkRepeatableJob(
   what: string,
   onEnd: () => void,
 ): Promise<StepProbeResult> {
-  const on = getHostShell(context, node);
-  const state = await pollSystemdJob(on, unit, context);
+  const shell = getHostShell(context, node);
+  const state = await pollSystemdJob(shell, unit, context);
   switch (state.kind) {
     case 'absent':
       return { yes: false, seen: `${unit} does not run on ${node}`, again: true };
@@ -71,10 +71,10 @@ async function checkRepeatableJob(
       return { yes: false, seen: `${unit} runs on ${node}` };
     case 'succeeded':
       onEnd();
-      await removeSystemdJob(on, unit, 'succeeded');
+      await removeSystemdJob(shell, unit, 'succeeded');
       return { yes: true };
     case 'failed': {
-      await removeSystemdJob(on, unit, 'failed');
+      await removeSystemdJob(shell, unit, 'failed');
       const { failure } = state;
       if (failure.kind === 'locked') return retryAfterPackageLock('apt', node, failure.by);
       const next =

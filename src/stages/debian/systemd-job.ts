@@ -1,4 +1,4 @@
-/** Long work as a transient unit, which runs on without a connection. It is removed once its result is known. */
+/** Runs long commands as transient systemd units, so that they survive a lost connection. A unit is removed once its result is known. */
 import { classifyAptFailure, aptUpgradeEnvironment, type AptFailure } from '../../clients/apt/apt-get.ts';
 import { reportBootWarnings } from './apt-outcome.ts';
 import { aptStatusQuery } from './clients/apt-status.ts';
@@ -27,86 +27,96 @@ import { ignoreDiskFull } from '../../ports/store.ts';
 import { createPerRunState } from '../../engine/per-run-state.ts';
 
 export type SystemdJobState =
-  /** Never started, or gone after a reboot: its result has to be found in other ways. */
+  /** The job was never started, or a reboot has removed its unit. The caller has to find out the result in another way. */
   | { readonly kind: 'absent' }
   | { readonly kind: 'working' }
   | { readonly kind: 'succeeded' }
-  /** `cause`: for people. `killed`: it, or a script that it ran, was ended by a signal. */
+  /** `cause` is a message for the user. `killed` means that a signal ended the job or one of its scripts. */
   | { readonly kind: 'failed'; readonly log: string; readonly cause: string; readonly failure: AptFailure; readonly killed: boolean };
 
-/** No effect while it runs; a failed one is replaced. */
-export async function startSystemdJob(on: HostShell, unit: string, argv: Argv): Promise<void> {
+/** Starts the job unless it is already running. A finished unit of the same name is replaced. */
+export async function startSystemdJob(shell: HostShell, unit: string, argv: Argv): Promise<void> {
   const job = { unit, environment: aptUpgradeEnvironment, argv };
-  if ((await startTransientUnit(on, job)) === 'started') return;
-  const state = await runQuery(on, unitStateQuery(unit));
-  if (state.kind === 'failed') await resetFailedUnit(on, unit);
-  if (state.kind === 'succeeded') await removeSucceededUnit(on, unit);
-  if (state.kind !== 'working') await startTransientUnit(on, job);
+  if ((await startTransientUnit(shell, job)) === 'started') return;
+  const state = await runQuery(shell, unitStateQuery(unit));
+  if (state.kind === 'failed') await resetFailedUnit(shell, unit);
+  if (state.kind === 'succeeded') await removeSucceededUnit(shell, unit);
+  if (state.kind !== 'working') await startTransientUnit(shell, job);
 }
 
-/** In lines. dpkg continues with other packages after a failure, so the reason may be far from the end. */
+/** The limit is high because dpkg continues with other packages after a failure, so the cause may be far from the end of the log. */
 export const maxJobLogLines = 100_000;
 
-type AptProgressListener = (doing: AptProgress) => Promise<void>;
+type AptProgressListener = (progress: AptProgress) => Promise<void>;
 
-export async function readSystemdJobState(on: HostShell, unit: string): Promise<SystemdJobState> {
-  return toJobState(await runQuery(on, unitStateQuery(unit)), on, unit);
+export async function readSystemdJobState(shell: HostShell, unit: string): Promise<SystemdJobState> {
+  return toJobState(await runQuery(shell, unitStateQuery(unit)), shell, unit);
 }
 
-async function toJobState(state: UnitState, on: HostShell, unit: string): Promise<SystemdJobState> {
+async function toJobState(state: UnitState, shell: HostShell, unit: string): Promise<SystemdJobState> {
   if (state.kind !== 'failed') return state;
-  const log = getLogSinceLastStart(await runQuery(on, unitLogQuery(unit, maxJobLogLines)), unit);
+  const log = getLogSinceLastStart(await runQuery(shell, unitLogQuery(unit, maxJobLogLines)), unit);
   const killed = /^(signal|core-dump|oom-kill|watchdog)$/.test(state.result) || wasDpkgKilled(log);
   return { kind: 'failed', log, cause: findFailureCause(log), failure: classifyAptFailure({ stdout: log, stderr: '' }), killed };
 }
 
-async function readStateAndReportProgress(on: HostShell, unit: string, context: RunContext, tell: AptProgressListener): Promise<UnitState> {
-  const part = buildNextLogQuery(on, unit, context);
-  const asked = { state: unitStateQuery(unit), doing: aptStatusQuery };
-  const { state, doing, log } =
-    part === undefined ? { ...(await runQueries(on, asked)), log: undefined } : await runQueries(on, { ...asked, log: part });
+async function readStateAndReportProgress(
+  shell: HostShell,
+  unit: string,
+  context: RunContext,
+  onProgress: AptProgressListener,
+): Promise<UnitState> {
+  const part = buildNextLogQuery(shell, unit, context);
+  const queries = { state: unitStateQuery(unit), doing: aptStatusQuery };
+  const {
+    state,
+    doing: progress,
+    log,
+  } = part === undefined ? { ...(await runQueries(shell, queries)), log: undefined } : await runQueries(shell, { ...queries, log: part });
   const now = unwrapOrThrow(state);
   if (now.kind !== 'working') return now;
-  if (doing.known && doing.value !== undefined) await tell(doing.value);
-  if (log?.known === true) await appendLiveLog(on, unit, context, log.value);
+  if (progress.known && progress.value !== undefined) await onProgress(progress.value);
+  if (log?.known === true) await appendLiveLog(shell, unit, context, log.value);
   return now;
 }
 
 /**
- * Also notices the end at once. Only on nodes: in a guest, the waiting question would block others.
- * @param tell what apt is doing; its log is in the run's folder then while it grows
+ * Reads the job's state, and arranges for the run to wake up as soon as the job ends. The wake-up is only used on nodes, because in a guest
+ * the waiting query would block other queries.
+ *
+ * @param onProgress Receives apt's progress. If it is given, the growing log is also copied to the run directory.
  */
 export async function pollSystemdJob(
-  on: HostShell,
+  shell: HostShell,
   unit: string,
   context: RunContext,
-  tell?: AptProgressListener,
+  onProgress?: AptProgressListener,
 ): Promise<SystemdJobState> {
-  const state = await (tell === undefined
-    ? readSystemdJobState(on, unit)
-    : toJobState(await readStateAndReportProgress(on, unit, context, tell), on, unit));
-  const { name, through, ssh } = on.host;
+  const state = await (onProgress === undefined
+    ? readSystemdJobState(shell, unit)
+    : toJobState(await readStateAndReportProgress(shell, unit, context, onProgress), shell, unit));
+  const { name, through, ssh } = shell.host;
   if (state.kind !== 'working') stopWatchingCompletion(name, unit, context);
-  else if (through === undefined && ssh === undefined) watchForCompletion(name, unit, () => waitForUnitEnd(on, unit), context);
+  else if (through === undefined && ssh === undefined) watchForCompletion(name, unit, () => waitForUnitEnd(shell, unit), context);
   return state;
 }
 
-/** Whether the host has just reported its end; true once. How it ended can then be asked together with other questions. */
+/** Returns true once after the host has reported the job's end, so that the caller can read the result in parallel with other queries. */
 export function hasSystemdJobJustEnded({ host }: HostShell, unit: string, context: RunContext): boolean {
   return consumeCompletion(host.name, unit, context);
 }
 
-async function waitForUnitEnd(on: HostShell, unit: string): Promise<CompletionWaitResult> {
+async function waitForUnitEnd(shell: HostShell, unit: string): Promise<CompletionWaitResult> {
   try {
-    const told = await runQuery(on, waitForUnitQuery(unit));
-    return told === 'ended' ? 'ended' : told === 'at-work' ? 'not-yet' : 'cannot';
+    const result = await runQuery(shell, waitForUnitQuery(unit));
+    return result === 'ended' ? 'ended' : result === 'at-work' ? 'not-yet' : 'cannot';
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return 'not-yet';
   }
 }
 
-/** Another process works on the packages. An immediate second attempt would fail too, because apt waits only for dpkg's own lock. */
+/** The retry is delayed because apt only waits for dpkg's own lock, so an immediate second attempt would fail too. */
 export function retryAfterPackageLock(tool: 'apt' | 'dpkg', node: string, by: string): StepProbeResult {
   return { ...waitingForPackageLock(tool, node, by), again: true, afterMs: 60_000 };
 }
@@ -119,62 +129,64 @@ export function waitingForPackageLock(tool: 'apt' | 'dpkg', node: string, by: st
   };
 }
 
-/** @param hangs what it seems to wait for */
-export function jobStillRunningResult(unit: string, node: string, hangs?: string): StepProbeResult {
+/** @param detail What the job seems to be waiting for, if that is known. */
+export function jobStillRunningResult(unit: string, node: string, detail?: string): StepProbeResult {
   return {
     yes: false,
-    seen: hangs ?? `${unit} runs on ${node}`,
+    seen: detail ?? `${unit} runs on ${node}`,
     next: `it goes on by itself (on ${node}: journalctl -fu ${unit}); to follow it again`,
   };
 }
 
-/** Removes the unit after its end, so that it is not mistaken for another one. */
-export async function removeSystemdJob(on: HostShell, unit: string, state: 'succeeded' | 'failed'): Promise<void> {
-  await (state === 'succeeded' ? removeSucceededUnit(on, unit) : resetFailedUnit(on, unit));
+/** Removes a finished unit, so that its result is not mistaken for that of a later job. */
+export async function removeSystemdJob(shell: HostShell, unit: string, state: 'succeeded' | 'failed'): Promise<void> {
+  await (state === 'succeeded' ? removeSucceededUnit(shell, unit) : resetFailedUnit(shell, unit));
 }
 
-/** Saves the full log with the run, because the journal may be rotated, and passes on its warnings about the next boot. */
+/** Saves the full log in the run directory, because the systemd journal may be rotated, and reports its warnings about the next boot. */
 export async function saveAptJobLog(node: string, unit: string, context: RunContext, name: 'upgrade' | 'repair'): Promise<void> {
   const log = await runQuery(getHostShell(context, node), unitLogQuery(unit, maxJobLogLines));
   await saveRunFile(context.runtime.ports.store, context.state().run, buildMachineLogFileName(name, node), log);
   await reportBootWarnings(node, log, context);
 }
 
-/** Reading a journal costs a node some of its processor. */
+/** The log is only fetched this often, because reading the systemd journal costs CPU time on the node. */
 const logPollIntervalMs = 5000;
-/** In characters; what came before is dropped. */
+/** Older text is dropped once the live log has this many characters. */
 const maxLiveLogLength = 200_000;
 
 interface LiveLog {
   readonly lines: number;
   readonly text: string;
-  readonly askedMs: number;
+  readonly fetchedAtMs: number;
 }
 
 const getLiveLogs = createPerRunState(() => new Map<string, LiveLog>());
 
-/** @returns what asks for the lines that are not known yet; nothing while it is too early, or in a guest, where each question has a price */
+/**
+ * Builds the query for new log lines. It returns `undefined` if the last one was too recent, and for guests, where queries are expensive.
+ */
 function buildNextLogQuery({ host }: HostShell, unit: string, context: RunContext): Query<string> | undefined {
   const known = getLiveLogs(context).get(`${host.name} ${unit}`);
-  const isEarly = known !== undefined && context.runtime.ports.clock.elapsed() - known.askedMs < logPollIntervalMs;
+  const isEarly = known !== undefined && context.runtime.ports.clock.elapsed() - known.fetchedAtMs < logPollIntervalMs;
   return isEarly || host.through !== undefined ? undefined : newUnitLogLinesQuery(unit, known?.lines ?? 0);
 }
 
-/** The log of a unit at work, in the run's folder while it grows: for readers only. At its end the whole one takes that place. */
+/** Copies a running job's log to the run directory for the user to follow. The full log replaces it when the job ends. */
 async function appendLiveLog({ host }: HostShell, unit: string, context: RunContext, part: string): Promise<void> {
   const { clock, store } = context.runtime.ports;
   const key = `${host.name} ${unit}`;
   const { lines, text } = getLiveLogs(context).get(key) ?? { lines: 0, text: '' };
-  const now = { lines: lines + part.split('\n').length - 1, text: (text + part).slice(-maxLiveLogLength), askedMs: clock.elapsed() };
+  const now = { lines: lines + part.split('\n').length - 1, text: (text + part).slice(-maxLiveLogLength), fetchedAtMs: clock.elapsed() };
   getLiveLogs(context).set(key, now);
   if (part !== '')
     await ignoreDiskFull(store.write(`runs/${context.state().run}/${buildMachineLogFileName('upgrade', host.name)}`, now.text, 'passing'));
 }
 
-/** The name of a guest may be as long as that of a file. Its number is in front. */
+/** A guest's name can be too long for a file name. The truncated name stays unique, because the VMID comes first. */
 const maxMachineNameLength = 100;
 
-/** Its name in the run's folder: `upgrade-pve2.log`, `upgrade-ct-110-dns1.log`, easy to type. */
+/** Returns a file name that is easy to type, such as `upgrade-pve2.log` or `upgrade-ct-110-dns1.log`. */
 export function buildMachineLogFileName(what: 'upgrade' | 'repair' | 'journal', machine: string): `${string}.log` {
   const part = machine.replaceAll(/[^A-Za-z0-9.-]+/g, '-').slice(0, maxMachineNameLength);
   return `${what}-${part.replace(/-$/, '')}.log`;

@@ -1,4 +1,4 @@
-/** Runs `apt-get dist-upgrade` as a transient unit. Exit codes, `dpkg --audit` and versions decide whether it is done, not its output. */
+/** Runs `apt-get dist-upgrade` as a transient unit. Success is judged by the exit code, `dpkg --audit` and the installed versions. */
 import { distUpgradeArgv, heldPackagesQuery } from '../../clients/apt/apt-get.ts';
 import { partialUpgradeSimulationQuery } from '../../clients/apt/simulation.ts';
 import { withAptStatusOutput } from './clients/apt-status.ts';
@@ -55,12 +55,12 @@ import {
   type SystemdJobState,
 } from './systemd-job.ts';
 
-/** Written to the journal before anything changes. Missing in steps of older releases: then nothing is repaired. */
+/** This is journaled before anything changes. Steps started by older releases lack it, and their packages are never repaired. */
 interface BeforeUpgrade {
   readonly [key: string]: string | boolean | readonly string[];
-  /** The boot in which the guests were moved away. After another boot, guests may have started again. Missing in early journals. */
+  /** The node was drained during this boot. After another boot, guests may be running again. Old journals lack this field. */
   readonly bootId?: string;
-  /** dpkg was healthy, so unfinished packages are from this step. */
+  /** This is true if dpkg was healthy before the step, so that any unfinished packages are the step's own. */
   readonly whole: boolean;
   readonly keptConffiles: readonly string[];
 }
@@ -69,12 +69,12 @@ type UpgradeTarget = Pick<UpgradeStep, 'id' | 'node' | 'why' | 'set' | 'wholeBef
 type UpgradeHandler = StepHandler<UpgradeTarget, BeforeUpgrade>;
 
 /**
- * @param lookedAt the boot that the last look was in; missing if a reboot meanwhile does not matter @param onEnd called when apt has ended, before
- * its result is known
+ * @param getObservedBootId Returns the boot ID at the machine's last observation. Omit it if a reboot since then does not matter.
+ * @param onAptEnd Called when apt has ended, before its result is verified.
  */
 export const createAptUpgradeHandler = (
-  lookedAt?: (machine: string, context: RunContext) => Promise<string>,
-  onEnd?: (context: RunContext) => void,
+  getObservedBootId?: (machine: string, context: RunContext) => Promise<string>,
+  onAptEnd?: (context: RunContext) => void,
 ): UpgradeHandler & Required<Pick<UpgradeHandler, 'remember'>> => ({
   remember: async (step, context) => {
     const { node, wholeBefore } = step;
@@ -83,14 +83,14 @@ export const createAptUpgradeHandler = (
     assertMachineNotOnHold(node, hold, context);
     const { audit } = preUpgradeStateCache.put(step.id, now, context);
     return {
-      ...(lookedAt === undefined ? {} : { bootId: await lookedAt(node, context) }),
+      ...(getObservedBootId === undefined ? {} : { bootId: await getObservedBootId(node, context) }),
       whole: wholeBefore === true || (audit.known && audit.value === ''),
       keptConffiles: kept.known ? kept.value : [],
     };
   },
   run: async (step, remembered, context) => {
     const { node, set } = step;
-    const on = getHostShell(context, node);
+    const shell = getHostShell(context, node);
     const { run } = context.state();
     const { job, repair, bootId, audit, pending } = await preUpgradeStateCache.takeOrQuery(step.id, context, () =>
       readPreUpgradeState(step, context),
@@ -98,7 +98,7 @@ export const createAptUpgradeHandler = (
     if (job.kind === 'working' || typeof repair === 'object') return;
     const boot = unwrapOrThrow(bootId);
     const unfinished = unwrapOrThrow(audit);
-    // Nothing is begun; `satisfied` waits until it is over, which does not count as a failed attempt.
+    // Someone else is running dpkg. We start nothing and let the step wait, which does not count as a failed attempt.
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
       throw new PauseError('upgrade.failed', {
@@ -107,15 +107,15 @@ export const createAptUpgradeHandler = (
         next: `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: proxroll resume`,
       });
     if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
-    // It may have rebooted after its guests were moved away.
+    // The node may have rebooted since it was drained.
     assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade has not begun' : 'its upgrade was interrupted');
     const now = unwrapOrThrow(pending);
     if (!isPackageSubset(now, set)) {
       const { added } = diffPackageSets(set, now);
-      // Removals and release upgrades were checked with the plan only.
+      // New removals and release upgrades are never accepted here, because they are only checked during planning.
       const removesMore = now.removals.some((name) => !set.removals.includes(name));
-      const goesOn = context.runtime.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
-      if (goesOn)
+      const isAccepted = context.runtime.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
+      if (isAccepted)
         await context.record({ type: 'warned', subject: node, what: `it gets other packages than planned; new: ${added}`, next: '' });
       else
         throw new PauseError('plan.moved', {
@@ -127,22 +127,22 @@ export const createAptUpgradeHandler = (
     const again = listPackagesToReinstall(unfinished, set);
     // Packages that are already installed are not reinstalled.
     const chosen = again.length === 0 ? set.chosen : set.chosen?.filter((word) => getPackageSetFingerprint(now).split(' ').includes(word));
-    await startSystemdJob(on, upgradeUnitName(run), withAptStatusOutput(distUpgradeArgv('everything', chosen, again)));
+    await startSystemdJob(shell, upgradeUnitName(run), withAptStatusOutput(distUpgradeArgv('everything', chosen, again)));
     if (repair === 'over') await removeDpkgRepairUnit(node, context);
   },
   probe: async (step, remembered, context) => {
-    const on = getHostShell(context, step.node);
+    const shell = getHostShell(context, step.node);
     const unit = upgradeUnitName(context.state().run);
-    const isOver = hasSystemdJobJustEnded(on, unit, context);
+    const isOver = hasSystemdJobJustEnded(shell, unit, context);
     const afterwards = () => {
-      clearPackageCache(on);
-      onEnd?.(context);
+      clearPackageCache(shell);
+      onAptEnd?.(context);
     };
     if (isOver) afterwards();
-    const state = await pollSystemdJob(on, unit, context, (doing) =>
+    const state = await pollSystemdJob(shell, unit, context, (progress) =>
       saveStepProgress(
         step.id,
-        doing.count === undefined ? doing : { of: Math.max(step.set.changes.length, doing.count), ...doing },
+        progress.count === undefined ? progress : { of: Math.max(step.set.changes.length, progress.count), ...progress },
         context,
       ),
     );
@@ -150,7 +150,7 @@ export const createAptUpgradeHandler = (
       case 'working':
         return jobStillRunningResult(unit, step.node, await describeSlowPackageScript(step, context));
       case 'absent': {
-        // It never started, or the node was rebooted meanwhile: the installed versions tell.
+        // The job never started or the node has rebooted since, so the installed versions decide.
         const repair = await checkDpkgRepair(step.node, context);
         if (typeof repair === 'object') return repair;
         const found = await verifyUpgrade(step, remembered, context, repair === 'over' ? 'repaired' : 'absent');
@@ -161,7 +161,7 @@ export const createAptUpgradeHandler = (
         if (!isOver) afterwards();
         await saveAptJobLog(step.node, unit, context, 'upgrade');
         const found = await verifyUpgrade(step, remembered, context, 'succeeded');
-        await removeSystemdJob(on, unit, 'succeeded');
+        await removeSystemdJob(shell, unit, 'succeeded');
         return found;
       }
       case 'failed': {
@@ -169,10 +169,10 @@ export const createAptUpgradeHandler = (
         if (await tolerateAptHookFailure(step.node, state.log, (installed) => isApplied(step.set, installed), context)) {
           if (!isOver) afterwards();
           const found = await verifyUpgrade(step, remembered, context, 'succeeded');
-          await removeSystemdJob(on, unit, 'failed');
+          await removeSystemdJob(shell, unit, 'failed');
           return found;
         }
-        await removeSystemdJob(on, unit, 'failed');
+        await removeSystemdJob(shell, unit, 'failed');
         if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, state.failure.by);
         if (state.killed && remembered.whole && context.runtime.config.repair_dpkg !== 'never')
           return {
@@ -212,25 +212,25 @@ interface PreUpgradeState {
 const preUpgradeStateCache = new SingleUseStepCache<PreUpgradeState>();
 
 async function readPreUpgradeState({ node, set }: UpgradeTarget, context: RunContext): Promise<PreUpgradeState> {
-  const on = getHostShell(context, node);
-  const [job, repair, told, pending] = await Promise.all([
-    readSystemdJobState(on, upgradeUnitName(context.state().run)),
+  const shell = getHostShell(context, node);
+  const [job, repair, facts, pending] = await Promise.all([
+    readSystemdJobState(shell, upgradeUnitName(context.state().run)),
     checkDpkgRepair(node, context),
-    runQueries(on, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
-    readPendingPackages(set, on),
+    runQueries(shell, { bootId: bootIdQuery, audit: dpkgAuditQuery }),
+    readPendingPackages(set, shell),
   ]);
-  return { job, repair, ...told, pending };
+  return { job, repair, ...facts, pending };
 }
 
-async function readPendingPackages({ chosen }: PackageSet, on: HostShell): Promise<QueryResult<PackageSet>> {
-  if (chosen === undefined) return (await readPackageState(on)).pending;
-  return (await runQueries(on, { pending: partialUpgradeSimulationQuery(chosen) })).pending;
+async function readPendingPackages({ chosen }: PackageSet, shell: HostShell): Promise<QueryResult<PackageSet>> {
+  if (chosen === undefined) return (await readPackageState(shell)).pending;
+  return (await runQueries(shell, { pending: partialUpgradeSimulationQuery(chosen) })).pending;
 }
 
-/** Some packages take minutes, such as a kernel with its modules. */
+/** Some packages legitimately take minutes, such as a kernel that builds modules. */
 const slowScriptThresholdMs = 10 * 60_000;
 
-/** @returns the script that dpkg has been waiting for all this time; it is never killed */
+/** Names the package script that a slow upgrade is waiting for. The script is only reported and never killed. */
 async function describeSlowPackageScript({ id, node }: UpgradeTarget, context: RunContext): Promise<string | undefined> {
   if (getStepElapsedMs({ id }, context) < slowScriptThresholdMs) return undefined;
   const { scripts } = await runQueries(getHostShell(context, node), { scripts: runningPackageScriptsQuery });
@@ -242,7 +242,7 @@ function formatInterruptionAdvice(node: string): string {
   return `find out why, and on ${node}: ${formatDpkgRepairCommands('')}; then`;
 }
 
-/** Done if no package is unfinished and all have the planned versions or newer ones. */
+/** The upgrade is done if no package is unfinished and every package has at least its planned version. */
 async function verifyUpgrade(
   step: UpgradeTarget,
   remembered: BeforeUpgrade,
@@ -273,15 +273,15 @@ async function verifyUpgrade(
       `${missing.length} of ${pluralize(set.changes.length, 'package')} not installed`,
     );
   if (unit !== 'succeeded' && audit.value !== '' && mayRepairDpkg(step, remembered, audit.value, context.runtime.config.repair_dpkg)) {
-    const half = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
+    const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
     return {
       yes: false,
-      seen: `dpkg on ${node} was interrupted at ${half}${unit === 'repaired' ? ', which is left to apt' : ''}`,
+      seen: `dpkg on ${node} was interrupted at ${interrupted}${unit === 'repaired' ? ', which is left to apt' : ''}`,
       next: formatInterruptionAdvice(node),
       again: true,
     };
   }
-  // If nothing of the set is installed, the upgrade never began, and unfinished packages are reported by `run`.
+  // If none of the planned packages is installed, the upgrade never began. The next attempt reports any unfinished packages.
   if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, seen, again: true };
   const held = await listHeldPackages(missing, node, context);
   throw new PauseError('upgrade.incomplete', {
@@ -299,14 +299,14 @@ function isApplied({ changes, removals }: PackageSet, installed: InstalledVersio
 }
 
 function formatMissingPackages(missing: readonly PackageChange[], installed: InstalledVersions): string {
-  const told = missing
+  const listed = missing
     .slice(0, 3)
     .map(({ name, to }) => `${name} is ${installed[stripArchitecture(name)] ?? 'not installed'}, not ${to}`)
     .join('; ');
-  return missing.length > 3 ? `${told}; and ${missing.length - 3} more` : told;
+  return missing.length > 3 ? `${listed}; and ${missing.length - 3} more` : listed;
 }
 
-/** Lists configuration files that were kept although the package has a new version. */
+/** Warns about modified configuration files that dpkg kept although the package ships a new version. */
 async function warnAboutKeptConffiles(
   node: string,
   { keptConffiles }: BeforeUpgrade,
@@ -325,9 +325,13 @@ async function warnAboutKeptConffiles(
   });
 }
 
-/** Guests that were stopped for the upgrade start with the node, some of them later. @throws PauseError if it was rebooted meanwhile */
-function assertNotRebooted(node: string, bootedAs: string | undefined, bootId: string, missing: string): void {
-  if (bootedAs === undefined || bootId === bootedAs) return;
+/**
+ * A reboot invalidates the drain, because stopped guests start with the node, some of them after a delay.
+ *
+ * @throws PauseError if the node has rebooted.
+ */
+function assertNotRebooted(node: string, expectedBootId: string | undefined, bootId: string, missing: string): void {
+  if (expectedBootId === undefined || bootId === expectedBootId) return;
   throw new PauseError('upgrade.incomplete', {
     what: `${node} rebooted before its upgrade was over`,
     seen: `it runs from another boot, ${missing}`,

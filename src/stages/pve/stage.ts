@@ -1,4 +1,4 @@
-/** What a run needs to know of Proxmox VE's nodes. */
+/** Defines the stage that patches the Proxmox VE nodes. */
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { HostRegistry } from '../../engine/run-context.ts';
 import type { NodeStage } from '../../engine/runtime.ts';
@@ -27,6 +27,6 @@ export const pveStage: NodeStage = {
   execute: executeNodeRollout,
   readFinalGuestState: verifyGuestsAfterRun,
   readVotes: readQuorumVotes,
-  planRevertSteps: planRevertSteps,
-  planRevertStepsAtPause: planRevertStepsAtPause,
+  planRevertSteps,
+  planRevertStepsAtPause,
 };

@@ -6,7 +6,7 @@ export interface AptWarning {
   readonly fix: string;
 }
 
-/** Lines are cut before any pattern sees them, because package scripts may print anything. */
+/** Lines are truncated before they are matched, because package scripts may print anything. */
 const maxLineLength = 300;
 
 /**
@@ -42,7 +42,7 @@ const bootProblems: readonly (readonly [pattern: RegExp, problem: string, fix: s
   ],
 ];
 
-/** @returns the warnings of package scripts about the next boot, at most one of each kind. */
+/** Returns the warnings of package scripts about the next boot, at most one of each kind. */
 export function findBootWarnings(log: string): readonly AptWarning[] {
   const lines = splitIntoTruncatedLines(log);
   return bootProblems.flatMap(([pattern, problem, fix]) => {
@@ -51,7 +51,7 @@ export function findBootWarnings(log: string): readonly AptWarning[] {
   });
 }
 
-/** @returns the setting and the command of a failed apt hook, such as `DPkg::Post-Invoke 'false'`. */
+/** Returns the setting and the command of a failed apt hook, such as `DPkg::Post-Invoke 'false'`. */
 export function findFailedAptHook(log: string): string | undefined {
   const [hook] = splitIntoTruncatedLines(log).flatMap((line) => /^(?:E|Error): Problem executing scripts (.+)/.exec(line)?.[1] ?? []);
   return hook === undefined ? undefined : toSingleLine(hook, maxLineLength);

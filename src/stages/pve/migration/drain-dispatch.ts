@@ -1,4 +1,4 @@
-/** Sends guests off a node: chooses where each goes on fresh facts, and notes its home before it leaves. */
+/** Starts moving guests off a node. Each target is chosen from current facts, and the guest's home node is journaled before it leaves. */
 import { isAtIncomingMigrationLimit } from '../placement/concurrency.ts';
 import { identifyGuest, listStorageConsumers } from '../../../gates/dependencies.ts';
 import { formatGuestTitle, getRequiredMemoryBytes, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -33,220 +33,233 @@ import {
 } from './reserved-capacity.ts';
 
 export interface DrainState extends MoverState<DrainStep> {
-  /** Guests that were asked to shut down often enough and may do so yet: until when that is waited for, and why the run pauses then. */
-  readonly goingDown: Map<number, { readonly trip: GuestMove; readonly untilMs: number; readonly pause: PauseError }>;
-  /** What Proxmox VE itself has against moving them. */
-  readonly opinions: MigrationPreconditionCache;
-  /** Guests of other nodes that were to make room and cannot. */
-  readonly unwilling: Set<number>;
-  /** Work that would be cut off if a guest went down, in words: the guest waits until it has ended. */
-  readonly needed: Map<number, string>;
+  readonly preconditions: MigrationPreconditionCache;
 }
 
-/** A reason against every node may pass by itself: a reading that failed, metrics that are behind, a node just back. */
+/** The run waits this long for a guest that has no valid target, because failed queries, stale metrics and booting nodes are temporary. */
 const noTargetTimeoutMs = 60_000;
 
-/** The next leg of a guest that is down: to another node, or, where there is none, a start where it is. A guest that does not start there goes back. */
+/**
+ * Starts the next phase for a guest that was stopped for an offline move.
+ *
+ * The guest moves to another node, or is started where it is if no node can take it. If it fails to start on its target, it moves back.
+ */
 export async function continueOfflineMove(
   guest: GuestFacts,
-  leg: 'move' | 'start',
-  snapshot: ClusterState,
-  leaving: DrainState,
+  phase: 'move' | 'start',
+  cluster: ClusterState,
+  drain: DrainState,
 ): Promise<void> {
-  const { context } = leaving;
+  const { context } = drain;
   if (guest.lock !== undefined) return;
   const { vmid, kind, node } = guest;
   if (findGuestTemporaryChange(vmid, context) === undefined)
     await recordGuestStopped({ vmid, kind, title: formatGuestTitle(guest) }, node, context);
   const last = listMovesOfGuest(context.state(), vmid).at(-1);
-  const back = findOnlineFallbackNode(vmid, node, snapshot, context);
-  if (back !== undefined) return startGuestOperation(guest, 'offline-migration', back, context);
-  // It is down already, so another node is tried before it is started where it was.
-  const again =
+  const fallbackNode = findOnlineFallbackNode(vmid, node, cluster, context);
+  if (fallbackNode !== undefined) return startGuestOperation(guest, 'offline-migration', fallbackNode, context);
+  // The guest is already down, so we try another target before starting it on its old node.
+  const canTryAnotherTarget =
     last?.how === 'offline-migration' &&
     last.end === 'stayed' &&
-    (leaving.failed.get(vmid)?.length ?? 0) < context.runtime.config.attempts.guest;
-  if (leg === 'start' && !again) return startGuestOperation(guest, 'start', node, context);
-  const choice = chooseDrainTarget(guest, [], snapshot, leaving);
+    drain.records.get(vmid).failedAttempts.length < context.runtime.config.attempts.guest;
+  if (phase === 'start' && !canTryAnotherTarget) return startGuestOperation(guest, 'start', node, context);
+  const choice = chooseDrainTarget(guest, [], cluster, drain);
   if ('node' in choice) return startGuestOperation(guest, 'offline-migration', choice.node, context);
-  addFailedMoveAttempt(vmid, { to: 'another node', why: choice.refused.join('; ') }, leaving);
+  addFailedMoveAttempt(vmid, { to: 'another node', why: choice.refused.join('; ') }, drain);
   return startGuestOperation(guest, 'start', node, context);
 }
 
-function isTargetAtMoveLimit(node: string, snapshot: ClusterState, context: RunContext): boolean {
-  return isAtIncomingMigrationLimit(node, getActiveMoves(context), snapshot, context.runtime.config.limits);
+function isTargetAtMoveLimit(node: string, cluster: ClusterState, context: RunContext): boolean {
+  return isAtIncomingMigrationLimit(node, getActiveMoves(context), cluster, context.runtime.config.limits);
 }
 
-/** @returns whether it was sent off; else it waits for a place, or for others that move to the same node */
+/** @returns `false` if the guest has to wait, for example for a target or for other moves to the same node. */
 export async function tryEvacuateGuest(
   guest: GuestFacts,
   waiting: readonly GuestFacts[],
-  snapshot: ClusterState,
-  leaving: DrainState,
+  cluster: ClusterState,
+  drain: DrainState,
 ): Promise<boolean> {
-  const { context } = leaving;
+  const { context } = drain;
   const { config } = context.runtime;
   const title = formatGuestTitle(guest);
-  const way = chooseEvacuationMethod(guest, snapshot, config);
-  if (way === 'block')
+  const method = chooseEvacuationMethod(guest, cluster, config);
+  if (method === 'block')
     throw new PauseError('drain.refused', {
       what: `${title} keeps ${guest.node} up`,
       seen: 'its policy is block',
       next: `move ${title} by hand or change its policy, then: proxroll resume`,
     });
-  if (await mustWaitForWork(guest, snapshot, leaving)) return false;
-  if (way === 'shutdown') {
-    await recordShutdownRequest(guest, guest.node, context, guest.node === leaving.step.node ? undefined : leaving.step.node);
+  if (await mustWaitForWork(guest, cluster, drain)) return false;
+  if (method === 'shutdown') {
+    await recordShutdownRequest(guest, guest.node, context, guest.node === drain.step.node ? undefined : drain.step.node);
     await startGuestOperation(guest, 'shutdown', guest.node, context);
     return true;
   }
-  const against = await getMigrationBlockersByNode(guest, snapshot, leaving.opinions);
-  if (against === 'not-now') return false;
-  const soon = {
-    memory: getMemoryReservedForHaMoves(guest.node, snapshot, context),
-    disks: getStorageReservedForMoves(getActiveMoves(context), snapshot),
+  const obstacles = await getMigrationBlockersByNode(guest, cluster, drain.preconditions);
+  if (obstacles === 'not-now') return false;
+  const reserved = {
+    memory: getMemoryReservedForHaMoves(guest.node, cluster, context),
+    disks: getStorageReservedForMoves(getActiveMoves(context), cluster),
   };
-  const choice = chooseDrainTarget(guest, waiting, snapshot, leaving, against, soon);
+  const choice = chooseDrainTarget(guest, waiting, cluster, drain, obstacles, reserved);
   if ('refused' in choice) {
-    // It would fit if others were not on their way there: what they really take is seen when they have arrived.
-    if ('node' in chooseDrainTarget(guest, waiting, snapshot, leaving, against)) return false;
-    if (!hasGuestWaitedTooLong(guest.vmid, noTargetTimeoutMs, leaving)) return false;
+    // The guest would fit without the memory reserved for other moves, so we wait to see how much those guests really use.
+    if ('node' in chooseDrainTarget(guest, waiting, cluster, drain, obstacles)) return false;
+    if (!hasGuestWaitedTooLong(guest.vmid, noTargetTimeoutMs, drain)) return false;
     throw new PauseError('drain.no-target', {
       what: `${title} stays on ${guest.node}: no other node can take it`,
       seen: choice.refused.join('; '),
       next: `make room, or let it be stopped (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
     });
   }
-  leaving.hindered.delete(guest.vmid);
-  if (isTargetAtMoveLimit(choice.node, snapshot, context)) return false;
-  const errand = getFirstGuestOperation(way, guest);
-  if (errand === 'halt') {
+  drain.records.get(guest.vmid).blockedSinceMs = undefined;
+  if (isTargetAtMoveLimit(choice.node, cluster, context)) return false;
+  const operation = getFirstGuestOperation(method, guest);
+  if (operation === 'halt') {
     await recordShutdownRequest(guest, getHomeNode(guest, context), context);
-    await startGuestOperation(guest, errand, guest.node, context);
+    await startGuestOperation(guest, operation, guest.node, context);
     return true;
   }
   await recordGuestMoved(guest, choice.node, context);
-  await startGuestOperation(guest, errand, choice.node, context);
+  await startGuestOperation(guest, operation, choice.node, context);
   return true;
 }
 
 /**
- * Whether work would be cut off if it went down now: then it waits.
+ * Checks whether stopping the guest now would interrupt running work, in which case the guest has to wait.
  *
- * @throws PauseError if waiting does not help
+ * @throws PauseError if waiting cannot make it safe to stop the guest.
  */
-async function mustWaitForWork(guest: GuestFacts, snapshot: ClusterState, { needed, context }: DrainState): Promise<boolean> {
-  const verdict = await assessGuestRestart(guest, snapshot, context);
+async function mustWaitForWork(guest: GuestFacts, cluster: ClusterState, { records, context }: DrainState): Promise<boolean> {
+  const verdict = await assessGuestRestart(guest, cluster, context);
   if (verdict.kind === 'refuse') throw createDisruptionPause({ node: formatGuestTitle(guest) }, verdict);
-  if (verdict.kind === 'proceed') needed.delete(guest.vmid);
-  else needed.set(guest.vmid, `${formatGuestTitle(guest)}: ${verdict.why}`);
+  records.get(guest.vmid).blockingWork = verdict.kind === 'proceed' ? undefined : `${formatGuestTitle(guest)}: ${verdict.why}`;
   return verdict.kind === 'wait';
 }
 
-/** A guest that was shut down to run elsewhere and did not start there is not interrupted again before a person has looked at it. @throws PauseError */
-export function assertGuestStartedOnTarget(guest: GuestFacts, { failed, context }: DrainState): void {
+/**
+ * Pauses the run if the guest failed to start on its target and was moved back. Another attempt would only cause more downtime.
+ *
+ * @throws PauseError
+ */
+export function assertGuestStartedOnTarget(guest: GuestFacts, { records, context }: DrainState): void {
   const { guests, paused } = context.state();
-  const trips = listMovesOfGuest({ guests }, guest.vmid);
-  const on = findNodeWhereStartFailed(trips);
-  if (on === undefined || (trips.at(-1)?.startedAtMs ?? 0) < (paused?.atMs ?? 0)) return;
-  const why = (failed.get(guest.vmid) ?? []).filter(({ to }) => to === on).at(-1)?.why;
+  const moves = listMovesOfGuest({ guests }, guest.vmid);
+  const target = findNodeWhereStartFailed(moves);
+  if (target === undefined || (moves.at(-1)?.startedAtMs ?? 0) < (paused?.atMs ?? 0)) return;
+  const why = records
+    .get(guest.vmid)
+    .failedAttempts.filter(({ to }) => to === target)
+    .at(-1)?.why;
   throw new PauseError('drain.refused', {
-    what: `${formatGuestTitle(guest)} stays on ${guest.node}: it was moved to ${on}, does not start there, and runs on ${guest.node} again`,
-    seen: `${on}: ${why ?? 'its task list says why'}`,
+    what: `${formatGuestTitle(guest)} stays on ${guest.node}: it was moved to ${target}, does not start there, and runs on ${guest.node} again`,
+    seen: `${target}: ${why ?? 'its task list says why'}`,
     next: `fix that, or let it be stopped (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
   });
 }
 
-/** It stays noted when the guest does not go down in time: an order to shut down cannot be taken back. */
-async function recordShutdownRequest(guest: GuestFacts, home: string, context: RunContext, sake?: string): Promise<void> {
-  const before = findGuestTemporaryChange(guest.vmid, context);
-  if ((before?.kind === 'guest-stopped' || before?.kind === 'ha-stopped') && before.home === home) return;
-  await recordGuestStopped({ vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest) }, home, context, sake);
+/** The record is kept even if the guest does not stop in time, because a shutdown request cannot be withdrawn. */
+async function recordShutdownRequest(guest: GuestFacts, home: string, context: RunContext, forNode?: string): Promise<void> {
+  const existing = findGuestTemporaryChange(guest.vmid, context);
+  if ((existing?.kind === 'guest-stopped' || existing?.kind === 'ha-stopped') && existing.home === home) return;
+  await recordGuestStopped({ vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest) }, home, context, forNode);
 }
 
 function chooseDrainTarget(
   guest: GuestFacts,
   waiting: readonly GuestFacts[],
-  snapshot: ClusterState,
-  { failed, context }: DrainState,
-  against: Readonly<Record<string, readonly string[]>> = {},
-  soon: { readonly memory: BytesByTarget; readonly disks: BytesByTarget } = { memory: {}, disks: {} },
+  cluster: ClusterState,
+  { records, context }: DrainState,
+  obstacles: Readonly<Record<string, readonly string[]>> = {},
+  reserved: { readonly memory: BytesByTarget; readonly disks: BytesByTarget } = { memory: {}, disks: {} },
 ): MigrationTargetChoice {
   const { config } = context.runtime;
   const planned = findPlannedTargetNode(guest, guest.node, context.state());
   const options = {
-    against,
-    reservedBytes: addBytesByTarget(getMemoryReservedForMoves(getActiveMoves(context), snapshot), soon.memory),
-    copying: soon.disks,
-    alsoLeaving: waiting.filter((other) => other.vmid !== guest.vmid && needsTargetNode(chooseEvacuationMethod(other, snapshot, config))),
+    against: obstacles,
+    reservedBytes: addBytesByTarget(getMemoryReservedForMoves(getActiveMoves(context), cluster), reserved.memory),
+    copying: reserved.disks,
+    alsoLeaving: waiting.filter((other) => other.vmid !== guest.vmid && needsTargetNode(chooseEvacuationMethod(other, cluster, config))),
     olderTargets: 'allow' as const,
     ...(planned === undefined ? {} : { planned }),
   };
-  // A node that it could not move to is tried again only when there is no other.
-  const elsewhere = chooseMigrationTarget(guest, snapshot, config, {
+  // A node to which a move has already failed is only tried again if no other node can take the guest.
+  const elsewhere = chooseMigrationTarget(guest, cluster, config, {
     ...options,
-    exclude: (failed.get(guest.vmid) ?? []).map((attempt) => attempt.to),
+    exclude: records.get(guest.vmid).failedAttempts.map((attempt) => attempt.to),
   });
-  return 'refused' in elsewhere ? chooseMigrationTarget(guest, snapshot, config, options) : elsewhere;
+  return 'refused' in elsewhere ? chooseMigrationTarget(guest, cluster, config, options) : elsewhere;
 }
 
-/** A guest that did not get home from an earlier node's turn keeps that home. */
+/** A guest that is still away from an earlier node's turn keeps its original home node. */
 function getHomeNode(guest: GuestFacts, context: RunContext): string {
-  const before = findGuestTemporaryChange(guest.vmid, context);
-  return before?.kind === 'guest-moved' ? before.home : guest.node;
+  const existing = findGuestTemporaryChange(guest.vmid, context);
+  return existing?.kind === 'guest-moved' ? existing.home : guest.node;
 }
 
-/** Guests of other nodes that make room as the plan wants it, and can go there now. */
+/** Lists the planned moves that free capacity on other nodes for the drained guests, and that can start now. */
 export function listReadyCapacityMoves(
-  { guests, snapshot }: ClusterWithGuests,
-  open: readonly GuestMove[],
-  { step, failed, unwilling, context }: DrainState,
+  { guests, snapshot: cluster }: ClusterWithGuests,
+  activeMoves: readonly GuestMove[],
+  { step, records, context }: DrainState,
 ): readonly { readonly guest: GuestFacts; readonly to: string }[] {
   const { config } = context.runtime;
   const options = {
-    reservedBytes: getMemoryReservedForMoves(getActiveMoves(context), snapshot),
+    reservedBytes: getMemoryReservedForMoves(getActiveMoves(context), cluster),
     olderTargets: 'allow' as const,
     haMaintenance: 'allow' as const,
   };
-  return listPendingCapacityMoves(step.node, guests, context.state(), failed).flatMap(({ guest, move }) => {
-    const way = chooseEvacuationMethod(guest, snapshot, config);
-    if (unwilling.has(guest.vmid) || open.some((trip) => trip.vmid === guest.vmid) || !canMoveToFreeCapacity(way)) return [];
-    if (methodRestartsGuest(way, guest.kind) && listStorageConsumers(identifyGuest(guest), snapshot).length > 0) return [];
-    const place = listMigrationTargets(guest, snapshot, config, options).find((candidate) => candidate.node === move.to);
-    return place !== undefined && place.obstacles.length === 0 ? [{ guest, to: move.to }] : [];
+  const pending = listPendingCapacityMoves(step.node, guests, context.state(), (vmid) => records.hasFailed(vmid));
+  return pending.flatMap(({ guest, move }) => {
+    const method = chooseEvacuationMethod(guest, cluster, config);
+    if (
+      records.get(guest.vmid).isCapacityMoveRejected ||
+      activeMoves.some(({ vmid }) => vmid === guest.vmid) ||
+      !canMoveToFreeCapacity(method)
+    )
+      return [];
+    if (methodRestartsGuest(method, guest.kind) && listStorageConsumers(identifyGuest(guest), cluster).length > 0) return [];
+    const target = listMigrationTargets(guest, cluster, config, options).find((candidate) => candidate.node === move.to);
+    return target !== undefined && target.obstacles.length === 0 ? [{ guest, to: move.to }] : [];
   });
 }
 
-/** @returns whether it was sent off */
-export async function tryStartCapacityMove(guest: GuestFacts, to: string, snapshot: ClusterState, leaving: DrainState): Promise<boolean> {
-  const { context } = leaving;
-  if (!canOperateOnGuest(guest, leaving) || isTargetAtMoveLimit(to, snapshot, context)) return false;
-  if (await mustWaitForWork(guest, snapshot, leaving)) return false;
-  const against = await getMigrationBlockersByNode(guest, snapshot, leaving.opinions);
-  if (against === 'not-now') return false;
-  if (against[to] !== undefined) {
-    // Whether the others find room without it is seen when they leave.
-    leaving.unwilling.add(guest.vmid);
+/**
+ * Starts moving a guest off another node to free capacity there.
+ *
+ * @returns `false` if the move was not started.
+ */
+export async function tryStartCapacityMove(guest: GuestFacts, to: string, cluster: ClusterState, drain: DrainState): Promise<boolean> {
+  const { context } = drain;
+  if (!canOperateOnGuest(guest, drain) || isTargetAtMoveLimit(to, cluster, context)) return false;
+  if (await mustWaitForWork(guest, cluster, drain)) return false;
+  const obstacles = await getMigrationBlockersByNode(guest, cluster, drain.preconditions);
+  if (obstacles === 'not-now') return false;
+  if (obstacles[to] !== undefined) {
+    // We skip this move. Whether the drained guests still fit is checked when their targets are chosen.
+    drain.records.get(guest.vmid).isCapacityMoveRejected = true;
     return false;
   }
-  await recordGuestMoved(guest, to, context, { sake: leaving.step.node });
+  await recordGuestMoved(guest, to, context, { sake: drain.step.node });
   await startGuestOperation(guest, guest.kind === 'qemu' ? 'live-migration' : 'restart-migration', to, context);
   return true;
 }
 
-async function recordGuestMoved(guest: GuestFacts, to: string, context: RunContext, more: { readonly sake?: string } = {}): Promise<void> {
+async function recordGuestMoved(guest: GuestFacts, to: string, context: RunContext, extra: { readonly sake?: string } = {}): Promise<void> {
   if (!context.runtime.config.return_guests) return;
   const { vmid, kind } = guest;
-  const loan = {
+  const change = {
     kind: 'guest-moved',
     vmid,
     guest: kind,
     title: formatGuestTitle(guest),
     home: getHomeNode(guest, context),
     to,
-    ...more,
+    ...extra,
   } as const;
-  await context.record({ type: 'loan.taken', loan });
+  await context.record({ type: 'loan.taken', loan: change });
 }
 
 export function sortGuestsByMemoryDescending(guests: readonly GuestFacts[]): readonly GuestFacts[] {

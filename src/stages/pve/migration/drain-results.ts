@@ -1,4 +1,4 @@
-/** What follows when an errand ends while a node is emptied. */
+/** Handles the result of each guest operation during a drain. */
 import { getGuestCliTool, type GuestFacts } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
@@ -6,110 +6,124 @@ import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-st
 import type { DrainState } from './drain-dispatch.ts';
 import { addFailedMoveAttempt, type FailedGuestOperation } from './mover.ts';
 import { findGuestTemporaryChange, shutdownGracePeriodMs, recordGuestStopped, formatGuestLogHint } from './guest-operation.ts';
+import type { FailedMoveAttempt } from './guest-records.ts';
 import { findOnlineFallbackNode } from './offline-move-phases.ts';
 
-export async function handleDrainMoveSuccess(trip: GuestMove, on: string, leaving: DrainState): Promise<void> {
-  const { context } = leaving;
-  const loan = findGuestTemporaryChange(trip.vmid, context);
-  if (loan?.kind === 'guest-moved' && loan.home === on && trip.how !== 'halt' && trip.how !== 'offline-migration')
-    return context.record({ type: 'loan.returned', loan, detail: 'it is back' });
-  if (trip.how !== 'start' || loan?.kind !== 'guest-stopped') return;
-  const { kind: _kind, ...guest } = loan;
-  if (on === loan.home) {
-    await context.record({ type: 'loan.returned', loan, detail: 'it did not leave' });
-    await assertAttemptsLeft(trip, leaving);
+export async function handleDrainMoveSuccess(move: GuestMove, node: string, drain: DrainState): Promise<void> {
+  const { context } = drain;
+  const change = findGuestTemporaryChange(move.vmid, context);
+  if (change?.kind === 'guest-moved' && change.home === node && move.how !== 'halt' && move.how !== 'offline-migration')
+    return context.record({ type: 'loan.returned', loan: change, detail: 'it is back' });
+  if (move.how !== 'start' || change?.kind !== 'guest-stopped') return;
+  const { kind: _kind, ...guest } = change;
+  if (node === change.home) {
+    await context.record({ type: 'loan.returned', loan: change, detail: 'it did not leave' });
+    await assertAttemptsLeft(move, drain);
   } else if (context.runtime.config.return_guests)
-    await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...guest, to: on } });
-  else await context.record({ type: 'loan.returned', loan, detail: `it runs on ${on}` });
+    await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...guest, to: node } });
+  else await context.record({ type: 'loan.returned', loan: change, detail: `it runs on ${node}` });
 }
 
-/** By then the disks of a guest are replicated, or its config is changed, as a rule. */
+/** A running replication or configuration change is usually finished after this delay. */
 const busyRetryDelayMs = 60_000;
 
 export async function handleDrainMoveFailure(
-  trip: GuestMove,
-  { why, refusal, begun, lies }: FailedGuestOperation,
-  leaving: DrainState,
+  move: GuestMove,
+  { why, refusal, begun, stoppedOn }: FailedGuestOperation,
+  drain: DrainState,
 ): Promise<void> {
-  const { context } = leaving;
-  const { vmid, title, how, from, to } = trip;
-  const loan = findGuestTemporaryChange(vmid, context);
-  // Its next errand starts it; until then it must not be forgotten.
-  if (lies !== undefined) return loan === undefined ? recordGuestStopped(trip, lies, context) : undefined;
+  const { context } = drain;
+  const { vmid, title, how, from, to } = move;
+  const change = findGuestTemporaryChange(vmid, context);
+  // The next operation starts the guest. The journal must record that it is down, so that it is not forgotten until then.
+  if (stoppedOn !== undefined) return change === undefined ? recordGuestStopped(move, stoppedOn, context) : undefined;
   if (how === 'start') {
-    const times = addFailedMoveAttempt(vmid, { to, why }, leaving);
-    // Cut off before its tool ran, as by the power of its node: it is started anew.
-    const again = !begun && times < context.runtime.config.attempts.guest;
-    // Else its next errand takes it back to where it ran.
-    if (again || findOnlineFallbackNode(vmid, from, context.getClusterState(), context) !== undefined) return;
+    const failures = addFailedMoveAttempt(vmid, { to, why }, drain);
+    // The start is retried if it was cut off before `qm` or `pct` ran, for example by a power failure.
+    const canRetry = !begun && failures < context.runtime.config.attempts.guest;
+    // If there is a fallback node, the next operation moves the guest back to it.
+    if (canRetry || findOnlineFallbackNode(vmid, from, context.getClusterState(), context) !== undefined) return;
     throw new PauseError('guest.lost', {
       what: `${title} was shut down to be started elsewhere, and does not start`,
       seen: `${from}: ${why}`,
       next: `start it by hand on ${from}${await formatGuestLogHint(vmid, context)}; then: proxroll resume`,
     });
   }
-  // It is down: it is started where it is first, and then asked again.
-  if (how === 'offline-migration') return void addFailedMoveAttempt(vmid, { to, why }, leaving);
-  // A guest that was away from another node before stays away from there.
-  if (loan?.kind === 'guest-moved' && loan.home !== from) await context.record({ type: 'loan.taken', loan: { ...loan, to: from } });
-  // A container that stops after the tool has given up stays stopped, also when the run is given up by then.
+  // The guest is down, so it has to be running again before the run may pause because of this failure.
+  if (how === 'offline-migration') return void addFailedMoveAttempt(vmid, { to, why }, drain);
+  // A guest that is visiting from another node still has to return there later.
+  if (change?.kind === 'guest-moved' && change.home !== from) await context.record({ type: 'loan.taken', loan: { ...change, to: from } });
+  // The container may still stop after `pct` has timed out. It must then be started again, even if the run has been cancelled.
   else if (how === 'restart-migration' && (refusal === 'still-up' || refusal === 'cancelled'))
-    await recordGuestStopped(trip, from, context);
-  // A guest that was asked to shut down may do so yet, and must not stay down then.
-  else if (loan !== undefined && loan.kind !== 'ha-stopped' && !(loan.kind === 'guest-stopped' && /^(shutdown|halt)$/.test(how)))
-    await context.record({ type: 'loan.returned', loan, detail: 'it did not leave' });
-  if (refusal === 'busy') return void leaving.notBefore.set(vmid, context.runtime.ports.clock.elapsed() + busyRetryDelayMs);
-  addFailedMoveAttempt(vmid, { to, why }, leaving);
-  await assertAttemptsLeft(trip, leaving);
-}
-
-/** A guest that refused is asked again, perhaps to another node. @throws PauseError when it was asked often enough */
-async function assertAttemptsLeft(trip: GuestMove, { failed, goingDown, pause, context }: DrainState): Promise<void> {
-  const attempts = failed.get(trip.vmid) ?? [];
-  const stays = trip.how === 'shutdown' || trip.how === 'halt';
-  const isOver =
-    attempts.length >= context.runtime.config.attempts.guest || pause !== undefined || (stays && areOtherGuestsDown(trip, context));
-  if (!isOver || attempts.length === 0) return;
-  const refusal = new PauseError('drain.refused', {
-    what: `${trip.title} stays on ${trip.from}: it would not ${stays ? 'shut down' : 'move'}`,
-    seen: formatFailedAttempts(attempts, !stays),
-    next: stays
-      ? `${formatManualStopAdvice(trip, context)}; then: proxroll resume`
-      : `fix that, move ${trip.title} by hand, or let it be stopped (guests.by_vmid.${trip.vmid}: shutdown)${await formatGuestLogHint(trip.vmid, context)}; then: proxroll resume`,
-  });
-  const { clock } = context.runtime.ports;
-  // The clock may have been set back since.
-  const leftMs = Math.min(shutdownGracePeriodMs, shutdownGracePeriodMs - (clock.now() - trip.startedAtMs));
-  const isAlone = pause === undefined && !areOtherGuestsDown(trip, context);
-  if (!isAlone || leftMs <= 0 || listMovesOfGuest(context.state(), trip.vmid).at(-1)?.mayStop !== true) throw refusal;
-  goingDown.set(trip.vmid, { trip, untilMs: clock.elapsed() + leftMs, pause: refusal });
-}
-
-/** The HA manager starts a guest again that is shut down from inside, and not one that was stopped by `qm` or `pct`. */
-function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, context: RunContext): string {
-  const hard = `stop it hard (the run starts it again), on ${from}: ${getGuestCliTool(kind)} stop ${vmid}`;
-  return findGuestTemporaryChange(vmid, context)?.kind === 'ha-stopped' ? hard : `shut ${title} down from inside, or ${hard}`;
+    await recordGuestStopped(move, from, context);
+  // The record is kept for a guest that received a shutdown request, because it may still stop and must then be started again.
+  else if (change !== undefined && change.kind !== 'ha-stopped' && !(change.kind === 'guest-stopped' && /^(shutdown|halt)$/.test(how)))
+    await context.record({ type: 'loan.returned', loan: change, detail: 'it did not leave' });
+  if (refusal === 'busy') {
+    drain.records.get(vmid).retryAtMs = context.runtime.ports.clock.elapsed() + busyRetryDelayMs;
+    return;
+  }
+  addFailedMoveAttempt(vmid, { to, why }, drain);
+  await assertAttemptsLeft(move, drain);
 }
 
 /**
- * A guest that went down after all continues as if it had done so in time.
- * @param left guests that still run on the node
- * @throws PauseError when one has had its time
+ * Allows another attempt after a failure, or extra time for a slow shutdown.
+ *
+ * @throws PauseError if the guest has used up its attempts.
  */
-export function checkPendingShutdowns(left: readonly GuestFacts[], { goingDown, failed, context }: DrainState): void {
-  for (const [vmid, { trip, untilMs, pause }] of goingDown) {
-    const isUp = left.some((guest) => guest.vmid === vmid);
-    if (isUp && context.runtime.ports.clock.elapsed() < untilMs && !areOtherGuestsDown(trip, context)) continue;
-    goingDown.delete(vmid);
+async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: DrainState): Promise<void> {
+  const record = records.get(move.vmid);
+  const attempts = record.failedAttempts;
+  const isShutdown = move.how === 'shutdown' || move.how === 'halt';
+  const isOutOfAttempts =
+    attempts.length >= context.runtime.config.attempts.guest || pause !== undefined || (isShutdown && areOtherGuestsDown(move, context));
+  if (!isOutOfAttempts || attempts.length === 0) return;
+  const refusalPause = new PauseError('drain.refused', {
+    what: `${move.title} stays on ${move.from}: it would not ${isShutdown ? 'shut down' : 'move'}`,
+    seen: formatFailedAttempts(attempts, !isShutdown),
+    next: isShutdown
+      ? `${formatManualStopAdvice(move, context)}; then: proxroll resume`
+      : `fix that, move ${move.title} by hand, or let it be stopped (guests.by_vmid.${move.vmid}: shutdown)${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
+  });
+  const { clock } = context.runtime.ports;
+  // The wall clock may have been set back since the operation started.
+  const leftMs = Math.min(shutdownGracePeriodMs, shutdownGracePeriodMs - (clock.now() - move.startedAtMs));
+  const mayWaitLonger = pause === undefined && !areOtherGuestsDown(move, context);
+  if (!mayWaitLonger || leftMs <= 0 || listMovesOfGuest(context.state(), move.vmid).at(-1)?.mayStop !== true) throw refusalPause;
+  record.pendingShutdown = { move, deadlineMs: clock.elapsed() + leftMs, pause: refusalPause };
+}
+
+/** The HA manager restarts a guest that is shut down from inside, but not one that is stopped with `qm` or `pct`. */
+function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, context: RunContext): string {
+  const forceStop = `stop it hard (the run starts it again), on ${from}: ${getGuestCliTool(kind)} stop ${vmid}`;
+  return findGuestTemporaryChange(vmid, context)?.kind === 'ha-stopped' ? forceStop : `shut ${title} down from inside, or ${forceStop}`;
+}
+
+/**
+ * Checks the guests that were given extra time to shut down. One that has stopped continues as if it had stopped in time.
+ *
+ * @param remaining The guests that still run on the node.
+ * @throws PauseError if a guest's extra time is over.
+ */
+export function checkPendingShutdowns(remaining: readonly GuestFacts[], { records, context }: DrainState): void {
+  for (const record of records.list()) {
+    if (record.pendingShutdown === undefined) continue;
+    const { move, deadlineMs, pause } = record.pendingShutdown;
+    const isUp = remaining.some((guest) => guest.vmid === record.vmid);
+    if (isUp && context.runtime.ports.clock.elapsed() < deadlineMs && !areOtherGuestsDown(move, context)) continue;
+    record.pendingShutdown = undefined;
     if (isUp) throw pause;
-    failed.delete(vmid);
+    record.failedAttempts = [];
   }
 }
 
-/** Guests that have shut down would be down for nothing while another one is given its whole time once more. */
+/** A slow guest gets no extra time while other guests are already down, because that would extend their downtime. */
 function areOtherGuestsDown({ vmid, from }: GuestMove, context: RunContext): boolean {
   const { loans } = context.state();
-  return loans.some((loan) => loan.kind === 'guest-stopped' && loan.home === from && loan.vmid !== vmid && wasShutDown(loan.vmid, context));
+  return loans.some(
+    (change) => change.kind === 'guest-stopped' && change.home === from && change.vmid !== vmid && wasShutDown(change.vmid, context),
+  );
 }
 
 function wasShutDown(vmid: number, context: RunContext): boolean {
@@ -117,8 +131,8 @@ function wasShutDown(vmid: number, context: RunContext): boolean {
   return last?.how === 'shutdown' && last.end === 'arrived';
 }
 
-/** A repeated reason is told once, with the nodes that it was about. */
-function formatFailedAttempts(attempts: readonly { readonly to: string; readonly why: string }[], withNodes: boolean): string {
+/** Each distinct reason is listed once, together with the target nodes that it applies to. */
+function formatFailedAttempts(attempts: readonly FailedMoveAttempt[], withNodes: boolean): string {
   const reasons = [...new Set(attempts.map(({ why }) => why))];
   if (!withNodes) return reasons.join('; ');
   return reasons

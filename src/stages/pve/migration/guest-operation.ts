@@ -1,4 +1,7 @@
-/** One errand of a guest: journaled, then begun as a transient unit on the node that the guest is on. How it ended is in `operation-result.ts`. */
+/**
+ * Starts and supervises guest operations: migrations, shutdowns and starts. Each one is journaled first and then runs as a transient
+ * systemd unit on the guest's node. `operation-result.ts` determines the result.
+ */
 import {
   liveMigrationArgv,
   offlineMigrationArgv,
@@ -22,20 +25,20 @@ import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { startSystemdJob } from '../../debian/systemd-job.ts';
 
-/** How long a guest gets to shut down, unless its config gives it more. A guest that does not shut down is left running, never killed. */
+/** A guest's own configuration can extend this timeout. A guest that does not shut down in time is left running and never killed. */
 const defaultShutdownTimeoutS = 180;
-/** How long a shutdown is waited for after its last order, when the tool has given up. Other guests may be down until that is over. */
+/** We wait this long after the last shutdown request, even if `qm` or `pct` has timed out. Other guests may be down during that time. */
 export const shutdownGracePeriodMs = 10 * 60_000;
 
-/** When this resolves the journal has the errand and its unit was started. @throws CommandFailedError, ShellError, DiskFullError */
+/** Journals the operation and starts its systemd unit. It does not wait for the operation to finish. */
 export async function startGuestOperation(guest: GuestFacts, how: GuestOperation, to: string, context: RunContext): Promise<void> {
   const { vmid, kind, node: from } = guest;
   const memory = guest.memoryBytes.known ? { memoryBytes: guest.memoryBytes.value } : {};
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
-  const trip = context.state().guests.at(-1);
-  if (trip === undefined) throw new Error('an errand that was journaled is not in the state');
-  await startSystemdJob(getHostShell(context, guest.node), getGuestOperationUnit(trip, context), buildOperationArgv(guest, how, to));
+  const move = context.state().guests.at(-1);
+  if (move === undefined) throw new Error('an errand that was journaled is not in the state');
+  await startSystemdJob(getHostShell(context, guest.node), getGuestOperationUnit(move, context), buildOperationArgv(guest, how, to));
 }
 
 export function getActiveMoves(context: RunContext): readonly GuestMove[] {
@@ -43,26 +46,29 @@ export function getActiveMoves(context: RunContext): readonly GuestMove[] {
 }
 
 export function findGuestTemporaryChange(vmid: number, context: RunContext): TemporaryGuestChange | undefined {
-  return context.state().loans.find((loan): loan is TemporaryGuestChange => 'vmid' in loan && loan.vmid === vmid);
+  return context.state().loans.find((change): change is TemporaryGuestChange => 'vmid' in change && change.vmid === vmid);
 }
 
 /**
- * For a guest that is down, or may be soon: it is started again, also when the run is given up.
+ * Journals that a guest is down or about to stop, so that it is started again even if the run is cancelled.
  *
- * @param sake the other node for whose reboot it is shut down
+ * @param forNode The other node whose reboot requires the shutdown, if there is one.
  */
 export async function recordGuestStopped(
   guest: Pick<GuestMove, 'vmid' | 'kind' | 'title'>,
   home: string,
   context: RunContext,
-  sake?: string,
+  forNode?: string,
 ): Promise<void> {
   const { vmid, kind, title } = guest;
-  await context.record({ type: 'loan.taken', loan: { kind: 'guest-stopped', vmid, guest: kind, title, home, ...omitUndefined({ sake }) } });
+  await context.record({
+    type: 'loan.taken',
+    loan: { kind: 'guest-stopped', vmid, guest: kind, title, home, ...omitUndefined({ sake: forNode }) },
+  });
 }
 
-export function getGuestOperationUnit(trip: GuestMove, context: RunContext): string {
-  return guestUnitName(trip.vmid, context.state().run, trip.attempt);
+export function getGuestOperationUnit(move: GuestMove, context: RunContext): string {
+  return guestUnitName(move.vmid, context.state().run, move.attempt);
 }
 
 function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string): Argv {
@@ -85,30 +91,30 @@ function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string):
   }
 }
 
-/** Proxmox VE would kill a guest whose time is up; we do not, so a shorter time than the usual one has no point. */
+/** A shorter timeout in the guest's configuration is ignored. It tells Proxmox VE when to kill the guest, and we never do that. */
 function getShutdownTimeoutS({ config }: GuestFacts): number {
   return Math.max(defaultShutdownTimeoutS, (config.known ? config.value.shutdownS : undefined) ?? 0);
 }
 
 interface GuestLogKey {
   readonly vmid: number;
-  /** `ha` for a task of the HA manager, which tries again and again. */
+  /** All tasks of the HA manager share the value `ha`, because it retries indefinitely. */
   readonly attempt: number | 'ha';
 }
 
-/** What a failed errand wrote stays with the run: the journal of the node may be rotated away. */
-export async function saveGuestOperationLog(errand: GuestLogKey, log: string, context: RunContext): Promise<void> {
-  await saveRunFile(context.runtime.ports.store, context.state().run, getGuestLogName(errand), `${log.trimEnd()}\n`);
+/** Saves the log of a failed operation in the run directory, because the node's systemd journal may be rotated. */
+export async function saveGuestOperationLog(key: GuestLogKey, log: string, context: RunContext): Promise<void> {
+  await saveRunFile(context.runtime.ports.store, context.state().run, getGuestLogName(key), `${log.trimEnd()}\n`);
 }
 
-/** @returns where to read on about the last errand that failed, as a part of what is to be done next; empty where there is no log */
-export async function formatGuestLogHint(vmid: number, context: RunContext, whose: 'ours' | 'ha' = 'ours'): Promise<string> {
+/** Returns a clause that points the user to the log of the guest's last failed operation, or an empty string if there is no log. */
+export async function formatGuestLogHint(vmid: number, context: RunContext, source: 'ours' | 'ha' = 'ours'): Promise<string> {
   const { run, guests } = context.state();
-  const kept = await context.runtime.ports.store.list(`runs/${run}`);
-  const errands: readonly GuestLogKey[] = whose === 'ha' ? [{ vmid, attempt: 'ha' }] : guests.filter((trip) => trip.vmid === vmid);
-  const last = errands
+  const files = await context.runtime.ports.store.list(`runs/${run}`);
+  const keys: readonly GuestLogKey[] = source === 'ha' ? [{ vmid, attempt: 'ha' }] : guests.filter((move) => move.vmid === vmid);
+  const last = keys
     .map(getGuestLogName)
-    .filter((name) => kept.includes(name))
+    .filter((name) => files.includes(name))
     .at(-1);
   return last === undefined ? '' : `; its log lies in the run's folder (${last})`;
 }
@@ -117,41 +123,43 @@ function getGuestLogName({ vmid, attempt }: GuestLogKey): `${string}.log` {
   return `guest-${vmid}-${attempt}.log`;
 }
 
-/** A target that was only restarting its corosync is back before. */
+/** A target that is only restarting corosync rejoins the cluster within this time. */
 const targetOfflineTimeoutMs = 60_000;
-/** How often the members of the cluster are read for it. */
 const membershipPollIntervalMs = 10_000;
 
 interface WatchedOperation {
-  /** When this process saw it at work first, on the clock's `elapsed`: a wall clock that jumps must not cancel a healthy move. */
+  /** Times are monotonic (`clock.elapsed()`), so that a jump of the wall clock cannot cancel a healthy move. */
   readonly firstSeenMs: number;
-  askedMs: number;
-  /** Since when its target is no member, on the clock's `elapsed`. */
-  awaySinceMs?: number | undefined;
+  checkedAtMs: number;
+  /** This is set while the target node is not a member of the cluster. */
+  offlineSinceMs?: number | undefined;
   cancelled?: string;
 }
 
 const getWatchedOperations = createPerRunState(() => new Map<string, WatchedOperation>());
 
 /**
- * SIGTERM ends a migration and the guest runs on at its source (measured), so cancelling is safe.
- * @returns why a unit at work must be cancelled now, or nothing: its time is over, or its target is dead. `qm migrate` then hangs without a word
- * until the target is back (measured: 356 s).
+ * Checks whether a running operation must be cancelled because it has timed out or its target node is dead.
+ *
+ * With a dead target, `qm migrate` hangs silently until the target is back (measured: 356 s). Cancelling is safe: SIGTERM ends a migration,
+ * and the guest keeps running on its source node (measured).
+ *
+ * @returns The reason for cancelling, or `undefined` if the operation may continue.
  */
-export async function checkMoveCancellation(trip: GuestMove, unit: string, context: RunContext): Promise<string | undefined> {
+export async function checkMoveCancellation(move: GuestMove, unit: string, context: RunContext): Promise<string | undefined> {
   const now = context.runtime.ports.clock.elapsed();
-  const followed = getWatchedOperation(unit, context);
+  const watched = getWatchedOperation(unit, context);
   const allowedMin =
-    Math.max(context.runtime.config.deadlines.guest, estimateMemoryCopyMinutes(trip)) + estimateDiskCopyMinutes(trip, context);
-  if (now - followed.firstSeenMs > minutesToMs(allowedMin)) followed.cancelled = `cancelled after ${allowedMin} min`;
-  else if (trip.to !== trip.from && now - followed.askedMs >= membershipPollIntervalMs) {
-    followed.askedMs = now;
-    if (!(await hasLeftCluster(trip.to, context))) followed.awaySinceMs = undefined;
-    else followed.awaySinceMs ??= now;
-    if (followed.awaySinceMs !== undefined && now - followed.awaySinceMs >= targetOfflineTimeoutMs)
-      followed.cancelled = `cancelled, because ${trip.to} is no member of the cluster any more`;
+    Math.max(context.runtime.config.deadlines.guest, estimateMemoryCopyMinutes(move)) + estimateDiskCopyMinutes(move, context);
+  if (now - watched.firstSeenMs > minutesToMs(allowedMin)) watched.cancelled = `cancelled after ${allowedMin} min`;
+  else if (move.to !== move.from && now - watched.checkedAtMs >= membershipPollIntervalMs) {
+    watched.checkedAtMs = now;
+    if (!(await hasLeftCluster(move.to, context))) watched.offlineSinceMs = undefined;
+    else watched.offlineSinceMs ??= now;
+    if (watched.offlineSinceMs !== undefined && now - watched.offlineSinceMs >= targetOfflineTimeoutMs)
+      watched.cancelled = `cancelled, because ${move.to} is no member of the cluster any more`;
   }
-  return followed.cancelled;
+  return watched.cancelled;
 }
 
 export function getMoveCancellationReason(unit: string, context: RunContext): string | undefined {
@@ -161,34 +169,32 @@ export function getMoveCancellationReason(unit: string, context: RunContext): st
 function getWatchedOperation(unit: string, context: RunContext): WatchedOperation {
   const units = getWatchedOperations(context);
   const now = context.runtime.ports.clock.elapsed();
-  // Most moves are over before their target has to be looked at.
-  const followed = units.get(unit) ?? { firstSeenMs: now, askedMs: now + targetOfflineTimeoutMs - membershipPollIntervalMs };
-  units.set(unit, followed);
-  return followed;
+  // The first membership check is delayed, because most moves finish before it is needed.
+  const watched = units.get(unit) ?? { firstSeenMs: now, checkedAtMs: now + targetOfflineTimeoutMs - membershipPollIntervalMs };
+  units.set(unit, watched);
+  return watched;
 }
 
-/** Only a quorate cluster counts: a node that is cut off itself sees no other. */
+/** The member list only counts while we have quorum, because an isolated node sees all other nodes as offline. */
 async function hasLeftCluster(node: string, context: RunContext): Promise<boolean> {
   const members = await runQuery(getLocalShell(context), clusterMembersQuery);
   return members.kind === 'cluster' && members.quorate && !members.nodes.some(({ name, online }) => name === node && online);
 }
 
 /**
- * The share of a gigabit that is left to one of several copies side by side. A healthy one that is cancelled begins anew, and a container is
- * down all that time.
+ * This is what one of several parallel copies gets on a gigabit link. It is deliberately low: a cancelled copy starts from the beginning,
+ * and a container is down for the whole time.
  */
 const slowCopyBytesPerS = 20_000_000;
 
-/** How long the memory of a VM that moves live may take. */
 function estimateMemoryCopyMinutes({ how, memoryBytes = 0 }: GuestMove): number {
   return how === 'live-migration' || how === 'disk-migration' ? Math.ceil(memoryBytes / slowCopyBytesPerS / 60) : 0;
 }
 
-/** How long the guest's local disks may take besides. */
 function estimateDiskCopyMinutes({ vmid, from, to }: GuestMove, context: RunContext): number {
-  const snapshot = context.getClusterState();
-  const guest = snapshot.guests.known && from !== to ? snapshot.guests.value.find((one) => one.vmid === vmid) : undefined;
+  const cluster = context.getClusterState();
+  const guest = cluster.guests.known && from !== to ? cluster.guests.value.find((one) => one.vmid === vmid) : undefined;
   if (guest === undefined) return 0;
-  const bytes = [...getBytesToCopyByStorage(guest, to, snapshot).values()].reduce((sum, size) => sum + size, 0);
+  const bytes = [...getBytesToCopyByStorage(guest, to, cluster).values()].reduce((sum, size) => sum + size, 0);
   return Math.ceil(bytes / slowCopyBytesPerS / 60);
 }

@@ -1,4 +1,4 @@
-/** Guests that the HA manager moves off a node in maintenance. It tries for ever, so whether that is in vain is seen from its tasks. */
+/** Watches the HA manager move guests off a node in maintenance. It retries forever, so we detect hopeless moves from its task list. */
 import { findFailureCause } from '../../../clients/core/failure-cause.ts';
 import { runningContainersQuery, classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
@@ -22,41 +22,45 @@ import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { readClusterTasks, taskLogQuery } from '../clients/tasks.ts';
 import { formatGuestLogHint, saveGuestOperationLog } from './guest-operation.ts';
 
-/** @returns the services that ran on the node when its maintenance began; unknown, and so empty, for one that an older release began */
+/**
+ * Returns the HA services that ran on the node when its maintenance began. The set is empty if an older release started the maintenance.
+ */
 export function getHaServicesBeforeMaintenance(node: string, context: RunContext): ReadonlySet<string> {
   const services = getStepMemo(context.state(), buildNodeStepId(node, 'maintenance-on'))?.['services'];
   return new Set(Array.isArray(services) ? (services as readonly string[]) : []);
 }
 
-/** Where guests are now that the manager moves for this node, for the journal; nothing where there are none. */
+/** Returns the current nodes of the HA guests that this node's maintenance moves, as a field for the step's journal entry. */
 export function getHaGuestLocations(
   node: string,
   guests: readonly GuestFacts[],
   context: RunContext,
 ): Pick<Extract<StepProbeResult, { yes: true }>, 'managed'> {
   const services = getHaServicesBeforeMaintenance(node, context);
-  // After a pause the maintenance is asked for once more, and guests that left the first time are away already.
-  const track = context.state().plan?.tracks.find((other) => other.node === node);
-  const planned = new Set(track?.guests.flatMap(({ vmid, way }) => (way === 'ha-manager' ? [vmid] : [])));
+  // Maintenance is requested again after a pause. Guests that left the first time are then only known from the plan.
+  const nodePlan = context.state().plan?.tracks.find((other) => other.node === node);
+  const planned = new Set(nodePlan?.guests.flatMap(({ vmid, way: direction }) => (direction === 'ha-manager' ? [vmid] : [])));
   const managed = guests
     .filter((guest) => services.has(getHaServiceId(guest)) || (guest.ha !== undefined && planned.has(guest.vmid)))
     .map((guest) => ({ vmid: guest.vmid, kind: guest.kind, title: formatGuestTitle(guest), on: guest.node }));
   return managed.length === 0 ? {} : { managed };
 }
 
-/** Its guests may be gone before the manager has the node wholly in maintenance; only then are its services out of the way. */
-export function describePendingHaMaintenance(node: string, snapshot: ClusterState, context: RunContext): string | undefined {
-  if (!context.state().loans.some((loan) => loan.kind === 'ha-maintenance' && loan.node === node)) return undefined;
-  return snapshot.ha.known ? explainPendingMaintenance(snapshot.ha.value, node) : snapshot.ha.why;
+/** Says why the node is not in HA maintenance yet. Its guests may be gone earlier, but the drain is only complete once it is. */
+export function describePendingHaMaintenance(node: string, cluster: ClusterState, context: RunContext): string | undefined {
+  if (!context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
+  return cluster.ha.known ? explainPendingMaintenance(cluster.ha.value, node) : cluster.ha.why;
 }
 
 /**
- * Guests that the manager has not got off the node, or is bringing to it. A container is down while it is moved, and looks as if it were
- * out of the way; one that is to be stopped, given up or told to start later is.
+ * Describes the services that the HA manager still has to move off the node, or is moving to it.
+ *
+ * The service state is used because a container is stopped while it moves, and would look as if it needed no evacuation. Services that are
+ * stopped, in the error state or only queued to start do not count.
  */
-export function describeActiveHaMoves(node: string, { guests, snapshot }: ClusterWithGuests): string | undefined {
+export function describeActiveHaMoves(node: string, { guests, snapshot: cluster }: ClusterWithGuests): string | undefined {
   const here = new Set(guests.filter((guest) => guest.node === node).map(getHaServiceId));
-  const moving = listHaServices(snapshot).filter(
+  const moving = listHaServices(cluster).filter(
     ({ sid, state, target, requested }) =>
       (here.has(sid) || target === node) &&
       !/^(ignored|removed)$/.test(requested) &&
@@ -67,25 +71,27 @@ export function describeActiveHaMoves(node: string, { guests, snapshot }: Cluste
 }
 
 /**
- * Containers that the manager has moved off the node and not started yet; on their way `back` it shuts down also those that then stay away. What is broadcast of them is from before their way,
- * so the nodes that have them now are asked, each once.
- * @throws CommandFailedError, UnparsableOutputError, ShellError
+ * Describes a container that the HA manager has moved but not started yet, or returns `undefined` if there is none.
+ *
+ * The cluster-wide status dates from before the move, so each node that holds such a container is queried once.
+ *
+ * @param direction With `back`, containers on every node count, because the manager also stops those that then fail to move home.
  */
 export async function describePendingHaContainerStart(
   node: string,
-  { guests, snapshot }: ClusterWithGuests,
+  { guests, snapshot: cluster }: ClusterWithGuests,
   context: RunContext,
-  way: 'off' | 'back' = 'off',
+  direction: 'off' | 'back' = 'off',
 ): Promise<string | undefined> {
   const before = getHaServicesBeforeMaintenance(node, context);
   const moved = new Set(
-    listHaServices(snapshot)
+    listHaServices(cluster)
       .filter(({ sid, maintenanceNode }) => maintenanceNode === node || before.has(sid))
       .filter(({ requested, state }) => requested === 'started' && state !== 'error')
       .map(({ sid }) => sid),
   );
   const awaited = guests.filter(
-    (guest) => guest.kind === 'lxc' && (way === 'back' || guest.node !== node) && moved.has(getHaServiceId(guest)),
+    (guest) => guest.kind === 'lxc' && (direction === 'back' || guest.node !== node) && moved.has(getHaServiceId(guest)),
   );
   for (const home of new Set(awaited.map((guest) => guest.node))) {
     const up = await runQuery(getHostShell(context, home), runningContainersQuery);
@@ -95,7 +101,11 @@ export async function describePendingHaContainerStart(
   return undefined;
 }
 
-/** The manager leaves a service in `error` alone. One whose node is lost it recovers. @throws PauseError */
+/**
+ * The HA manager never moves a service in the `error` state. A service on a lost node needs no check, because the manager recovers it.
+ *
+ * @throws PauseError
+ */
 export function assertNoHaGuestInErrorState(managed: readonly GuestFacts[], node: string): void {
   const stuck = managed.filter((guest) => guest.ha?.crmState === 'error');
   if (stuck.length === 0) return;
@@ -106,11 +116,15 @@ export function assertNoHaGuestInErrorState(managed: readonly GuestFacts[], node
   });
 }
 
-/** Whether it was moved or not: a guest that is down and that the manager will not start again is told at once. @throws PauseError */
-export function assertNoGuestAbandonedByHa({ guests, snapshot }: ClusterWithGuests): void {
-  const errors = new Set(listHaServices(snapshot).flatMap(({ sid, state }) => (state === 'error' ? [sid] : [])));
+/**
+ * Pauses the run at once if any HA guest is down and the HA manager will not start it again, whether or not this run moved it.
+ *
+ * @throws PauseError
+ */
+export function assertNoGuestAbandonedByHa({ guests, snapshot: cluster }: ClusterWithGuests): void {
+  const errors = new Set(listHaServices(cluster).flatMap(({ sid, state }) => (state === 'error' ? [sid] : [])));
   const lost = guests.find((guest) => errors.has(getHaServiceId(guest)) && guest.ha?.requested === 'started' && !isKnownToBeRunning(guest));
-  const why = findFailedHaServices(snapshot);
+  const why = findFailedHaServices(cluster);
   if (lost === undefined || why === undefined) return;
   throw new PauseError('guest.lost', {
     what: `${formatGuestTitle(lost)} does not run, and the HA manager has given up on it`,
@@ -119,21 +133,22 @@ export function assertNoGuestAbandonedByHa({ guests, snapshot }: ClusterWithGues
   });
 }
 
-/** Guests of the node that the manager is to have running, and that are down. */
+/** Lists the node's HA guests that are stopped although their requested state is `started`. */
 function listStoppedHaGuests(node: string, guests: readonly GuestFacts[]): readonly GuestFacts[] {
   return guests.filter((guest) => guest.node === node && guest.ha?.requested === 'started' && !needsEvacuation(guest) && !guest.template);
 }
 
 /**
- * A lock that a power cut has left behind keeps a guest down, and the manager can neither start nor move it: it tries for ever.
- * One pvesh process, and only where there is such a guest.
+ * Pauses the run if a stale lock, such as one left by a power failure, keeps an HA guest down. The HA manager can neither start nor move
+ * such a guest, and retries forever. The task list costs a pvesh process, so it is only read if a stopped guest is locked.
+ *
  * @throws PauseError
  */
 export async function assertNoHaGuestStuckOnLock(node: string, guests: readonly GuestFacts[], context: RunContext): Promise<void> {
   const down = listStoppedHaGuests(node, guests).filter(({ lock }) => lock !== undefined);
   if (down.length === 0) return;
-  const workedOn = new Set(filterRunningTasks(await readClusterTasks(getLocalShell(context))).map(({ id }) => id));
-  const lost = down.find(({ vmid }) => !workedOn.has(String(vmid)));
+  const busyVmids = new Set(filterRunningTasks(await readClusterTasks(getLocalShell(context))).map(({ id }) => id));
+  const lost = down.find(({ vmid }) => !busyVmids.has(String(vmid)));
   if (lost === undefined) return;
   throw new PauseError('guest.lost', {
     what: `${formatGuestTitle(lost)} does not run, and the HA manager can neither start nor move it`,
@@ -142,14 +157,17 @@ export async function assertNoHaGuestStuckOnLock(node: string, guests: readonly 
   });
 }
 
-/** The manager tries every 20 s to move a container that is being replicated: after five minutes of that it is better off where it was. */
+/** The HA manager retries every 20 s while a container is being replicated. After five minutes it is better to restart it where it is. */
 const maxBusyHaMoveAttempts = 15;
 
 /**
- * The manager shuts a container down before it is known whether it can move, and does not start it again while its node is in maintenance: one
- * that cannot move is tried for ever, and is down all that time (migrate of PVE::HA::Resources::PVECT, next_state_started in PVE::HA::Manager).
- * While its disks are replicated it is worth waiting: a sync takes minutes at most, as a rule. One pvesh process, and only where one is down that
- * is not locked.
+ * Pauses the run if the HA manager has stopped a container and repeatedly fails to move it.
+ *
+ * The manager stops a container before it knows whether the move will work, and does not restart it on a node in maintenance. It retries
+ * forever, and the container stays down (`migrate` in PVE::HA::Resources::PVECT, `next_state_started` in PVE::HA::Manager). A running
+ * replication gets more attempts, because it usually takes only minutes. The task list costs a pvesh process, so it is only read if an
+ * unlocked container is down.
+ *
  * @throws PauseError
  */
 export async function assertNoHaContainerStuckStopped(
@@ -159,12 +177,13 @@ export async function assertNoHaContainerStuckStopped(
 ): Promise<void> {
   const down = listStoppedHaGuests(node, guests).filter(({ kind, lock }) => kind === 'lxc' && lock === undefined);
   if (down.length === 0) return;
-  const movesOf = await readFailedMigrationTasks(id, context);
+  const getFailedMoves = await readFailedMigrationTasks(id, context);
   for (const guest of down) {
-    const moves = movesOf(guest);
+    const moves = getFailedMoves(guest);
     const last = moves.at(-1);
-    const firm = moves.filter(({ outcome = '' }) => classifyGuestCommandFailure(outcome) !== 'busy');
-    if (last === undefined || (firm.length < context.runtime.config.attempts.guest && moves.length < maxBusyHaMoveAttempts)) continue;
+    const permanentFailures = moves.filter(({ outcome = '' }) => classifyGuestCommandFailure(outcome) !== 'busy');
+    if (last === undefined || (permanentFailures.length < context.runtime.config.attempts.guest && moves.length < maxBusyHaMoveAttempts))
+      continue;
     const seen = formatMigrationFailures(moves, await readMigrationFailureCause(last, context));
     throw await buildHaMovePause(
       `the HA manager has shut ${formatGuestTitle(guest)} down and cannot move it off ${node}`,
@@ -175,13 +194,15 @@ export async function assertNoHaContainerStuckStopped(
   }
 }
 
-/** So often a guest has failed over the same thing before it counts as one that always will. */
+/** A failure counts as permanent once the migration has failed this many times for the same reason. */
 const minRepeatedHaFailures = 3;
 
 /**
- * A VM that the manager cannot move runs on where it is, so it may be tried for a while: the links, locks and replicas that it fails over may pass.
- * A service that fails over the same thing from first to last is not helped by trying.
- * @param managed guests of the node that are the manager's to move, and have not moved for minutes
+ * Pauses the run if an HA migration keeps failing for the same permanent reason.
+ *
+ * A VM keeps running while the HA manager retries, so temporary causes such as network errors, locks and replication are waited out.
+ *
+ * @param managed The node's HA guests that have not moved for several minutes.
  * @throws PauseError
  */
 export async function assertNoHaMoveKeepsFailing(
@@ -190,13 +211,13 @@ export async function assertNoHaMoveKeepsFailing(
   context: RunContext,
 ): Promise<void> {
   if (managed.length === 0) return;
-  const movesOf = await readFailedMigrationTasks(id, context);
+  const getFailedMoves = await readFailedMigrationTasks(id, context);
   for (const guest of managed) {
-    const moves = movesOf(guest);
+    const moves = getFailedMoves(guest);
     const [first, last] = [moves[0], moves.at(-1)];
     if (first === undefined || last === undefined || moves.length < minRepeatedHaFailures) continue;
     const [before, now] = [await readMigrationFailureCause(first, context), await readMigrationFailureCause(last, context)];
-    if (now.mayPass || now.why !== before.why) continue;
+    if (now.isTransient || now.why !== before.why) continue;
     throw await buildHaMovePause(
       `the HA manager cannot move ${formatGuestTitle(guest)} off ${node}`,
       formatMigrationFailures(moves, now),
@@ -212,26 +233,30 @@ async function buildHaMovePause(what: string, seen: string, { vmid }: GuestFacts
   return new PauseError('drain.refused', { what, seen, next });
 }
 
-/** @returns for each of them whose moves have failed: how often, and over what at last */
+/** Returns one line for each guest whose HA migration has failed, with the number of failures and the latest cause. */
 export async function describeFailedHaMoves(
   { id }: DrainStep,
   managed: readonly GuestFacts[],
   context: RunContext,
 ): Promise<readonly string[]> {
   if (managed.length === 0) return [];
-  const movesOf = await readFailedMigrationTasks(id, context);
-  const told: string[] = [];
+  const getFailedMoves = await readFailedMigrationTasks(id, context);
+  const lines: string[] = [];
   for (const guest of managed) {
-    const moves = movesOf(guest);
+    const moves = getFailedMoves(guest);
     const last = moves.at(-1);
     if (last === undefined) continue;
     const why = formatMigrationFailures(moves, await readMigrationFailureCause(last, context));
-    told.push(`${formatGuestTitle(guest)}: ${why}${await formatGuestLogHint(guest.vmid, context, 'ha')}`);
+    lines.push(`${formatGuestTitle(guest)}: ${why}${await formatGuestLogHint(guest.vmid, context, 'ha')}`);
   }
-  return told;
+  return lines;
 }
 
-/** One pvesh process. @returns the moves of a guest that have failed since this step began, oldest first @throws CommandFailedError, UnparsableOutputError, ShellError */
+/**
+ * Reads the migration tasks that have failed since the given step began. This costs one pvesh process.
+ *
+ * @returns A function that selects the tasks of one guest, oldest first.
+ */
 export async function readFailedMigrationTasks(
   since: StepId,
   context: RunContext,
@@ -247,22 +272,22 @@ export async function readFailedMigrationTasks(
 
 interface MigrationFailureCause {
   readonly why: string;
-  readonly mayPass: boolean;
+  readonly isTransient: boolean;
 }
 
-/** One pvesh process on the node of the task. Where its log cannot be read, the outcome is all there is. */
+/** Reads the task's log with pvesh on the task's node. If the log is unreadable, the task's exit status is used as the cause. */
 export async function readMigrationFailureCause(task: ClusterTask, context: RunContext): Promise<MigrationFailureCause> {
   const log = await readTaskLog(task, context);
-  if (log === undefined) return { why: task.outcome ?? 'it failed', mayPass: true };
+  if (log === undefined) return { why: task.outcome ?? 'it failed', isTransient: true };
   await saveGuestOperationLog({ vmid: Number(task.id), attempt: 'ha' }, log, context);
-  return { why: findFailureCause(log), mayPass: /^(busy|no-quorum)$/.test(classifyGuestCommandFailure(log)) };
+  return { why: findFailureCause(log), isTransient: /^(busy|no-quorum)$/.test(classifyGuestCommandFailure(log)) };
 }
 
 async function readTaskLog(task: ClusterTask, context: RunContext): Promise<string | undefined> {
   try {
     return await runQuery(getHostShell(context, task.node), taskLogQuery(task));
   } catch (error) {
-    // Throws on what is a mistake of ours.
+    // This call rethrows errors that indicate a bug.
     errorToUnknownValue(error);
     return undefined;
   }

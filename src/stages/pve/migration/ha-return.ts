@@ -1,4 +1,4 @@
-/** Guests that the HA manager moved or had, and does not bring back by itself. */
+/** Brings back HA guests that the HA manager will not move home or start by itself. */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { haResourcesQuery, requestHaMove, requestHaState } from '../../../clients/proxmox/ha-manager.ts';
@@ -16,25 +16,25 @@ import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from './guest-operation.ts';
 import { readMigrationFailureCause, readFailedMigrationTasks, getHaServicesBeforeMaintenance } from './ha-drain.ts';
 
-/** The manager ignores what it may not do without an error, so it is asked again after so long. */
+/** Requests are repeated after this delay, because the HA manager silently ignores a request that it cannot carry out. */
 const haRequestRetryMs = 60_000;
 
-/** Requests the old state of a service once; the manager gets to it in its own time. A guest that somebody has removed from HA is started by us. */
+/** Asks the HA manager to restore the guest's previous state. If the guest was removed from HA in the meantime, we start it ourselves. */
 export async function restoreHaRequestedState(
-  loan: Extract<TemporaryGuestChange, { kind: 'ha-stopped' }>,
-  snapshot: ClusterState,
+  change: Extract<TemporaryGuestChange, { kind: 'ha-stopped' }>,
+  cluster: ClusterState,
   context: RunContext,
 ): Promise<void> {
-  const sid = getHaServiceId({ kind: loan.guest, vmid: loan.vmid });
-  // While its node is in maintenance the manager would start it elsewhere.
-  const isUsed = !snapshot.ha.known || snapshot.ha.value.kind === 'used';
+  const sid = getHaServiceId({ kind: change.guest, vmid: change.vmid });
+  // While the home node is in maintenance, the HA manager would start the guest on another node.
+  const isUsed = !cluster.ha.known || cluster.ha.value.kind === 'used';
   if (
-    listHaServices(snapshot).find((service) => service.sid === sid)?.requested === loan.requested ||
-    (isUsed && !acceptsHaServices(loan.home, snapshot))
+    listHaServices(cluster).find((service) => service.sid === sid)?.requested === change.requested ||
+    (isUsed && !acceptsHaServices(change.home, cluster))
   )
     return;
   try {
-    return await requestHaState(getLocalShell(context), sid, loan.requested);
+    return await requestHaState(getLocalShell(context), sid, change.requested);
   } catch (error) {
     if (
       !(error instanceof CommandFailedError) ||
@@ -42,89 +42,87 @@ export async function restoreHaRequestedState(
     )
       throw error;
   }
-  const { vmid, guest, title, home } = loan;
+  const { vmid, guest, title, home } = change;
   await context.record({ type: 'loan.taken', loan: { kind: 'guest-stopped', vmid, guest, title, home } });
 }
 
 /**
- * Guests that left with the maintenance of this node and that the manager will not bring back: it tries that only once, it has moved them on from
- * where they would not start, or they were removed from HA (next_state_started in PVE::HA::Manager).
- * @param isSettled whether the manager has finished all that it does by itself
+ * Journals the guests that left during the node's HA maintenance and that the HA manager will not bring back.
+ *
+ * That happens when its single attempt has failed, when it has relocated a guest that did not start, or when the guest was removed from HA
+ * (`next_state_started` in PVE::HA::Manager).
+ *
+ * @param isSettled Whether the HA manager has finished everything that it does by itself.
  */
 export async function recordStrandedHaGuests(
   node: string,
-  { guests, snapshot }: ClusterWithGuests,
+  { guests, snapshot: cluster }: ClusterWithGuests,
   isSettled: boolean,
   context: RunContext,
 ): Promise<void> {
   if (!context.runtime.config.return_guests) return;
-  const before = getHaServicesBeforeMaintenance(node, context);
+  const services = getHaServicesBeforeMaintenance(node, context);
   for (const guest of guests) {
-    if (!before.has(getHaServiceId(guest)) || guest.node === node || findGuestTemporaryChange(guest.vmid, context) !== undefined) continue;
-    // The broadcast state of guests on a node that is off is minutes old.
-    if (!needsEvacuation(guest) || !getNodeOrThrow(snapshot, guest.node).online) continue;
+    if (!services.has(getHaServiceId(guest)) || guest.node === node || findGuestTemporaryChange(guest.vmid, context) !== undefined)
+      continue;
+    // The cluster's status of a guest on an offline node is minutes old.
+    if (!needsEvacuation(guest) || !getNodeOrThrow(cluster, guest.node).online) continue;
     const { vmid, kind } = guest;
-    const loan = { vmid, guest: kind, title: formatGuestTitle(guest), home: node } as const;
-    if (guest.ha === undefined) await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...loan, to: guest.node } });
-    else if (isSettled && acceptsHaServices(node, snapshot) && isNodeAtLeastAsPreferred(guest, node, snapshot))
-      await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', ...loan } });
+    const change = { vmid, guest: kind, title: formatGuestTitle(guest), home: node } as const;
+    if (guest.ha === undefined) await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...change, to: guest.node } });
+    else if (isSettled && acceptsHaServices(node, cluster) && isNodeAtLeastAsPreferred(guest, node, cluster))
+      await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', ...change } });
   }
 }
 
-/** Where its rules prefer the node that it is on now, the manager would move it back there. */
-function isNodeAtLeastAsPreferred(guest: GuestFacts, node: string, snapshot: ClusterState): boolean {
-  const wish = getHaNodePriorities(guest, snapshot);
-  const there = wish[node];
-  return there !== undefined && there >= (wish[guest.node] ?? there);
+/** If the HA rules prefer the guest's current node, the HA manager would undo our move. */
+function isNodeAtLeastAsPreferred(guest: GuestFacts, node: string, cluster: ClusterState): boolean {
+  const priorities = getHaNodePriorities(guest, cluster);
+  const priority = priorities[node];
+  return priority !== undefined && priority >= (priorities[guest.node] ?? priority);
 }
 
-interface Asking extends MoverState {
-  readonly asked: Map<number, number>;
-  readonly stranded: Map<number, string>;
-}
-
-/** A guest without failback stays where the manager moved it until it is asked to move it home. */
+/** Asks the HA manager to move a guest home. Without failback, the guest would otherwise stay where the manager put it. */
 export async function requestHaMoveHome(
   guest: GuestFacts,
-  loan: Extract<TemporaryGuestChange, { kind: 'ha-moved' }>,
-  homeward: Asking,
-  snapshot: ClusterState,
+  change: Extract<TemporaryGuestChange, { kind: 'ha-moved' }>,
+  mover: MoverState,
+  cluster: ClusterState,
 ): Promise<void> {
-  const { asked, stranded, context } = homeward;
+  const { records, context } = mover;
   const { config, ports } = context.runtime;
   const { vmid } = guest;
   const sid = getHaServiceId(guest);
-  const service = listHaServices(snapshot).find((service) => service.sid === sid);
-  if (service?.state !== 'started' || service.target !== undefined || !acceptsHaServices(loan.home, snapshot)) return;
+  const service = listHaServices(cluster).find((service) => service.sid === sid);
+  if (service?.state !== 'started' || service.target !== undefined || !acceptsHaServices(change.home, cluster)) return;
   const now = ports.clock.elapsed();
-  const last = asked.get(vmid);
-  if (last !== undefined && now - last < haRequestRetryMs) return;
-  const times = addFailedMoveAttempt(vmid, { to: loan.home, why: 'the HA manager does not move it' }, homeward);
-  if (times > config.attempts.guest) {
-    const against = findMigrationObstacles(
+  const record = records.get(vmid);
+  if (record.haMoveRequestedAtMs !== undefined && now - record.haMoveRequestedAtMs < haRequestRetryMs) return;
+  const failures = addFailedMoveAttempt(vmid, { to: change.home, why: 'the HA manager does not move it' }, mover);
+  if (failures > config.attempts.guest) {
+    const obstacles = findMigrationObstacles(
       guest,
-      loan.home,
-      snapshot,
-      getMigrationOptions(guest, snapshot, config, { olderTargets: 'allow', nearlyFull: 'allow' }),
+      change.home,
+      cluster,
+      getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', nearlyFull: 'allow' }),
     );
-    stranded.set(
-      vmid,
-      against.length > 0 ? `${loan.home}: ${against.join('; ')}` : `the HA manager was asked ${times - 1} times and does not move it`,
-    );
+    record.strandedReason =
+      obstacles.length > 0
+        ? `${change.home}: ${obstacles.join('; ')}`
+        : `the HA manager was asked ${failures - 1} times and does not move it`;
     return;
   }
-  // The manager shuts it down before it is known whether it can move: it is not interrupted once more.
-  const moves = guest.kind === 'lxc' ? (await readFailedMigrationTasks(buildNodeStepId(loan.home, 'maintenance-off'), context))(guest) : [];
-  const refused = moves.find(({ outcome = '' }) => classifyGuestCommandFailure(outcome) !== 'busy');
-  if (refused !== undefined) {
-    stranded.set(
-      vmid,
-      `it was shut down to move, would not (${(await readMigrationFailureCause(refused, context)).why}), and is not interrupted once more for that`,
-    );
+  // The HA manager stops a container before it knows whether the move will work, so a retry after a failure would only add downtime.
+  const moves =
+    guest.kind === 'lxc' ? (await readFailedMigrationTasks(buildNodeStepId(change.home, 'maintenance-off'), context))(guest) : [];
+  const failed = moves.find(({ outcome = '' }) => classifyGuestCommandFailure(outcome) !== 'busy');
+  if (failed !== undefined) {
+    const { why } = await readMigrationFailureCause(failed, context);
+    record.strandedReason = `it was shut down to move, would not (${why}), and is not interrupted once more for that`;
     return;
   }
-  asked.set(vmid, now);
-  await requestHaMove(getLocalShell(context), sid, loan.home);
+  record.haMoveRequestedAtMs = now;
+  await requestHaMove(getLocalShell(context), sid, change.home);
 }
 
 function acceptsHaServices(node: string, { ha }: ClusterState): boolean {

@@ -1,6 +1,7 @@
 /**
- * Moves guests from node to node, in rounds: look how errands have ended, look at the site, send off those that can go now. `steps/drain.ts` and
- * `steps/return.ts` say who should be where, and what follows when a guest will not go.
+ * Moves guests in rounds: poll the active operations, observe the cluster, and start the moves that are possible now.
+ *
+ * `steps/drain.ts` and `steps/return-guests.ts` each supply a strategy that decides where guests belong and how failures are handled.
  */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -30,32 +31,19 @@ import {
   type GuestPollState,
 } from '../discovery/polling.ts';
 import { getActiveMoves } from './guest-operation.ts';
+import { GuestMoveRecords, type FailedMoveAttempt } from './guest-records.ts';
 import { pollGuestOperation, type GuestOperationResult } from './operation-result.ts';
 
-/**
- * A step that moves guests, with what it remembers between rounds, by vmid, as long as the process lives; what must outlive it is in the journal.
- * Times are on the clock's `elapsed`.
- */
+/** A step that moves guests keeps this state in memory between rounds. */
 export interface MoverState<S extends Step = Step> {
   readonly step: S;
   readonly context: RunContext;
+  /** This is a monotonic time (`clock.elapsed()`). */
   readonly beganAtMs: number;
-  /** Why guests would not go, with the node that each attempt was for. */
-  readonly failed: Map<number, readonly FailedMoveAttempt[]>;
-  /** Guests are not asked again before this moment. */
-  readonly notBefore: Map<number, number>;
-  /** Since when a guest has no place to go to. */
-  readonly hindered: Map<number, number>;
-  /** Guests that cannot be started or found: they are not waited for. */
-  readonly lost: Set<number>;
-  /** Why the run pauses as soon as no guest is under way any more. */
+  readonly records: GuestMoveRecords;
+  /** The run pauses with this error as soon as no operation is active. */
   pause: PauseError | undefined;
-  looked: GuestPollState;
-}
-
-export interface FailedMoveAttempt {
-  readonly to: string;
-  readonly why: string;
+  lastPoll: GuestPollState;
 }
 
 export function createMoverState<S extends Step>(step: S, context: RunContext): MoverState<S> {
@@ -63,198 +51,200 @@ export function createMoverState<S extends Step>(step: S, context: RunContext): 
     step,
     context,
     beganAtMs: context.runtime.ports.clock.elapsed(),
-    failed: new Map(),
-    notBefore: new Map(),
-    hindered: new Map(),
-    lost: new Set(),
+    records: new GuestMoveRecords(),
     pause: undefined,
-    looked: initialGuestPollState,
+    lastPoll: initialGuestPollState,
   };
 }
 
-/** By step: what this process saw as the last round ended, so that the site is not looked at again at once. */
+/** Holds each step's result from the mover's last round, so that verifying the step does not have to query the cluster again. */
 export const getFinalMoverResults = createPerRunState(() => new Map<StepId, StepProbeResult>());
 
 export type MoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
 
 export type FailedGuestOperation = Extract<GuestOperationResult, { kind: 'stayed' }>;
 
-/** Who should be where, and what follows when a guest will not go. */
+/** A strategy decides where guests belong and what happens when an operation fails. */
 export interface MoverStrategy {
-  /** The tool of an errand has reported success, and the guest is about to be asked. */
-  onSuccess?(trip: GuestMove): void;
-  arrived(trip: GuestMove, on: string): Promise<void>;
-  /** @throws PauseError when a person must decide */
-  stayed(trip: GuestMove, end: FailedGuestOperation): Promise<void>;
-  /** @param open errands under way @returns what the round comes to without a look at the site, if anything @throws PauseError */
-  early(open: readonly GuestMove[]): Promise<MoverRoundResult | undefined> | MoverRoundResult | undefined;
-  /** Looks at the site and sends off guests that can go now. @throws PauseError */
-  send(open: readonly GuestMove[]): Promise<{ readonly done: true } | MoveDispatchResult>;
+  /** The mover calls this when `qm` or `pct` has reported success, before it verifies the guest's state. */
+  onCommandSuccess?(move: GuestMove): void;
+  onArrived(move: GuestMove, node: string): Promise<void>;
+  /** @throws PauseError if the administrator has to decide. */
+  onFailed(move: GuestMove, result: FailedGuestOperation): Promise<void>;
+  /** Ends the round early without observing the cluster, or returns `undefined` to continue with `dispatch`. */
+  finishEarly(activeMoves: readonly GuestMove[]): Promise<MoverRoundResult | undefined> | MoverRoundResult | undefined;
+  /** Observes the cluster and starts the operations that are possible now. */
+  dispatch(activeMoves: readonly GuestMove[]): Promise<{ readonly done: true } | MoveDispatchResult>;
 }
 
 export interface MoveDispatchResult {
   readonly done: false;
-  /** What is waited for, in words. */
+  /** This tells the user what the step is waiting for. */
   readonly seen: string;
   readonly waiting: readonly GuestFacts[];
-  /** Whether guests that are not under way are ours to send, or may have started untold. */
-  readonly toSend: boolean;
-  /** Whether one more guest may be under way. */
-  readonly hasRoom: boolean;
+  /** This is true if a waiting guest has no active operation, so that we may have to start one, or if a guest may start unnoticed. */
+  readonly hasIdleGuests: boolean;
+  /** This is true if the concurrency limit allows another move. */
+  readonly hasFreeSlot: boolean;
 }
 
-/** Asking after errands under way is cheap; when all guests are looked at is in `look/next-look.ts`. */
+/** Active operations are cheap to poll. The more expensive observation of all guests has its own schedule. */
 export const moverPollIntervalMs = 1000;
 
 /**
- * A round that got no answer counts as not done: nothing is concluded from silence, but when it lasts it is said once.
- * @param untilMs on the clock's `elapsed`
- * @returns `done`, or what was seen last when the time is over
- * @throws PauseError, also `host.silent` when a node has been silent for longer than the step allows; what is under way continues
- * @throws ProcessStoppedError when a person asked to stop; the same is true then
+ * Runs rounds until the strategy is done or the deadline has passed.
+ *
+ * A round that fails with a transient error counts as not done. If such errors persist, one warning is logged. Active operations keep
+ * running when this function throws.
+ *
+ * @param deadlineMs A monotonic time (`clock.elapsed()`).
+ * @throws PauseError, with the code `host.silent` if a node stays unreachable for longer than the step allows.
+ * @throws ProcessStoppedError if the process is asked to stop.
  */
-export async function moveGuests(moving: MoverState, purpose: MoverStrategy, untilMs: number): Promise<MoverRoundResult> {
-  const { step, context } = moving;
+export async function moveGuests(mover: MoverState, strategy: MoverStrategy, deadlineMs: number): Promise<MoverRoundResult> {
+  const { step, context } = mover;
   const { clock } = context.runtime.ports;
   const { silenceMs = Number.POSITIVE_INFINITY } = getStepLimits(
     getStepHandler(step, context.runtime.stages).traits,
     context.runtime.config,
   );
-  let heardMs = clock.elapsed();
-  let told: WarningEvent | undefined;
-  let same = { seen: '', state: context.state(), sinceMs: heardMs };
+  let lastResponseMs = clock.elapsed();
+  let activeWarning: WarningEvent | undefined;
+  let lastProgress = { seen: '', state: context.state(), sinceMs: lastResponseMs };
   for (;;) {
-    const { error, ...result } = await catchTransientError(() => runRound(moving, purpose));
+    const { error, ...result } = await catchTransientError(() => runRound(mover, strategy));
     const now = clock.elapsed();
     const state = context.state();
-    if (!result.done && (result.seen !== same.seen || state !== same.state)) same = { seen: result.seen, state, sinceMs: now };
+    if (!result.done && (result.seen !== lastProgress.seen || state !== lastProgress.state))
+      lastProgress = { seen: result.seen, state, sinceMs: now };
     if (error === undefined) {
-      heardMs = now;
-      told = await withdrawWarning(told, 'the run goes on there', context);
+      lastResponseMs = now;
+      activeWarning = await withdrawWarning(activeWarning, 'the run goes on there', context);
     }
-    if (result.done || now >= untilMs) return result;
+    if (result.done || now >= deadlineMs) return result;
     if (context.stop.aborted) throw new ProcessStoppedError(step);
-    if (error instanceof ShellError && now - heardMs >= silenceMs)
+    if (error instanceof ShellError && now - lastResponseMs >= silenceMs)
       throw createUnresponsiveHostPause(error.host, error, `, in the middle of ${step.id}`);
-    if (told === undefined && error !== undefined) {
-      const leftMs = Math.min(untilMs - now, error instanceof ShellError ? heardMs + silenceMs - now : Number.POSITIVE_INFINITY);
-      const said =
-        createUnresponsiveHostWarning(error, now - heardMs, leftMs, `, in the middle of ${step.id}`) ??
-        buildStuckWarning(step, result.seen, now - heardMs, leftMs);
-      if (said !== undefined) await context.record(said);
-      told = said;
-      // The journal has changed only by this warning.
-      same = { ...same, state: context.state() };
+    if (activeWarning === undefined && error !== undefined) {
+      const leftMs = Math.min(deadlineMs - now, error instanceof ShellError ? lastResponseMs + silenceMs - now : Number.POSITIVE_INFINITY);
+      const warning =
+        createUnresponsiveHostWarning(error, now - lastResponseMs, leftMs, `, in the middle of ${step.id}`) ??
+        buildStuckWarning(step, result.seen, now - lastResponseMs, leftMs);
+      if (warning !== undefined) await context.record(warning);
+      activeWarning = warning;
+      // Our own warning changed the journal, which must not count as progress.
+      lastProgress = { ...lastProgress, state: context.state() };
     }
-    // A guest that is shut down on its way stays down until its next errand begins.
-    const hurries = getActiveMoves(context).some(({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start');
-    const nextMs = hurries ? moverPollIntervalMs : getPollIntervalMs(now - same.sinceMs, moverPollIntervalMs);
-    await sleepUntilCompletion(Math.min(nextMs, Math.max(0, untilMs - now)), context);
+    // We poll without backoff during an offline move, because the guest stays down until its next operation starts.
+    const hasStoppedGuest = getActiveMoves(context).some(({ how }) => how === 'halt' || how === 'offline-migration' || how === 'start');
+    const nextMs = hasStoppedGuest ? moverPollIntervalMs : getPollIntervalMs(now - lastProgress.sinceMs, moverPollIntervalMs);
+    await sleepUntilCompletion(Math.min(nextMs, Math.max(0, deadlineMs - now)), context);
   }
 }
 
-async function catchTransientError(look: () => Promise<MoverRoundResult>): Promise<MoverRoundResult & { readonly error?: Error }> {
+async function catchTransientError(runOnce: () => Promise<MoverRoundResult>): Promise<MoverRoundResult & { readonly error?: Error }> {
   try {
-    return await look();
+    return await runOnce();
   } catch (error) {
     if (!isTransientError(error)) throw error;
     return { done: false, seen: error.message, error };
   }
 }
 
-/** Other reasons than a node without an answer may pass, so they are told later than that (`unresponsive-hosts.ts`). */
+/** Other transient errors are reported later than an unreachable node, because they often clear by themselves. */
 const stuckWarningDelayMs = 5 * 60_000;
 
-function buildStuckWarning({ node }: Step, seen: string, forMs: number, leftMs: number): WarningEvent | undefined {
-  if (forMs < stuckWarningDelayMs) return undefined;
-  const what = `nothing could be done for ${formatDuration(forMs)}: ${seen}`;
+function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
+  if (stuckMs < stuckWarningDelayMs) return undefined;
+  const what = `nothing could be done for ${formatDuration(stuckMs)}: ${seen}`;
   const waits = Number.isFinite(leftMs) ? `waits up to ${formatDuration(leftMs)} more, then it pauses` : 'waits until that has passed';
   return { type: 'warned', subject: node, what, next: `see why; the run ${waits}` };
 }
 
-async function runRound(moving: MoverState, purpose: MoverStrategy): Promise<MoverRoundResult> {
-  const { context } = moving;
+async function runRound(mover: MoverState, strategy: MoverStrategy): Promise<MoverRoundResult> {
+  const { context } = mover;
   const { clock } = context.runtime.ports;
-  // First the errands, then the site: a guest that arrives in between still counts as under way and is not sent off again.
-  for (const trip of getActiveMoves(context)) await pollAndHandleMove(trip, moving, purpose);
-  const open = listAwaitedMoves(moving);
-  const early = await purpose.early(open);
-  if (early !== undefined) return early;
-  if (!isPollDue(clock.elapsed(), open.length, moving.looked) && !(await hasPmxcfsChanged(moving.looked.files, context)))
-    return { done: false, seen: moving.looked.seen };
+  // Operations are polled before the cluster is observed. A guest that arrives in between still counts as moving and is not sent twice.
+  for (const move of getActiveMoves(context)) await pollAndHandleMove(move, mover, strategy);
+  const activeMoves = listAwaitedMoves(mover);
+  const finishEarly = await strategy.finishEarly(activeMoves);
+  if (finishEarly !== undefined) return finishEarly;
+  if (!isPollDue(clock.elapsed(), activeMoves.length, mover.lastPoll) && !(await hasPmxcfsChanged(mover.lastPoll.files, context)))
+    return { done: false, seen: mover.lastPoll.seen };
   const files = await readPmxcfsVersion(context);
   try {
-    const sent = await purpose.send(open);
-    if (sent.done) return sent;
-    const errands = listAwaitedMoves(moving).length;
-    const beside = classifyPollWait(errands, sent.toSend, sent.hasRoom);
-    moving.looked = recordPoll(
+    const dispatched = await strategy.dispatch(activeMoves);
+    if (dispatched.done) return dispatched;
+    const operations = listAwaitedMoves(mover).length;
+    const waitsFor = classifyPollWait(operations, dispatched.hasIdleGuests, dispatched.hasFreeSlot);
+    mover.lastPoll = recordPoll(
       clock.elapsed(),
-      { seen: sent.seen, waiting: sent.waiting, operations: errands, waitsFor: beside, files },
-      moving.looked,
+      { seen: dispatched.seen, waiting: dispatched.waiting, operations, waitsFor, files },
+      mover.lastPoll,
     );
-    return { done: false, seen: sent.seen };
+    return { done: false, seen: dispatched.seen };
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
-    moving.pause = error;
-    const instead = await purpose.early(listAwaitedMoves(moving));
-    if (instead === undefined) throw error;
-    return instead;
+    mover.pause = error;
+    const deferred = await strategy.finishEarly(listAwaitedMoves(mover));
+    if (deferred === undefined) throw error;
+    return deferred;
   }
 }
 
-function listAwaitedMoves({ lost, context }: MoverState): readonly GuestMove[] {
-  return getActiveMoves(context).filter(({ vmid }) => !lost.has(vmid));
+function listAwaitedMoves({ records, context }: MoverState): readonly GuestMove[] {
+  return getActiveMoves(context).filter(({ vmid }) => !records.get(vmid).isLost);
 }
 
-/** A reason to pause is kept until no guest is under way any more. */
-async function pollAndHandleMove(trip: GuestMove, moving: MoverState, purpose: MoverStrategy): Promise<void> {
+/** A pause is deferred until all active operations have ended. */
+async function pollAndHandleMove(move: GuestMove, mover: MoverState, strategy: MoverStrategy): Promise<void> {
   try {
-    const end = await pollGuestOperation(trip, moving.context, () => purpose.onSuccess?.(trip));
-    if (end.kind === 'arrived') await purpose.arrived(trip, end.on);
-    if (end.kind === 'stayed') await purpose.stayed(trip, end);
+    const result = await pollGuestOperation(move, mover.context, () => strategy.onCommandSuccess?.(move));
+    if (result.kind === 'arrived') await strategy.onArrived(move, result.on);
+    if (result.kind === 'stayed') await strategy.onFailed(move, result);
   } catch (error) {
     if (!(error instanceof PauseError)) throw error;
-    const isKnown = moving.lost.has(trip.vmid);
-    if (error.code === 'guest.lost') moving.lost.add(trip.vmid);
-    if (moving.pause === undefined) moving.pause = error;
-    else if (!isKnown) moving.pause = mergePauses(moving.pause, error);
+    const record = mover.records.get(move.vmid);
+    const wasLost = record.isLost;
+    if (error.code === 'guest.lost') record.isLost = true;
+    if (mover.pause === undefined) mover.pause = error;
+    else if (!wasLost) mover.pause = mergePauses(mover.pause, error);
   }
 }
 
-/** All reasons are named at once: a person who fixes only the first would meet the other at the next attempt. */
-function mergePauses({ code, reason }: PauseError, { reason: also }: PauseError): PauseError {
+/** Both reasons are reported together. Otherwise the administrator would fix the first and hit the second after resuming. */
+function mergePauses({ code, reason }: PauseError, { reason: other }: PauseError): PauseError {
   const joined = (...texts: readonly string[]) => [...new Set(texts)].join('; ');
   return new PauseError(code, {
     ...reason,
-    what: joined(reason.what, also.what),
-    seen: joined(reason.seen, also.seen),
-    next: joined(reason.next.replace(/[,;] then: proxroll resume$/, ''), also.next),
+    what: joined(reason.what, other.what),
+    seen: joined(reason.seen, other.seen),
+    next: joined(reason.next.replace(/[,;] then: proxroll resume$/, ''), other.next),
   });
 }
 
-/** @returns how often it was asked in vain by now */
-export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { failed }: MoverState): number {
-  const attempts = [...(failed.get(vmid) ?? []), attempt];
-  failed.set(vmid, attempts);
-  return attempts.length;
+/** @returns The number of failed attempts for this guest so far. */
+export function addFailedMoveAttempt(vmid: number, attempt: FailedMoveAttempt, { records }: MoverState): number {
+  const record = records.get(vmid);
+  record.failedAttempts = [...record.failedAttempts, attempt];
+  return record.failedAttempts.length;
 }
 
-/** For a guest that has no place to go to now. @returns whether that has lasted for so long */
-export function hasGuestWaitedTooLong(vmid: number, patienceMs: number, { hindered, context }: MoverState): boolean {
+/** Marks the guest as blocked, and returns whether it has now been blocked for at least `timeoutMs`. */
+export function hasGuestWaitedTooLong(vmid: number, timeoutMs: number, { records, context }: MoverState): boolean {
   const now = context.runtime.ports.clock.elapsed();
-  const sinceMs = hindered.get(vmid) ?? now;
-  hindered.set(vmid, sinceMs);
-  return now - sinceMs >= patienceMs;
+  const record = records.get(vmid);
+  record.blockedSinceMs ??= now;
+  return now - record.blockedSinceMs >= timeoutMs;
 }
 
-/** Neither locked nor to be left alone for now. */
-export function canOperateOnGuest({ vmid, lock }: GuestFacts, { notBefore, context }: MoverState): boolean {
-  return lock === undefined && (notBefore.get(vmid) ?? 0) <= context.runtime.ports.clock.elapsed();
+/** Returns whether the guest is unlocked and its retry delay has passed. */
+export function canOperateOnGuest({ vmid, lock }: GuestFacts, { records, context }: MoverState): boolean {
+  return lock === undefined && records.get(vmid).retryAtMs <= context.runtime.ports.clock.elapsed();
 }
 
-/** @returns whether one of these guests is not under way */
+/** Returns whether at least one of the guests has no active operation. */
 export function hasIdleGuest(guests: readonly GuestFacts[], context: RunContext): boolean {
-  const carried = new Set(getActiveMoves(context).map(({ vmid }) => vmid));
-  return guests.some(({ vmid }) => !carried.has(vmid));
+  const busyVmids = new Set(getActiveMoves(context).map(({ vmid }) => vmid));
+  return guests.some(({ vmid }) => !busyVmids.has(vmid));
 }

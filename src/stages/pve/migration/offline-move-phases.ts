@@ -1,7 +1,7 @@
 /**
- * A guest that is restarted elsewhere goes in three legs: shut down, moved while it is down, started there. The journal tells how far it has come,
- * so a new process takes the next leg. A guest that does not start there goes back to where it ran and is not sent away again: it would only be
- * interrupted once more.
+ * An offline move has three phases: shut the guest down, migrate it, and start it on the target. The next phase is derived from the
+ * journal, so a new process can continue the move. A guest that fails to start on the target returns to its source node and is not moved
+ * again, because that would only cause more downtime.
  */
 import type { GuestOperation } from '../../../model/run/event.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
@@ -11,13 +11,17 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest, type GuestMove } from '../../../engine/journal/run-state.ts';
 import { isGuestUp } from '../discovery/live-guests.ts';
 
-/** The errand with which a guest that goes away by this way begins. @throws for ways that are not ours to go */
-export function getFirstGuestOperation(way: EvacuationMethod, guest: GuestFacts): GuestOperation {
-  switch (way) {
+/**
+ * Returns the operation with which an evacuation method begins.
+ *
+ * @throws Error for methods that proxroll does not execute itself, such as `ha-manager`.
+ */
+export function getFirstGuestOperation(method: EvacuationMethod, guest: GuestFacts): GuestOperation {
+  switch (method) {
     case 'live-migration':
     case 'restart-migration':
     case 'shutdown':
-      return way;
+      return method;
     case 'disk-migration':
     case 'replica-migration':
       return guest.kind === 'qemu' ? 'disk-migration' : 'restart-migration';
@@ -27,34 +31,34 @@ export function getFirstGuestOperation(way: EvacuationMethod, guest: GuestFacts)
     case 'ha-stop':
     case 'leave':
     case 'block':
-      throw new Error(`${way} is nobody's errand`);
+      throw new Error(`${method} is nobody's errand`);
     default:
-      return way satisfies never;
+      return method satisfies never;
   }
 }
 
-/** @returns what a guest that is down on its way waits for; nothing for one that runs, is under way, or was never on such a way */
+/** Returns what a stopped guest needs next, or `undefined` if it is running, has an active operation, or was not stopped for a move. */
 export async function getNextOfflineMovePhase(guest: GuestFacts, context: RunContext): Promise<'move' | 'start' | undefined> {
-  const trips = listMovesOfGuest(context.state(), guest.vmid);
-  const last = trips.at(-1);
+  const moves = listMovesOfGuest(context.state(), guest.vmid);
+  const last = moves.at(-1);
   if (last === undefined || last.end === 'under-way') return undefined;
-  const leg = getPhaseAfter(last, trips, guest);
-  return leg !== undefined && !(await isGuestUp(guest, context)) ? leg : undefined;
+  const phase = getPhaseAfter(last, moves, guest);
+  return phase !== undefined && !(await isGuestUp(guest, context)) ? phase : undefined;
 }
 
-function getPhaseAfter(last: GuestMove, trips: readonly GuestMove[], { node }: GuestFacts): 'move' | 'start' | undefined {
+function getPhaseAfter(last: GuestMove, moves: readonly GuestMove[], { node }: GuestFacts): 'move' | 'start' | undefined {
   switch (last.how) {
     case 'halt':
-      // Also one that went down after its time was up.
+      // This includes a guest that only stopped after its shutdown had timed out.
       return 'move';
     case 'restart-migration':
-      // A container that stops after the tool has given up stays stopped; one that was moved may not have been started.
+      // After a failed restart migration, the container may have stopped late on its source, or be on its target without having started.
       if (last.end !== 'stayed') return undefined;
       return node === last.to ? 'start' : 'move';
     case 'offline-migration':
       return last.begun === false ? 'move' : 'start';
     case 'start':
-      return last.end === 'stayed' && trips.some(causedGuestDowntime) ? 'start' : undefined;
+      return last.end === 'stayed' && moves.some(causedGuestDowntime) ? 'start' : undefined;
     case 'live-migration':
     case 'disk-migration':
       return last.down === true ? 'start' : undefined;
@@ -65,51 +69,60 @@ function getPhaseAfter(last: GuestMove, trips: readonly GuestMove[], { node }: G
   }
 }
 
-/** Whether the guest was shut down for such a way, and not only to be started again with its node. */
+/** Returns whether the operation left the guest stopped in the middle of a move. A plain shutdown for the node's reboot does not count. */
 export function causedGuestDowntime({ how, end, down }: GuestMove): boolean {
   return down === true || how === 'halt' || how === 'offline-migration' || (how === 'restart-migration' && end === 'stayed');
 }
 
-/** @returns the node where it ran, when it is up and the guest does not start where it is now */
+/** Returns the node to which a guest that failed to start should go back, provided that this node is online. */
 export function findOnlineFallbackNode(
   vmid: number,
   node: string,
-  snapshot: ClusterState,
-  { state, runtime: site }: RunContext,
+  cluster: ClusterState,
+  { state, runtime: observed }: RunContext,
 ): string | undefined {
-  const back = findFallbackNode(listMovesOfGuest(state(), vmid), node, site.config.attempts.guest);
-  return back !== undefined && getNodeOrThrow(snapshot, back).online ? back : undefined;
+  const fallbackNode = findFallbackNode(listMovesOfGuest(state(), vmid), node, observed.config.attempts.guest);
+  return fallbackNode !== undefined && getNodeOrThrow(cluster, fallbackNode).online ? fallbackNode : undefined;
 }
 
-/** Errands with which a guest leaves the node it runs on; all others belong to the way it is on. */
+/** Each of these operations begins a new move. All other operations continue the current one. */
 const departureOperations: readonly GuestOperation[] = ['halt', 'restart-migration', 'live-migration', 'disk-migration'];
 
-/** All errands since the guest last left a node on which it ran. */
-function listOperationsSinceDeparture(trips: readonly GuestMove[]): readonly GuestMove[] {
-  const began = trips.map(({ how }) => departureOperations.includes(how)).lastIndexOf(true);
-  return began < 0 ? [] : trips.slice(began);
+function listOperationsSinceDeparture(moves: readonly GuestMove[]): readonly GuestMove[] {
+  const startIndex = moves.map(({ how }) => departureOperations.includes(how)).lastIndexOf(true);
+  return startIndex < 0 ? [] : moves.slice(startIndex);
 }
 
-/** Starts that failed away from where it ran. One whose tool never ran says nothing. */
-function listFailedRemoteStarts(way: readonly GuestMove[]): readonly GuestMove[] {
-  return way.filter(({ how, end, begun, from }) => how === 'start' && end === 'stayed' && begun !== false && from !== way[0]?.from);
+/** Lists the failed starts on nodes other than the source. A start whose command never ran does not count. */
+function listFailedRemoteStarts(operations: readonly GuestMove[]): readonly GuestMove[] {
+  return operations.filter(
+    ({ how, end, begun, from }) => how === 'start' && end === 'stayed' && begun !== false && from !== operations[0]?.from,
+  );
 }
 
 /**
- * @param trips of one guest, which is down @param attempts how often a way back is tried
- * @returns the node where it ran, when it does not start where it is; nothing when it is there, or cannot get there
+ * Returns the node on which a stopped guest last ran, if the guest has failed to start on its current node.
+ *
+ * @param moves The operations of one guest.
+ * @param maxAttempts How often moving back may fail before it is given up.
+ * @returns `undefined` if the guest is already on that node or cannot get there.
  */
-export function findFallbackNode(trips: readonly GuestMove[], node: string, attempts: number): string | undefined {
-  const way = listOperationsSinceDeparture(trips);
-  const ranOn = way[0]?.from;
-  if (ranOn === undefined || ranOn === node || listFailedRemoteStarts(way).every(({ from }) => from !== node)) return undefined;
-  const inVain = way.filter(({ how, end, from, to }) => how === 'offline-migration' && end === 'stayed' && from === node && to === ranOn);
-  return inVain.length < attempts ? ranOn : undefined;
+export function findFallbackNode(moves: readonly GuestMove[], node: string, maxAttempts: number): string | undefined {
+  const operations = listOperationsSinceDeparture(moves);
+  const sourceNode = operations[0]?.from;
+  if (sourceNode === undefined || sourceNode === node || listFailedRemoteStarts(operations).every(({ from }) => from !== node))
+    return undefined;
+  const failedReturns = operations.filter(
+    ({ how, end, from, to }) => how === 'offline-migration' && end === 'stayed' && from === node && to === sourceNode,
+  );
+  return failedReturns.length < maxAttempts ? sourceNode : undefined;
 }
 
-/** @returns the node on which it would not start, for a guest that came back from there and runs where it ran before */
-export function findNodeWhereStartFailed(trips: readonly GuestMove[]): string | undefined {
-  const way = listOperationsSinceDeparture(trips);
-  const last = way.at(-1);
-  return last?.how === 'start' && last.end === 'arrived' && last.to === way[0]?.from ? listFailedRemoteStarts(way).at(-1)?.from : undefined;
+/** Returns the target on which the guest failed to start, if it has since moved back and is running on its source node again. */
+export function findNodeWhereStartFailed(moves: readonly GuestMove[]): string | undefined {
+  const operations = listOperationsSinceDeparture(moves);
+  const last = operations.at(-1);
+  return last?.how === 'start' && last.end === 'arrived' && last.to === operations[0]?.from
+    ? listFailedRemoteStarts(operations).at(-1)?.from
+    : undefined;
 }

@@ -1,4 +1,4 @@
-/** How an errand of a guest ended. The exit code of its tool only says that it is over: where and how the guest is now is asked. */
+/** Determines the result of a guest operation. The exit code of `qm` or `pct` is not trusted: the guest's node and status are queried. */
 import { runOrThrow } from '../../../clients/core/command.ts';
 import {
   classifyGuestCommandFailure,
@@ -32,155 +32,178 @@ import {
 
 export type GuestOperationResult =
   | { readonly kind: 'working' }
-  /** Where it was sent, or where somebody else took it meanwhile. */
+  /** The guest is on its target, or on another node to which someone else moved it in the meantime. */
   | { readonly kind: 'arrived'; readonly on: string }
-  /** It is where it was, and runs or is down as before. */
+  /** The operation failed. Unless `stoppedOn` is set, the guest is on the same node and in the same state as before. */
   | {
       readonly kind: 'stayed';
-      /** In the tool's words. */
+      /** This is usually the error message of `qm` or `pct`. */
       readonly why: string;
       readonly refusal: GuestCommandFailureKind | 'cancelled';
-      /** The tool ran and failed; else it was never started. */
+      /** This is false if `qm` or `pct` was never started. */
       readonly begun: boolean;
-      /** The node where it is down instead, and waits for its next errand: a container that was moved and not started, or a guest whose node went down. */
-      readonly lies?: string;
+      /**
+       * The failure left the guest stopped on this node, where the next operation starts it. This happens when a container is moved but not
+       * started, or when the guest's node goes down.
+       */
+      readonly stoppedOn?: string;
     };
 
 /**
- * The journal gets the answer.
- * @param onEnd called when the tool has reported success, before the guest is asked
- * @throws PauseError `guest.lost` when it runs nowhere although it ran before
+ * Checks whether a guest operation has ended, and journals its result if it has.
+ *
+ * @param onSuccess Called when the command has succeeded, before the guest's state is verified.
+ * @throws PauseError with the code `guest.lost` if the guest ran before and now runs nowhere.
  */
-export async function pollGuestOperation(trip: GuestMove, context: RunContext, onEnd?: () => void): Promise<GuestOperationResult> {
-  const on = getHostShell(context, trip.from);
-  const unit = getGuestOperationUnit(trip, context);
-  // Once its tool has ended, how it went and how the guest is now are asked together.
-  const asked = hasSystemdJobJustEnded(on, unit, context) ? readGuestState(trip.to, trip.vmid, trip.kind, context) : undefined;
-  asked?.catch(() => undefined);
-  const state = await pollSystemdJob(on, unit, context);
+export async function pollGuestOperation(move: GuestMove, context: RunContext, onSuccess?: () => void): Promise<GuestOperationResult> {
+  const shell = getHostShell(context, move.from);
+  const unit = getGuestOperationUnit(move, context);
+  // If the unit is known to have ended, its result and the guest's status are queried in parallel.
+  const targetStatus = hasSystemdJobJustEnded(shell, unit, context) ? readGuestState(move.to, move.vmid, move.kind, context) : undefined;
+  targetStatus?.catch(() => undefined);
+  const state = await pollSystemdJob(shell, unit, context);
   if (state.kind === 'working') {
-    if ((await checkMoveCancellation(trip, unit, context)) !== undefined) await stopUnit(on, unit);
+    if ((await checkMoveCancellation(move, unit, context)) !== undefined) await stopUnit(shell, unit);
     return { kind: 'working' };
   }
-  if (state.kind === 'succeeded') onEnd?.();
-  // A tool that we cancelled only knows that there was a signal.
+  if (state.kind === 'succeeded') onSuccess?.();
+  // The log of a command that we cancelled only mentions a signal, so we report our own reason.
   const cancelled = state.kind === 'succeeded' ? undefined : getMoveCancellationReason(unit, context);
   const why = cancelled ?? (state.kind === 'failed' ? state.cause : state.kind === 'absent' ? `${unit} is not there any more` : undefined);
   const refusal = cancelled !== undefined ? 'cancelled' : state.kind === 'failed' ? classifyGuestCommandFailure(state.log) : 'other';
   const log = state.kind === 'failed' ? state.log : undefined;
-  const end = await locateGuest(trip, why, log, asked, context);
-  if (end.kind === 'stayed' && trip.how === 'start' && refusal === 'no-quorum') {
-    await retryStartWhenQuorate(trip, unit, context);
+  const location = await locateGuest(move, why, log, targetStatus, context);
+  if (location.kind === 'stayed' && move.how === 'start' && refusal === 'no-quorum') {
+    await retryStartWhenQuorate(move, unit, context);
     return { kind: 'working' };
   }
-  if (end.kind === 'stayed' && log !== undefined) await saveGuestOperationLog(trip, log, context);
-  if (state.kind !== 'absent') await removeSystemdJob(on, unit, state.kind);
-  const { vmid, title } = trip;
-  // A pause in which it was sent off itself, as at the end of a run that was given up, does not count.
-  const pauses = context.state().pauses.filter(({ startedAtMs }) => startedAtMs > trip.startedAtMs);
-  const tookMs = getActiveDurationMs(trip.startedAtMs, context.runtime.ports.clock.now(), pauses);
-  if (end.kind === 'arrived') await context.record({ type: 'guest.arrived', vmid, title, on: end.on, tookMs });
+  if (location.kind === 'stayed' && log !== undefined) await saveGuestOperationLog(move, log, context);
+  if (state.kind !== 'absent') await removeSystemdJob(shell, unit, state.kind);
+  const { vmid, title } = move;
+  // A pause that began before the operation is not subtracted. Operations do start during a pause when a run is cancelled.
+  const pauses = context.state().pauses.filter(({ startedAtMs }) => startedAtMs > move.startedAtMs);
+  const tookMs = getActiveDurationMs(move.startedAtMs, context.runtime.ports.clock.now(), pauses);
+  if (location.kind === 'arrived') await context.record({ type: 'guest.arrived', vmid, title, on: location.on, tookMs });
   else {
     const begun = state.kind === 'absent' ? { begun: false as const } : {};
-    const down = end.lies === undefined ? {} : { down: true as const };
-    const later = end.lies === undefined && log !== undefined && mayStopLater(trip, refusal, log) ? { mayStop: true as const } : {};
-    await context.record({ type: 'guest.stays', vmid, title, on: end.lies ?? trip.from, detail: end.why, ...begun, ...down, ...later });
+    const down = location.stoppedOn === undefined ? {} : { down: true as const };
+    const pendingStop =
+      location.stoppedOn === undefined && log !== undefined && mayStopLater(move, refusal, log) ? { mayStop: true as const } : {};
+    await context.record({
+      type: 'guest.stays',
+      vmid,
+      title,
+      on: location.stoppedOn ?? move.from,
+      detail: location.why,
+      ...begun,
+      ...down,
+      ...pendingStop,
+    });
   }
-  return end.kind === 'stayed' ? { ...end, refusal, begun: state.kind !== 'absent' } : end;
+  return location.kind === 'stayed' ? { ...location, refusal, begun: state.kind !== 'absent' } : location;
 }
 
-/** The tool stops waiting when its time is up, and the guest goes on shutting down. */
+/** `qm` and `pct` stop waiting at their timeout, but the guest continues to shut down. */
 function mayStopLater({ how }: GuestMove, refusal: GuestCommandFailureKind | 'cancelled', log: string): boolean {
   if (how === 'restart-migration') return refusal === 'still-up';
   return (how === 'shutdown' || how === 'halt') && !failedBeforeReachingGuest(log);
 }
 
-/** Nothing starts without quorum, and a guest that we stopped must not stay down because a link was gone for a minute. @throws UnreadableStateError until then */
-async function retryStartWhenQuorate(trip: GuestMove, unit: string, context: RunContext): Promise<void> {
-  const { title, from } = trip;
-  const on = getHostShell(context, from);
-  if (!(await runQuery(on, quorumQuery)).quorate) throw new UnreadableStateError(`${title} cannot start: ${from} has no quorum`);
-  await startSystemdJob(on, unit, guestStartArgv(trip));
+/**
+ * Guests cannot start without quorum, and a guest that we stopped must not stay down because of a short network outage.
+ *
+ * @throws UnreadableStateError until the node has quorum again.
+ */
+async function retryStartWhenQuorate(move: GuestMove, unit: string, context: RunContext): Promise<void> {
+  const { title, from } = move;
+  const shell = getHostShell(context, from);
+  if (!(await runQuery(shell, quorumQuery)).quorate) throw new UnreadableStateError(`${title} cannot start: ${from} has no quorum`);
+  await startSystemdJob(shell, unit, guestStartArgv(move));
 }
 
 type GuestLocation =
   | { readonly kind: 'arrived'; readonly on: string }
-  | { readonly kind: 'stayed'; readonly why: string; readonly lies?: string };
+  | { readonly kind: 'stayed'; readonly why: string; readonly stoppedOn?: string };
 
 /**
- * Asks the node that has the guest's config now, whichever it is: a target that died must not be waited for. A migration that ends with
- * problems may leave a VM behind that does not go on, so one that ran must run, unless the tool is content.
- * @param why what the tool has against it; missing when it reported success
- * @param asked the answer of the node to which it was sent, where that was asked after the tool had ended
+ * Finds out where the guest is and whether it is in the expected state.
+ *
+ * It queries whichever node holds the guest's configuration now, so that a dead target is not waited for. A migration that ends with errors
+ * may leave a VM paused, so a VM that ran before must be running, unless the command reported success.
+ *
+ * @param why The command's error, or `undefined` if it succeeded.
+ * @param targetStatus The target node's answer, if it was queried after the command ended.
  */
 async function locateGuest(
-  trip: GuestMove,
+  move: GuestMove,
   why: string | undefined,
   log: string | undefined,
-  asked: Promise<GuestStatusOnNode> | undefined,
+  targetStatus: Promise<GuestStatusOnNode> | undefined,
   context: RunContext,
 ): Promise<GuestLocation> {
-  const placement = (await runQuery(getLocalShell(context), guestLocationsQuery)).find((entry) => entry.vmid === trip.vmid);
+  const placement = (await runQuery(getLocalShell(context), guestLocationsQuery)).find((entry) => entry.vmid === move.vmid);
   if (placement === undefined) return { kind: 'stayed', why: 'the guest was deleted meanwhile' };
   const { node } = placement;
-  const there = await (asked !== undefined && node === trip.to ? asked : readGuestState(node, trip.vmid, trip.kind, context));
-  const now = await removeStaleMigrationLock(trip, node, there, context);
-  if (now.kind === 'not-here') throw new UnreadableStateError(`${trip.title} is just changing its node`);
-  const goesOn = now.status.kind === 'running' || (now.status.kind === 'paused' && (trip.paused !== false || why === undefined));
-  if (node === trip.to && hasExpectedStatus(trip, now, goesOn)) return { kind: 'arrived', on: node };
-  const wasDown = trip.how === 'start' || trip.how === 'offline-migration';
-  // A guest that was down may have been started meanwhile, by its node as that booted or by a person: it is not lost then.
-  const asBefore = goesOn || (wasDown && now.status.kind === 'stopped');
-  // A guest that stopped only after its tool had given up waits for its next errand.
-  const stoppedLate = now.status.kind === 'stopped' && log !== undefined && mayStopLater(trip, classifyGuestCommandFailure(log), log);
-  if (node === trip.from && (asBefore || stoppedLate))
+  const reported = await (targetStatus !== undefined && node === move.to
+    ? targetStatus
+    : readGuestState(node, move.vmid, move.kind, context));
+  const current = await removeStaleMigrationLock(move, node, reported, context);
+  if (current.kind === 'not-here') throw new UnreadableStateError(`${move.title} is just changing its node`);
+  const isUp = current.status.kind === 'running' || (current.status.kind === 'paused' && (move.paused !== false || why === undefined));
+  if (node === move.to && hasExpectedStatus(move, current, isUp)) return { kind: 'arrived', on: node };
+  const wasDown = move.how === 'start' || move.how === 'offline-migration';
+  // A stopped guest may have been started in the meantime, by its booting node or by an administrator. That is not an error.
+  const asBefore = isUp || (wasDown && current.status.kind === 'stopped');
+  // A guest that stopped after the command had timed out is handled by the next operation.
+  const stoppedLate = current.status.kind === 'stopped' && log !== undefined && mayStopLater(move, classifyGuestCommandFailure(log), log);
+  if (node === move.from && (asBefore || stoppedLate))
     return { kind: 'stayed', why: why ?? 'the tool reported success, but nothing changed' };
-  if (node !== trip.to && trip.how === 'start' && now.status.kind === 'stopped')
-    return { kind: 'stayed', why: `somebody moved it to ${node} before it had started`, lies: node };
-  if (node !== trip.to && asBefore) return { kind: 'arrived', on: node };
-  // The tool starts it there last; where it has not, our next errand does.
-  if (node === trip.to && trip.how === 'restart-migration' && now.status.kind === 'stopped' && now.lock === undefined)
-    return { kind: 'stayed', why: `it was moved there and not started: ${why ?? 'the tool reported success'}`, lies: node };
-  if (node === trip.to && why === undefined && now.status.kind === 'stopped' && (await wasStoppedBeforeMigration(trip, context)))
+  if (node !== move.to && move.how === 'start' && current.status.kind === 'stopped')
+    return { kind: 'stayed', why: `somebody moved it to ${node} before it had started`, stoppedOn: node };
+  if (node !== move.to && asBefore) return { kind: 'arrived', on: node };
+  // Starting the container is the last thing that `pct migrate` does. If it did not get that far, our next operation starts it.
+  if (node === move.to && move.how === 'restart-migration' && current.status.kind === 'stopped' && current.lock === undefined)
+    return { kind: 'stayed', why: `it was moved there and not started: ${why ?? 'the tool reported success'}`, stoppedOn: node };
+  if (node === move.to && why === undefined && current.status.kind === 'stopped' && (await wasStoppedBeforeMigration(move, context)))
     return { kind: 'arrived', on: node };
-  // pve-guests starts guests one by one after a boot, but none that is locked, nor one that is not to start with its node.
+  // After a boot, pve-guests starts the guests one by one. It skips guests that are locked or do not have `onboot` set.
   const boot = await readNodeBootState(node, context);
-  const isDown = now.lock === undefined && now.status.kind === 'stopped';
-  if (isDown && !boot.startsGuests && hasBootedSince(trip.startedAtMs, boot, context))
-    return { kind: 'stayed', why: `it does not run: ${node} went down meanwhile`, lies: node };
-  if (now.lock === undefined && (boot.isRecent || boot.startsGuests))
-    throw new UnreadableStateError(`${trip.title} does not run, and ${node}, which has just booted, may be about to start it`);
-  const unlock = now.lock === undefined ? '' : `make sure that nothing works on it, then ${formatUnlockCommand(trip)}, and `;
-  const wake = now.status.kind === 'stopped' ? 'start' : 'resume';
-  if (log !== undefined) await saveGuestOperationLog(trip, log, context);
+  const isDown = current.lock === undefined && current.status.kind === 'stopped';
+  if (isDown && !boot.startsGuests && hasBootedSince(move.startedAtMs, boot, context))
+    return { kind: 'stayed', why: `it does not run: ${node} went down meanwhile`, stoppedOn: node };
+  if (current.lock === undefined && (boot.isRecent || boot.startsGuests))
+    throw new UnreadableStateError(`${move.title} does not run, and ${node}, which has just booted, may be about to start it`);
+  const unlock = current.lock === undefined ? '' : `make sure that nothing works on it, then ${formatUnlockCommand(move)}, and `;
+  const action = current.status.kind === 'stopped' ? 'start' : 'resume';
+  if (log !== undefined) await saveGuestOperationLog(move, log, context);
   throw new PauseError('guest.lost', {
-    what: `${trip.title} does not run as it did before it was asked to leave ${trip.from}`,
-    seen: `${formatGuestState(node, now)}; ${why ?? 'the tool reported success'}`,
-    next: `on ${node}: ${unlock}${getGuestCliTool(trip.kind)} ${wake} ${trip.vmid}${await formatGuestLogHint(trip.vmid, context)}; then: proxroll resume`,
+    what: `${move.title} does not run as it did before it was asked to leave ${move.from}`,
+    seen: `${formatGuestState(node, current)}; ${why ?? 'the tool reported success'}`,
+    next: `on ${node}: ${unlock}${getGuestCliTool(move.kind)} ${action} ${move.vmid}${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
   });
 }
 
-/** Somebody has stopped it just before it was sent off: `qm` says so, and moves it as it is. */
-async function wasStoppedBeforeMigration(trip: GuestMove, context: RunContext): Promise<boolean> {
-  const log = await runQuery(getHostShell(context, trip.from), unitLogQuery(getGuestOperationUnit(trip, context), maxJobLogLines));
+/** If someone stopped the VM just before its migration, `qm` logs that and migrates it offline. */
+async function wasStoppedBeforeMigration(move: GuestMove, context: RunContext): Promise<boolean> {
+  const log = await runQuery(getHostShell(context, move.from), unitLogQuery(getGuestOperationUnit(move, context), maxJobLogLines));
   return log.includes("VM isn't running. Doing offline migration");
 }
 
-function hasExpectedStatus(trip: GuestMove, now: Extract<GuestStatusOnNode, { kind: 'here' }>, goesOn: boolean): boolean {
-  switch (trip.how) {
+function hasExpectedStatus(move: GuestMove, current: Extract<GuestStatusOnNode, { kind: 'here' }>, isUp: boolean): boolean {
+  switch (move.how) {
     case 'live-migration':
     case 'disk-migration':
     case 'restart-migration':
-      return goesOn;
+      return isUp;
     case 'start':
-      return now.status.kind === 'running';
+      return current.status.kind === 'running';
     case 'offline-migration':
-      return goesOn || now.status.kind === 'stopped';
+      return isUp || current.status.kind === 'stopped';
     case 'shutdown':
     case 'halt':
-      return now.status.kind === 'stopped';
+      return current.status.kind === 'stopped';
     default:
-      return trip.how satisfies never;
+      return move.how satisfies never;
   }
 }
 
@@ -190,25 +213,30 @@ function formatGuestState(node: string, state: Extract<GuestStatusOnNode, { kind
 }
 
 /**
- * A migration that is cut off, as by the power of its node, leaves a lock. With it a guest neither starts nor moves, its node does not start it
- * after a boot, and only a person removes it. The HA manager does the same with the guests of a node that it has fenced. Another person who moves
- * the guest has a task, and none can begin while the lock is there.
- * @throws UnreadableStateError while a task works on it, CommandFailedError, UnparsableOutputError, ShellError
+ * Removes the `migrate` lock that an interrupted migration leaves behind, for example after a power failure.
+ *
+ * A locked guest can neither start nor move, even when its node boots, and Proxmox VE never removes the lock by itself. The HA manager
+ * unlocks the guests of a fenced node in the same way. Unlocking is safe because anyone else's migration would show up as a task, and no
+ * new one can start while the lock exists.
+ *
+ * @throws UnreadableStateError while a task is working on the guest.
  */
 async function removeStaleMigrationLock(
-  trip: GuestMove,
+  move: GuestMove,
   node: string,
-  now: GuestStatusOnNode,
+  current: GuestStatusOnNode,
   context: RunContext,
 ): Promise<GuestStatusOnNode> {
-  if (now.kind === 'not-here' || now.lock !== 'migrate') return now;
-  const { vmid, title } = trip;
+  if (current.kind === 'not-here' || current.lock !== 'migrate') return current;
+  const { vmid, title } = move;
   const task = filterRunningTasks(await readClusterTasks(getLocalShell(context))).find(({ id }) => id === String(vmid));
   if (task !== undefined) throw new UnreadableStateError(`${title} is being moved by somebody else (${task.type} on ${task.node})`);
   const what = `its migration was cut off and has left it locked (migrate) on ${node}; no task works on it, so the lock is taken away`;
-  // A node that has just booted refuses it until it has quorum.
-  const isTold = context.state().warnings.some((told) => told.atMs >= trip.startedAtMs && told.subject === title && told.what === what);
-  if (!isTold) await context.record({ type: 'warned', subject: title, what, next: '' });
-  await runOrThrow(getHostShell(context, node), guestUnlockCommand(trip));
-  return { kind: 'here', status: now.status };
+  // The warning is only logged once, although a node that has just booted rejects the unlock until it has quorum.
+  const hasWarned = context
+    .state()
+    .warnings.some((warning) => warning.atMs >= move.startedAtMs && warning.subject === title && warning.what === what);
+  if (!hasWarned) await context.record({ type: 'warned', subject: title, what, next: '' });
+  await runOrThrow(getHostShell(context, node), guestUnlockCommand(move));
+  return { kind: 'here', status: current.status };
 }

@@ -1,6 +1,6 @@
 /**
- * What Proxmox VE itself has against moving guests. Each is asked once in a drain, ahead of its turn and beside other looks, because the question
- * costs a second. Where it says nothing, our own reading and the migration itself decide.
+ * Caches Proxmox VE's own migration preconditions. Each query takes a second, so a guest is queried once per drain, ahead of its move and
+ * in parallel with other queries. If Proxmox VE gives no answer, we rely on our own checks and on the migration itself.
  */
 import { CommandFailedError, UnparsableOutputError } from '../../../clients/core/command.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -19,47 +19,47 @@ import {
 
 export interface MigrationPreconditionCache {
   readonly context: RunContext;
-  /** By vmid; `nothing` for a guest that could not be asked about. */
-  readonly said: Map<number, MigrationPreconditions | 'nothing'>;
+  /** The key is the VMID. The value is `unavailable` if Proxmox VE could not be queried about the guest. */
+  readonly answers: Map<number, MigrationPreconditions | 'unavailable'>;
 }
 
-/** Answers for the next drain, asked before it begins, under its node; `atMs` is on the clock's `elapsed`. */
+/** Holds the answers that were prefetched for the next drain, by node. `atMs` is a monotonic time (`clock.elapsed()`). */
 const getPrefetchedCaches = createPerRunState(
-  () => new Map<string, { readonly atMs: number; readonly opinions: MigrationPreconditionCache }>(),
+  () => new Map<string, { readonly atMs: number; readonly preconditions: MigrationPreconditionCache }>(),
 );
-/** A drain may take hours with its own answers; those from before it are from the minutes in which another node came back. */
+/** Answers fetched before a drain expire after this time. Answers fetched during a drain stay valid until it ends, even after hours. */
 const prefetchMaxAgeMs = 10 * 60_000;
 
 export function hasPrefetchedPreconditions(node: string, context: RunContext): boolean {
-  const before = getPrefetchedCaches(context).get(node);
-  return before !== undefined && context.runtime.ports.clock.elapsed() - before.atMs < prefetchMaxAgeMs;
+  const cached = getPrefetchedCaches(context).get(node);
+  return cached !== undefined && context.runtime.ports.clock.elapsed() - cached.atMs < prefetchMaxAgeMs;
 }
 
-/** @returns where to put the answers about guests of this node */
+/** Creates an empty cache for the node's next drain, and discards any earlier one. */
 export function createPreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
-  const opinions: MigrationPreconditionCache = { context, said: new Map() };
+  const preconditions: MigrationPreconditionCache = { context, answers: new Map() };
   getPrefetchedCaches(context).clear();
-  getPrefetchedCaches(context).set(node, { atMs: context.runtime.ports.clock.elapsed(), opinions });
-  return opinions;
+  getPrefetchedCaches(context).set(node, { atMs: context.runtime.ports.clock.elapsed(), preconditions });
+  return preconditions;
 }
 
-/** For the drain of this node, once only: one that begins again asks anew. */
+/** Hands the prefetched answers to the node's drain. They are used only once, so a restarted drain queries again. */
 export function takePreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
-  const before = hasPrefetchedPreconditions(node, context) ? getPrefetchedCaches(context).get(node) : undefined;
+  const cached = hasPrefetchedPreconditions(node, context) ? getPrefetchedCaches(context).get(node) : undefined;
   getPrefetchedCaches(context).clear();
-  return before?.opinions ?? { context, said: new Map() };
+  return cached?.preconditions ?? { context, answers: new Map() };
 }
 
-/** Asks side by side about guests that were not asked about before. Where there is no answer now, it is asked again when the turn of the guest comes. */
+/** Queries all uncached guests in parallel. After a transient error, the guest is queried again just before it moves. */
 export async function prefetchMigrationPreconditions(
   guests: readonly GuestFacts[],
-  snapshot: ClusterState,
-  opinions: MigrationPreconditionCache,
+  cluster: ClusterState,
+  preconditions: MigrationPreconditionCache,
 ): Promise<void> {
   await Promise.all(
     guests.map(async (guest) => {
       try {
-        await getPreconditions(guest, snapshot, opinions);
+        await getPreconditions(guest, cluster, preconditions);
       } catch (error) {
         if (!isTransientError(error)) throw error;
       }
@@ -68,26 +68,27 @@ export async function prefetchMigrationPreconditions(
 }
 
 /**
- * @returns the reasons against each node, or `not-now`: the guest is locked or somewhere else, which the next look shows
- * @throws ShellError when its node does not answer
+ * Returns Proxmox VE's reasons against migrating the guest, by target node.
+ *
+ * @returns `not-now` if the guest is locked or has just moved, which the next observation will show.
  */
 export async function getMigrationBlockersByNode(
   guest: GuestFacts,
-  snapshot: ClusterState,
-  opinions: MigrationPreconditionCache,
+  cluster: ClusterState,
+  preconditions: MigrationPreconditionCache,
 ): Promise<Readonly<Record<string, readonly string[]>> | 'not-now'> {
-  const said = await getPreconditions(guest, snapshot, opinions);
-  if (said === 'not-now') return said;
-  if (said === 'nothing') return {};
-  const { config } = opinions.context.runtime;
+  const answer = await getPreconditions(guest, cluster, preconditions);
+  if (answer === 'not-now') return answer;
+  if (answer === 'unavailable') return {};
+  const { config } = preconditions.context.runtime;
   const { everywhere, byNode } = listMigrationObjections(
     guest,
-    chooseEvacuationMethod(guest, snapshot, config),
-    said,
-    snapshot,
+    chooseEvacuationMethod(guest, cluster, config),
+    answer,
+    cluster,
     config.limits,
   );
-  const others = snapshot.nodes.map(({ name }) => name).filter((name) => name !== guest.node);
+  const others = cluster.nodes.map(({ name }) => name).filter((name) => name !== guest.node);
   return Object.fromEntries(
     others.flatMap((name) => {
       const why = [...everywhere, ...(byNode[name] ?? [])];
@@ -98,25 +99,25 @@ export async function getMigrationBlockersByNode(
 
 async function getPreconditions(
   guest: GuestFacts,
-  snapshot: ClusterState,
-  { said: known, context }: MigrationPreconditionCache,
-): Promise<MigrationPreconditions | 'nothing' | 'not-now'> {
-  const before = known.get(guest.vmid);
-  if (before !== undefined) return before;
-  if (isHaManagedGuest(guest, snapshot) || !needsTargetNode(chooseEvacuationMethod(guest, snapshot, context.runtime.config)))
-    return 'nothing';
-  const said = supportsPreconditionQuery(guest, snapshot) ? await queryPreconditions(guest, context) : 'nothing';
-  if (said === 'nothing') known.set(guest.vmid, said);
-  else if (said.kind === 'said') known.set(guest.vmid, said.preconditions);
-  return known.get(guest.vmid) ?? 'not-now';
+  cluster: ClusterState,
+  { answers, context }: MigrationPreconditionCache,
+): Promise<MigrationPreconditions | 'unavailable' | 'not-now'> {
+  const cached = answers.get(guest.vmid);
+  if (cached !== undefined) return cached;
+  if (isHaManagedGuest(guest, cluster) || !needsTargetNode(chooseEvacuationMethod(guest, cluster, context.runtime.config)))
+    return 'unavailable';
+  const answer = supportsPreconditionQuery(guest, cluster) ? await queryPreconditions(guest, context) : 'unavailable';
+  if (answer === 'unavailable') answers.set(guest.vmid, answer);
+  else if (answer.kind === 'said') answers.set(guest.vmid, answer.preconditions);
+  return answers.get(guest.vmid) ?? 'not-now';
 }
 
-function supportsPreconditionQuery(guest: GuestFacts, snapshot: ClusterState): boolean {
-  const host = snapshot.nodes.find(({ name }) => name === guest.node)?.host;
+function supportsPreconditionQuery(guest: GuestFacts, cluster: ClusterState): boolean {
+  const host = cluster.nodes.find(({ name }) => name === guest.node)?.host;
   return host?.answered === true && host.facts.versions.known && supportsMigrationPreconditions(guest.kind, host.facts.versions.value);
 }
 
-async function queryPreconditions(guest: GuestFacts, context: RunContext): Promise<MigrationPreconditionsResult | 'nothing'> {
+async function queryPreconditions(guest: GuestFacts, context: RunContext): Promise<MigrationPreconditionsResult | 'unavailable'> {
   try {
     return await runQuery(getHostShell(context, guest.node), migrationPreconditionsQuery(guest.node, guest.kind, guest.vmid));
   } catch (error) {
@@ -127,6 +128,6 @@ async function queryPreconditions(guest: GuestFacts, context: RunContext): Promi
       what: `Proxmox VE does not say what is against moving it: ${error.message}`,
       next: 'nothing; its config and the migration itself decide',
     });
-    return 'nothing';
+    return 'unavailable';
   }
 }

@@ -1,4 +1,4 @@
-/** Guests that are on a node and must not be when it is empty, and in which order they go down and start again. */
+/** Finds the guests that still have to leave a node, and decides the order in which guests stop and start. */
 import type { Config } from '../../../config/schema.ts';
 import { getDependencyDepth, listRequiredStorages } from '../../../gates/dependencies.ts';
 import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
@@ -14,104 +14,112 @@ import type { ClusterWithGuests } from '../discovery/refresh.ts';
 import { findGuestTemporaryChange } from './guest-operation.ts';
 import { getNextOfflineMovePhase } from './offline-move-phases.ts';
 
-/** Guests that must not be here after the step and still are, and guests elsewhere that are shut down with them because their disks are here. */
+/** Lists the running guests that must leave the node, and the guests on other nodes that must stop because this node serves their disks. */
 export function listGuestsBlockingDrain(
   { node, sparesStopped }: DrainStep,
-  { guests, snapshot }: ClusterWithGuests,
+  { guests, snapshot: cluster }: ClusterWithGuests,
   context: RunContext,
 ): Promise<readonly GuestFacts[]> {
   const { config } = context.runtime;
-  // A guest that is said to be stopped is looked at too: it may have been started meanwhile.
-  const isSpared = (guest: GuestFacts) => sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, snapshot, config));
+  // Guests that are reported as stopped are checked too, because they may have been started since.
+  const isSpared = (guest: GuestFacts) => sparesStopped === true && isShutdownMethod(chooseEvacuationMethod(guest, cluster, config));
   const here = guests.filter(
-    (guest) => guest.node === node && (mustLeaveBeforeReboot(guest, snapshot, config) || !needsEvacuation(guest)) && !isSpared(guest),
+    (guest) => guest.node === node && (mustLeaveBeforeReboot(guest, cluster, config) || !needsEvacuation(guest)) && !isSpared(guest),
   );
-  const consumers = sparesStopped === true ? [] : listRemoteConsumersToStop(getNodeOrThrow(snapshot, node), snapshot, config);
+  const consumers = sparesStopped === true ? [] : listRemoteConsumersToStop(getNodeOrThrow(cluster, node), cluster, config);
   return filterRunningGuests([...here, ...consumers], context);
 }
 
 /**
- * Which of these guests are really up. Their broadcast state is up to ten seconds old, so a guest that this run has shut down is asked itself, and
- * so is one that was sent somewhere and is said to be stopped: it may have been started again by hand.
- * @param guests all of a node, also those that are said to be stopped
+ * Returns the guests that are really running.
+ *
+ * The cluster-wide status is up to ten seconds old. A guest is therefore queried directly if this run has stopped or started it, or if this
+ * run has moved it and it is reported as stopped: someone may have started it by hand.
+ *
+ * @param guests The candidates, including those that are reported as stopped.
  */
 export async function filterRunningGuests(guests: readonly GuestFacts[], context: RunContext): Promise<readonly GuestFacts[]> {
   const up: GuestFacts[] = [];
   for (const guest of guests.filter(({ template }) => !template)) {
     const last = listMovesOfGuest(context.state(), guest.vmid).at(-1);
-    const switched = last !== undefined && ['shutdown', 'halt', 'offline-migration', 'start'].includes(last.how);
-    const doubtful = last !== undefined && (switched || !needsEvacuation(guest));
-    if (doubtful ? await isGuestUp(guest, context) : needsEvacuation(guest)) up.push(guest);
+    const wasPowerChanged = last !== undefined && ['shutdown', 'halt', 'offline-migration', 'start'].includes(last.how);
+    const mayBeStale = last !== undefined && (wasPowerChanged || !needsEvacuation(guest));
+    if (mayBeStale ? await isGuestUp(guest, context) : needsEvacuation(guest)) up.push(guest);
   }
   return up;
 }
 
-/** Guests that were shut down for a move and do not run again yet. */
+/** Lists the guests that were shut down for a move and are not running again yet, each with its next phase. */
 export async function listGuestsStoppedMidMove(guests: readonly GuestFacts[], context: RunContext) {
   const sent = new Set(context.state().guests.map(({ vmid }) => vmid));
-  const found: { readonly guest: GuestFacts; readonly leg: 'move' | 'start' }[] = [];
+  const found: { readonly guest: GuestFacts; readonly phase: 'move' | 'start' }[] = [];
   for (const guest of guests.filter(({ vmid }) => sent.has(vmid))) {
-    const leg = await getNextOfflineMovePhase(guest, context);
-    if (leg !== undefined) found.push({ guest, leg });
+    const phase = await getNextOfflineMovePhase(guest, context);
+    if (phase !== undefined) found.push({ guest, phase });
   }
   return found;
 }
 
-/** Guests that stay and stop when their node goes down, and are not noted yet. */
+/** Lists the running guests with the policy `leave`, which stop when their node reboots, unless they are already journaled. */
 export function listGuestsStoppingWithNode(
   node: string,
-  { guests, snapshot }: ClusterWithGuests,
+  { guests, snapshot: cluster }: ClusterWithGuests,
   context: RunContext,
 ): readonly GuestFacts[] {
   return guests.filter(
     (guest) =>
       guest.node === node &&
       needsEvacuation(guest) &&
-      chooseEvacuationMethod(guest, snapshot, context.runtime.config) === 'leave' &&
+      chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave' &&
       findGuestTemporaryChange(guest.vmid, context) === undefined,
   );
 }
 
-/** Noted until it runs again. */
-export async function recordGuestsStoppingWithNode(node: string, site: ClusterWithGuests, context: RunContext): Promise<void> {
-  for (const guest of listGuestsStoppingWithNode(node, site, context)) {
-    const loan = { kind: 'guest-left', vmid: guest.vmid, guest: guest.kind, title: formatGuestTitle(guest), home: node } as const;
-    await context.record({ type: 'loan.taken', loan });
+/** Journals the guests that stop with their node, so that the run makes sure that they start again. */
+export async function recordGuestsStoppingWithNode(node: string, observed: ClusterWithGuests, context: RunContext): Promise<void> {
+  for (const guest of listGuestsStoppingWithNode(node, observed, context)) {
+    const change = { kind: 'guest-left', vmid: guest.vmid, guest: guest.kind, title: formatGuestTitle(guest), home: node } as const;
+    await context.record({ type: 'loan.taken', loan: change });
   }
 }
 
-export function formatRemainingGuests(node: string, left: readonly GuestFacts[]): string {
-  return left.length === 0
+export function formatRemainingGuests(node: string, remaining: readonly GuestFacts[]): string {
+  return remaining.length === 0
     ? `the last guests are leaving ${node}`
-    : `still on ${node}: ${left.map((guest) => (guest.lock === undefined ? formatGuestTitle(guest) : `${formatGuestTitle(guest)}, locked (${guest.lock})`)).join(', ')}`;
+    : `still on ${node}: ${remaining.map((guest) => (guest.lock === undefined ? formatGuestTitle(guest) : `${formatGuestTitle(guest)}, locked (${guest.lock})`)).join(', ')}`;
 }
 
 /**
- * A guest that moves need not wait; one that is shut down waits for all that move, and for those that start after it, since it may provide what
- * they need.
- * @param left all that still run on the node, those under way included
+ * A migration can start at any time. A shutdown waits for all migrations and for guests with a later start order, because they may depend
+ * on this guest.
+ *
+ * @param remaining All guests that still run on the node, including those that are being moved.
  */
-export function mayEvacuateGuestYet(guest: GuestFacts, left: readonly GuestFacts[], snapshot: ClusterState, config: Config): boolean {
-  if (chooseEvacuationMethod(guest, snapshot, config) !== 'shutdown') return true;
-  return left.every((other) => {
+export function mayEvacuateGuestYet(guest: GuestFacts, remaining: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
+  if (chooseEvacuationMethod(guest, cluster, config) !== 'shutdown') return true;
+  return remaining.every((other) => {
     if (other.vmid === guest.vmid) return true;
-    const way = chooseEvacuationMethod(other, snapshot, config);
-    return way === 'leave' || (way === 'shutdown' && !startsBefore(guest, other, left, snapshot));
+    const method = chooseEvacuationMethod(other, cluster, config);
+    return method === 'leave' || (method === 'shutdown' && !startsBefore(guest, other, remaining, cluster));
   });
 }
 
-/** @param others that are to be started too, or are being started */
-export function mayStartGuestYet(guest: GuestFacts, others: readonly GuestFacts[], snapshot: ClusterState): boolean {
-  return others.every((other) => !startsBefore(other, guest, others, snapshot));
+/**
+ * Returns whether no other guest has to start before this one.
+ *
+ * @param others The guests that are waiting to start or are starting.
+ */
+export function mayStartGuestYet(guest: GuestFacts, others: readonly GuestFacts[], cluster: ClusterState): boolean {
+  return others.every((other) => !startsBefore(other, guest, others, cluster));
 }
 
 /** A guest that serves storage starts before its consumers, whatever their `startup` order says. */
-function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], snapshot: ClusterState): boolean {
-  const deeperBy = getDependencyDepth(second, all, snapshot) - getDependencyDepth(first, all, snapshot);
+function startsBefore(first: GuestFacts, second: GuestFacts, all: readonly GuestFacts[], cluster: ClusterState): boolean {
+  const deeperBy = getDependencyDepth(second, all, cluster) - getDependencyDepth(first, all, cluster);
   return deeperBy === 0 ? getStartOrder(first) < getStartOrder(second) : deeperBy > 0;
 }
 
-/** Whether the guest needs a shared storage that no node sees, as is the case until its server has booted. */
+/** Returns whether the guest needs a shared storage that no node can reach, as happens until the storage server has booted. */
 export function lacksSharedStorage(guest: GuestFacts, { storages }: ClusterState): boolean {
   return listRequiredStorages(guest).some((storage) => {
     const rows = valueOrDefault(storages, []).filter((row) => row.storage === storage);
@@ -119,7 +127,7 @@ export function lacksSharedStorage(guest: GuestFacts, { storages }: ClusterState
   });
 }
 
-/** Unknown counts as none. */
+/** A guest with no start order, or with an unreadable configuration, starts last. */
 function getStartOrder({ config }: GuestFacts): number {
   return (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
 }

@@ -1,4 +1,4 @@
-/** Room on the nodes that guests go to: what guests on their way will take there, and what the plan of the run has for them. */
+/** Calculates the memory and storage that active and planned moves will use on their target nodes. */
 import { getBytesToCopyByStorage } from '../../../model/guests/disks.ts';
 import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { PlannedMove } from '../../../model/plan/plan.ts';
@@ -9,7 +9,7 @@ import type { GuestMove, RunState } from '../../../engine/journal/run-state.ts';
 import { listMigrationTargets } from '../placement/targets.ts';
 import { getActiveMoves } from './guest-operation.ts';
 
-/** By node, or by `NODE/STORAGE`. */
+/** The key is a node name for memory, and `NODE/STORAGE` for storage. */
 export type BytesByTarget = Readonly<Record<string, number>>;
 
 function sumByTarget(parts: readonly (readonly [name: string, bytes: number])[]): BytesByTarget {
@@ -22,7 +22,7 @@ export function addBytesByTarget(one: BytesByTarget, other: BytesByTarget): Byte
   return sumByTarget([...Object.entries(one), ...Object.entries(other)]);
 }
 
-/** Memory that guests of this node take where the HA manager sends them, or is planned to: it need not look at memory itself. */
+/** Returns the memory that the node's HA guests will use on their actual or planned targets. The HA manager may not check memory itself. */
 export function getMemoryReservedForHaMoves(node: string, { guests, ha }: ClusterState, context: RunContext): BytesByTarget {
   if (!guests.known || !ha.known || ha.value.kind === 'unused') return {};
   const { services } = ha.value;
@@ -35,24 +35,23 @@ export function getMemoryReservedForHaMoves(node: string, { guests, ha }: Cluste
   );
 }
 
-/** What guests on their way write to local storages of their targets; part of it may be written already. */
-export function getStorageReservedForMoves(open: readonly GuestMove[], snapshot: ClusterState): BytesByTarget {
+/** Returns the space that active moves need on their targets' local storages. Part of it may already be written. */
+export function getStorageReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): BytesByTarget {
   return sumByTarget(
-    open.flatMap((trip) => {
-      const guest = findMovingGuest(trip, snapshot);
-      if (guest?.node !== trip.from || trip.to === trip.from) return [];
-      return [...getBytesToCopyByStorage(guest, trip.to, snapshot)].map(([storage, size]) => [`${trip.to}/${storage}`, size] as const);
+    activeMoves.flatMap((move) => {
+      const guest = findMovingGuest(move, cluster);
+      if (guest?.node !== move.from || move.to === move.from) return [];
+      return [...getBytesToCopyByStorage(guest, move.to, cluster)].map(([storage, size]) => [`${move.to}/${storage}`, size] as const);
     }),
   );
 }
 
-/** Memory that guests on their way will take on their targets. */
-export function getMemoryReservedForMoves(open: readonly GuestMove[], snapshot: ClusterState): BytesByTarget {
+export function getMemoryReservedForMoves(activeMoves: readonly GuestMove[], cluster: ClusterState): BytesByTarget {
   return sumByTarget(
-    open.flatMap((trip) => {
-      const guest = findMovingGuest(trip, snapshot);
-      return guest !== undefined && (trip.to !== trip.from || trip.how === 'start')
-        ? [[trip.to, valueOrDefault(getRequiredMemoryBytes(guest), 0)]]
+    activeMoves.flatMap((move) => {
+      const guest = findMovingGuest(move, cluster);
+      return guest !== undefined && (move.to !== move.from || move.how === 'start')
+        ? [[move.to, valueOrDefault(getRequiredMemoryBytes(guest), 0)]]
         : [];
     }),
   );
@@ -62,55 +61,61 @@ function findMovingGuest({ vmid }: GuestMove, { guests }: ClusterState): GuestFa
   return guests.known ? guests.value.find((guest) => guest.vmid === vmid) : undefined;
 }
 
-/** Where the plan wants this guest next, when this node is emptied. */
+/** Returns the next target that the plan has for the guest during the drain of `node`. */
 export function findPlannedTargetNode(guest: GuestFacts, node: string, state: Pick<RunState, 'plan'>): string | undefined {
   return listPlannedDrainMoves(node, state).find((move) => move.vmid === guest.vmid && move.from === guest.node)?.to;
 }
 
 /**
- * Guests of other nodes that are to make room first and have not yet, in the order of the plan. A guest that is not where the plan has
- * it is left alone: somebody moved it, and whether there is room is seen when the others leave.
- * @param refused guests that would not go since this drain began
+ * Lists the planned moves that free capacity on other nodes and have not happened yet, in plan order.
+ *
+ * A guest that is not where the plan expects it is skipped, because someone else has moved it. Capacity is checked again for each drained
+ * guest anyway.
+ *
+ * @param hasFailed Tells whether a move of the guest has already failed during this drain.
  */
 export function listPendingCapacityMoves(
   node: string,
   guests: readonly GuestFacts[],
   state: Pick<RunState, 'plan'>,
-  refused: { has(vmid: number): boolean },
+  hasFailed: (vmid: number) => boolean,
 ): readonly { readonly guest: GuestFacts; readonly move: PlannedMove }[] {
   return listPlannedDrainMoves(node, state).flatMap((move) => {
     const guest = guests.find(({ vmid }) => vmid === move.vmid);
-    const due = move.from !== node && guest?.node === move.from && !refused.has(move.vmid);
+    const due = move.from !== node && guest?.node === move.from && !hasFailed(move.vmid);
     return due ? [{ guest, move }] : [];
   });
 }
 
 function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): readonly PlannedMove[] {
-  return plan?.tracks.find((track) => track.node === node)?.out ?? [];
+  return plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out ?? [];
 }
 
 /**
- * The guests that a node had before its turn fit on it again, however full it was. But one that stood empty is where new guests are put: where
- * others have come, memory is looked at as everywhere.
- * @returns what is against going home, nothing when it may
+ * Returns the reasons why the guest no longer fits on its home node.
+ *
+ * A node's own guests always fit, however full it was before. But people tend to put new guests on an empty node, so the usual memory check
+ * applies if other guests have appeared there.
  */
-export function listHomeCapacityObstacles(guest: GuestFacts, home: string, snapshot: ClusterState, context: RunContext): readonly string[] {
-  const guests = snapshot.guests.known ? snapshot.guests.value : [];
-  const own = getResidentVmids(home, context);
-  if (!guests.some((other) => other.node === home && needsEvacuation(other) && !own.has(other.vmid))) return [];
+export function listHomeCapacityObstacles(guest: GuestFacts, home: string, cluster: ClusterState, context: RunContext): readonly string[] {
+  const guests = cluster.guests.known ? cluster.guests.value : [];
+  const residents = getResidentVmids(home, context);
+  if (!guests.some((other) => other.node === home && needsEvacuation(other) && !residents.has(other.vmid))) return [];
   const options = {
     olderTargets: 'allow',
     haMaintenance: 'allow',
-    reservedBytes: getMemoryReservedForMoves(getActiveMoves(context), snapshot),
+    reservedBytes: getMemoryReservedForMoves(getActiveMoves(context), cluster),
   } as const;
-  return listMigrationTargets(guest, snapshot, context.runtime.config, options).find((place) => place.node === home)?.obstacles ?? [];
+  return listMigrationTargets(guest, cluster, context.runtime.config, options).find((place) => place.node === home)?.obstacles ?? [];
 }
 
-/** Guests that ran there when the run was planned, and others that were sent away from there, unless they belong elsewhere. */
+/**
+ * Returns the guests that ran on the node at planning time or were moved off it, except those that were only visiting from another node.
+ */
 function getResidentVmids(node: string, context: RunContext): ReadonlySet<number> {
   const { plan, guests, loans } = context.state();
-  const planned = plan?.tracks.find((track) => track.node === node)?.guests ?? [];
-  const visits = (vmid: number): boolean => loans.some((loan) => 'vmid' in loan && loan.vmid === vmid && loan.home !== node);
-  const sent = guests.filter(({ from, vmid }) => from === node && !visits(vmid));
+  const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.guests ?? [];
+  const isVisitor = (vmid: number): boolean => loans.some((change) => 'vmid' in change && change.vmid === vmid && change.home !== node);
+  const sent = guests.filter(({ from, vmid }) => from === node && !isVisitor(vmid));
   return new Set([...planned, ...sent].map(({ vmid }) => vmid));
 }

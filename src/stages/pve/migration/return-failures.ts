@@ -1,52 +1,55 @@
-/** What follows when a guest on its way home refuses, or does not start on its patched node. */
+/** Decides what to do when a guest fails to move back to its home node, or fails to start there after the node was patched. */
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId, type ReturnGuestsStep } from '../../../model/plan/step.ts';
 import type { RunContext } from '../../../engine/run-context.ts';
 import { listMovesOfGuest, type RunState } from '../../../engine/journal/run-state.ts';
 import { formatGuestLogHint } from './guest-operation.ts';
+import type { GuestMoveRecord } from './guest-records.ts';
 
 /**
- * `at-once` and `later`: the same again. `start-here`: it is down, and is started where it is. `stays`: it is left where and as it is, and named.
- * `lost`: it went down on its way and does not start.
+ * `at-once` and `later` retry the operation. `start-here` starts the stopped guest on its current node. `stays` leaves the guest as it is
+ * and reports it. `lost` means that the guest stopped during its move and does not start again.
  */
 export type ReturnFailureAction = 'at-once' | 'later' | 'start-here' | 'stays' | 'lost';
 
-/** Disks may be served by a guest that has only just been started itself, so a start is tried so often again, once a minute. */
+/** A failed start is retried this many more times, once a minute, because the guest that serves its disks may still be booting. */
 const maxDelayedStartAttempts = 5;
 
-/** `pct migrate` looks whether the target's ssh answers before it shuts the container down (`prepare` in PVE::LXC::Migrate). */
+/**
+ * `pct migrate` tests SSH to the target before it stops the container (`prepare` in PVE::LXC::Migrate), so these errors cause no downtime.
+ */
 const sshRefusedPattern = /^(ssh: |Host key verification failed|Can't connect to destination address)/;
 
 export interface ReturnFailure {
   readonly how: GuestOperation;
-  /** Whether its tool ran; a refused connection costs the guest nothing. */
+  /** This is false if `qm` or `pct` never ran, for example because SSH was refused. The guest is unaffected in that case. */
   readonly begun: boolean;
   readonly why: string;
-  /** How often it was asked in vain, this time included. */
-  readonly times: number;
-  /** It ran when it left, and was on its way home. */
+  /** The count includes this failure. */
+  readonly failures: number;
+  /** This is true if the guest was moved away while it ran, and false if the run only stopped it. */
   readonly wasMoved: boolean;
 }
 
-/** @param attempts how often a guest is asked: `attempts.guest` of the config */
-export function decideAfterReturnFailure({ how, begun, why, times, wasMoved }: ReturnFailure, attempts: number): ReturnFailureAction {
-  const isLast = times >= attempts;
+/** @param maxAttempts The value of `attempts.guest` in the configuration. */
+export function decideAfterReturnFailure({ how, begun, why, failures, wasMoved }: ReturnFailure, maxAttempts: number): ReturnFailureAction {
+  const isLast = failures >= maxAttempts;
   switch (how) {
     case 'start':
       if (!isLast) return 'at-once';
       if (wasMoved) return 'lost';
-      return times < attempts + maxDelayedStartAttempts ? 'later' : 'stays';
+      return failures < maxAttempts + maxDelayedStartAttempts ? 'later' : 'stays';
     case 'offline-migration':
       return begun || isLast ? 'start-here' : 'at-once';
     case 'halt':
-      // Another attempt would interrupt it again.
+      // Another attempt would interrupt the guest again.
       return begun || isLast ? 'stays' : 'at-once';
     case 'restart-migration':
       if (isLast || (begun && !sshRefusedPattern.test(why))) return 'stays';
       return begun ? 'later' : 'at-once';
     case 'live-migration':
-      // It costs the guest nothing, and what cut it off, such as a link, may pass.
+      // A retry causes no downtime, and the cause, such as a network outage, may be temporary.
       return isLast ? 'stays' : begun ? 'later' : 'at-once';
     case 'disk-migration':
     case 'shutdown':
@@ -56,16 +59,20 @@ export function decideAfterReturnFailure({ how, begun, why, times, wasMoved }: R
   }
 }
 
-/** A CD image or a disk that is gone (`activate_volume` of PVE::Storage::Plugin): no other guest has it. */
+/** A missing ISO image or disk (`activate_volume` in PVE::Storage::Plugin) is a problem of one guest, not of the node. */
 const missingVolumePattern = /volume '[^']+' does not exist/;
 
-/** @param stays why guests stay where they are, by vmid @returns those that the node has refused to start */
+/**
+ * Lists the guests that failed to start on the node for a reason that may affect other guests too.
+ 
+ */
 export function listFailedGuestStarts(
   { guests }: Pick<RunState, 'guests'>,
   node: string,
-  stays: ReadonlyMap<number, string>,
+  records: readonly Pick<GuestMoveRecord, 'vmid' | 'strandedReason'>[],
 ): readonly { readonly vmid: number; readonly title: string; readonly why: string }[] {
-  return [...stays].flatMap(([vmid, why]) => {
+  return records.flatMap(({ vmid, strandedReason: why }) => {
+    if (why === undefined) return [];
     const last = listMovesOfGuest({ guests }, vmid)
       .filter(({ how, from }) => how === 'start' && from === node)
       .at(-1);
@@ -74,23 +81,25 @@ export function listFailedGuestStarts(
 }
 
 /**
- * What keeps guests from starting on their patched node may come with the same packages to the next one.
- * @param next the node that is patched after this one @throws PauseError
+ * Pauses the run if guests do not start on a patched node, because the same packages could break the next node too.
+ *
+ * @param next The node that will be patched after this one.
+ * @throws PauseError
  */
 export async function assertGuestsStartOnPatchedNode(
   { id, node }: ReturnGuestsStep,
   next: string | undefined,
-  stays: ReadonlyMap<number, string>,
+  records: readonly Pick<GuestMoveRecord, 'vmid' | 'strandedReason'>[],
   context: RunContext,
 ): Promise<void> {
   if (next === undefined || id !== buildNodeStepId(node, 'return')) return;
-  const refused = listFailedGuestStarts(context.state(), node, stays);
-  const [first] = refused;
+  const failed = listFailedGuestStarts(context.state(), node, records);
+  const [first] = failed;
   if (first === undefined) return;
-  const [does, they] = refused.length === 1 ? ['does', 'it does'] : ['do', 'they do'];
+  const [does, they] = failed.length === 1 ? ['does', 'it does'] : ['do', 'they do'];
   throw new PauseError('guest.lost', {
-    what: `${refused.map(({ title }) => title).join(', ')} ${does} not start on ${node} since it was patched, and ${next} would get the same packages`,
-    seen: refused.map(({ title, why }) => `${title}: ${why}`).join('; '),
+    what: `${failed.map(({ title }) => title).join(', ')} ${does} not start on ${node} since it was patched, and ${next} would get the same packages`,
+    seen: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
     next: `find out why before ${next} is patched${await formatGuestLogHint(first.vmid, context)}; proxroll resume goes on, also while ${they} not start`,
   });
 }

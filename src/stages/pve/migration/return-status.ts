@@ -1,4 +1,4 @@
-/** Guests that are away while their node is back: which of them have nothing left to wait for, and what is told about the others. */
+/** Determines whether each moved or stopped guest is back to normal, and warns about those that are not. */
 import { guestStatusQuery } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand } from '../../../model/guests/guest.ts';
@@ -14,10 +14,15 @@ import { formatGuestLogHint, findGuestTemporaryChange, shutdownGracePeriodMs } f
 import { getNextOfflineMovePhase, findNodeWhereStartFailed } from './offline-move-phases.ts';
 
 /**
- * For a guest that was moved away and does not run: whether its node has booted since, and may be about to start it, or is through with that.
- * @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ * Checks whether a moved guest is stopped because its current node has rebooted since the move.
+ *
+ * @returns `autostart-running` if the node is still starting its guests, `autostart-over` if it has finished without starting this one, and
+ * `undefined` otherwise.
  */
-export async function detectHostRebootSinceMove(guest: GuestFacts, context: RunContext): Promise<'starts' | 'started' | undefined> {
+export async function detectHostRebootSinceMove(
+  guest: GuestFacts,
+  context: RunContext,
+): Promise<'autostart-running' | 'autostart-over' | undefined> {
   const arrival = context
     .state()
     .guests.filter(({ vmid, end }) => vmid === guest.vmid && end === 'arrived')
@@ -25,35 +30,36 @@ export async function detectHostRebootSinceMove(guest: GuestFacts, context: RunC
   if (arrival === undefined || needsEvacuation(guest)) return undefined;
   const boot = await readNodeBootState(guest.node, context);
   if (!hasBootedSince(arrival.startedAtMs, boot, context)) return undefined;
-  if (boot.startsGuests) return 'starts';
-  return (await isGuestUp(guest, context)) ? undefined : 'started';
+  if (boot.startsGuests) return 'autostart-running';
+  return (await isGuestUp(guest, context)) ? undefined : 'autostart-over';
 }
 
-/** systemd ends a shutdown by force after half an hour (`JobTimeoutSec` of its poweroff.target): a guest that runs by then has not received it. */
+/** systemd forces a shutdown after 30 minutes (`JobTimeoutSec` of poweroff.target). A guest that still runs then never got the request. */
 const maxShutdownDurationMs = 30 * 60_000;
 
 /**
- * `qm shutdown` and `pct shutdown` stop waiting when their time is up, and the guest goes on shutting down.
- * @returns when it was asked to, while it runs as it did then and may go down yet @throws UnreadableStateError, CommandFailedError, UnparsableOutputError, ShellError
+ * Returns the time of the last shutdown request if the guest has been running ever since and may still stop.
+ *
+ * `qm shutdown` and `pct shutdown` stop waiting at their timeout, but the guest continues to shut down.
  */
 export async function findPendingShutdownStartMs(
-  loan: TemporaryGuestChange,
+  change: TemporaryGuestChange,
   guest: GuestFacts,
   context: RunContext,
 ): Promise<number | undefined> {
-  // Where its node reports nothing at the moment, the guest itself is asked.
-  const askedAtMs = needsEvacuation(guest) ? findLastShutdownRequestMs(loan, guest, context) : undefined;
+  // If the guest's node currently reports no status, the guest counts as running and is queried directly below.
+  const askedAtMs = needsEvacuation(guest) ? findLastShutdownRequestMs(change, guest, context) : undefined;
   const nowMs = context.runtime.ports.clock.now();
   if (askedAtMs === undefined || nowMs - askedAtMs >= maxShutdownDurationMs) return undefined;
   const now = await runQuery(getHostShell(context, guest.node), guestStatusQuery(guest));
   if (now.kind === 'not-here') throw new UnreadableStateError(`${formatGuestTitle(guest)} has just left ${guest.node}`);
   if (now.status.kind === 'stopped') return undefined;
-  // In its first second it has none.
+  // A guest reports no uptime during its first second.
   const { uptimeS = 0 } = now;
   return nowMs - uptimeS * 1000 < askedAtMs || (await wasLiveMigratedWithoutRestart(guest, askedAtMs, context)) ? askedAtMs : undefined;
 }
 
-/** A live migration begins a new process, and takes along a shutdown that is under way. @returns whether that is why the process is so young */
+/** A live migration resets the VM's uptime, because it starts a new QEMU process, but a shutdown in progress continues on the target. */
 async function wasLiveMigratedWithoutRestart({ kind, vmid }: GuestFacts, sinceMs: number, context: RunContext): Promise<boolean> {
   if (kind !== 'qemu') return false;
   const tasks = await listTaskTypesSince(vmid, sinceMs, context);
@@ -65,69 +71,72 @@ async function listTaskTypesSince(vmid: number, sinceMs: number, context: RunCon
   return tasks.filter(({ id, startedAtS }) => id === String(vmid) && startedAtS * 1000 >= sinceMs).map(({ type }) => type);
 }
 
-function findLastShutdownRequestMs(loan: TemporaryGuestChange, guest: GuestFacts, context: RunContext): number | undefined {
-  if (!mayHaveRequestedShutdown(loan)) return undefined;
-  if (loan.askedAtMs !== undefined) return loan.askedAtMs;
-  // A guest that was moved is shut down only to go home.
-  if (loan.kind === 'guest-moved') return findTimedOutShutdownStartMs(guest, loan, context);
+function findLastShutdownRequestMs(change: TemporaryGuestChange, guest: GuestFacts, context: RunContext): number | undefined {
+  if (!mayHaveRequestedShutdown(change)) return undefined;
+  if (change.askedAtMs !== undefined) return change.askedAtMs;
+  // A moved guest is only ever shut down in order to move it home.
+  if (change.kind === 'guest-moved') return findTimedOutShutdownStartMs(guest, change, context);
   const { loanedAtMs, guests } = context.state();
-  const takenAtMs = loanedAtMs[getTemporaryChangeId(loan)] ?? 0;
-  const last = guests.filter(({ vmid, startedAtMs }) => vmid === loan.vmid && startedAtMs >= takenAtMs).at(-1);
-  // Seen down or started since, or never asked.
+  const takenAtMs = loanedAtMs[getTemporaryChangeId(change)] ?? 0;
+  const last = guests.filter(({ vmid, startedAtMs }) => vmid === change.vmid && startedAtMs >= takenAtMs).at(-1);
+  // No shutdown is pending if a later operation has succeeded, or if the shutdown command never ran.
   if (last !== undefined && (last.end !== 'stayed' || last.begun === false)) return undefined;
   if (last === undefined) return takenAtMs;
-  // The clock may have been set forward meanwhile, and no tool waits for longer.
+  // The wall clock may have jumped forward during the operation. No command waits longer than the grace period.
   return Math.max(last.startedAtMs, (last.endedAtMs ?? 0) - shutdownGracePeriodMs);
 }
 
-/** Whether we may have asked it to shut down. */
 export function mayHaveRequestedShutdown(
-  loan: TemporaryGuestChange,
-): loan is Extract<TemporaryGuestChange, { readonly askedAtMs?: number }> {
-  return loan.kind === 'guest-stopped' || loan.kind === 'guest-moved';
+  change: TemporaryGuestChange,
+): change is Extract<TemporaryGuestChange, { readonly askedAtMs?: number }> {
+  return change.kind === 'guest-stopped' || change.kind === 'guest-moved';
 }
 
-/** @returns why there is nothing left to do for this guest, or nothing. A state that would end it is asked for directly, not taken from the broadcast. */
+/**
+ * Returns why nothing is left to do for the guest, or `undefined` if it still has to be moved or started.
+ *
+ * A status that would end the return is queried on the guest's node, because the cluster-wide status may be stale.
+ */
 export async function checkGuestReturnComplete(
-  loan: TemporaryGuestChange,
+  change: TemporaryGuestChange,
   guest: GuestFacts,
   context: RunContext,
 ): Promise<string | undefined> {
-  switch (loan.kind) {
+  switch (change.kind) {
     case 'guest-moved':
       if ((await getNextOfflineMovePhase(guest, context)) !== undefined) return undefined;
-      if (guest.node === loan.home) return 'it is back';
+      if (guest.node === change.home) return 'it is back';
       if (needsEvacuation(guest) || (await detectHostRebootSinceMove(guest, context)) !== undefined) return undefined;
       return (await isGuestUp(guest, context)) ? undefined : `it was stopped on ${guest.node} by somebody else`;
     case 'guest-stopped':
       if (!(await isGuestUp(guest, context))) return undefined;
-      if (!wasMovedOffline(guest, loan, context)) return 'it runs';
-      // Started where it had been moved while it was down, by a person or with that node: it goes home like others.
-      await context.record({ type: 'loan.taken', loan: { ...loan, kind: 'guest-moved', to: guest.node } });
+      if (!wasMovedOffline(guest, change, context)) return 'it runs';
+      // The guest was moved while stopped and then started by someone else or by that node. It now returns like any other moved guest.
+      await context.record({ type: 'loan.taken', loan: { ...change, kind: 'guest-moved', to: guest.node } });
       return undefined;
     case 'ha-moved':
-      if (guest.node === loan.home && guest.lock !== 'migrate') return 'it is back';
+      if (guest.node === change.home && guest.lock !== 'migrate') return 'it is back';
       if (guest.ha === undefined) {
-        // Somebody has removed it from HA: it goes home like all others.
-        const { kind: _kind, ...own } = loan;
+        // Someone has removed the guest from HA, so we have to move it home ourselves.
+        const { kind: _kind, ...own } = change;
         await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...own, to: guest.node } });
         return undefined;
       }
       return guest.ha.requested === 'started' ? undefined : `it was stopped on ${guest.node} by somebody else`;
     case 'ha-stopped':
-      // Until it is in HA again nobody restarts it.
-      if (guest.ha?.requested !== loan.requested) return undefined;
+      // The guest is not protected until the HA manager is in charge of it again.
+      if (guest.ha?.requested !== change.requested) return undefined;
       return (await isGuestUp(guest, context)) ? 'it runs' : undefined;
     case 'guest-left':
       return (await isGuestUp(guest, context)) ? 'it runs' : undefined;
     default:
-      return loan satisfies never;
+      return change satisfies never;
   }
 }
 
 /**
- * Guests that would not shut down for this node, and that a person stopped since, as the pause asked: they start again like those that obeyed.
- * The HA manager leaves a guest down that was stopped by hand.
+ * Journals the guests that ignored their shutdown and that the administrator then stopped by hand, so that the run starts them again. This
+ * includes HA guests, because the HA manager does not restart a guest that was stopped by hand.
  */
 export async function recordManuallyStoppedGuests(node: string, context: RunContext): Promise<void> {
   const refused = (vmid: number) => {
@@ -143,28 +152,31 @@ export async function recordManuallyStoppedGuests(node: string, context: RunCont
   const { guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !refused(guest.vmid) || (await isGuestUp(guest, context))) continue;
-    const loan = { vmid: guest.vmid, guest: guest.kind, title: formatGuestTitle(guest), home: node } as const;
+    const change = { vmid: guest.vmid, guest: guest.kind, title: formatGuestTitle(guest), home: node } as const;
     const isManaged = guest.ha !== undefined && guest.ha.requested !== 'ignored';
     await context.record({
       type: 'loan.taken',
-      loan: isManaged ? { kind: 'ha-stopped', ...loan, requested: 'started' } : { kind: 'guest-stopped', ...loan },
+      loan: isManaged ? { kind: 'ha-stopped', ...change, requested: 'started' } : { kind: 'guest-stopped', ...change },
     });
   }
 }
 
-/** @returns when it was last asked to shut down for its way home, where it had not when that was given up */
+/** Returns when the guest was last asked to shut down for its move home, if that shutdown timed out. */
 export function findTimedOutShutdownStartMs(
   { vmid, node }: GuestFacts,
-  loan: TemporaryGuestChange,
+  change: TemporaryGuestChange,
   context: RunContext,
 ): number | undefined {
   const last = listMovesOfGuest(context.state(), vmid).at(-1);
-  return loan.kind === 'guest-moved' && last?.mayStop === true && last.from === node ? last.startedAtMs : undefined;
+  return change.kind === 'guest-moved' && last?.mayStop === true && last.from === node ? last.startedAtMs : undefined;
 }
 
-/** Whether somebody has started it since it was asked to shut down. By the tasks: with a clock that was set, its uptime tells nothing. */
+/**
+ * Checks whether someone has started the guest since the shutdown request, and clears the pending shutdown if so. The task list is used
+ * because uptime is misleading after the clock has been changed.
+ */
 export async function checkGuestRestartedSinceShutdown(
-  loan: TemporaryGuestChange,
+  change: TemporaryGuestChange,
   guest: GuestFacts,
   askedAtMs: number | undefined,
   context: RunContext,
@@ -172,80 +184,83 @@ export async function checkGuestRestartedSinceShutdown(
   if (askedAtMs === undefined) return false;
   const tasks = await listTaskTypesSince(guest.vmid, askedAtMs, context);
   if (!tasks.includes(guest.kind === 'qemu' ? 'qmstart' : 'vzstart')) return false;
-  if (mayHaveRequestedShutdown(loan) && loan.askedAtMs !== undefined) {
-    const { askedAtMs: _over, ...now } = loan;
+  if (mayHaveRequestedShutdown(change) && change.askedAtMs !== undefined) {
+    const { askedAtMs: _over, ...now } = change;
     await context.record({ type: 'loan.taken', loan: now });
   }
   return true;
 }
 
-/** An earlier attempt of this run shut it down, could not move it or start it at home, and started it again: another would interrupt it again. */
+/**
+ * Returns whether an earlier attempt in this run stopped the guest, failed to move it home or to start it there, and restarted it on its
+ * current node. Another attempt would only cause more downtime.
+ */
 export function wasRestartedByFailedReturn({ vmid, node }: GuestFacts, beganAtMs: number, context: RunContext): boolean {
   const { clock } = context.runtime.ports;
   const stepBeganMs = clock.now() - (clock.elapsed() - beganAtMs);
-  const trips = context.state().guests.filter((trip) => trip.vmid === vmid && trip.startedAtMs < stepBeganMs);
-  if (trips.at(-1)?.to === node && findNodeWhereStartFailed(trips) !== undefined) return true;
-  return trips.some(({ how, end, begun, from }) => how === 'offline-migration' && end === 'stayed' && begun !== false && from === node);
+  const moves = context.state().guests.filter((move) => move.vmid === vmid && move.startedAtMs < stepBeganMs);
+  if (moves.at(-1)?.to === node && findNodeWhereStartFailed(moves) !== undefined) return true;
+  return moves.some(({ how, end, begun, from }) => how === 'offline-migration' && end === 'stayed' && begun !== false && from === node);
 }
 
-/** Whether this run moved it, while it was down, to where it is now. */
-function wasMovedOffline(guest: GuestFacts, loan: TemporaryGuestChange, context: RunContext): boolean {
-  if (guest.node === loan.home || !context.runtime.config.return_guests) return false;
+/** Returns whether this run moved the guest to its current node while it was stopped. */
+function wasMovedOffline(guest: GuestFacts, change: TemporaryGuestChange, context: RunContext): boolean {
+  if (guest.node === change.home || !context.runtime.config.return_guests) return false;
   return context
     .state()
     .guests.some(({ vmid, how, end, to }) => vmid === guest.vmid && how === 'offline-migration' && end === 'arrived' && to === guest.node);
 }
 
-/** @param lock that keeps it there, if any: only a person removes that */
+/** @param lock The lock that blocks the guest, if there is one. Only the administrator may remove it. */
 export async function warnAboutStrandedGuest(
-  loan: TemporaryGuestChange,
+  change: TemporaryGuestChange,
   why: string,
   lock: string | undefined,
   context: RunContext,
 ): Promise<void> {
-  const log = await formatGuestLogHint(loan.vmid, context, loan.kind === 'ha-moved' ? 'ha' : 'ours');
+  const log = await formatGuestLogHint(change.vmid, context, change.kind === 'ha-moved' ? 'ha' : 'ours');
   const byHand =
-    loan.kind === 'ha-moved'
-      ? formatRevertCommand(loan)
-      : loan.kind === 'guest-moved'
-        ? `move it to ${loan.home} by hand`
-        : `start it on ${loan.home} by hand`;
-  const on = loan.kind === 'ha-moved' ? 'its node' : loan.kind === 'guest-moved' ? loan.to : loan.home;
-  const unlock = `make sure that nothing works on it, then on ${on}: ${formatUnlockCommand({ kind: loan.guest, vmid: loan.vmid })}; then ${byHand}`;
+    change.kind === 'ha-moved'
+      ? formatRevertCommand(change)
+      : change.kind === 'guest-moved'
+        ? `move it to ${change.home} by hand`
+        : `start it on ${change.home} by hand`;
+  const node = change.kind === 'ha-moved' ? 'its node' : change.kind === 'guest-moved' ? change.to : change.home;
+  const unlock = `make sure that nothing works on it, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid: change.vmid })}; then ${byHand}`;
   const stays = lock === undefined ? why : `it is locked (${lock}), and has been for as long as it was waited for`;
   await context.record({
     type: 'warned',
-    subject: loan.title,
-    what: `${formatStrandedState(loan)}: ${stays}`,
+    subject: change.title,
+    what: `${formatStrandedState(change)}: ${stays}`,
     stays,
-    next: lock !== undefined ? unlock : hasPendingShutdown(loan) ? formatRevertCommand(loan) : `${byHand} when that is fixed${log}`,
+    next: lock !== undefined ? unlock : hasPendingShutdown(change) ? formatRevertCommand(change) : `${byHand} when that is fixed${log}`,
   });
 }
 
-/** Whether this step has told that the guest stays where it is: then it is done with it. */
-export function wasStrandedGuestReported(loan: TemporaryGuestChange, step: ReturnGuestsStep, context: RunContext): boolean {
+/** Returns whether this step has already warned that the guest stays where it is. The step no longer waits for such a guest. */
+export function wasStrandedGuestReported(change: TemporaryGuestChange, step: ReturnGuestsStep, context: RunContext): boolean {
   const { steps, warnings } = context.state();
   const state = steps.get(step.id);
   const sinceMs = state === undefined || state.status === 'waiting' ? Number.POSITIVE_INFINITY : state.startedAtMs;
-  return warnings.some(({ atMs, subject, stays }) => atMs >= sinceMs && subject === loan.title && stays !== undefined);
+  return warnings.some(({ atMs, subject, stays }) => atMs >= sinceMs && subject === change.title && stays !== undefined);
 }
 
-function hasPendingShutdown(loan: TemporaryGuestChange): boolean {
-  return mayHaveRequestedShutdown(loan) && loan.askedAtMs !== undefined;
+function hasPendingShutdown(change: TemporaryGuestChange): boolean {
+  return mayHaveRequestedShutdown(change) && change.askedAtMs !== undefined;
 }
 
-function formatStrandedState(loan: TemporaryGuestChange): string {
-  if (hasPendingShutdown(loan))
-    return `may go down yet on ${loan.kind === 'guest-moved' ? loan.to : ((loan.kind === 'guest-stopped' ? loan.on : undefined) ?? loan.home)}`;
-  if (loan.kind === 'ha-moved') return `stays away from ${loan.home}`;
-  return loan.kind === 'guest-moved' ? `stays on ${loan.to}` : `stays stopped on ${loan.home}`;
+function formatStrandedState(change: TemporaryGuestChange): string {
+  if (hasPendingShutdown(change))
+    return `may go down yet on ${change.kind === 'guest-moved' ? change.to : ((change.kind === 'guest-stopped' ? change.on : undefined) ?? change.home)}`;
+  if (change.kind === 'ha-moved') return `stays away from ${change.home}`;
+  return change.kind === 'guest-moved' ? `stays on ${change.to}` : `stays stopped on ${change.home}`;
 }
 
 export function listGuestChangesToRevert({ node, vmids }: ReturnGuestsStep, context: RunContext): readonly TemporaryGuestChange[] {
   return context
     .state()
     .loans.filter(
-      (loan): loan is TemporaryGuestChange =>
-        'vmid' in loan && (vmids?.includes(loan.vmid) ?? true) && (loan.home === node || ('sake' in loan && loan.sake === node)),
+      (change): change is TemporaryGuestChange =>
+        'vmid' in change && (vmids?.includes(change.vmid) ?? true) && (change.home === node || ('sake' in change && change.sake === node)),
     );
 }

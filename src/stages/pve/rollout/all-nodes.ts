@@ -1,4 +1,4 @@
-/** All nodes, one after the other, with what comes before the first and after the last. */
+/** Patches all nodes one after another, and runs the steps that come before the first node and after the last. */
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import type { Step } from '../../../model/plan/step.ts';
@@ -18,45 +18,50 @@ import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts'
 import { waitForRecoveryGate } from '../../../engine/safety/recovery-gate.ts';
 import { planBalancerOffSteps, planBalancerOnSteps, planPackageDownloadSteps, planAptRefreshSteps, runWave } from './waves.ts';
 
-/** @returns the last look, which the plan is made from @throws PauseError, ProcessStoppedError */
+/**
+ * Refreshes the package lists and waits for the preflight checks.
+ *
+ * @returns The cluster state from which the plan is made.
+ * @throws PauseError
+ */
 export async function prepareNodeRollout(context: RunContext, wasPaused: boolean): Promise<ClusterState> {
   const { config } = context.runtime;
   const { run, node, only, plan, approved, trigger } = context.state();
-  // A run that paused before it had a plan gets fresh package lists: an old one may have been the reason.
-  const anew = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
-  const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((track) => track.node === name);
-  const steps = () => (approved === undefined || anew ? planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue) : []);
-  await runWave('refresh', steps, context, anew);
+  // A run that paused before it had a plan refreshes the package lists again, because outdated lists may have caused the pause.
+  const replan = wasPaused && (plan === undefined || shouldReplanWithNewPackages(context.state()));
+  const isDue = ({ node: name }: Step) => plan === undefined || listRemainingNodePlans(context).some((nodePlan) => nodePlan.node === name);
+  const steps = () => (approved === undefined || replan ? planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue) : []);
+  await runWave('refresh', steps, context, replan);
   if (plan !== undefined) return context.getClusterState();
-  // A backup job that is scheduled for the same minute as the timer shows only now.
-  const workMs = trigger === 'timer' ? minutesToMs(config.deadlines.drain) : 0;
+  // A timer run waits longer, because a backup job that is scheduled for the same minute only becomes visible now.
+  const longTimeoutMs = trigger === 'timer' ? minutesToMs(config.deadlines.drain) : 0;
   return waitForChecksToPass(
     context,
     node,
     (seen) => runPreflightChecks(seen, config, { when: 'start', run, only, refreshed: true }),
     0,
-    workMs,
+    longTimeoutMs,
   );
 }
 
 export async function executeNodeRollout(context: RunContext, wasPaused: boolean): Promise<void> {
   const { config } = context.runtime;
-  const tracks = context.state().plan?.tracks ?? [];
-  if (tracks.length === 0) return;
-  // A pause has started balancers again.
+  const nodePlans = context.state().plan?.tracks ?? [];
+  if (nodePlans.length === 0) return;
+  // A pause restarts the balancers, so they are stopped again after a resume.
   await runWave('balancer-off', () => planBalancerOffSteps(context.getClusterState(), config), context, wasPaused);
-  const [first] = tracks;
+  const [first] = nodePlans;
   const isNew = !context.state().waves.some(({ wave }) => wave === 'fetch');
-  const asked = isNew && first !== undefined ? prefetchDrainPreconditions(first.node, context) : Promise.resolve();
-  const isLater = wasPaused && shouldReplanWithNewPackages(context.state());
-  const fetched = isLater ? replanRemainingNodes(await context.refreshClusterState(), context) : tracks;
-  await runWave('fetch', () => planPackageDownloadSteps(fetched), context, isLater).finally(() => asked);
-  for (const track of tracks) {
-    await pauseBeforeNodeIfRequested(track.node, context);
+  const prefetch = isNew && first !== undefined ? prefetchDrainPreconditions(first.node, context) : Promise.resolve();
+  const needsNewPackages = wasPaused && shouldReplanWithNewPackages(context.state());
+  const fetched = needsNewPackages ? replanRemainingNodes(await context.refreshClusterState(), context) : nodePlans;
+  await runWave('fetch', () => planPackageDownloadSteps(fetched), context, needsNewPackages).finally(() => prefetch);
+  for (const nodePlan of nodePlans) {
+    await pauseBeforeNodeIfRequested(nodePlan.node, context);
     try {
-      await runNodeTurn(track.node, context, wasPaused);
+      await runNodeTurn(nodePlan.node, context, wasPaused);
     } catch (error) {
-      if (!(await tryAbandonNode(error, track.node, context))) throw error;
+      if (!(await tryAbandonNode(error, nodePlan.node, context))) throw error;
     }
   }
   await waitForNodesOnline(context);
@@ -64,13 +69,13 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await waitForNodesOnline(context);
   const balancersOn = () => planBalancerOnSteps(context.state().loans);
   await runWave('balancer-on', balancersOn, context);
-  // After a pause in this very wave they were stopped once more above.
+  // If the run paused during this wave, the balancers were stopped again above and need a new wave.
   if (balancersOn().length > 0) await runWave('balancer-on', balancersOn, context, true);
 }
 
 function listRemainingNodePlans(context: RunContext): readonly NodePlan[] {
   const { plan, nodesDone } = context.state();
-  return (plan?.tracks ?? []).filter((track) => !nodesDone.some(({ node }) => node === track.node));
+  return (plan?.tracks ?? []).filter((nodePlan) => !nodesDone.some(({ node }) => node === nodePlan.node));
 }
 
 function replanRemainingNodes(seen: ClusterState, context: RunContext): readonly NodePlan[] {
@@ -78,7 +83,7 @@ function replanRemainingNodes(seen: ClusterState, context: RunContext): readonly
   return buildClusterPlan(seen, context.runtime.config, context.state().only).tracks.filter(({ node }) => left.has(node));
 }
 
-/** Tries once more to undo what could not be undone in its node's turn. @throws PauseError, ProcessStoppedError */
+/** Tries once more to revert the temporary changes that could not be reverted during their node's turn. */
 async function revertRemainingChanges(context: RunContext): Promise<void> {
   const steps = planRemainingRevertSteps(context.state());
   if (steps.length === 0) return;
@@ -87,17 +92,21 @@ async function revertRemainingChanges(context: RunContext): Promise<void> {
 }
 
 /**
- * As far as `limits.failed_nodes` allows, the run continues without a node that cannot be emptied. Only a node whose packages have not begun to
- * change stays what it was; one that is half patched or away always pauses the run.
- * @returns whether the node was given up, with its temporary changes undone as far as possible; else the error stands
+ * Continues without a node that cannot be drained, if `limits.failed_nodes` allows it, and reverts its temporary changes.
+ *
+ * This is only possible before the node's upgrade has started. A node that is half patched or offline always pauses the run.
+ *
+ * @returns `false` if the caller must rethrow the error.
  */
 async function tryAbandonNode(error: unknown, node: string, context: RunContext): Promise<boolean> {
-  // Everything else says that something is wrong which may concern the next node too.
+  // Any other error may affect the next node too.
   if (!(error instanceof PauseError) || getPauseTraits(error.code).stuck !== true) return false;
   const { nodesDone, steps } = context.state();
   const before = nodesDone.filter((done) => done.givenUp).length;
-  const touched = [...steps.values()].some(({ step, status }) => step.node === node && step.kind === 'upgrade' && status !== 'waiting');
-  if (touched || before >= context.runtime.config.limits.failed_nodes) return false;
+  const hasUpgradeStarted = [...steps.values()].some(
+    ({ step, status }) => step.node === node && step.kind === 'upgrade' && status !== 'waiting',
+  );
+  if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
   const { what, seen } = error.reason;
   const next = error.reason.next.replace('proxroll resume', `proxroll run --node ${node} (this run goes on without it)`);
   await context.record({ type: 'warned', subject: node, what: `${node} is given up in this run: ${what} (${seen})`, next });

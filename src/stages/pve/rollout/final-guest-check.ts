@@ -1,4 +1,4 @@
-/** The last look of a run: whether each guest is where the plan had it, and if not why; and which VMs still run an old QEMU. */
+/** Checks at the end of a run that each guest is where the plan expected it, explains any difference, and finds VMs on an outdated QEMU. */
 import { staleProcessesQuery, vmProcessesQuery } from '../../../clients/linux/processes.ts';
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
@@ -15,15 +15,15 @@ import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 
 const pollIntervalMs = 5000;
-/** How long a failed reading is tried again. */
 const readRetryTimeoutMs = 15_000;
-/** Answers of nodes that are older than this at the end are asked for again. */
+/** The nodes are queried again if their answers are older than this when the check ends. */
 const maxAgeMs = 15_000;
 
 /**
- * What cannot be seen is asked for again, then told, and does not keep a run from its end; a node that is about to start guests of this run is
- * waited for.
- * @returns nothing where no node was worked on
+ * Checks where the guests are and whether they run. Failed queries are retried briefly and then reported, without failing the run. If a
+ * node is still starting guests of this run, the check waits for it.
+ *
+ * @returns `undefined` if the plan had no nodes to patch.
  */
 export async function verifyGuestsAfterRun(context: RunContext): Promise<FinalGuestState | undefined> {
   if ((context.state().plan?.tracks.length ?? 0) === 0) return undefined;
@@ -31,37 +31,37 @@ export async function verifyGuestsAfterRun(context: RunContext): Promise<FinalGu
   const beganMs = clock.elapsed();
   for (;;) {
     const { starting, ...after } = await observeGuests(context);
-    const patienceMs = starting
+    const timeoutMs = starting
       ? guestAutostartTimeoutS * 1000
       : after.unseen === undefined && after.silent === undefined
         ? 0
         : readRetryTimeoutMs;
-    if (clock.elapsed() - beganMs >= patienceMs || context.stop.aborted) return after;
+    if (clock.elapsed() - beganMs >= timeoutMs || context.stop.aborted) return after;
     await clock.sleep(pollIntervalMs, context.stop);
   }
 }
 
 async function observeGuests(context: RunContext): Promise<FinalGuestState & { readonly starting: boolean }> {
   const { plan } = context.state();
-  // A guest that was down at the last look may be one of ours.
+  // Nodes of the plan are queried even if they were unreachable at the last observation.
   const nodes = context
     .getClusterState()
     .nodes.filter(({ name, host }) => host.answered || plan?.tracks.some(({ node }) => node === name) === true);
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  const askNodes = () => Promise.all(nodes.map(async ({ name }) => [name, await readOutdatedQemuVms(name, context)] as const));
-  const asked = askNodes();
-  // A node that answered at first may have gone down while others were waited for.
-  const findSilent = async () => listUnreachableNodes(await (clock.elapsed() - beganMs > maxAgeMs ? askNodes() : asked));
+  const queryNodes = () => Promise.all(nodes.map(async ({ name }) => [name, await readOutdatedQemuVms(name, context)] as const));
+  const firstAnswers = queryNodes();
+  // A node that answered at first may have gone down while we waited for the others.
+  const findSilent = async () => listUnreachableNodes(await (clock.elapsed() - beganMs > maxAgeMs ? queryNodes() : firstAnswers));
   try {
-    const [{ guests, snapshot }, old] = await Promise.all([refreshClusterState(context), asked]);
-    const booted = old.flatMap(([node, vms]) => ('hasBooted' in vms && vms.hasBooted ? [node] : []));
-    const off = snapshot.nodes.flatMap(({ name, online }) => (online ? [] : [name]));
-    const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...off]), context);
-    const unseen = [...unanswered, ...old.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
+    const [{ guests, snapshot: cluster }, results] = await Promise.all([refreshClusterState(context), firstAnswers]);
+    const booted = results.flatMap(([node, vms]) => ('hasBooted' in vms && vms.hasBooted ? [node] : []));
+    const offlineNodes = cluster.nodes.flatMap(({ name, online }) => (online ? [] : [name]));
+    const { stopped, unanswered, starting } = await findStoppedGuests(guests, new Set([...booted, ...offlineNodes]), context);
+    const unseen = [...unanswered, ...results.flatMap(([name, vms]) => (vms.known || 'silent' in vms ? [] : [`${name}: ${vms.why}`]))];
     return {
       elsewhere: listGuestsNotAsPlanned(context.state(), guests, stopped, context.runtime.config.return_guests),
-      oldQemu: old.flatMap(([name, vms]) =>
+      oldQemu: results.flatMap(([name, vms]) =>
         (vms.known ? vms.value : []).map((vmid) => ({ vmid, title: getVmTitle(vmid, guests), on: name })),
       ),
       ...(await findSilent()),
@@ -70,17 +70,17 @@ async function observeGuests(context: RunContext): Promise<FinalGuestState & { r
     };
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    // Which nodes do not answer is known all the same.
+    // The unreachable nodes can still be reported.
     return { elsewhere: [], oldQemu: [], ...(await findSilent()), unseen: error.message, starting: false };
   }
 }
 
-function listUnreachableNodes(old: readonly (readonly [node: string, vms: OutdatedQemuResult])[]): Pick<FinalGuestState, 'silent'> {
-  const silent = old.flatMap(([node, vms]) => ('silent' in vms ? [{ node, why: vms.silent }] : []));
+function listUnreachableNodes(results: readonly (readonly [node: string, vms: OutdatedQemuResult])[]): Pick<FinalGuestState, 'silent'> {
+  const silent = results.flatMap(([node, vms]) => ('silent' in vms ? [{ node, why: vms.silent }] : []));
   return silent.length === 0 ? {} : { silent };
 }
 
-/** `silent`: why the node does not answer at all. `hasBooted`: since its turn, so that the broadcast state of its guests is from before. */
+/** `silent` says why the node is unreachable. `hasBooted` means that it rebooted after its turn, so its guests' cluster status is stale. */
 type OutdatedQemuResult =
   | (QueryResult<readonly number[]> & { readonly hasBooted: boolean })
   | { readonly known: false; readonly silent: string };
@@ -104,23 +104,24 @@ async function readOutdatedQemuVms(node: string, context: RunContext): Promise<O
 }
 
 /**
- * The broadcast state of a guest is up to ten seconds old, and minutes where its node is off: guests of the plan are asked about directly.
- * @param changed nodes that are off, or have booted since
- * @returns guests that do not run, what could not be asked, and whether a node is still starting its guests
+ * Queries the run's guests directly, because their cluster-wide status is up to ten seconds old, or minutes if their node is offline.
+ *
+ * @param staleNodes The nodes that are offline or have rebooted since their turn.
+ * @returns The stopped guests, the queries that failed, and whether a node is still starting its guests.
  */
 async function findStoppedGuests(
   guests: readonly GuestFacts[],
-  changed: ReadonlySet<string>,
+  staleNodes: ReadonlySet<string>,
   context: RunContext,
 ): Promise<{ readonly stopped: ReadonlySet<number>; readonly unanswered: readonly string[]; readonly starting: boolean }> {
-  const { plan, guests: trips } = context.state();
-  const touched = new Set([...trips, ...(plan?.tracks.flatMap((track) => track.guests) ?? [])].map(({ vmid }) => vmid));
+  const { plan, guests: moves } = context.state();
+  const touched = new Set([...moves, ...(plan?.tracks.flatMap((nodePlan) => nodePlan.guests) ?? [])].map(({ vmid }) => vmid));
   const down: GuestFacts[] = [];
-  /** By node: it is not asked again for each of its guests. */
+  /** Holds the error of each unreachable node, so that the node is not queried again for each of its guests. */
   const silent = new Map<string, string>();
   const unseen: GuestFacts[] = [];
   for (const guest of guests) {
-    if (guest.template || (isKnownToBeRunning(guest) && !changed.has(guest.node))) continue;
+    if (guest.template || (isKnownToBeRunning(guest) && !staleNodes.has(guest.node))) continue;
     if (!touched.has(guest.vmid)) {
       if (!needsEvacuation(guest)) down.push(guest);
       continue;
@@ -129,7 +130,7 @@ async function findStoppedGuests(
       if (silent.has(guest.node)) unseen.push(guest);
       else if (!(await isGuestUp(guest, context))) down.push(guest);
     } catch (error) {
-      // One silent node must not hide the others.
+      // One unreachable node must not hide the results of the others.
       if (!isTransientError(error)) throw error;
       silent.set(guest.node, error.message);
       unseen.push(guest);
@@ -150,15 +151,19 @@ function getVmTitle(vmid: number, guests: readonly GuestFacts[]): string {
 
 type GuestHistory = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'loans'>;
 
-/** @param stopped guests that do not run @param returns whether guests were to go home */
+/**
+ * Lists the guests that are on the wrong node, stopped or deleted, each with the most likely reason.
+ *
+ * @param returnGuests Whether guests were supposed to return to their home nodes.
+ */
 export function listGuestsNotAsPlanned(
   state: GuestHistory,
   guests: readonly GuestFacts[],
   stopped: ReadonlySet<number>,
-  returns: boolean,
+  returnGuests: boolean,
 ): readonly DisplacedGuest[] {
   const found: DisplacedGuest[] = [];
-  for (const [vmid, { title, planned }] of getPlannedLocations(state, returns)) {
+  for (const [vmid, { title, planned }] of getPlannedLocations(state, returnGuests)) {
     const guest = guests.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
       if (planned !== undefined) found.push({ vmid, title, planned, why: 'somebody removed it during the run' });
@@ -166,29 +171,29 @@ export function listGuestsNotAsPlanned(
     }
     const where = { vmid, title, on: guest.node, ...(stopped.has(vmid) ? { stopped: true as const } : {}) };
     if (planned !== undefined && guest.node !== planned)
-      found.push({ ...where, planned, why: explainWrongNode(guest, planned, stopped, returns, state) });
+      found.push({ ...where, planned, why: explainWrongNode(guest, planned, stopped, returnGuests, state) });
     else if (stopped.has(vmid)) found.push({ ...where, planned: guest.node, why: explainStoppedGuest(guest, state) });
   }
   return found.sort((a, b) => a.vmid - b.vmid);
 }
 
 /**
- * By guest that ran on a node of the plan: its home where guests return, else the end of its last planned move. Nothing where any place is as good,
- * as for one that was started later and had to leave.
+ * Returns each guest's expected node: its home if guests return, and otherwise the target of its last planned move. `planned` is missing if
+ * any node is acceptable, for example for a guest that was started after planning and then had to leave.
  */
 function getPlannedLocations(
-  { plan, guests: trips }: Pick<GuestHistory, 'plan' | 'guests'>,
-  returns: boolean,
+  { plan, guests: moves }: Pick<GuestHistory, 'plan' | 'guests'>,
+  returnGuests: boolean,
 ): ReadonlyMap<number, { readonly title: string; readonly planned?: string }> {
   const places = new Map<number, { readonly title: string; readonly planned?: string }>();
-  const tracks = plan?.tracks ?? [];
-  const homes = tracks.flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, planned: node })));
-  // Without a plan of moves the target is chosen as they leave.
-  const isPlanned = returns || plan?.moves?.kind === 'planned';
-  for (const { vmid, title, from } of trips) if (!places.has(vmid)) places.set(vmid, returns ? { title, planned: from } : { title });
+  const nodePlans = plan?.tracks ?? [];
+  const homes = nodePlans.flatMap(({ node, guests }) => guests.map(({ vmid, title }) => ({ vmid, title, planned: node })));
+  // If the plan has no moves, each target was only chosen when the guest left.
+  const isPlanned = returnGuests || plan?.moves?.kind === 'planned';
+  for (const { vmid, title, from } of moves) if (!places.has(vmid)) places.set(vmid, returnGuests ? { title, planned: from } : { title });
   for (const { vmid, ...place } of homes) places.set(vmid, isPlanned ? place : { title: place.title });
-  if (!returns && isPlanned)
-    for (const { vmid, title, to } of tracks.flatMap(({ out = [], back = [] }: NodePlan) => [...out, ...back]))
+  if (!returnGuests && isPlanned)
+    for (const { vmid, title, to } of nodePlans.flatMap(({ out = [], back = [] }: NodePlan) => [...out, ...back]))
       places.set(vmid, { title, planned: to });
   return places;
 }
@@ -197,7 +202,7 @@ function explainWrongNode(
   guest: GuestFacts,
   planned: string,
   stopped: ReadonlySet<number>,
-  returns: boolean,
+  returnGuests: boolean,
   { guests, warnings }: GuestHistory,
 ): string {
   const stays = findReportedStayReason(guest, warnings);
@@ -208,14 +213,14 @@ function explainWrongNode(
   if (last === undefined) return 'somebody else moved it';
   if (last.end === 'stayed' && last.from === guest.node) return `it would not go to ${last.to}`;
   if (last.to !== guest.node) return 'somebody else moved it';
-  return returns ? 'it did not go home' : `${planned} could not take it when it left`;
+  return returnGuests ? 'it did not go home' : `${planned} could not take it when it left`;
 }
 
 function explainStoppedGuest(guest: GuestFacts, { loans, warnings }: GuestHistory): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return `it does not run: ${stays}`;
-  const ours = loans.some((loan) => 'vmid' in loan && loan.vmid === guest.vmid);
-  return ours ? 'it does not run yet' : 'it does not run: somebody stopped it, or it ended by itself';
+  const isChangedByRun = loans.some((change) => 'vmid' in change && change.vmid === guest.vmid);
+  return isChangedByRun ? 'it does not run yet' : 'it does not run: somebody stopped it, or it ended by itself';
 }
 
 function findReportedStayReason(guest: GuestFacts, warnings: GuestHistory['warnings']): string | undefined {

@@ -1,4 +1,4 @@
-/** One node's turn: it is looked at anew, emptied and patched, and what the upgrade left behind decides whether it reboots. */
+/** Runs one node's turn: observe it again, drain it, upgrade it, and reboot it if the state after the upgrade requires that. */
 import { isUpToDate } from '../../../model/plan/plan.ts';
 import { installedPackagesQuery, type InstalledVersions } from '../../../clients/apt/dpkg.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
@@ -36,7 +36,11 @@ import { assertTimeForNodeTurn, getMaxWaitBeforeRebootMs } from './time-budget.t
 import { executeStepsConcurrently } from './waves.ts';
 import type { PlannedWave } from '../../../engine/journal/run-state.ts';
 
-/** @param afterPause a pause has undone temporary changes, so a node that was not patched yet is planned anew @throws PauseError, ProcessStoppedError */
+/**
+ * @param afterPause Whether the run was paused. A pause reverts temporary changes, so a node whose upgrade has not started is planned
+ * again.
+ * @throws PauseError
+ */
 export async function runNodeTurn(node: string, context: RunContext, afterPause: boolean): Promise<void> {
   if (context.state().nodesDone.some((done) => done.node === node)) return;
   let before = findWave(context, `before:${node}`);
@@ -46,22 +50,22 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
     before = planned;
   } else await drainAgainBeforeUpgrade(node, before, context, afterPause);
   const wave = before;
-  const relyAgain = () => drainAgainBeforeUpgrade(node, wave, context, afterPause);
-  const emptyStill = async () => {
-    // A boot in between is told by the upgrade.
-    if ((await runQuery(getHostShell(context, node), bootIdQuery)) === getNodeBootId(context.getClusterState(), node)) await relyAgain();
+  const drainAgain = () => drainAgainBeforeUpgrade(node, wave, context, afterPause);
+  const ensureStillDrained = async () => {
+    // If the node has rebooted in the meantime, the upgrade step reports that itself.
+    if ((await runQuery(getHostShell(context, node), bootIdQuery)) === getNodeBootId(context.getClusterState(), node)) await drainAgain();
   };
   for (const step of wave.steps) {
     const begins = step.kind === 'upgrade' && context.state().steps.get(step.id)?.status === 'waiting';
-    // After such a wait guests may run on the node again.
-    if (begins && (await waitIfVotesAreMissing(node, context))) await relyAgain();
-    await executeStep(step, context, step.kind === 'upgrade' ? emptyStill : undefined);
+    // Guests may have been started on the node while we waited.
+    if (begins && (await waitIfVotesAreMissing(node, context))) await drainAgain();
+    await executeStep(step, context, step.kind === 'upgrade' ? ensureStillDrained : undefined);
   }
   const earlier = findWave(context, `after:${node}`);
   const after = earlier ?? (await planRebootWave(node, before, context));
   if (earlier !== undefined) await drainAgainBeforeReboot(node, after, context);
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
-  // All else that speaks against it is told by the steps.
+  // The steps themselves report any other blocker.
   if (goesDown && mustCheckBeforePreparingReboot(node, context))
     await waitForNodeChecksToPass(node, context, { reboots: true }, freshStateMaxAgeMs, await getMaxWaitBeforeRebootMs(node, context));
   for (const steps of groupConcurrentSteps(after.steps)) await executeStepsConcurrently(steps, context);
@@ -76,19 +80,20 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
   });
 }
 
-/** Once the node is back, its HA maintenance ends and old kernels go while its guests come home. */
+/** Groups the steps that run in parallel once the node is back: ending HA maintenance, removing old kernels and returning guests. */
 function groupConcurrentSteps(steps: readonly Step[]): readonly (readonly Step[])[] {
-  const atLast = steps.filter((step) => {
-    // Which other packages are still in use is seen when all guests are back.
+  const finalSteps = steps.filter((step) => {
+    // Autoremove runs on its own afterwards, because it can only see which packages are in use once all guests are back.
     return step.kind === 'maintenance-off' || step.kind === 'return' || (step.kind === 'clean-up' && step.what !== 'autoremove');
   });
-  return [...new Set(steps.map((step) => (atLast.includes(step) ? atLast : [step])))];
+  return [...new Set(steps.map((step) => (finalSteps.includes(step) ? finalSteps : [step])))];
 }
 
 /**
- * A node that was lost while this one was emptied is found before packages change, not only before the reboot. One local question tells whether a
- * vote is missing; only then everything is looked at.
- * @returns whether it was
+ * Detects the loss of another node during the drain before any package changes. One local query shows whether a vote is missing, and only
+ * then do the full checks run.
+ *
+ * @returns Whether the full checks had to run.
  * @throws PauseError
  */
 async function waitIfVotesAreMissing(node: string, context: RunContext): Promise<boolean> {
@@ -100,11 +105,11 @@ async function waitIfVotesAreMissing(node: string, context: RunContext): Promise
 async function planUpgradeWave(node: string, context: RunContext): Promise<PlannedWave | 'nothing-to-do'> {
   const { config } = context.runtime;
   await assertTimeForNodeTurn(node, context);
-  const snapshot = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
-  // Waiting for a backup may have taken the time.
+  const cluster = await waitForNodeChecksToPass(node, context, {}, 0, minutesToMs(config.deadlines.drain));
+  // Waiting for a backup may have used up the remaining time.
   await assertTimeForNodeTurn(node, context);
-  const leave = findNodeSkipReason(getNodeOrThrow(snapshot, node), config, context.state().only);
-  const planned = leave === undefined ? buildNodePlan(node, snapshot, config) : { kind: 'left' as const, reason: leave };
+  const skipReason = findNodeSkipReason(getNodeOrThrow(cluster, node), config, context.state().only);
+  const planned = skipReason === undefined ? buildNodePlan(node, cluster, config) : { kind: 'left' as const, reason: skipReason };
   if (planned.kind === 'left') {
     await context.record({
       type: 'node.done',
@@ -116,50 +121,50 @@ async function planUpgradeWave(node: string, context: RunContext): Promise<Plann
     });
     return 'nothing-to-do';
   }
-  const { track } = planned;
-  await assertPackagesAsPlanned(node, track.set, context);
-  const osds = listNodeOsds(snapshot, node);
-  if (track.rebootReasons.length > 0 && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
-  const first = planStepsThroughUpgrade(node, snapshot, config, track.set, track.drained, track.rebootReasons);
-  const steps = scheduleGuestShutdown(first, node, track.set, snapshot, config);
-  await probeBeforeDrain(node, steps, snapshot, context);
-  return recordWave({ wave: `before:${node}`, steps, before: buildNodeBaseline(node, snapshot) }, context);
+  const { track: nodePlan } = planned;
+  await assertPackagesAsPlanned(node, nodePlan.set, context);
+  const osds = listNodeOsds(cluster, node);
+  if (nodePlan.rebootReasons.length > 0 && osds.length > 0) await assertOsdsSafeToStop(node, osds, context);
+  const first = planStepsThroughUpgrade(node, cluster, config, nodePlan.set, nodePlan.drained, nodePlan.rebootReasons);
+  const steps = scheduleGuestShutdown(first, node, nodePlan.set, cluster, config);
+  await probeBeforeDrain(node, steps, cluster, context);
+  return recordWave({ wave: `before:${node}`, steps, before: buildNodeBaseline(node, cluster) }, context);
 }
 
-/** Kernel errors from while the node was emptied and patched are not new after the reboot. */
-function addRecentKernelErrors(snapshot: ClusterState, node: string, before: NodeBaseline): NodeBaseline {
-  const { kernelErrors } = buildNodeBaseline(node, snapshot);
+/** Adds the kernel errors from the drain and the upgrade to the baseline, so that they do not count as new after the reboot. */
+function addRecentKernelErrors(cluster: ClusterState, node: string, before: NodeBaseline): NodeBaseline {
+  const { kernelErrors } = buildNodeBaseline(node, cluster);
   if (before.kernelErrors === undefined || kernelErrors === undefined) return before;
   return { ...before, kernelErrors: [...new Set([...before.kernelErrors, ...kernelErrors])] };
 }
 
 async function planRebootWave(node: string, before: PlannedWave, context: RunContext): Promise<PlannedWave> {
-  const snapshot = await waitForNodeFacts(node, context);
-  const { reasons, left } = decideReboot(node, snapshot, context.runtime.config, getUpgradePackages(before));
+  const cluster = await waitForNodeFacts(node, context);
+  const { reasons, left } = decideReboot(node, cluster, context.runtime.config, getUpgradePackages(before));
   const wasEmptied = before.steps.some((step) => step.kind === 'drain');
-  // After a power cut guests that were stopped have started with the node, and somebody may have started another there.
+  // Guests may be running on the drained node again, because it booted after a power failure or because someone started them.
   const { config } = context.runtime;
   const isSpared = isGuestShutdownPending(before.steps, () => false);
-  const shutDown = listGuestsToShutDown(node, snapshot, config);
-  const back = listGuestsToEvacuate(snapshot, node, config).filter((guest) => !isSpared || !shutDown.includes(guest));
-  const emptied = !wasEmptied ? 'no' : back.length === 0 ? 'yes' : 'and-used-again';
+  const shutDown = listGuestsToShutDown(node, cluster, config);
+  const runningAgain = listGuestsToEvacuate(cluster, node, config).filter((guest) => !isSpared || !shutDown.includes(guest));
+  const emptied = !wasEmptied ? 'no' : runningAgain.length === 0 ? 'yes' : 'and-used-again';
   const planned = planStepsAfterUpgrade(
     node,
-    snapshot,
+    cluster,
     reasons,
     emptied,
     config,
-    before.before && addRecentKernelErrors(snapshot, node, before.before),
+    before.before && addRecentKernelErrors(cluster, node, before.before),
   );
-  // A guest that was spared may be down for a moment, as its node has just booted.
+  // A guest that the drain left running still needs its stop step, even if it is briefly down because its node has just booted.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
-  await probeBeforeDrain(node, steps, snapshot, context);
+  await probeBeforeDrain(node, steps, cluster, context);
   return recordWave({ wave: `after:${node}`, steps, ...(left === undefined ? {} : { left }) }, context);
 }
 
-async function probeBeforeDrain(node: string, steps: readonly Step[], snapshot: ClusterState, context: RunContext): Promise<void> {
+async function probeBeforeDrain(node: string, steps: readonly Step[], cluster: ClusterState, context: RunContext): Promise<void> {
   if (!steps.some(({ kind }) => kind === 'drain')) return;
-  await recordGuestBaselines(node, listRestartedGuests(node, snapshot, context.state().plan, context.runtime.config), context);
+  await recordGuestBaselines(node, listRestartedGuests(node, cluster, context.state().plan, context.runtime.config), context);
 }
 
 async function recordWave(planned: PlannedWave, context: RunContext): Promise<PlannedWave> {
@@ -167,10 +172,14 @@ async function recordWave(planned: PlannedWave, context: RunContext): Promise<Pl
   return planned;
 }
 
-/** Repositories may change during a run, and between two maintenance windows they do so as a rule. @throws PauseError unless policy takes other packages than planned */
+/**
+ * Compares the pending packages with the plan. Repositories can change during a run, and usually do between two maintenance windows.
+ *
+ * @throws PauseError if they differ and the configuration does not allow that.
+ */
 async function assertPackagesAsPlanned(node: string, set: PackageSet, context: RunContext): Promise<void> {
   const { plan, approved, waitedForWindow } = context.state();
-  const planned = plan?.tracks.find((track) => track.node === node)?.set;
+  const planned = plan?.tracks.find((nodePlan) => nodePlan.node === node)?.set;
   if (planned === undefined || getPackageSetFingerprint(planned) === getPackageSetFingerprint(set)) return;
   const { added, gone } = diffPackageSets(planned, set);
   const warn = (what: string) => context.record({ type: 'warned', subject: node, what, next: '' });
@@ -185,7 +194,7 @@ async function assertPackagesAsPlanned(node: string, set: PackageSet, context: R
   });
 }
 
-/** Whether all that was planned and is not pending any more was installed by somebody else. */
+/** Returns whether someone else has applied every planned change that is no longer pending. */
 function isRestAlreadyInstalled(planned: PackageSet, set: PackageSet, installed: InstalledVersions): boolean {
   const rest = new Set(set.changes.map(({ name }) => name));
   return (
@@ -199,7 +208,7 @@ function getUpgradePackages(before: PlannedWave): PackageSet {
   return upgrade?.kind === 'upgrade' ? upgrade.set : { changes: [], removals: [], keptBack: [] };
 }
 
-/** From then on the node is followed to the end, never planned anew. */
+/** Once its upgrade has started, a node's turn is continued to the end and never planned again. */
 function hasUpgradeStarted(before: PlannedWave, context: RunContext): boolean {
   const { steps, waves } = context.state();
   const started = before.steps.some((step) => step.kind === 'upgrade' && steps.get(step.id)?.status !== 'waiting');

@@ -1,4 +1,4 @@
-/** Pauses between two nodes: no guest is away from home then, and no node in maintenance. */
+/** Pauses the run between two nodes, when no guest is away from its home and no node is in maintenance. */
 import type { Config } from '../../../config/schema.ts';
 import { pluralize } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -7,7 +7,10 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { pauseBetweenTurnsIfRequested } from '../../../engine/lifecycle/control-requests.ts';
 import type { FinishedTurn, RunState } from '../../../engine/journal/run-state.ts';
 
-/** @param node the next one @throws PauseError when a person wants to look first */
+/**
+ * @param node The node that would be patched next.
+ * @throws PauseError if the administrator asked for a pause, or `after_first_node` requires one.
+ */
 export async function pauseBeforeNodeIfRequested(node: string, context: RunContext): Promise<void> {
   const state = context.state();
   if (state.nodesDone.some((done) => done.node === node) || hasTurnStarted(node, state)) return;
@@ -26,7 +29,7 @@ function hasTurnStarted(node: string, { waves }: RunState): boolean {
   return waves.some(({ wave }) => wave === `before:${node}`);
 }
 
-/** Any pause since then was a chance to look. @returns the node that a person wants to see before the others are patched, if there is one */
+/** Returns the first patched node if `after_first_node` requires a review of it. Any pause since that node's turn counts as the review. */
 export function findFirstNodeAwaitingReview(state: RunState, wanted: Config['after_first_node']): FinishedTurn | undefined {
   if (wanted === 'go-on') return undefined;
   const patched = state.nodesDone.filter(({ stage, givenUp, packages, rebooted }) => {
@@ -41,7 +44,7 @@ function hasNewKernel(node: string, state: RunState): boolean {
   return kernel !== undefined && kernel !== state.waves.find(({ wave }) => wave === `before:${node}`)?.before?.kernel;
 }
 
-/** Nothing where it did not reboot. */
+/** Returns `undefined` if the node did not reboot. */
 function getKernelAfterReboot(node: string, { steps }: RunState): string | undefined {
   const reboot = steps.get(buildNodeStepId(node, 'reboot'));
   return reboot?.status === 'done' ? reboot.kernel : undefined;

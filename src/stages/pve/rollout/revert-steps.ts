@@ -1,19 +1,22 @@
-/** Which steps undo temporary changes outside of a node's turn. */
+/** Plans the steps that revert temporary changes outside a node's normal turn, for example when a run pauses or is cancelled. */
 import { isChangeForNonNodeMachine, type TemporaryGuestChange, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { getPauseTraits, type PauseCode } from '../../../model/run/pause.ts';
 import { isMachineStep, getShortStepKind, type Step, type StepKind } from '../../../model/plan/step.ts';
 import type { RunState } from '../../../engine/journal/run-state.ts';
 
 /**
- * After a pause that somebody asked for, temporary changes stay, but nothing is left waiting: guests that are down for a node that does not go
- * away, its guards, which would raise an alarm, and what is offline to make room for a machine.
+ * Plans what to revert when a run pauses.
+ *
+ * If the administrator asked for the pause in the middle of a turn, most temporary changes stay. Only those that would do harm while
+ * waiting are reverted: guests that were stopped for the node, reboot guards that would raise an alert, and services that were taken
+ * offline for a machine.
  */
 export function planRevertStepsAtPause(state: RunState, code: PauseCode, isEnding: boolean): readonly Step[] {
   const loans = listChangesToRevertAtPause(state);
-  const vmids = loans.flatMap((loan) => ('vmid' in loan ? [loan.vmid] : []));
-  const managed = new Set(loans.flatMap((loan) => (loan.kind === 'ha-stopped' ? [loan.home] : [])));
-  const isDown = (loan: TemporaryChange) => 'vmid' in loan || (loan.kind === 'ha-maintenance' && managed.has(loan.node));
-  const waits = (loan: TemporaryChange) => loan.kind === 'guard' || loan.kind === 'closed' || (!isEnding && isDown(loan));
+  const vmids = loans.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
+  const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' ? [change.home] : [])));
+  const isDown = (change: TemporaryChange) => 'vmid' in change || (change.kind === 'ha-maintenance' && managed.has(change.node));
+  const waits = (change: TemporaryChange) => change.kind === 'guard' || change.kind === 'closed' || (!isEnding && isDown(change));
   return planRevertSteps(code === 'asked' && isTurnInProgress(state) ? loans.filter(waits) : loans).map((step) =>
     step.kind === 'return' ? { ...step, vmids } : step,
   );
@@ -26,23 +29,28 @@ function isTurnInProgress({ waves, nodesDone }: RunState): boolean {
 
 export function planRevertStepsForNode(node: string, loans: readonly TemporaryChange[]): readonly Step[] {
   return planRevertSteps(
-    loans.filter((loan) => (('node' in loan ? loan.node : loan.home) === node || isStoppedFor(loan, node)) && !isBalancer(loan)),
+    loans.filter(
+      (change) => (('node' in change ? change.node : change.home) === node || isStoppedFor(change, node)) && !isBalancer(change),
+    ),
   );
 }
 
-function isStoppedFor(loan: TemporaryChange, machine: string): boolean {
-  return loan.kind === 'guest-stopped' && loan.sake === machine;
+function isStoppedFor(change: TemporaryChange, machine: string): boolean {
+  return change.kind === 'guest-stopped' && change.sake === machine;
 }
 
-/** What could not be undone in its node's turn. A pause may have left a guest on its way whose node needs no turn any more: it is followed to its end as well. */
+/**
+ * Plans the reverts that failed during their node's turn. It also finishes any move that a pause left active on a node that no longer needs
+ * a turn.
+ */
 export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   const { loans, guests } = state;
-  const ours = loans.filter((loan) => !isBalancer(loan) && !isRevertedByOwnTurn(loan, state));
-  const vmids = ours.flatMap((loan) => ('vmid' in loan ? [loan.vmid] : []));
-  const isAll = loans.every((loan) => isBalancer(loan) || ours.includes(loan));
-  const returns = planRevertSteps(ours).map((step) => (step.kind === 'return' && !isAll ? { ...step, vmids } : step));
-  const onTheWay = new Set(guests.flatMap(({ end, from }) => (end === 'under-way' ? [from] : [])));
-  const followed = [...onTheWay]
+  const remaining = loans.filter((change) => !isBalancer(change) && !isRevertedByOwnTurn(change, state));
+  const vmids = remaining.flatMap((change) => ('vmid' in change ? [change.vmid] : []));
+  const isAll = loans.every((change) => isBalancer(change) || remaining.includes(change));
+  const returns = planRevertSteps(remaining).map((step) => (step.kind === 'return' && !isAll ? { ...step, vmids } : step));
+  const sourceNodes = new Set(guests.flatMap(({ end, from }) => (end === 'under-way' ? [from] : [])));
+  const followed = [...sourceNodes]
     .filter((node) => !returns.some((step) => step.kind === 'return' && step.node === node))
     .map((node): Step => ({
       id: buildRevertStepId(node, 'return'),
@@ -54,20 +62,22 @@ export function planRemainingRevertSteps(state: RunState): readonly Step[] {
 }
 
 /** A machine that is down or offline because it is being patched itself is brought back by its own turn. */
-function isRevertedByOwnTurn(loan: TemporaryChange, { steps, waves, nodesDone }: RunState): boolean {
-  if (isChangeForNonNodeMachine(loan)) return true;
-  if (loan.kind !== 'guest-stopped') return false;
-  const { title, vmid } = loan;
-  const isTakenBack = waves.some(({ wave }) => wave === `undo:${title}`) && !nodesDone.some(({ node }) => node === title);
+function isRevertedByOwnTurn(change: TemporaryChange, { steps, waves, nodesDone }: RunState): boolean {
+  if (isChangeForNonNodeMachine(change)) return true;
+  if (change.kind !== 'guest-stopped') return false;
+  const { title, vmid } = change;
+  const isBeingUndone = waves.some(({ wave }) => wave === `undo:${title}`) && !nodesDone.some(({ node }) => node === title);
   return (
-    isTakenBack || [...steps.values()].some(({ status, step }) => status === 'in-flight' && 'guest' in step && step.guest?.vmid === vmid)
+    isBeingUndone || [...steps.values()].some(({ status, step }) => status === 'in-flight' && 'guest' in step && step.guest?.vmid === vmid)
   );
 }
 
 /**
- * What a pause undoes at once: always balancers and guards. HA maintenance and noout only while the node's packages have not begun to change; later
- * they protect a node that is half patched or away. Guests that were stopped for it start again unless it is in the middle of its upgrade or
- * reboot. Those that run stay where they are until a person has decided.
+ * Selects the temporary changes that a pause reverts at once.
+ *
+ * Balancers and reboot guards are always reverted. HA maintenance and `noout` are only reverted before the node's packages start to change,
+ * because afterwards they protect a half-patched or offline node. Stopped guests are started unless their node is in the middle of its
+ * upgrade or reboot. Running guests stay where they are until the administrator decides.
  */
 function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[] {
   const { loans, steps, nodesDone } = state;
@@ -75,21 +85,21 @@ function listChangesToRevertAtPause(state: RunState): readonly TemporaryChange[]
     [...steps.values()].flatMap(({ step, status }) => (changesMachine(step) && status !== 'waiting' ? [step.node] : [])),
   );
   for (const { node } of nodesDone) changing.delete(node);
-  const up = listStableNodes(state);
-  // While a node is in maintenance, the HA manager does not start the services there that it gets back.
-  const managed = new Set(loans.flatMap((loan) => (loan.kind === 'ha-stopped' && up.has(loan.home) ? [loan.home] : [])));
+  const stableNodes = listStableNodes(state);
+  // Maintenance has to end too, because the HA manager does not start services on a node that is in maintenance.
+  const managed = new Set(loans.flatMap((change) => (change.kind === 'ha-stopped' && stableNodes.has(change.home) ? [change.home] : [])));
   return loans.filter(
-    (loan) =>
-      (loan.kind === 'ha-maintenance' && managed.has(loan.node)) ||
-      ('vmid' in loan && isStoppedByRun(loan, state) && up.has(getAwaitedMachine(loan))) ||
-      isBalancer(loan) ||
-      loan.kind === 'guard' ||
-      ((loan.kind === 'ha-maintenance' || loan.kind === 'noout' || loan.kind === 'closed') && !changing.has(loan.node)) ||
-      ('vmid' in loan && isStoppedByRun(loan, state) && !changing.has(getAwaitedMachine(loan))),
+    (change) =>
+      (change.kind === 'ha-maintenance' && managed.has(change.node)) ||
+      ('vmid' in change && isStoppedByRun(change, state) && stableNodes.has(getAwaitedMachine(change))) ||
+      isBalancer(change) ||
+      change.kind === 'guard' ||
+      ((change.kind === 'ha-maintenance' || change.kind === 'noout' || change.kind === 'closed') && !changing.has(change.node)) ||
+      ('vmid' in change && isStoppedByRun(change, state) && !changing.has(getAwaitedMachine(change))),
   );
 }
 
-/** Nodes that are neither half patched nor on their way down: guests that were stopped for them can run there. */
+/** Returns the nodes that are neither upgrading nor rebooting, so that the guests that were stopped for them can run there. */
 function listStableNodes(state: RunState): ReadonlySet<string> {
   const steps = [...state.steps.values()].filter(({ step }) => !isMachineStep(step));
   const busy = steps.filter(
@@ -98,32 +108,34 @@ function listStableNodes(state: RunState): ReadonlySet<string> {
   return new Set(steps.map(({ step }) => step.node).filter((node) => busy.every(({ step }) => step.node !== node)));
 }
 
-/** The last checks refused the reboot, or the node did. */
+/** Returns whether the final safety checks or the node itself refused the reboot. */
 function wasRebootRefused({ id, kind }: Step, { paused }: RunState): boolean {
   if (kind !== 'reboot' || paused?.step !== id) return false;
   return paused.code === 'reboot.refused' || getPauseTraits(paused.code).gate === true;
 }
 
-/** The machine that has to be back before the guest starts again. */
-function getAwaitedMachine(loan: TemporaryGuestChange): string {
-  return (loan.kind === 'guest-stopped' ? loan.sake : undefined) ?? loan.home;
+/** Returns the machine that has to be back before the guest can start again. */
+function getAwaitedMachine(change: TemporaryGuestChange): string {
+  return (change.kind === 'guest-stopped' ? change.sake : undefined) ?? change.home;
 }
 
-/** Whether this run stopped it, or is about to, so that only this run starts it again. A guest that ignored its shutdown may go down yet, and stays noted. */
+/**
+ * Returns whether this run has stopped the guest or is about to, so that nobody else will start it. A guest that ignored its shutdown
+ * request does not count. Its record is kept, because it may still stop.
+ */
 function isStoppedByRun({ kind, vmid }: TemporaryGuestChange, { guests }: RunState): boolean {
   if (kind === 'ha-stopped') return true;
-  const last = guests.filter((trip) => trip.vmid === vmid).at(-1);
+  const last = guests.filter((move) => move.vmid === vmid).at(-1);
   if (last?.down === true) return true;
   if (kind === 'guest-stopped') return last?.end !== 'stayed';
   return kind === 'guest-moved' && (last?.how === 'halt' || last?.how === 'offline-migration') && last.end !== 'stayed';
 }
 
-/** Stopped before the first node and started after the last. */
+/** Balancers are stopped before the first node and started after the last, so they belong to no node's turn. */
 function isBalancer({ kind }: TemporaryChange): boolean {
   return kind === 'proxlb' || kind === 'rebalance';
 }
 
-/** Steps that change a machine. */
 const mutatingNodeStepKinds: readonly StepKind[] = ['upgrade', 'protect', 'reboot'];
 const mutatingStageStepPattern = /(^|-)(upgrade|restart)$/;
 
@@ -131,22 +143,22 @@ function changesMachine(step: Step): boolean {
   return isMachineStep(step) ? mutatingStageStepPattern.test(getShortStepKind(step.kind)) : mutatingNodeStepKinds.includes(step.kind);
 }
 
-/** An id of its own, so that the same step of the node's turn is asked for again when that turn continues. */
+/** Revert steps have their own IDs, so that the same step of the node's turn is not taken as done when that turn continues. */
 function buildRevertStepId(node: string, kind: StepKind): string {
   return `put-back/${node}/${kind}`;
 }
 
-/** Guests last: they need their node out of maintenance. */
+/** Plans the steps that revert the given temporary changes. Guests return after their node has left HA maintenance. */
 export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
   const nodes = (kind: TemporaryChange['kind']) => [
-    ...new Set(loans.filter((loan) => loan.kind === kind).map((loan) => ('node' in loan ? loan.node : loan.home))),
+    ...new Set(loans.filter((change) => change.kind === kind).map((change) => ('node' in change ? change.node : change.home))),
   ];
   const guests = ['guest-moved', 'guest-stopped', 'guest-left', 'ha-stopped', 'ha-moved'] as const;
-  // A node whose storage other guests wait for comes first.
-  const servesStorage = (node: string) => Number(loans.some((loan) => isStoppedFor(loan, node)));
+  // A node that serves storage to stopped guests comes first.
+  const servesStorage = (node: string) => Number(loans.some((change) => isStoppedFor(change, node)));
   const homes = [...new Set(guests.flatMap(nodes))].sort((one, other) => servesStorage(other) - servesStorage(one));
-  const awaited = [...new Set(loans.flatMap((loan) => (loan.kind === 'guard' ? [loan.awaited] : [])))];
+  const awaited = [...new Set(loans.flatMap((change) => (change.kind === 'guard' ? [change.awaited] : [])))];
   return [
     ...awaited.map((node): Step => ({
       id: buildRevertStepId(node, 'guard-off'),
@@ -163,7 +175,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
       why,
     })),
     ...homes.map((node): Step => ({ id: buildRevertStepId(node, 'return'), kind: 'return', node, why })),
-    ...loans.flatMap((loan) => (loan.kind === 'closed' ? [loan.back] : [])),
+    ...loans.flatMap((change) => (change.kind === 'closed' ? [change.back] : [])),
     ...nodes('proxlb').map((node): Step => ({ id: buildRevertStepId(node, 'balancer-on'), kind: 'balancer-on', node, why })),
     ...nodes('rebalance').map((node): Step => {
       return { id: buildRevertStepId('cluster', 'balancer-on'), kind: 'balancer-on', balancer: 'ha-manager', node, why };

@@ -1,4 +1,4 @@
-/** Whether there is time for one more node, by how long its turn usually takes. */
+/** Decides whether there is time for another node, based on how long its turn usually takes. */
 import { formatBytes } from '../../../model/text/format.ts';
 import {
   getEvacuatedMemoryBytes,
@@ -12,10 +12,10 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeForTurn, getConfiguredWindowStatus, type TurnTimeEstimate } from '../../../engine/safety/time-left.ts';
 
-/** For a node of which nothing is known yet. */
+/** This estimate is used until an upgrade or a reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;
 
-/** @throws PauseError `window.closed` or `run.deadline`, saying by how much it would be too late */
+/** @throws PauseError with the code `window.closed` or `run.deadline` if the turn would not finish in time. */
 export async function assertTimeForNodeTurn(node: string, context: RunContext): Promise<void> {
   assertEnoughTimeForTurn(
     node,
@@ -24,28 +24,32 @@ export async function assertTimeForNodeTurn(node: string, context: RunContext): 
   );
 }
 
-/** How long a patched node may wait for the work of others before its reboot: while its whole turn still fits into the window. */
+/**
+ * Returns how long a patched node may wait for other work before its reboot, so that a whole turn still fits into the maintenance window.
+ */
 export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext): Promise<number> {
   const { config, ports } = context.runtime;
-  const mostMs = minutesToMs(config.deadlines.drain);
+  const maxWaitMs = minutesToMs(config.deadlines.drain);
   const window = getConfiguredWindowStatus(config, ports.clock.now());
-  if (window.kind === 'always') return mostMs;
+  if (window.kind === 'always') return maxWaitMs;
   if (window.kind === 'closed') return 0;
   const turnMs = estimateNodeTurnDurations(
     context.state(),
     node,
     await readEarlierRuns(context.runtime.ports.store, context.state().run),
   ).reduce((sum, { ms }) => sum + ms, 0);
-  return Math.max(0, Math.min(mostMs, window.leftMinutes * 60_000 - turnMs));
+  return Math.max(0, Math.min(maxWaitMs, window.leftMinutes * 60_000 - turnMs));
 }
 
 /**
- * By the times of the node's own earlier turns; with fewer than three of them by those of all nodes, and with none half an hour.
- * @param earlier other runs, in any order
+ * Estimates the parts of a node's turn from its earlier turns. With fewer than three of those it uses the turns of all nodes, and with none
+ * it assumes half an hour.
+ *
+ * @param earlier The earlier runs, in any order.
  */
 export function estimateNodeTurnDurations(state: RunState, node: string, earlier: readonly RunState[]): readonly TurnTimeEstimate[] {
   const usual = buildStepDurationStats([...earlier, state]);
-  const steps = state.plan?.tracks.find((track) => track.node === node)?.steps.map(getTimedStepKind) ?? [];
+  const steps = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.steps.map(getTimedStepKind) ?? [];
   if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot')) return [{ what: 'a first turn', ms: defaultTurnDurationMs }];
   const bytes = getEvacuatedMemoryBytes(state, node) ?? 0;
   const sum = (kinds: readonly TimedStepKind[]) =>
@@ -62,5 +66,5 @@ export function estimateNodeTurnDurations(state: RunState, node: string, earlier
 
 const itemisedStepKinds: readonly TimedStepKind[] = ['upgrade', 'drain', 'return', 'reboot', 'soft', 'quick', 'rejoin'];
 
-/** One gigabit per second, shared with other traffic: only until a move was measured. */
+/** This rate assumes a gigabit link that is shared with other traffic. It is only used until a migration has been measured. */
 const slowBytesPerS = 50_000_000;

@@ -1,4 +1,4 @@
-/** Steps of several nodes at the same time, before the first node's turn and after the last one's. */
+/** Plans and runs the waves of steps that run on several nodes in parallel, before the first node's turn and after the last. */
 import type { Config } from '../../../config/schema.ts';
 import type { RunWideWave } from '../../../model/run/event.ts';
 import { isHaRebalanceEnabled } from '../clients/ha-scheduler.ts';
@@ -13,11 +13,12 @@ import type { RunContext } from '../../../engine/run-context.ts';
 import { executeStep } from '../../../engine/steps/execute-step.ts';
 
 /**
- * Plans the wave if the journal has none yet, then carries it out, all steps at the same time.
- * @param anew plans it once more, whatever the journal has
+ * Plans the wave unless the journal already has it, and then executes all its steps in parallel.
+ *
+ * @param replan Whether to plan the wave again even if the journal has it.
  */
-export async function runWave(name: RunWideWave, plan: () => readonly Step[], context: RunContext, anew = false): Promise<void> {
-  let steps = anew ? undefined : context.state().waves.find((planned) => planned.wave === name)?.steps;
+export async function runWave(name: RunWideWave, plan: () => readonly Step[], context: RunContext, replan = false): Promise<void> {
+  let steps = replan ? undefined : context.state().waves.find((planned) => planned.wave === name)?.steps;
   if (steps === undefined) {
     steps = plan();
     if (steps.length === 0) return;
@@ -26,16 +27,16 @@ export async function runWave(name: RunWideWave, plan: () => readonly Step[], co
   await executeStepsConcurrently(steps, context);
 }
 
-/** All of them end before a pause is thrown. */
+/** Waits for all steps to end before it throws the first error. */
 export async function executeStepsConcurrently(steps: readonly Step[], context: RunContext): Promise<void> {
   const results = await Promise.allSettled(steps.map((step) => executeStep(step, context)));
   const failed = results.find((result): result is PromiseRejectedResult => result.status === 'rejected');
   if (failed !== undefined) throw failed.reason;
 }
 
-export function planAptRefreshSteps(snapshot: ClusterState, config: Config, only: readonly string[]): readonly Step[] {
+export function planAptRefreshSteps(cluster: ClusterState, config: Config, only: readonly string[]): readonly Step[] {
   if (config.upgrade === 'none') return [];
-  return snapshot.nodes
+  return cluster.nodes
     .filter((node) => findNodeSkipReason(node, config, only) === undefined)
     .map(({ name }) => ({
       id: buildNodeStepId(name, 'refresh'),
@@ -47,7 +48,7 @@ export function planAptRefreshSteps(snapshot: ClusterState, config: Config, only
 
 export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly Step[] {
   return tracks
-    .filter((track) => !isEmptyPackageSet(track.set))
+    .filter((nodePlan) => !isEmptyPackageSet(nodePlan.set))
     .map(({ node, set }) => ({
       id: buildNodeStepId(node, 'fetch'),
       kind: 'fetch',
@@ -57,9 +58,9 @@ export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly 
     }));
 }
 
-export function planBalancerOffSteps(snapshot: ClusterState, config: Config): readonly Step[] {
-  const proxlb = snapshot.nodes.filter((node) => node.host.answered && node.host.facts.proxlb.known && node.host.facts.proxlb.value);
-  const managed = snapshot.ha.known && snapshot.ha.value.kind === 'used' && isHaRebalanceEnabled(snapshot.crs);
+export function planBalancerOffSteps(cluster: ClusterState, config: Config): readonly Step[] {
+  const proxlb = cluster.nodes.filter((node) => node.host.answered && node.host.facts.proxlb.known && node.host.facts.proxlb.value);
+  const managed = cluster.ha.known && cluster.ha.value.kind === 'used' && isHaRebalanceEnabled(cluster.crs);
   return [
     ...(config.deactivate_proxlb ? proxlb : []).map(({ name }): Step => {
       return {
@@ -69,7 +70,7 @@ export function planBalancerOffSteps(snapshot: ClusterState, config: Config): re
         why: 'ProxLB would move guests at the same time',
       };
     }),
-    ...(config.deactivate_rebalance && managed ? [buildHaRebalanceOffStep(snapshot.ownNode)] : []),
+    ...(config.deactivate_rebalance && managed ? [buildHaRebalanceOffStep(cluster.ownNode)] : []),
   ];
 }
 
@@ -85,9 +86,9 @@ function buildHaRebalanceOffStep(node: string): Step {
 
 export function planBalancerOnSteps(loans: readonly TemporaryChange[]): readonly Step[] {
   const why = 'undoing a temporary change';
-  return loans.flatMap((loan): readonly Step[] => {
-    if (loan.kind === 'proxlb') return [{ id: buildNodeStepId(loan.node, 'balancer-on'), kind: 'balancer-on', node: loan.node, why }];
-    if (loan.kind !== 'rebalance') return [];
-    return [{ id: 'pve/cluster/balancer-on', kind: 'balancer-on', balancer: 'ha-manager', node: loan.node, why }];
+  return loans.flatMap((change): readonly Step[] => {
+    if (change.kind === 'proxlb') return [{ id: buildNodeStepId(change.node, 'balancer-on'), kind: 'balancer-on', node: change.node, why }];
+    if (change.kind !== 'rebalance') return [];
+    return [{ id: 'pve/cluster/balancer-on', kind: 'balancer-on', balancer: 'ha-manager', node: change.node, why }];
   });
 }

@@ -1,4 +1,4 @@
-/** Balancers that would move guests at the same time: ProxLB's service on a node, and a setting of the HA manager. */
+/** Suspends and restores the load balancers that would move guests during a run: ProxLB and the HA manager's automatic rebalancing. */
 import { setHaSchedulerOptions, isHaRebalanceEnabled, withHaRebalanceDisabled } from '../clients/ha-scheduler.ts';
 import { clusterConfigQuery } from '../../../clients/proxmox/cluster/cluster-config.ts';
 import { isProxlbActiveQuery, startProxlb, stopProxlb } from '../clients/proxlb.ts';
@@ -38,10 +38,10 @@ export const balancerOffHandler: StepHandler<BalancerOffStep> = {
 export const balancerOnHandler: StepHandler<BalancerOnStep> = {
   run: async ({ node, balancer }, _remembered, context) => {
     if (balancer !== 'ha-manager') return startProxlb(getHostShell(context, node));
-    const loan = findRebalanceChange(context);
-    // What somebody else has set meanwhile stays.
-    if (loan !== undefined && (await readCrsSetting(context)) === loan.during)
-      await setHaSchedulerOptions(getLocalShell(context), loan.crs);
+    const change = findRebalanceChange(context);
+    // If someone else has changed the setting in the meantime, their value is kept.
+    if (change !== undefined && (await readCrsSetting(context)) === change.during)
+      await setHaSchedulerOptions(getLocalShell(context), change.crs);
   },
   probe: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return verifyRebalancingRestored(context);
@@ -66,36 +66,36 @@ export const balancerOnHandler: StepHandler<BalancerOnStep> = {
   }),
 };
 
-/** The old setting is journaled before it is changed, so that a new process can put it back. */
+/** The old setting is journaled before it is changed, so that a new process can restore it. */
 async function stopRebalancing(node: string, context: RunContext): Promise<void> {
   const crs = await readCrsSetting(context);
   if (crs === undefined || !isHaRebalanceEnabled(crs)) return;
-  const loan = { kind: 'rebalance', node, crs, during: withHaRebalanceDisabled(crs) } as const;
-  await context.record({ type: 'loan.taken', loan });
-  await setHaSchedulerOptions(getLocalShell(context), loan.during);
+  const change = { kind: 'rebalance', node, crs, during: withHaRebalanceDisabled(crs) } as const;
+  await context.record({ type: 'loan.taken', loan: change });
+  await setHaSchedulerOptions(getLocalShell(context), change.during);
 }
 
 async function verifyRebalancingRestored(
   context: RunContext,
 ): Promise<{ readonly yes: true } | { readonly yes: false; readonly seen: string }> {
-  const loan = findRebalanceChange(context);
-  if (loan === undefined) return { yes: true };
+  const change = findRebalanceChange(context);
+  if (change === undefined) return { yes: true };
   const crs = await readCrsSetting(context);
-  if (crs === loan.during) return { yes: false, seen: `crs is still ${crs}` };
-  const changed = crs === loan.crs ? undefined : `somebody has changed crs to ${crs ?? 'nothing'} meanwhile, and it stays so`;
+  if (crs === change.during) return { yes: false, seen: `crs is still ${crs}` };
+  const changed = crs === change.crs ? undefined : `somebody has changed crs to ${crs ?? 'nothing'} meanwhile, and it stays so`;
   if (changed !== undefined)
     await context.record({
       type: 'warned',
       subject: 'cluster',
       what: changed,
-      next: `as it was before the run: ${formatRevertCommand(loan)}`,
+      next: `as it was before the run: ${formatRevertCommand(change)}`,
     });
-  await context.record({ type: 'loan.returned', loan, ...(changed === undefined ? {} : { detail: changed }) });
+  await context.record({ type: 'loan.returned', loan: change, ...(changed === undefined ? {} : { detail: changed }) });
   return { yes: true };
 }
 
 function findRebalanceChange(context: RunContext): Extract<TemporaryChange, { kind: 'rebalance' }> | undefined {
-  return context.state().loans.find((loan) => loan.kind === 'rebalance');
+  return context.state().loans.find((change) => change.kind === 'rebalance');
 }
 
 async function readCrsSetting(context: RunContext): Promise<string | undefined> {

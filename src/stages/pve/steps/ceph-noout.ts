@@ -1,4 +1,4 @@
-/** Sets Ceph's noout for a host that reboots, so that no data is moved away from it. */
+/** Sets Ceph's `noout` flag for a node while it reboots, so that Ceph does not rebalance its data. */
 import { readCephFacts, osdOkToStopQuery, setCephNoout } from '../../../clients/proxmox/ceph.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -8,7 +8,7 @@ import { getLocalShell, pauseOnTimeout, type RunContext, type StepHandler } from
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 
 export const setCephNooutHandler: StepHandler<SetNooutStep, { osds: readonly string[]; wasSet: boolean }> = {
-  // A flag that somebody else has set is not removed later.
+  // We remember whether the flag was already set, because someone else's flag must not be removed afterwards.
   remember: async ({ node }, context) => {
     const ceph = await readCephStatus(context);
     return { osds: (ceph.osdsByHost[node] ?? []).map(String), wasSet: ceph.nooutHosts.includes(node) };
@@ -47,19 +47,21 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
   ),
 };
 
-/** A no may pass soon, as after an OSD or the manager was restarted: Proxmox VE asks four times too. */
+/** A refusal is often temporary, for example after an OSD or the Ceph manager has restarted. Proxmox VE also asks four times. */
 const okToStopTimeoutMs = 60_000;
 const okToStopPollIntervalMs = 15_000;
 
 /**
- * Asked also before a node is emptied: where pools have no copy to spare, guests would leave it for nothing.
- * @throws PauseError when its OSDs must not stop; as `ask`
+ * Waits until Ceph agrees that the OSDs may stop. This is also called before a drain, so that guests are not moved for nothing when a pool
+ * has no spare replica.
+ *
+ * @throws PauseError if Ceph still refuses at the timeout.
  */
 export async function assertOsdsSafeToStop(node: string, osds: readonly number[], context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
-  const until = clock.elapsed() + okToStopTimeoutMs;
+  const deadlineMs = clock.elapsed() + okToStopTimeoutMs;
   for (;;) {
-    const isLate = () => clock.elapsed() >= until || context.stop.aborted;
+    const isLate = () => clock.elapsed() >= deadlineMs || context.stop.aborted;
     try {
       const safety = await runQuery(getLocalShell(context), osdOkToStopQuery(osds));
       if (safety.safe) return;
@@ -80,10 +82,13 @@ function buildUnsafeOsdsPause(node: string, why: string): PauseError {
 }
 
 function isNooutSetByRun(node: string, context: RunContext): boolean {
-  return context.state().loans.some((loan) => loan.kind === 'noout' && loan.node === node);
+  return context.state().loans.some((change) => change.kind === 'noout' && change.node === node);
 }
 
-/** @throws UnreadableStateError when SimCeph does not answer, PauseError when it is gone */
+/**
+ * @throws UnreadableStateError if Ceph does not respond.
+ * @throws PauseError if Ceph is no longer configured.
+ */
 async function readCephStatus(context: RunContext): Promise<Extract<CephFacts, { kind: 'present' }>> {
   const ceph = await readCephFacts(getLocalShell(context));
   if (!ceph.known) throw new UnreadableStateError(ceph.why);

@@ -1,4 +1,4 @@
-/** Empties a node. Each round looks anew which guests are left. HA guests are moved by the HA manager: they are only watched until they are gone. */
+/** Drains a node. Each round checks again which guests are left. HA guests are only watched, because the HA manager moves them. */
 import { countFreeMigrationSlots } from '../placement/concurrency.ts';
 import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand } from '../../../model/guests/guest.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -66,68 +66,66 @@ import {
 } from '../migration/remaining-guests.ts';
 import { listPendingCapacityMoves } from '../migration/reserved-capacity.ts';
 
-/** Guests that have not moved for so long are told. */
+/** A warning is logged if no guest has moved for this long. */
 const stallTimeoutMs = 5 * 60_000;
 const maxStateAgeMs = 60_000;
 
 interface DrainStepState extends DrainState {
-  /** Which guests have stood still, when it was last asked whether that is in vain, and whether it was told. */
-  still: { readonly who: string; readonly askedAtMs: number; readonly told: boolean };
-  /** Whether it was told that the run will pause. */
-  pauseTold: boolean;
-  /** Guests that are likely to move next, to be asked about ahead; nothing before the first look. */
+  /** This tracks which guests are not moving, when they were last checked for permanent failures, and whether the user was warned. */
+  stall: { readonly vmids: string; readonly checkedAtMs: number; readonly hasWarned: boolean };
+  hasWarnedOfPause: boolean;
+  /** The preconditions of these guests are prefetched, because they probably move next. This is `undefined` before the first round. */
   next: readonly GuestFacts[] | undefined;
 }
 
 export const drainHandler: StepHandler<DrainStep> = {
   run: async (step, _remembered, context) => {
-    // A node may be emptied twice in one process.
+    // One process may drain the same node twice.
     getFinalMoverResults(context).delete(step.id);
-    // After a resume the last look at the site may be from another time.
+    // The cached cluster state may be outdated after a resume.
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
-    const leaving: DrainStepState = {
+    const drain: DrainStepState = {
       ...createMoverState(step, context),
-      goingDown: new Map(),
-      still: { who: '', askedAtMs: context.runtime.ports.clock.elapsed(), told: false },
-      opinions: takePreconditionCache(step.node, context),
-      unwilling: new Set(),
-      needed: new Map(),
-      pauseTold: false,
+
+      stall: { vmids: '', checkedAtMs: context.runtime.ports.clock.elapsed(), hasWarned: false },
+      preconditions: takePreconditionCache(step.node, context),
+
+      hasWarnedOfPause: false,
       next: undefined,
     };
-    const purpose: MoverStrategy = {
-      arrived: (trip, on) => handleDrainMoveSuccess(trip, on, leaving),
-      stayed: (trip, end) => handleDrainMoveFailure(trip, end, leaving),
-      early: async (open) => {
-        const asked = await context.readControlRequest();
-        const wish = asked !== 'stop' && leaving.pause !== undefined ? 'pause' : asked;
-        return wish === 'stop' || wish === 'pause' ? await finishMovesAndPause(wish, open, leaving) : undefined;
+    const strategy: MoverStrategy = {
+      onArrived: (move, node) => handleDrainMoveSuccess(move, node, drain),
+      onFailed: (move, result) => handleDrainMoveFailure(move, result, drain),
+      finishEarly: async (activeMoves) => {
+        const requested = await context.readControlRequest();
+        const request = requested !== 'stop' && drain.pause !== undefined ? 'pause' : requested;
+        return request === 'stop' || request === 'pause' ? await finishMovesAndPause(request, activeMoves, drain) : undefined;
       },
-      send: (open) => dispatchDrainMoves(open, leaving),
+      dispatch: (activeMoves) => dispatchDrainMoves(activeMoves, drain),
     };
-    const end = await moveGuests(leaving, purpose, leaving.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
-    if (end.done) return;
-    const seen = [end.seen, ...(await describeStuckHaGuests(step, context))].join('; ');
-    leaving.pause ??= new PauseError('drain.deadline', drainHandler.onTimeout(step, seen).reason);
-    // Guests that are under way have a time of their own.
-    await moveGuests(leaving, purpose, Number.POSITIVE_INFINITY);
+    const result = await moveGuests(drain, strategy, drain.beganAtMs + minutesToMs(context.runtime.config.deadlines.drain));
+    if (result.done) return;
+    const seen = [result.seen, ...(await describeStuckHaGuests(step, context))].join('; ');
+    drain.pause ??= new PauseError('drain.deadline', drainHandler.onTimeout(step, seen).reason);
+    // The drain has timed out, but active operations are still followed to their end. They have their own timeouts.
+    await moveGuests(drain, strategy, Number.POSITIVE_INFINITY);
   },
   probe: async (step, _remembered, context) => {
     const { id, node } = step;
-    const answer = getFinalMoverResults(context).get(id);
-    if (answer !== undefined) return answer;
-    const site = await refreshClusterState(context);
-    const { guests, snapshot } = site;
-    const behind = describePendingHaMaintenance(node, snapshot, context);
-    const left = behind === undefined ? await listGuestsBlockingDrain(step, site, context) : [];
+    const finalResult = getFinalMoverResults(context).get(id);
+    if (finalResult !== undefined) return finalResult;
+    const observed = await refreshClusterState(context);
+    const { guests, snapshot: cluster } = observed;
+    const pendingMaintenance = describePendingHaMaintenance(node, cluster, context);
+    const remaining = pendingMaintenance === undefined ? await listGuestsBlockingDrain(step, observed, context) : [];
     const seen =
-      behind ??
-      (listGuestsStoppingWithNode(node, site, context).length > 0 ? 'a guest goes down with its node' : undefined) ??
+      pendingMaintenance ??
+      (listGuestsStoppingWithNode(node, observed, context).length > 0 ? 'a guest goes down with its node' : undefined) ??
       ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest waits to be started elsewhere' : undefined) ??
-      (left.length > 0 || getActiveMoves(context).length > 0 ? formatRemainingGuests(node, left) : undefined) ??
-      describeActiveHaMoves(node, site) ??
+      (remaining.length > 0 || getActiveMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
+      describeActiveHaMoves(node, observed) ??
       (await detectStartingGuests(node, guests, context)) ??
-      (await describePendingHaContainerStart(node, site, context));
+      (await describePendingHaContainerStart(node, observed, context));
     return seen === undefined ? { yes: true, ...getHaGuestLocations(node, guests, context) } : { yes: false, seen, again: true };
   },
   pollMs: moverPollIntervalMs,
@@ -138,7 +136,7 @@ export const drainHandler: StepHandler<DrainStep> = {
   ),
 };
 
-/** Shuts down guests that the drain has spared; what remains to be waited for is waited for while they run. */
+/** Shuts down the guests that the drain left running. It first waits for the reboot checks, so that the wait causes no downtime. */
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
   run: async (step, remembered, context) => {
     await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshStateMaxAgeMs);
@@ -154,163 +152,185 @@ function toDrainStep(step: StopGuestsStep): DrainStep {
 }
 
 async function dispatchDrainMoves(
-  open: readonly GuestMove[],
-  leaving: DrainStepState,
+  activeMoves: readonly GuestMove[],
+  drain: DrainStepState,
 ): Promise<{ readonly done: true } | MoveDispatchResult> {
-  const { step, context } = leaving;
+  const { step, records, context } = drain;
   const { node } = step;
-  const [site] = await Promise.all([
+  const [observed] = await Promise.all([
     refreshClusterState(context),
     prefetchMigrationPreconditions(
-      leaving.next ?? listNextGuestsToMove(node, leaving, context),
+      drain.next ?? listNextGuestsToMove(node, (vmid) => records.hasFailed(vmid), context),
       context.getClusterState(),
-      leaving.opinions,
+      drain.preconditions,
     ),
   ]);
-  const { snapshot, guests, booted } = site;
-  assertNoGuestAbandonedByHa(site);
+  const { snapshot: cluster, guests, booted } = observed;
+  assertNoGuestAbandonedByHa(observed);
   await assertNoHaContainerStuckStopped(step, guests, context);
-  const left = await listGuestsBlockingDrain(step, site, context);
-  const behind = describePendingHaMaintenance(node, snapshot, context);
-  const moving = describeActiveHaMoves(node, site);
+  const remaining = await listGuestsBlockingDrain(step, observed, context);
+  const pendingMaintenance = describePendingHaMaintenance(node, cluster, context);
+  const haMoves = describeActiveHaMoves(node, observed);
   const stopped = await listGuestsStoppedMidMove(guests, context);
-  for (const guest of left) assertGuestStartedOnTarget(guest, leaving);
-  checkPendingShutdowns(left, leaving);
-  await recordGuestsStoppingWithNode(node, site, context);
-  if (left.length === 0 && open.length === 0 && stopped.length === 0 && behind === undefined && moving === undefined) {
-    const waking = (await detectStartingGuests(node, guests, context)) ?? (await describePendingHaContainerStart(node, site, context));
-    if (waking !== undefined) return { done: false, seen: waking, waiting: [], toSend: true, hasRoom: true };
-    // What comes next relies on how the node is now, and not on how it was before it went down.
+  for (const guest of remaining) assertGuestStartedOnTarget(guest, drain);
+  checkPendingShutdowns(remaining, drain);
+  await recordGuestsStoppingWithNode(node, observed, context);
+  if (
+    remaining.length === 0 &&
+    activeMoves.length === 0 &&
+    stopped.length === 0 &&
+    pendingMaintenance === undefined &&
+    haMoves === undefined
+  ) {
+    const starting =
+      (await detectStartingGuests(node, guests, context)) ?? (await describePendingHaContainerStart(node, observed, context));
+    if (starting !== undefined) return { done: false, seen: starting, waiting: [], hasIdleGuests: true, hasFreeSlot: true };
+    // The node has rebooted, and the following steps need its current state.
     if (booted.has(node)) await context.refreshClusterState();
     getFinalMoverResults(context).set(step.id, { yes: true, ...getHaGuestLocations(node, guests, context) });
     return { done: true };
   }
-  assertMaintenanceInTime(behind, snapshot, leaving);
-  if (behind !== undefined && hasHaMaintenanceEnded(node, snapshot.ha)) await repeatHaMaintenanceRequest(node, context);
-  if (context.stop.aborted) return { done: false, seen: formatRemainingGuests(node, left), waiting: left, toSend: false, hasRoom: false };
-  const managed = left.filter((guest) => guest.ha !== undefined && isHaInUse(snapshot));
-  assertNoHaGuestInErrorState(managed, node);
-  const ours = left.filter((guest) => !managed.includes(guest));
-  const carried = new Set([...open, ...stopped.map(({ guest }) => guest)].map(({ vmid }) => vmid));
-  // A lock passes, or the deadline does: somebody is at work on that guest.
-  const waiting = ours.filter(
-    (guest) => canOperateOnGuest(guest, leaving) && !leaving.goingDown.has(guest.vmid) && !carried.has(guest.vmid),
+  assertMaintenanceInTime(pendingMaintenance, cluster, drain);
+  if (pendingMaintenance !== undefined && hasHaMaintenanceEnded(node, cluster.ha)) await repeatHaMaintenanceRequest(node, context);
+  if (context.stop.aborted)
+    return { done: false, seen: formatRemainingGuests(node, remaining), waiting: remaining, hasIdleGuests: false, hasFreeSlot: false };
+  const haGuests = remaining.filter((guest) => guest.ha !== undefined && isHaInUse(cluster));
+  assertNoHaGuestInErrorState(haGuests, node);
+  const nonHaGuests = remaining.filter((guest) => !haGuests.includes(guest));
+  const busyVmids = new Set([...activeMoves, ...stopped.map(({ guest }) => guest)].map(({ vmid }) => vmid));
+  // A locked guest is in use by another task. It waits until the lock is released or the drain times out.
+  const waiting = nonHaGuests.filter(
+    (guest) => canOperateOnGuest(guest, drain) && !isShuttingDown(guest, drain) && !busyVmids.has(guest.vmid),
   );
-  // A guest that is down waits for no other.
-  for (const { guest, leg } of stopped) await continueOfflineMove(guest, leg, snapshot, leaving);
-  let room = countFreeMigrationSlots(node, open, snapshot, context.runtime.config.limits) - stopped.length;
-  // Those that make room go first, or there is none; while one of them is under way the others wait for it.
-  const givers = listReadyCapacityMoves(site, open, leaving);
-  for (const { guest, to } of givers) if (room > 0 && (await tryStartCapacityMove(guest, to, snapshot, leaving))) room--;
-  const held = givers.length > 0 || open.some((trip) => trip.from !== node && trip.to !== node);
-  for (const guest of held
-    ? []
-    : sortGuestsByMemoryDescending(waiting.filter((one) => mayEvacuateGuestYet(one, left, snapshot, context.runtime.config))))
-    if (room > 0 && (await tryEvacuateGuest(guest, waiting, snapshot, leaving))) room--;
-  leaving.next = limitToPrefetchBatch([...givers.map(({ guest }) => guest), ...sortGuestsByMemoryDescending(waiting)], context);
+  // Guests that are already down go first, regardless of the concurrency limit.
+  for (const { guest, phase } of stopped) await continueOfflineMove(guest, phase, cluster, drain);
+  let freeSlots = countFreeMigrationSlots(node, activeMoves, cluster, context.runtime.config.limits) - stopped.length;
+  // Moves that free capacity on other nodes go first, and the node's own guests wait until those have finished.
+  const capacityMoves = listReadyCapacityMoves(observed, activeMoves, drain);
+  for (const { guest, to } of capacityMoves) if (freeSlots > 0 && (await tryStartCapacityMove(guest, to, cluster, drain))) freeSlots--;
+  const waitsForCapacity = capacityMoves.length > 0 || activeMoves.some((move) => move.from !== node && move.to !== node);
+  const ready = waitsForCapacity ? [] : waiting.filter((guest) => mayEvacuateGuestYet(guest, remaining, cluster, context.runtime.config));
+  for (const guest of sortGuestsByMemoryDescending(ready))
+    if (freeSlots > 0 && (await tryEvacuateGuest(guest, waiting, cluster, drain))) freeSlots--;
+  drain.next = limitToPrefetchBatch([...capacityMoves.map(({ guest }) => guest), ...sortGuestsByMemoryDescending(waiting)], context);
   const seen = [
-    left.length === 0 && open.length === 0 && moving !== undefined ? moving : formatRemainingGuests(node, left),
-    ...left.flatMap((guest) =>
-      leaving.goingDown.has(guest.vmid) ? [`${formatGuestTitle(guest)} was asked to shut down and may do so yet`] : [],
+    remaining.length === 0 && activeMoves.length === 0 && haMoves !== undefined ? haMoves : formatRemainingGuests(node, remaining),
+    ...remaining.flatMap((guest) =>
+      isShuttingDown(guest, drain) ? [`${formatGuestTitle(guest)} was asked to shut down and may do so yet`] : [],
     ),
-    ...[...givers.map(({ guest }) => guest), ...left].flatMap(({ vmid }) => leaving.needed.get(vmid) ?? []),
-    ...(behind === undefined ? [] : [behind]),
+    ...[...capacityMoves.map(({ guest }) => guest), ...remaining].flatMap(({ vmid }) => records.get(vmid).blockingWork ?? []),
+    ...(pendingMaintenance === undefined ? [] : [pendingMaintenance]),
   ].join('; ');
-  await checkForStall(seen, left, guests, open, leaving);
+  await checkForStall(seen, remaining, guests, activeMoves, drain);
   return {
     done: false,
     seen,
-    waiting: left,
-    toSend: hasIdleGuest([...stopped.map(({ guest }) => guest), ...ours], context),
-    hasRoom: room > 0,
+    waiting: remaining,
+    hasIdleGuests: hasIdleGuest([...stopped.map(({ guest }) => guest), ...nonHaGuests], context),
+    hasFreeSlot: freeSlots > 0,
   };
 }
 
 /**
- * Between two moves is a safe point too: guests under way are followed to the end, and no other is sent off, whether a person wants the pause or
- * the run itself.
- * @throws PauseError, CancelRequestedError
+ * Pauses or stops in the middle of a drain, whether the administrator or the run itself asked for it. Active operations are followed to
+ * their end, and no further guest leaves.
+ *
+ * @throws PauseError, or the error for a stop request, once no operation is active.
  */
-async function finishMovesAndPause(wish: ControlRequest, open: readonly GuestMove[], leaving: DrainStepState): Promise<MoverRoundResult> {
-  const { step, context } = leaving;
-  const why = leaving.pause?.reason.what ?? `asked to ${wish}`;
-  if (open.length > 0) {
-    const titles = open.map((trip) => trip.title).join(', ');
-    await warnAboutPendingPause(titles, leaving);
+async function finishMovesAndPause(
+  request: ControlRequest,
+  activeMoves: readonly GuestMove[],
+  drain: DrainStepState,
+): Promise<MoverRoundResult> {
+  const { step, context } = drain;
+  const why = drain.pause?.reason.what ?? `asked to ${request}`;
+  if (activeMoves.length > 0) {
+    const titles = activeMoves.map((move) => move.title).join(', ');
+    await warnAboutPendingPause(titles, drain);
     return { done: false, seen: `${why}; waiting for ${titles}` };
   }
-  if (wish === 'stop') throw new CancelRequestedError(`asked to stop in ${step.id}`);
-  // A guest that was shut down on its way runs again first: a pause may last for days.
+  if (request === 'stop') throw new CancelRequestedError(`asked to stop in ${step.id}`);
+  // Guests that were stopped for a move are started first, because a pause may last for days.
   if (context.state().guests.some(causedGuestDowntime)) {
-    const { snapshot, guests } = await refreshClusterState(context);
-    const down = (await listGuestsStoppedMidMove(guests, context)).filter(({ guest }) => !leaving.lost.has(guest.vmid));
-    for (const { guest, leg } of down) await continueOfflineMove(guest, leg, snapshot, leaving);
+    const { snapshot: cluster, guests } = await refreshClusterState(context);
+    const down = (await listGuestsStoppedMidMove(guests, context)).filter(({ guest }) => !drain.records.get(guest.vmid).isLost);
+    for (const { guest, phase } of down) await continueOfflineMove(guest, phase, cluster, drain);
     if (down.length > 0)
       return { done: false, seen: `${why}; to run again first: ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}` };
   }
-  if (leaving.pause !== undefined) throw leaving.pause;
-  const others = await describeHaActivity(step.node, context);
-  throw createRequestedPause(`it stands in ${step.id}${others === undefined ? ', with nobody under way' : `; ${others}`}`);
+  if (drain.pause !== undefined) throw drain.pause;
+  const haActivity = await describeHaActivity(step.node, context);
+  throw createRequestedPause(`it stands in ${step.id}${haActivity === undefined ? ', with nobody under way' : `; ${haActivity}`}`);
 }
 
 /**
- * The HA manager may keep a container down on its way, whether the run is paused or not.
- * @returns nothing too where that is unknown: a pause waits for no answer
+ * Describes what the HA manager is still doing, because it may keep a container down while the run is paused.
+ *
+ * @returns `undefined` if it is idle or cannot be queried. A pause never waits for this answer.
  */
 async function describeHaActivity(node: string, context: RunContext): Promise<string | undefined> {
   if (!isHaInUse(context.getClusterState())) return undefined;
   try {
-    const site = await refreshClusterState(context);
-    return describeActiveHaMoves(node, site) ?? (await describePendingHaContainerStart(node, site, context));
+    const observed = await refreshClusterState(context);
+    return describeActiveHaMoves(node, observed) ?? (await describePendingHaContainerStart(node, observed, context));
   } catch (error) {
     if (isTransientError(error)) return undefined;
     throw error;
   }
 }
 
-/** A large guest may be under way for an hour, and no other leaves meanwhile. */
-async function warnAboutPendingPause(waitedFor: string, leaving: DrainStepState): Promise<void> {
-  if (leaving.pause === undefined || leaving.pauseTold) return;
-  leaving.pauseTold = true;
-  const { what, next } = leaving.pause.reason;
-  const told = `${what}; the run pauses once nobody is under way any more: ${waitedFor}`;
-  await leaving.context.record({ type: 'warned', subject: leaving.step.node, what: told, next });
+/** The user is told early, because a large guest can take an hour to move and the run only pauses after that. */
+async function warnAboutPendingPause(waitedFor: string, drain: DrainStepState): Promise<void> {
+  if (drain.pause === undefined || drain.hasWarnedOfPause) return;
+  drain.hasWarnedOfPause = true;
+  const { what, next } = drain.pause.reason;
+  const warning = `${what}; the run pauses once nobody is under way any more: ${waitedFor}`;
+  await drain.context.record({ type: 'warned', subject: drain.step.node, what: warning, next });
 }
 
-/** Told once. @throws PauseError when waiting is in vain */
+/**
+ * Warns once if no guest has moved for a while.
+ *
+ * @throws PauseError if an HA guest is stuck and waiting cannot help.
+ */
 async function checkForStall(
   seen: string,
-  left: readonly GuestFacts[],
+  remaining: readonly GuestFacts[],
   guests: readonly GuestFacts[],
-  open: readonly GuestMove[],
-  leaving: DrainStepState,
+  activeMoves: readonly GuestMove[],
+  drain: DrainStepState,
 ): Promise<void> {
-  const { step, context } = leaving;
+  const { step, context } = drain;
   const { clock } = context.runtime.ports;
-  const who = left.map((guest) => guest.vmid).join(',');
+  const vmids = remaining.map((guest) => guest.vmid).join(',');
   const now = clock.elapsed();
-  // Guests that are given more time to shut down were told already.
-  const isKnown = left.every(({ vmid }) => leaving.goingDown.has(vmid)) && left.length > 0;
-  if (who !== leaving.still.who || open.length > 0 || isKnown) leaving.still = { who, askedAtMs: now, told: false };
-  if (now - leaving.still.askedAtMs < stallTimeoutMs) return;
-  const { told } = leaving.still;
-  leaving.still = { ...leaving.still, askedAtMs: now, told: true };
+  // The user already knows about guests that were given extra time to shut down.
+  const areAllShuttingDown = remaining.every((guest) => isShuttingDown(guest, drain)) && remaining.length > 0;
+  if (vmids !== drain.stall.vmids || activeMoves.length > 0 || areAllShuttingDown)
+    drain.stall = { vmids, checkedAtMs: now, hasWarned: false };
+  if (now - drain.stall.checkedAtMs < stallTimeoutMs) return;
+  const { hasWarned } = drain.stall;
+  drain.stall = { ...drain.stall, checkedAtMs: now, hasWarned: true };
   await assertNoHaGuestStuckOnLock(step.node, guests, context);
-  await assertNoHaMoveKeepsFailing(step, left.filter(isRunningHaGuest), context);
-  if (told) return;
+  await assertNoHaMoveKeepsFailing(step, remaining.filter(isRunningHaGuest), context);
+  if (hasWarned) return;
   await context.record({
     type: 'warned',
     subject: step.node,
     what: `nothing has moved for ${stallTimeoutMs / 60_000} minutes: ${seen}`,
-    next: `${formatStallAdvice(left)}; the run waits until ${context.runtime.config.deadlines.drain} min have passed`,
+    next: `${formatStallAdvice(remaining)}; the run waits until ${context.runtime.config.deadlines.drain} min have passed`,
   });
+}
+
+function isShuttingDown({ vmid }: GuestFacts, { records }: DrainState): boolean {
+  return records.get(vmid).pendingShutdown !== undefined;
 }
 
 function isRunningHaGuest(guest: GuestFacts): boolean {
   return guest.ha !== undefined && needsEvacuation(guest);
 }
 
-/** @returns nothing where that is unknown */
+/** Explains why HA guests are still on the node. The list is empty if that cannot be read. */
 async function describeStuckHaGuests(step: DrainStep, context: RunContext): Promise<readonly string[]> {
   if (!isHaInUse(context.getClusterState())) return [];
   try {
@@ -326,54 +346,60 @@ async function describeStuckHaGuests(step: DrainStep, context: RunContext): Prom
   }
 }
 
-function formatStallAdvice(left: readonly GuestFacts[]): string {
-  const locked = left.find((guest) => guest.lock !== undefined);
+function formatStallAdvice(remaining: readonly GuestFacts[]): string {
+  const locked = remaining.find((guest) => guest.lock !== undefined);
   if (locked !== undefined)
     return `see which task works on ${formatGuestTitle(locked)}; when none does, on ${locked.node}: ${formatUnlockCommand(locked)}`;
-  const managed = left.filter((guest) => guest.ha !== undefined);
-  if (left.length > 0 && managed.length === 0) return 'look at these guests on their node';
-  const container = managed.find(({ kind }) => kind === 'lxc');
-  // The manager shuts a container down to move it, and never stops it hard (migrate of PVE::HA::Resources::PVECT). `pct stop` would tell it
-  // to leave the container down.
-  const deaf =
+  const haGuests = remaining.filter((guest) => guest.ha !== undefined);
+  if (remaining.length > 0 && haGuests.length === 0) return 'look at these guests on their node';
+  const container = haGuests.find(({ kind }) => kind === 'lxc');
+  // The HA manager shuts a container down to move it and never kills it (`migrate` in PVE::HA::Resources::PVECT). We suggest `lxc-stop`,
+  // because `pct stop` would tell the manager to keep the container stopped.
+  const killAdvice =
     container === undefined
       ? ''
       : `; if ${formatGuestTitle(container)} does not shut down, on ${container.node}: lxc-stop --kill --name ${container.vmid}`;
-  return `see why with: ha-manager status, and the log of pve-ha-crm on the HA master${deaf}`;
+  return `see why with: ha-manager status, and the log of pve-ha-crm on the HA master${killAdvice}`;
 }
 
-/** @throws PauseError when the manager has had its time */
-function assertMaintenanceInTime(behind: string | undefined, { ha }: ClusterState, { step, beganAtMs, context }: DrainStepState): void {
+/** @throws PauseError if the HA manager has not put the node into maintenance within `deadlines.maintenance`. */
+function assertMaintenanceInTime(
+  pendingMaintenance: string | undefined,
+  { ha }: ClusterState,
+  { step, beganAtMs, context }: DrainStepState,
+): void {
   const { config, ports } = context.runtime;
-  if (behind === undefined || ports.clock.elapsed() - beganAtMs < minutesToMs(config.deadlines.maintenance)) return;
+  if (pendingMaintenance === undefined || ports.clock.elapsed() - beganAtMs < minutesToMs(config.deadlines.maintenance)) return;
   const state = ha.known && ha.value.kind === 'used' ? ha.value.nodes[step.node]?.state : undefined;
   if (state === 'unknown' || state === 'fence')
     throw new PauseError('maintenance.deadline', {
       what: `${step.node} was lost while it was emptied`,
-      seen: behind,
+      seen: pendingMaintenance,
       next: `find out why, and bring it back; HA guests of it are started elsewhere meanwhile; then: proxroll resume`,
     });
-  throw new PauseError('maintenance.deadline', haMaintenanceOnHandler.onTimeout({ ...step, kind: 'maintenance-on' }, behind).reason);
+  throw new PauseError(
+    'maintenance.deadline',
+    haMaintenanceOnHandler.onTimeout({ ...step, kind: 'maintenance-on' }, pendingMaintenance).reason,
+  );
 }
 
-/** Asks about guests that will leave this node first, while another one still settles, or packages are fetched. */
+/** Prefetches the migration preconditions of the node's first guests while packages download or the previous node's guests return. */
 export async function prefetchDrainPreconditions(node: string, context: RunContext): Promise<void> {
   if (hasPrefetchedPreconditions(node, context)) return;
-  const first = listNextGuestsToMove(node, { failed: new Map() }, context);
+  const first = listNextGuestsToMove(node, () => false, context);
   await prefetchMigrationPreconditions(first, context.getClusterState(), createPreconditionCache(node, context));
 }
 
-function listNextGuestsToMove(node: string, { failed }: Pick<DrainStepState, 'failed'>, context: RunContext): readonly GuestFacts[] {
+function listNextGuestsToMove(node: string, hasFailed: (vmid: number) => boolean, context: RunContext): readonly GuestFacts[] {
   const seen = context.getClusterState().guests;
   const guests = seen.known ? seen.value : [];
-  const givers = listPendingCapacityMoves(node, guests, context.state(), failed).map(({ guest }) => guest);
+  const capacityGuests = listPendingCapacityMoves(node, guests, context.state(), hasFailed).map(({ guest }) => guest);
   return limitToPrefetchBatch(
-    [...givers, ...sortGuestsByMemoryDescending(guests.filter((guest) => guest.node === node && needsEvacuation(guest)))],
+    [...capacityGuests, ...sortGuestsByMemoryDescending(guests.filter((guest) => guest.node === node && needsEvacuation(guest)))],
     context,
   );
 }
 
-/** Asked about now, so that they need not wait for the answer later. */
 function limitToPrefetchBatch(guests: readonly GuestFacts[], context: RunContext): readonly GuestFacts[] {
   return guests.filter(({ lock }) => lock === undefined).slice(0, 2 * context.runtime.config.limits.moves_at_once);
 }

@@ -1,4 +1,6 @@
-/** HA maintenance of one node. The request is only queued; the state of the manager and of the node's LRM counts. */
+/**
+ * Turns a node's HA maintenance mode on and off. A request is only queued, so the result is read from the HA manager and the node's LRM.
+ */
 import { requestHaState, requestHaMaintenance } from '../../../clients/proxmox/ha-manager.ts';
 import { formatGuestTitle, needsEvacuation, getHaServiceId } from '../../../model/guests/guest.ts';
 import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
@@ -19,13 +21,13 @@ interface BeforeMaintenance {
 }
 
 export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMaintenance> = {
-  // The manager forgets where a service belongs when it moves it on from a node where it would not start, and when somebody takes it out of HA.
+  // We journal the node's services, because the HA manager forgets a service's home after a failed start or when it is removed from HA.
   remember: ({ node }, context) => {
     const { config } = context.runtime;
-    const snapshot = context.getClusterState();
-    const leaving = listActiveGuests(snapshot, node).filter((guest) => chooseEvacuationMethod(guest, snapshot, config) === 'ha-manager');
-    // After a pause the maintenance is asked for once more, and guests that left the first time are away already.
-    const away = listHaServices(snapshot).filter(({ maintenanceNode }) => maintenanceNode === node);
+    const cluster = context.getClusterState();
+    const leaving = listActiveGuests(cluster, node).filter((guest) => chooseEvacuationMethod(guest, cluster, config) === 'ha-manager');
+    // Maintenance is requested again after a pause, when the guests that left the first time are already on other nodes.
+    const away = listHaServices(cluster).filter(({ maintenanceNode }) => maintenanceNode === node);
     return Promise.resolve({ services: [...new Set([...leaving.map(getHaServiceId), ...away.map(({ sid }) => sid)])] });
   },
   run: async ({ node }, _remembered, context) => {
@@ -36,11 +38,11 @@ export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMainte
   },
   probe: async ({ node }, _remembered, context) => {
     const ha = await readHaStatus(context);
-    const seen = ha.nodes[node];
-    // Emptying the node begins while the order is in the manager's queue, and waits until the node is in maintenance.
-    const isQueued = seen !== undefined && getLastMaintenanceRequests(context).get(node)?.wanted === 'enable';
-    if (isQueued || seen?.maintenanceRequested === true || seen?.state === 'maintenance') return { yes: true };
-    return { yes: false, seen: seen === undefined ? `HA does not know ${node}` : `HA says ${node} is ${seen.state}, no request noted` };
+    const status = ha.nodes[node];
+    // A queued request is enough, because the drain step waits until the node is really in maintenance.
+    const isQueued = status !== undefined && getLastMaintenanceRequests(context).get(node)?.wanted === 'enable';
+    if (isQueued || status?.maintenanceRequested === true || status?.state === 'maintenance') return { yes: true };
+    return { yes: false, seen: status === undefined ? `HA does not know ${node}` : `HA says ${node} is ${status.state}, no request noted` };
   },
   pollMs: 500,
   onTimeout: pauseOnTimeout(
@@ -52,14 +54,14 @@ export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMainte
 
 export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   run: ({ node }, _remembered, context) => sendMaintenanceRequest(node, 'disable', context),
-  // Its services go back by themselves, and the step that brings guests home waits for them.
+  // The node's services move back by themselves, and the return step waits for them.
   probe: async ({ node }, _remembered, context) => {
-    // The manager may not have read the request for maintenance yet: only an end that comes after it counts.
+    // The HA manager may not have read the enable request yet, so its state only counts after we have queued the disable request.
     if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable')
       return { yes: false, seen: `the HA manager has not been told to end the maintenance of ${node}`, again: true };
-    const seen = (await readHaStatus(context)).nodes[node];
-    if (seen?.maintenanceRequested === true) return { yes: false, seen: `HA still has the request for maintenance of ${node}` };
-    if (context.state().loans.some((loan) => loan.kind === 'ha-maintenance' && loan.node === node))
+    const status = (await readHaStatus(context)).nodes[node];
+    if (status?.maintenanceRequested === true) return { yes: false, seen: `HA still has the request for maintenance of ${node}` };
+    if (context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node))
       await context.record({ type: 'loan.returned', loan: { kind: 'ha-maintenance', node } });
     return { yes: true } satisfies StepProbeResult;
   },
@@ -71,7 +73,7 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   ),
 };
 
-/** What this process has asked last, by node, and when on the clock's `elapsed`: commands to the manager wait in a queue, and are done in their order. */
+/** Holds this process's last request for each node, with its monotonic time. The HA manager processes requests in order from a queue. */
 const getLastMaintenanceRequests = createPerRunState(
   () => new Map<string, { readonly wanted: 'enable' | 'disable'; readonly atMs: number }>(),
 );
@@ -82,7 +84,7 @@ async function sendMaintenanceRequest(node: string, wanted: 'enable' | 'disable'
   getLastMaintenanceRequests(context).set(node, { wanted, atMs });
 }
 
-/** The HA manager has read its queue by then. */
+/** The HA manager has read its queue within this time. */
 const maintenanceRetryMs = 60_000;
 
 export async function repeatHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
@@ -90,32 +92,34 @@ export async function repeatHaMaintenanceRequest(node: string, context: RunConte
   if (context.runtime.ports.clock.elapsed() - atMs >= maintenanceRetryMs) await sendMaintenanceRequest(node, 'enable', context);
 }
 
-/** HA guests that are to be shut down are taken out of HA and shut down by the drain: the manager would stop them hard after a minute. */
+/**
+ * Sets HA guests with the policy `shutdown` to `ignored`, so that the drain shuts them down. The HA manager would kill them after a minute.
+ */
 async function releaseShutdownGuestsFromHa(node: string, context: RunContext): Promise<void> {
-  const { default: usual, by_tag: byTag, by_vmid: byVmid } = context.runtime.config.guests;
-  if (![usual, ...Object.values(byTag), ...Object.values(byVmid)].includes('shutdown')) return;
-  const { snapshot, guests } = await refreshClusterState(context);
+  const { default: defaultPolicy, by_tag: byTag, by_vmid: byVmid } = context.runtime.config.guests;
+  if (![defaultPolicy, ...Object.values(byTag), ...Object.values(byVmid)].includes('shutdown')) return;
+  const { snapshot: cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
     if (guest.node !== node || !needsEvacuation(guest) || guest.ha === undefined || guest.ha.requested !== 'started') continue;
-    if (chooseEvacuationMethod(guest, snapshot, context.runtime.config) !== 'ha-stop') continue;
+    if (chooseEvacuationMethod(guest, cluster, context.runtime.config) !== 'ha-stop') continue;
     const { vmid, kind } = guest;
     const { requested } = guest.ha;
-    const loan = { kind: 'ha-stopped', vmid, guest: kind, title: formatGuestTitle(guest), home: node, requested } as const;
-    await context.record({ type: 'loan.taken', loan });
+    const change = { kind: 'ha-stopped', vmid, guest: kind, title: formatGuestTitle(guest), home: node, requested } as const;
+    await context.record({ type: 'loan.taken', loan: change });
     await requestHaState(getLocalShell(context), getHaServiceId(guest), 'ignored');
   }
 }
 
-/** Notes where HA guests belong that the manager will move and not bring back. */
+/** Journals the home node of the HA guests that the HA manager will move away but not bring back. */
 async function recordGuestsWithoutFailback(node: string, context: RunContext): Promise<void> {
   const { config } = context.runtime;
   if (!config.return_guests || !listHaServices(context.getClusterState()).some(({ failback }) => failback === false)) return;
-  const { snapshot, guests } = await refreshClusterState(context);
+  const { snapshot: cluster, guests } = await refreshClusterState(context);
   for (const guest of guests) {
-    if (guest.node !== node || !needsEvacuation(guest) || chooseEvacuationMethod(guest, snapshot, config) !== 'ha-manager') continue;
+    if (guest.node !== node || !needsEvacuation(guest) || chooseEvacuationMethod(guest, cluster, config) !== 'ha-manager') continue;
     const { vmid, kind } = guest;
-    // A guest that did not get home from another node's turn keeps that home.
-    if (hasHaFailback(guest, snapshot) || findGuestTemporaryChange(vmid, context) !== undefined) continue;
+    // A guest that is still away from an earlier node's turn keeps its original home node.
+    if (hasHaFailback(guest, cluster) || findGuestTemporaryChange(vmid, context) !== undefined) continue;
     await context.record({ type: 'loan.taken', loan: { kind: 'ha-moved', vmid, guest: kind, title: formatGuestTitle(guest), home: node } });
   }
 }

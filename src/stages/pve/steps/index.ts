@@ -27,7 +27,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   'protect-off': unsetCephNooutHandler,
   'guard-on': rebootGuardOnHandler,
   'guard-off': rebootGuardOffHandler,
-  // If the node has booted since the look after which it was emptied, it is looked at again.
+  // The boot ID from the last cluster observation lets the upgrade detect that the node has rebooted since it was drained.
   upgrade: createAptUpgradeHandler(
     (node, context) => Promise.resolve(getNodeBootId(context.getClusterState(), node)),
     (context) => context.prefetchClusterState(),
@@ -40,7 +40,7 @@ export const pveStepHandlers: NodeStepHandlers = {
   return: returnGuestsHandler,
 };
 
-/** The look at everything after a wave begins as soon as its last job is done. */
+/** Starts observing the cluster as soon as the last job of a wave is done, because the next step needs a fresh state. */
 function prefetchStateAfterLastJob({ id, kind }: Step, context: RunContext): void {
   if ([...context.state().steps.values()].every(({ step, status }) => step.kind !== kind || step.id === id || status === 'done'))
     context.prefetchClusterState();

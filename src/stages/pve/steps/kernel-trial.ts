@@ -1,6 +1,6 @@
 /**
- * A new kernel boots once, with the running one as the default, and becomes the default when its node is back to normal. A node that is switched
- * off and on in between boots the old kernel.
+ * Tries a new kernel for one boot while the running kernel stays the default. The new kernel only becomes the default once the node is
+ * healthy again, so a power cycle before then boots the old one.
  */
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { kernelPinsQuery, runningKernelQuery, type KernelPins } from '../../../clients/linux/kernel.ts';
@@ -22,8 +22,8 @@ export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = 
     else await endTrial(node, context);
   },
   probe: async ({ node, trial }, _remembered, context) => {
-    const loan = findKernelTrial(node, context);
-    if (!isTrialEnabled(context) && loan === undefined) return { yes: true, detail: 'new_kernel: boot' };
+    const change = findKernelTrial(node, context);
+    if (!isTrialEnabled(context) && change === undefined) return { yes: true, detail: 'new_kernel: boot' };
     if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
       return { yes: true, detail: `${trial.kernel} once, then ${trial.before}` };
     return { yes: false, seen: `the boot loader of ${node} does not have kernel ${trial.kernel} for one boot`, again: true };
@@ -40,19 +40,19 @@ export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = 
 
 export const keepKernelHandler: StepHandler<KeepKernelStep> = {
   run: async ({ node }, _remembered, context) => {
-    const loan = findKernelTrial(node, context);
-    if (loan === undefined) return;
+    const change = findKernelTrial(node, context);
+    if (change === undefined) return;
     const { bootId, running } = await runQueries(getHostShell(context, node), { bootId: bootIdQuery, running: runningKernelQuery });
     if (!bootId.known) throw new UnreadableStateError(bootId.why);
     if (!running.known) throw new UnreadableStateError(running.why);
-    const hasPassed = running.value === loan.kernel && context.state().steps.get(buildNodeStepId(node, 'rejoin'))?.status === 'done';
-    if (bootId.value !== loan.bootId && !hasPassed) throw buildUnverifiedKernelPause(loan, running.value);
+    const hasPassed = running.value === change.kernel && context.state().steps.get(buildNodeStepId(node, 'rejoin'))?.status === 'done';
+    if (bootId.value !== change.bootId && !hasPassed) throw buildUnverifiedKernelPause(change, running.value);
     await endTrial(node, context);
   },
   probe: ({ node }, _remembered, context) => {
-    const loan = findKernelTrial(node, context);
-    if (loan === undefined) return Promise.resolve({ yes: true });
-    return Promise.resolve({ yes: false, seen: `${loan.before} is still the default of ${node}`, again: true });
+    const change = findKernelTrial(node, context);
+    if (change === undefined) return Promise.resolve({ yes: true });
+    return Promise.resolve({ yes: false, seen: `${change.before} is still the default of ${node}`, again: true });
   },
   onTimeout: pauseOnTimeout(
     'trial.failed',
@@ -61,12 +61,12 @@ export const keepKernelHandler: StepHandler<KeepKernelStep> = {
   ),
 };
 
-/** A power cut uses up what was set for one boot. @throws PauseError, what asking the node throws */
+/** Sets the one-time boot entry again if it is gone, for example because a power failure has used it up. */
 export async function renewKernelTrial(node: string, trial: KernelTrial, bootId: string, context: RunContext): Promise<void> {
   if (isTrialEnabled(context) && !(await isTrialArmed(node, trial, context))) await beginTrial(node, trial, bootId, context);
 }
 
-/** The pause for a node that was to try a kernel and came up with the old one. */
+/** Builds the pause for a node that should have tried a new kernel but booted the old one. */
 export function buildOldKernelPause(node: string, running: string, { kernel }: KernelTrial): PauseError {
   return new PauseError('reboot.old-kernel', {
     what: `${node} came back on the kernel before`,
@@ -80,22 +80,22 @@ function isTrialEnabled(context: RunContext): boolean {
 }
 
 export function findKernelTrial(node: string, context: RunContext): KernelTrialChange | undefined {
-  return context.state().loans.find((loan): loan is KernelTrialChange => loan.kind === 'kernel-trial' && loan.node === node);
+  return context.state().loans.find((change): change is KernelTrialChange => change.kind === 'kernel-trial' && change.node === node);
 }
 
 async function isTrialArmed(node: string, trial: KernelTrial, context: RunContext): Promise<boolean> {
-  const on = getHostShell(context, node);
+  const shell = getHostShell(context, node);
   return (
     findKernelTrial(node, context) !== undefined &&
-    isTrialPin(await runQuery(on, kernelPinsQuery), trial) &&
-    (await isKernelTrialArmed(on, trial))
+    isTrialPin(await runQuery(shell, kernelPinsQuery), trial) &&
+    (await isKernelTrialArmed(shell, trial))
   );
 }
 
 async function beginTrial(node: string, trial: KernelTrial, bootId: string, context: RunContext): Promise<void> {
-  const on = getHostShell(context, node);
+  const shell = getHostShell(context, node);
   if (findKernelTrial(node, context) === undefined) {
-    const { pinned, pinnedForNextBoot } = await runQuery(on, kernelPinsQuery);
+    const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
     if (pinned !== undefined || pinnedForNextBoot !== undefined)
       throw new PauseError('trial.failed', {
         what: `somebody has pinned a kernel on ${node} meanwhile, so ${trial.kernel} cannot be tried once`,
@@ -104,37 +104,37 @@ async function beginTrial(node: string, trial: KernelTrial, bootId: string, cont
       });
     await context.record({ type: 'loan.taken', loan: { kind: 'kernel-trial', node, bootId, ...trial } });
   }
-  await armKernelTrial(on, trial);
+  await armKernelTrial(shell, trial);
 }
 
-/** Makes the newest kernel the default again, unless somebody else has pinned one meanwhile. */
+/** Makes the newest kernel the default again, unless someone else has pinned a kernel in the meantime. */
 async function endTrial(node: string, context: RunContext): Promise<void> {
-  const loan = findKernelTrial(node, context);
-  if (loan === undefined) return;
-  const on = getHostShell(context, node);
-  await clearOneShotBootEntry(on, loan.by);
-  const pins = await runQuery(on, kernelPinsQuery);
+  const change = findKernelTrial(node, context);
+  if (change === undefined) return;
+  const shell = getHostShell(context, node);
+  await clearOneShotBootEntry(shell, change.by);
+  const pins = await runQuery(shell, kernelPinsQuery);
   const { pinned, pinnedForNextBoot } = pins;
-  if (isTrialPin(pins, loan) || (pinned === undefined && pinnedForNextBoot === undefined)) await unpinKernel(on, loan.by);
+  if (isTrialPin(pins, change) || (pinned === undefined && pinnedForNextBoot === undefined)) await unpinKernel(shell, change.by);
   else
     await context.record({
       type: 'warned',
       subject: node,
       what: `${node} does not boot its newest kernel: ${pinnedForNextBoot ?? pinned ?? ''} was pinned by somebody else meanwhile, and stays so`,
-      next: formatRevertCommand(loan),
+      next: formatRevertCommand(change),
     });
-  await context.record({ type: 'loan.returned', loan });
+  await context.record({ type: 'loan.returned', loan: change });
 }
 
 function isTrialPin({ pinned, pinnedForNextBoot }: KernelPins, { before }: KernelTrial): boolean {
   return pinned === before && pinnedForNextBoot === undefined;
 }
 
-function buildUnverifiedKernelPause(loan: KernelTrialChange, running: string): PauseError {
-  const { node, kernel, before } = loan;
+function buildUnverifiedKernelPause(change: KernelTrialChange, running: string): PauseError {
+  const { node, kernel, before } = change;
   const [seen, next] =
     running === kernel
-      ? [`${kernel} runs, but the node has not passed its gates`, `when ${kernel} is to be the default: ${formatRevertCommand(loan)}`]
+      ? [`${kernel} runs, but the node has not passed its gates`, `when ${kernel} is to be the default: ${formatRevertCommand(change)}`]
       : [`it runs ${running}: ${kernel} has not come up, or the power was cut since`, formatFailedBootAdvice(node, kernel, running)];
   return new PauseError('reboot.old-kernel', { what: `${before} stays the default of ${node}`, seen, next });
 }

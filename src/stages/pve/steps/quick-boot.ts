@@ -1,4 +1,4 @@
-/** A quick boot, from loading the next kernel to what the node has earned by it. */
+/** Prepares and cancels quick boots (kexec), and tracks whether each node is eligible for them. */
 import { CommandFailedError, runOrThrow, UnparsableOutputError, type HostShell } from '../../../clients/core/command.ts';
 import { bootIdQuery } from '../../../clients/linux/host.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -19,21 +19,25 @@ import {
   wasBootedByKexecQuery,
 } from '../clients/boot/kexec.ts';
 
-/** @returns false when the node must boot normally, which is told @throws ShellError */
+/**
+ * Loads the next kernel for a quick boot, and warns if kexec rejects it.
+ *
+ * @returns `false` if the node must reboot normally.
+ */
 export async function loadKexecKernel(
   { node, trial }: RebootStep,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   bootId: string,
   context: RunContext,
 ): Promise<boolean> {
-  const { kernel } = getHostFacts(snapshot, node);
+  const { kernel } = getHostFacts(cluster, node);
   if (!kernel.known) return false;
-  const on = getHostShell(context, node);
+  const shell = getHostShell(context, node);
   const next = trial?.kernel ?? kernel.value.expected;
   try {
     await runKexec(
-      on,
-      buildKexecLoadCommand(next, await readKernelCommandLine(on, next, kernel.value.loader), await runQuery(on, panicDelayQuery)),
+      shell,
+      buildKexecLoadCommand(next, await readKernelCommandLine(shell, next, kernel.value.loader), await runQuery(shell, panicDelayQuery)),
     );
   } catch (error) {
     if (!(error instanceof CommandFailedError || error instanceof UnparsableOutputError)) throw error;
@@ -46,39 +50,39 @@ export async function loadKexecKernel(
     return false;
   }
   if (!(await recordQuickBootAttempt(context.runtime.ports.store, node, bootId))) return false;
-  // The loader was told to take the new kernel once, and would do so after a power cut.
-  if (trial !== undefined) await clearOneShotBootEntry(on, trial.by);
+  // The boot loader's one-time entry for the new kernel is removed, because it would otherwise be used after a power failure.
+  if (trial !== undefined) await clearOneShotBootEntry(shell, trial.by);
   return true;
 }
 
 /**
- * For a quick boot that is not carried out, before or instead of a normal one: a loaded kernel would be started all the same, and what was noted
- * would count as a quick boot that has failed. @throws CommandFailedError, UnparsableOutputError, ShellError
+ * Cancels a prepared quick boot. Otherwise even a normal reboot would start the loaded kernel, and the recorded attempt would count as a
+ * failed quick boot.
  */
 export async function unloadKexecKernel(node: string, context: RunContext): Promise<void> {
-  const on = getHostShell(context, node);
+  const shell = getHostShell(context, node);
   const { store } = context.runtime.ports;
-  if ((await readQuickBootHistory(store, node, await runQuery(on, bootIdQuery))) === 'earned') await allowQuickBoots(store, node);
-  if (await runQuery(on, isKexecLoadedQuery)) await runKexec(on, kexecUnloadCommand);
+  if ((await readQuickBootHistory(store, node, await runQuery(shell, bootIdQuery))) === 'earned') await allowQuickBoots(store, node);
+  if (await runQuery(shell, isKexecLoadedQuery)) await runKexec(shell, kexecUnloadCommand);
 }
 
-/** On the node that runs proxroll, the sandbox of the service forbids the system calls of kexec. */
-async function runKexec(on: HostShell, command: ShellCommand): Promise<void> {
-  await runOrThrow(on, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
+/** On the node that runs proxroll, the service's sandbox forbids the kexec system calls. */
+async function runKexec(shell: HostShell, command: ShellCommand): Promise<void> {
+  await runOrThrow(shell, { ...command, argv: wrapToRunOutsideSandbox(command.argv, command.deadlineMs / 1000) });
 }
 
-/** When a node is healthy after its reboot it has earned quick boots, unless that should have been one and was not. */
+/** Makes a node eligible for quick boots once it is healthy after a reboot, unless that reboot was a quick boot that failed. */
 export async function updateQuickBootEligibility(node: string, context: RunContext): Promise<void> {
   const wanted = getConfiguredRebootMethod(node, context.runtime.config);
   const reboot = context.state().steps.get(buildNodeStepId(node, 'reboot'));
   if ((wanted !== 'auto' && wanted !== 'quick') || reboot?.status !== 'done' || reboot.step.kind !== 'reboot' || reboot.step.by === 'soft')
     return;
   const { store } = context.runtime.ports;
-  const on = getHostShell(context, node);
-  const before = await readQuickBootHistory(store, node, await runQuery(on, bootIdQuery));
+  const shell = getHostShell(context, node);
+  const before = await readQuickBootHistory(store, node, await runQuery(shell, bootIdQuery));
   if (before === 'not yet') await allowQuickBoots(store, node);
   if (before !== 'lost' || reboot.step.by !== 'quick') return;
-  if (await runQuery(on, wasBootedByKexecQuery)) return allowQuickBoots(store, node);
+  if (await runQuery(shell, wasBootedByKexecQuery)) return allowQuickBoots(store, node);
   const what = `${node} was not healthy after its quick boot, and boots normally from now on`;
   if (context.state().warnings.some((warning) => warning.what === what)) return;
   await context.record({
@@ -89,7 +93,7 @@ export async function updateQuickBootEligibility(node: string, context: RunConte
   });
 }
 
-/** What to do when something is missing after a quick boot: it has reset no hardware. */
+/** Returns advice for a node that has not recovered from a quick boot, which does not reset any hardware. */
 export function findQuickBootRecoveryAdvice(node: string, { state }: RunContext): string | undefined {
   const reboot = state().steps.get(buildNodeStepId(node, 'reboot'));
   if (reboot?.step.kind !== 'reboot' || reboot.step.by !== 'quick') return undefined;

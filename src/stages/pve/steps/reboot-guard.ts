@@ -1,4 +1,6 @@
-/** Timers on other nodes that raise an alarm if the node proxroll runs on does not come back from its reboot. They are removed as soon as it is back. */
+/**
+ * Sets timers on peer nodes that raise an alert if the node running proxroll does not come back from its reboot, and removes them after.
+ */
 import { CommandFailedError } from '../../../clients/core/command.ts';
 import { writeGuardNotifications, startRebootGuard, removeGuardNotifications } from '../clients/reboot-guard.ts';
 import { runQuery } from '../../../clients/core/query.ts';
@@ -15,20 +17,23 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
   run: async ({ node, peers }, _remembered, context) => {
     const { run, loans } = context.state();
     const { config, buildRebootAlert: notBack } = context.runtime;
-    // Later than the run itself would pause.
+    // The timer fires only after the run itself would have paused.
     const afterS = (config.deadlines.reboot + config.deadlines.rejoin) * 60;
     for (const peer of peers) {
       if (await hasGuardTimer(peer, context)) continue;
       const messages = notBack?.(context.state(), peer, afterS * 1000);
-      const told = messages === undefined ? {} : { told: true as const };
-      await context.record({ type: 'loan.taken', loan: { kind: 'guard', node: peer, awaited: node, unit: guardUnitName(run), ...told } });
+      const messageFlag = messages === undefined ? {} : { told: true as const };
+      await context.record({
+        type: 'loan.taken',
+        loan: { kind: 'guard', node: peer, awaited: node, unit: guardUnitName(run), ...messageFlag },
+      });
       if (messages !== undefined) await storeAlertMessages(peer, messages, context);
       await startRebootGuard(getHostShell(context, peer), {
         run,
         node,
         afterS,
-        haMaintenance: loans.some((loan) => loan.kind === 'ha-maintenance' && loan.node === node),
-        noout: loans.some((loan) => loan.kind === 'noout' && loan.node === node),
+        haMaintenance: loans.some((change) => change.kind === 'ha-maintenance' && change.node === node),
+        noout: loans.some((change) => change.kind === 'noout' && change.node === node),
       });
     }
   },
@@ -49,11 +54,11 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
 
 export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
   run: async (_step, _remembered, context) => {
-    // A peer that does not answer must not keep the others from being told.
+    // One unreachable peer must not prevent the timers on the other peers from being removed.
     const errors: unknown[] = [];
-    for (const loan of listGuards(context)) {
+    for (const change of listGuards(context)) {
       try {
-        await removeGuard(loan, context);
+        await removeGuard(change, context);
       } catch (error) {
         errors.push(error);
       }
@@ -63,7 +68,9 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
   probe: (_step, _remembered, context) => {
     const left = listGuards(context);
     return Promise.resolve(
-      left.length === 0 ? { yes: true } : { yes: false, seen: `still waiting: ${left.map((loan) => loan.node).join(', ')}`, again: true },
+      left.length === 0
+        ? { yes: true }
+        : { yes: false, seen: `still waiting: ${left.map((change) => change.node).join(', ')}`, again: true },
     );
   },
   pollMs: 2000,
@@ -74,15 +81,15 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
   ),
 };
 
-async function removeGuard(loan: GuardChange, context: RunContext): Promise<void> {
-  const on = getHostShell(context, loan.node);
-  await stopUnit(on, `${loan.unit}.timer`);
-  // Receivers may have been removed from the configuration since, and early journals do not say whether there were any.
-  if (loan.told === true || context.runtime.buildRebootAlert !== undefined) await removeGuardNotifications(on, context.state().run);
-  await context.record({ type: 'loan.returned', loan });
+async function removeGuard(change: GuardChange, context: RunContext): Promise<void> {
+  const shell = getHostShell(context, change.node);
+  await stopUnit(shell, `${change.unit}.timer`);
+  // Both are checked because receivers may have been removed from the configuration since, and old journals do not have the flag.
+  if (change.told === true || context.runtime.buildRebootAlert !== undefined) await removeGuardNotifications(shell, context.state().run);
+  await context.record({ type: 'loan.returned', loan: change });
 }
 
-/** Without the messages the timer is still set. What the command printed may be a secret, so it is not told. */
+/** The timer is still set if this fails. The command's output is not reported, because it may contain a secret. */
 async function storeAlertMessages(peer: string, messages: string, context: RunContext): Promise<void> {
   try {
     await writeGuardNotifications(getHostShell(context, peer), context.state().run, messages);
@@ -98,7 +105,7 @@ async function storeAlertMessages(peer: string, messages: string, context: RunCo
 }
 
 function listGuards(context: RunContext): readonly GuardChange[] {
-  return context.state().loans.filter((loan): loan is GuardChange => loan.kind === 'guard');
+  return context.state().loans.filter((change): change is GuardChange => change.kind === 'guard');
 }
 
 async function hasGuardTimer(peer: string, context: RunContext): Promise<boolean> {

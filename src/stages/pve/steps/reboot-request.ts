@@ -1,4 +1,4 @@
-/** The order to reboot, and whether a node follows it. */
+/** Asks a node to reboot and checks that it really shuts down. */
 import { runQueries } from '../../../clients/core/query.ts';
 import { scheduleReboot as orderReboot, isShuttingDownQuery, unitLogQuery, unitStateQuery } from '../../../clients/linux/systemd.ts';
 import { rebootUnitName } from '../../../clients/linux/unit-names.ts';
@@ -10,10 +10,10 @@ import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts'
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { unloadKexecKernel } from './quick-boot.ts';
 
-/** If the answer is lost the order may have arrived: it is neither repeated nor taken for refused. */
+/** Asks the node to reboot. If the reply is lost, the request may still have arrived, so it is checked instead of being repeated. */
 export async function requestNodeReboot(node: string, by: FastRebootMethod | undefined, context: RunContext): Promise<void> {
-  // Taken before the order: a boot after it has a shorter uptime than the time since.
-  const asked = createPendingReboot(context);
+  // The time is taken before the request, so that the uptime of any later boot is shorter than the time that has passed since.
+  const pending = createPendingReboot(context);
   try {
     await orderReboot(getHostShell(context, node), context.state().run, by);
   } catch (error) {
@@ -21,10 +21,10 @@ export async function requestNodeReboot(node: string, by: FastRebootMethod | und
     const { stopping, isOver } = await readRebootRequestState(node, context);
     if (isOver && !stopping) throw error;
   }
-  getPendingReboots(context).set(node, asked);
+  getPendingReboots(context).set(node, pending);
 }
 
-/** @returns whether the node is shutting down, and whether nothing is left of the order; what is unknown is neither */
+/** Reads whether the node is shutting down and whether the request's units have ended. A unit in an unknown state has not ended. */
 async function readRebootRequestState(
   node: string,
   context: RunContext,
@@ -41,46 +41,51 @@ async function readRebootRequestState(
   return { stopping: stopping.value, isOver, log: log.known ? log.value.trim().split('\n').join('; ') : '' };
 }
 
-/** Half a second for the order, and five for programs that ask logind for a delay, unless somebody has set more. */
+/** The request takes half a second. Programs can delay a shutdown through logind by five seconds, or more if that is configured. */
 const shutdownStartTimeoutMs = 60_000;
-/** Asking costs a round trip. */
+/** The request is only checked this often, because each check costs a round trip. */
 const requestPollIntervalMs = 10_000;
 const requestLogLines = 3;
 
 interface PendingReboot {
-  /** When it was asked to reboot, or when a new process first saw it up; on the clock's `elapsed`. */
+  /** This is the monotonic time of the request, or the time when a new process first saw the node still running. */
   readonly sinceMs: number;
-  askedMs: number;
+  checkedAtMs: number;
 }
 
 const getPendingReboots = createPerRunState(() => new Map<string, PendingReboot>());
 
-function createPendingReboot({ runtime: site }: RunContext): PendingReboot {
-  const now = site.ports.clock.elapsed();
-  return { sinceMs: now, askedMs: now };
-}
-
-/** By elapsed time, not by the wall clock: clocks are set while machines boot. @param upS since its programs started */
-export function wasUpBeforeRebootRequest(node: string, upS: number, context: RunContext): boolean {
-  const still = getPendingReboots(context).get(node);
-  return still !== undefined && upS * 1000 > context.runtime.ports.clock.elapsed() - still.sinceMs;
+function createPendingReboot({ runtime: observed }: RunContext): PendingReboot {
+  const now = observed.ports.clock.elapsed();
+  return { sinceMs: now, checkedAtMs: now };
 }
 
 /**
- * Since systemd 257 logind refuses a reboot also to root while a program blocks it, as apt does while it installs.
- * @throws PauseError when the order is over and the node does not shut down
+ * Compares the uptime with monotonic time, because the wall clock is often adjusted during a boot.
+ *
+ * @param uptimeS The time since the node's userspace started.
+ */
+export function wasUpBeforeRebootRequest(node: string, uptimeS: number, context: RunContext): boolean {
+  const pending = getPendingReboots(context).get(node);
+  return pending !== undefined && uptimeS * 1000 > context.runtime.ports.clock.elapsed() - pending.sinceMs;
+}
+
+/**
+ * Detects a refused reboot. Since systemd 257, logind refuses even root while a program holds an inhibitor, as apt does when installing.
+ *
+ * @throws PauseError if the request has ended and the node is not shutting down.
  */
 export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'], context: RunContext): Promise<void> {
   const now = context.runtime.ports.clock.elapsed();
   const nodes = getPendingReboots(context);
-  const still = nodes.get(node) ?? createPendingReboot(context);
-  nodes.set(node, still);
-  if (now - still.sinceMs < shutdownStartTimeoutMs || now - still.askedMs < requestPollIntervalMs) return;
-  still.askedMs = now;
+  const pending = nodes.get(node) ?? createPendingReboot(context);
+  nodes.set(node, pending);
+  if (now - pending.sinceMs < shutdownStartTimeoutMs || now - pending.checkedAtMs < requestPollIntervalMs) return;
+  pending.checkedAtMs = now;
   const { stopping, isOver, log } = await readRebootRequestState(node, context);
   if (stopping || !isOver) return;
   if (by === 'quick') await unloadKexecKernel(node, context);
-  // After a resume it gets the time again.
+  // The timeout starts again after a resume.
   nodes.delete(node);
   throw new PauseError('reboot.refused', {
     what: `${node} was asked to reboot and does not shut down`,

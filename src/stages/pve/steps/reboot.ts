@@ -1,6 +1,6 @@
 /**
- * Reboots one node after the last checks. Only a new boot id is a reboot, and one more soft reboot that systemd has counted a soft one: a node that was
- * asked may answer for minutes (measured).
+ * Reboots a node after the final safety checks. A node may keep responding for minutes after the request (measured), so only a new boot ID
+ * proves a reboot, and only systemd's soft reboot counter proves a soft reboot.
  */
 import { activeTasksQuery } from '../clients/tasks.ts';
 import { bootIdQuery, holdFilesQuery, isSameKernelBoot, kernelBootIdQuery, nodeUptimeQuery } from '../../../clients/linux/host.ts';
@@ -38,14 +38,14 @@ import { assertNodeIsShuttingDown, requestNodeReboot, wasUpBeforeRebootRequest }
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
 import { recordGuestsStoppingWithNode, filterRunningGuests } from '../migration/remaining-guests.ts';
 
-/** Also how the node was (`PreRebootSummary`), for people; missing in a step that an older release began. */
+/** The other keys hold the node's `NodeCondition` for reports. They are missing if an older release started the step. */
 interface BeforeReboot {
   readonly [key: string]: string;
   readonly bootId: string;
 }
 
 export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
-  // After a crash it is the only way to tell our reboot from an older one.
+  // After a crash, the journaled boot ID is the only way to tell whether our reboot has happened.
   remember: async ({ id, node }, context) => {
     const { bootId } = preRebootStateCache.put(id, await readPreRebootState(node, context), context);
     const seen = context.getClusterState();
@@ -53,7 +53,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const storages = mapQueryResult(seen.storages, (all) => all.filter((storage) => storage.node === node));
     return { bootId, ...(host.answered ? buildPreRebootSummary(host.facts, storages) : {}) };
   },
-  // Quorum, Ceph and whether the node will boot again need the whole cluster: `assertSafeToReboot` checks them right before the order.
+  // Quorum, Ceph and bootability need the full cluster state, so `assertSafeToReboot` checks them right before the request.
   dependencies: ({ node }, _before, context) => {
     const seen = context.getClusterState();
     const guests = listActiveGuests(seen, node).filter((guest) => chooseEvacuationMethod(guest, seen, context.runtime.config) === 'leave');
@@ -61,41 +61,41 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   },
   run: async (step, { bootId }, context) => {
     const { id, node, trial, by } = step;
-    let last = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
-    // An order from before this process may be under way: while the node shuts down systemd refuses another.
-    if (hasRestarted(by, bootId, last.bootId) || last.stopping) return;
+    let state = await preRebootStateCache.takeOrQuery(id, context, () => readPreRebootState(node, context));
+    // An earlier process may already have requested the reboot, and systemd refuses a second request during a shutdown.
+    if (hasRestarted(by, bootId, state.bootId) || state.stopping) return;
     if (trial !== undefined) await renewKernelTrial(node, trial, bootId, context);
-    let snapshot = await assertSafeToReboot(node, context);
-    // A guest that is just being started, or is on its way here, has no process yet.
-    if (!last.isQuiet) {
+    let cluster = await assertSafeToReboot(node, context);
+    // A guest that is starting or migrating to this node has no process yet, so we observe the whole cluster again.
+    if (!state.isQuiet) {
       await context.refreshClusterState();
-      snapshot = await assertSafeToReboot(node, context);
+      cluster = await assertSafeToReboot(node, context);
     }
-    const way = await prepareFastReboot(step, snapshot, last.bootId, context);
+    const method = await prepareFastReboot(step, cluster, state.bootId, context);
     try {
-      // An earlier order may have been carried out meanwhile, and a guest that was started since goes down with the node.
-      if (!last.isQuiet || context.runtime.ports.clock.elapsed() - last.atMs > maxCachedResultAgeMs)
-        last = await readPreRebootState(node, context);
-      if (hasRestarted(by, bootId, last.bootId)) return;
-      assertMachineNotOnHold(node, last.hold, context);
-      await assertNodeEmpty(node, snapshot, last.processes, context);
+      // An earlier request may have taken effect in the meantime, or someone may have started a guest that the reboot would stop.
+      if (!state.isQuiet || context.runtime.ports.clock.elapsed() - state.atMs > maxCachedResultAgeMs)
+        state = await readPreRebootState(node, context);
+      if (hasRestarted(by, bootId, state.bootId)) return;
+      assertMachineNotOnHold(node, state.hold, context);
+      await assertNodeEmpty(node, cluster, state.processes, context);
     } catch (error) {
-      if (way === 'quick') await unloadKexecKernel(node, context);
+      if (method === 'quick') await unloadKexecKernel(node, context);
       throw error;
     }
-    await requestNodeReboot(node, way, context);
+    await requestNodeReboot(node, method, context);
     await context.runtime.ports.shell.disconnect(context.hosts.get(node));
   },
-  // Rejects while the node is down, and is asked again until the deadline.
+  // This rejects while the node is down, and the engine retries it until the deadline.
   probe: async ({ node, expectedKernel, by }, { bootId }, context) => {
-    const on = getHostShell(context, node);
-    const boot = await runQuery(on, kernelBootIdQuery);
-    const now = by === 'soft' && isSameKernelBoot(boot, bootId) ? await runQuery(on, bootIdQuery) : boot;
+    const shell = getHostShell(context, node);
+    const boot = await runQuery(shell, kernelBootIdQuery);
+    const now = by === 'soft' && isSameKernelBoot(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
     if (!hasRestarted(by, bootId, now)) {
       await assertNodeIsShuttingDown(node, by, context);
       return { yes: false, seen: `${node} still answers from the boot before` };
     }
-    const { upFor, kernel } = await runQueries(on, { upFor: nodeUptimeQuery, kernel: runningKernelQuery });
+    const { upFor, kernel } = await runQueries(shell, { upFor: nodeUptimeQuery, kernel: runningKernelQuery });
     if (!upFor.known || !kernel.known) throw new UnreadableStateError(getFirstFailureReason([upFor, kernel]));
     const running = kernel.value;
     if (wasUpBeforeRebootRequest(node, upFor.value.programsS, context))
@@ -107,11 +107,11 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       await warnAboutSurvivingProcesses(node, upFor.value.programsS, context);
       return { yes: true, kernel: running, detail: `soft reboot, kernel ${running} goes on` };
     }
-    const tried = findKernelTrial(node, context);
-    if (tried !== undefined && running === tried.before) throw buildOldKernelPause(node, running, tried);
+    const trial = findKernelTrial(node, context);
+    if (trial !== undefined && running === trial.before) throw buildOldKernelPause(node, running, trial);
     if (expectedKernel !== undefined && running !== expectedKernel) {
-      // As a person does whose new kernel does not boot; one that was pinned before the order would have been expected.
-      const { pinned, pinnedForNextBoot } = await runQuery(on, kernelPinsQuery);
+      // Administrators pin the old kernel when the new one does not boot. A pin from before the reboot would be the expected kernel.
+      const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
       if (pinned === running && pinnedForNextBoot === undefined)
         return {
           yes: true,
@@ -124,7 +124,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
         next: `find out why (proxmox-boot-tool kernel list and proxmox-boot-tool status on ${node}), reboot it by hand into ${expectedKernel}, then: proxroll resume`,
       });
     }
-    if (by === 'quick' && (await runQuery(on, wasBootedByKexecQuery)))
+    if (by === 'quick' && (await runQuery(shell, wasBootedByKexecQuery)))
       return { yes: true, kernel: running, detail: `quick boot, kernel ${running}` };
     const instead = by === undefined ? '' : `, with a normal boot instead of the ${fastRebootLabels[by]}`;
     return { yes: true, kernel: running, detail: `kernel ${running}${instead}` };
@@ -142,30 +142,38 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
   }),
 };
 
-/** A soft reboot that somebody else asked for is no boot. @param before boot id before the order */
+/** A soft reboot that someone else requested does not count as the full reboot that we asked for. */
 function hasRestarted(by: RebootStep['by'], before: string, now: string): boolean {
   return by === 'soft' ? now !== before : !isSameKernelBoot(now, before);
 }
 
-/** After a pause the config may say something else, and somebody may have installed a kernel. @returns nothing for a normal reboot */
+/**
+ * Chooses the reboot method again, because the configuration or the installed kernels may have changed while the run was paused.
+ *
+ * @returns `undefined` if the node needs a normal reboot.
+ */
 async function prepareFastReboot(
   step: RebootStep,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   bootId: string,
   context: RunContext,
 ): Promise<FastRebootMethod | undefined> {
   const { node, by } = step;
-  const isStill = by !== undefined && chooseRebootMethod(node, snapshot, context.runtime.config, emptyPackageSet).by === by;
-  if (isStill && (by === 'soft' || (await loadKexecKernel(step, snapshot, bootId, context)))) return by;
+  const isStillChosen = by !== undefined && chooseRebootMethod(node, cluster, context.runtime.config, emptyPackageSet).by === by;
+  if (isStillChosen && (by === 'soft' || (await loadKexecKernel(step, cluster, bootId, context)))) return by;
   if (by === 'quick') await unloadKexecKernel(node, context);
   return undefined;
 }
 
-/** Units can ask to outlive soft reboots (SurviveFinalKillSignal in `man systemd.unit`). @param programsS since all others started */
-async function warnAboutSurvivingProcesses(node: string, programsS: number, context: RunContext): Promise<void> {
+/**
+ * Warns about processes that outlived a soft reboot, which units can request (`SurviveFinalKillSignal` in systemd.unit(5)).
+ *
+ * @param userspaceUptimeS The time since all other processes started.
+ */
+async function warnAboutSurvivingProcesses(node: string, userspaceUptimeS: number, context: RunContext): Promise<void> {
   const programs = await runQuery(getHostShell(context, node), runningProgramsQuery);
-  // Both times are told a moment apart, one of them in whole seconds.
-  const names = [...new Set(programs.flatMap(({ name, forS }) => (forS > programsS + 5 ? [name] : [])))];
+  // The margin is needed because the two times are read a moment apart, and one of them is rounded to seconds.
+  const names = [...new Set(programs.flatMap(({ name, forS }) => (forS > userspaceUptimeS + 5 ? [name] : [])))];
   if (names.length === 0) return;
   await context.record({
     type: 'warned',
@@ -184,20 +192,20 @@ const quorumTimeoutMs = 30_000;
 const preRebootStateCache = new SingleUseStepCache<PreRebootState>();
 
 interface PreRebootState {
-  /** On the clock's `elapsed`; at most `momentMs` old when the node is asked to reboot. */
+  /** This monotonic time shows whether the state is still fresh enough when the reboot is requested. */
   readonly atMs: number;
   readonly bootId: string;
   readonly stopping: boolean;
-  /** Process by vmid. */
+  /** This maps each running VM's VMID to its process ID. */
   readonly processes: Readonly<Record<string, number>>;
   readonly hold: QueryResult<readonly HoldFacts[]>;
-  /** No task of Proxmox VE runs there, and no other node moves a guest. */
+  /** This is true if the node runs no Proxmox VE task and no other node is migrating a guest. */
   readonly isQuiet: boolean;
 }
 
-/** One round trip; the other nodes are asked at the same time. */
+/** This takes one round trip, because the other nodes are queried in parallel. */
 async function readPreRebootState(node: string, context: RunContext): Promise<PreRebootState> {
-  // The tasks first: a guest whose start has ended since has a process.
+  // Tasks are read before processes, so that a guest that is starting shows up in at least one of the two.
   const queries = {
     stopping: isShuttingDownQuery,
     tasks: activeTasksQuery,
@@ -205,18 +213,18 @@ async function readPreRebootState(node: string, context: RunContext): Promise<Pr
     processes: vmProcessesQuery,
     hold: holdFilesQuery(context.runtime.config.hold_paths),
   };
-  const [{ stopping, tasks, bootId, processes, hold }, othersMove] = await Promise.all([
+  const [{ stopping, tasks, bootId, processes, hold }, areOthersMigrating] = await Promise.all([
     runQueries(getHostShell(context, node), queries),
     mayOtherNodesBeMigrating(node, context),
   ]);
   if (!stopping.known || !bootId.known || !processes.known)
     throw new UnreadableStateError(getFirstFailureReason([stopping, bootId, processes]));
-  const isQuiet = tasks.known && !tasks.value.some(isNonConsoleTask) && !othersMove;
+  const isQuiet = tasks.known && !tasks.value.some(isNonConsoleTask) && !areOthersMigrating;
   const atMs = context.runtime.ports.clock.elapsed();
   return { atMs, bootId: bootId.value, stopping: stopping.value, processes: processes.value, hold, isQuiet };
 }
 
-/** A task does not say where it moves its guest. @returns whether a node that answered at the last look moves one, or does not say */
+/** Returns whether any other reachable node runs a migration or fails to respond. Every migration counts, because tasks name no target. */
 async function mayOtherNodesBeMigrating(node: string, context: RunContext): Promise<boolean> {
   const others = context.getClusterState().nodes.filter(({ name, host }) => name !== node && host.answered);
   const moves = await Promise.all(
@@ -232,45 +240,57 @@ async function mayOtherNodesBeMigrating(node: string, context: RunContext): Prom
   return moves.includes(true);
 }
 
-/** Also counts the votes again. @throws PauseError */
+/**
+ * Waits for all reboot checks to pass, and then counts the quorum votes again.
+ *
+ * @throws PauseError
+ */
 async function assertSafeToReboot(node: string, context: RunContext): Promise<ClusterState> {
-  const snapshot = await waitForNodeChecksToPass(node, context, { reboots: true }, freshStateMaxAgeMs);
-  await assertQuorum(node, snapshot, context);
-  return snapshot;
+  const cluster = await waitForNodeChecksToPass(node, context, { reboots: true }, freshStateMaxAgeMs);
+  await assertQuorum(node, cluster, context);
+  return cluster;
 }
 
-/** No guest may have been started here meanwhile, but for those that may go down with the node. @throws PauseError */
+/**
+ * Makes sure that no guest has been started on the node since the drain, except those whose policy lets them stop with it.
+ *
+ * @throws PauseError
+ */
 async function assertNodeEmpty(
   node: string,
-  snapshot: ClusterState,
+  cluster: ClusterState,
   processes: PreRebootState['processes'],
   context: RunContext,
 ): Promise<void> {
-  if (!snapshot.guests.known) throw new UnreadableStateError(`nobody can say where the guests are: ${snapshot.guests.why}`);
-  const { guests, strangers } = await readGuestsOnNode(node, snapshot.guests.value, processes, context);
+  if (!cluster.guests.known) throw new UnreadableStateError(`nobody can say where the guests are: ${cluster.guests.why}`);
+  const { guests, strangers: unknownVms } = await readGuestsOnNode(node, cluster.guests.value, processes, context);
   const here = await filterRunningGuests(
-    guests.filter((guest) => mustLeaveBeforeReboot(guest, snapshot, context.runtime.config) || !needsEvacuation(guest)),
+    guests.filter((guest) => mustLeaveBeforeReboot(guest, cluster, context.runtime.config) || !needsEvacuation(guest)),
     context,
   );
-  if (here.length + strangers.length > 0)
+  if (here.length + unknownVms.length > 0)
     throw new PauseError('reboot.unsafe', {
       what: `${node} must not reboot now: guests run on it`,
-      seen: [...here.map(formatGuestTitle), ...strangers].join(', '),
+      seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
       next: `find out who started them on ${node}, then: proxroll resume`,
     });
-  await recordGuestsStoppingWithNode(node, { guests, snapshot }, context);
+  await recordGuestsStoppingWithNode(node, { guests, snapshot: cluster }, context);
 }
 
-/** On votes counted this very moment. One may be away for a moment. @throws PauseError */
-async function assertQuorum(node: string, snapshot: ClusterState, context: RunContext): Promise<void> {
-  const { membership } = snapshot;
+/**
+ * Counts the quorum votes right now, and waits briefly if one is missing.
+ *
+ * @throws PauseError
+ */
+async function assertQuorum(node: string, cluster: ClusterState, context: RunContext): Promise<void> {
+  const { membership } = cluster;
   if (membership.kind === 'lone') return;
   const { clock } = context.runtime.ports;
-  const until = clock.elapsed() + quorumTimeoutMs;
+  const deadlineMs = clock.elapsed() + quorumTimeoutMs;
   for (;;) {
     const now = await runQuery(getLocalShell(context), quorumQuery);
     if (membership.quorum.known && now.quorate && now.totalVotes >= membership.quorum.value.totalVotes) return;
-    if (clock.elapsed() >= until || context.stop.aborted)
+    if (clock.elapsed() >= deadlineMs || context.stop.aborted)
       throw new PauseError('reboot.unsafe', {
         what: `${node} must not reboot now: ${now.quorate ? 'votes are missing that were there a moment ago' : 'the cluster has no quorum'}`,
         seen: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,

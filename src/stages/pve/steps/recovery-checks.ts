@@ -1,4 +1,6 @@
-/** What is missing on a node before it is as it was before its reboot, in words. A reading that failed is missing too. */
+/**
+ * Compares a rebooted node with its earlier state and describes what has not recovered. A value that cannot be read counts as a problem.
+ */
 import type { ClusterResources } from '../../../clients/proxmox/cluster/cluster-resources.ts';
 import type { ClusterMemberList } from '../../../clients/proxmox/cluster/pmxcfs.ts';
 import type { QuorumStatus } from '../../../clients/proxmox/cluster/quorum.ts';
@@ -24,16 +26,18 @@ export interface NodeHealthReadings {
 }
 
 /**
- * @param lone a node without a cluster has no quorum
- * @param guestsWait guests of the run start only once the node is back. One of them may be the router to the time servers, so the clock is not
- * waited for
+ * Lists the problems that are visible on the node itself.
+ *
+ * @param isStandalone A node without a cluster has no quorum to check.
+ * @param hasStoppedGuests Whether the run only starts some guests after this check. Time synchronisation is then not required, because one
+ * of them may be the router to the time servers.
  */
 export function listNodeRecoveryProblems(
   node: string,
   before: NodeBaseline,
   now: NodeHealthReadings,
-  lone: boolean,
-  guestsWait: boolean,
+  isStandalone: boolean,
+  hasStoppedGuests: boolean,
 ): readonly string[] {
   return [
     ...checkReading(now.services, (services) =>
@@ -51,18 +55,20 @@ export function listNodeRecoveryProblems(
       now.links,
       (link) => `${link} on ${node} is not up and was before`,
     ),
-    ...(before.clockSynchronised === true && !guestsWait
+    ...(before.clockSynchronised === true && !hasStoppedGuests
       ? checkReading(now.clockSynchronised, (yes) => (yes ? [] : [`the clock of ${node} is not synchronised yet`]))
       : []),
     ...checkReading(now.pmxcfs, (state) =>
       state === 'writable' ? [] : [`/etc/pve on ${node} is ${state === 'read-only' ? 'read-only' : 'not mounted'}`],
     ),
-    ...(lone ? [] : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [`${node} itself has no quorum`]))),
-    ...(lone ? [] : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => `corosync on ${node}: ${link} is not connected`)),
+    ...(isStandalone ? [] : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [`${node} itself has no quorum`]))),
+    ...(isStandalone
+      ? []
+      : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => `corosync on ${node}: ${link} is not connected`)),
   ];
 }
 
-/** A healthy pool is not waited for, whatever ZFS reports about it. */
+/** A pool with full redundancy is not waited for, even if ZFS reports a notice about it. */
 function listPoolProblems(node: string, zfs: ZfsHealth): readonly string[] {
   if (zfs.kind !== 'unhealthy') return [];
   const { pools = [], text } = zfs;
@@ -70,7 +76,6 @@ function listPoolProblems(node: string, zfs: ZfsHealth): readonly string[] {
   return pools.filter(({ condition }) => condition !== 'whole').map((pool) => `${describeZfsPoolProblem(node, pool)}: ${pool.seen}`);
 }
 
-/** @returns how many pools are only resilvering */
 export function countResilveringPools(zfs: QueryResult<ZfsHealth>): number {
   const pools = zfs.known && zfs.value.kind === 'unhealthy' ? (zfs.value.pools ?? []) : [];
   return pools.filter(({ condition }) => condition === 'healing').length;
@@ -80,19 +85,21 @@ function formatServiceState(unit: string, node: string, state: string): string {
   return `${unit} on ${node} is ${state}`;
 }
 
-/** The most that `startall-onboot-delay` of a node may be. */
+/** This is the highest value that Proxmox VE allows for a node's `startall-onboot-delay`. */
 const maxOnbootDelayMs = 300_000;
-/** What the start of one guest may take. */
 const guestStartTimeoutMs = 60_000;
-/** The delay after a VM whose config names none. */
+/** Proxmox VE waits this long after starting a VM whose configuration sets no delay. */
 const defaultStartDelayS = 3;
 
+/** Returns whether pve-guests is one of the services that the node is missing, because it is still starting guests. */
+export function isAutostartRunning({ activeServices }: NodeBaseline, { services }: NodeHealthReadings): boolean {
+  return activeServices.includes('pve-guests') && services.known && services.value['pve-guests'] === 'activating';
+}
+
 /**
- * pve-guests is `activating` until it has started all guests, one after the other with their own delays.
- * @returns how long that may take, when it is all that is missing
+ * Estimates how long pve-guests may need to start the node's `onboot` guests. It starts them one after another, each with its own delay.
  */
-export function estimateGuestAutostartMs(node: string, missing: readonly string[], guests: readonly GuestFacts[]): number | undefined {
-  if (missing.length !== 1 || missing[0] !== formatServiceState('pve-guests', node, 'activating')) return undefined;
+export function estimateGuestAutostartMs(node: string, guests: readonly GuestFacts[]): number {
   return guests
     .filter((guest) => guest.node === node && guest.config.known && guest.config.value.onBoot)
     .reduce(
@@ -102,21 +109,22 @@ export function estimateGuestAutostartMs(node: string, missing: readonly string[
 }
 
 /**
- * Links that a node comes up with. Where a bridge does not know VLANs itself, the first guest with a tag makes one more, `vmbr0v100`, with
- * `eno1.100` in it; both stay until the next boot (PVE::Network, activate_bridge_vlan).
+ * Returns the network links that exist right after a boot.
+ *
+ * On a bridge that is not VLAN-aware, the first tagged guest creates an extra bridge such as `vmbr0v100` with the port `eno1.100`. Both
+ * only last until the next boot (`activate_bridge_vlan` in PVE::Network).
  */
 function listPermanentLinks(links: readonly string[]): readonly string[] {
-  const made = links.flatMap((name) => {
+  const guestBridges = links.flatMap((name) => {
     const [, bridge, tag] = /^(.+)v(\d{1,4})$/.exec(name) ?? [];
     return bridge !== undefined && tag !== undefined && links.includes(bridge) ? [{ name, tag }] : [];
   });
-  const carries = (name: string, tag: string) => name.endsWith(`.${tag}`) && links.includes(name.slice(0, -tag.length - 1));
-  return links.filter((name) => !made.some((one) => one.name === name || carries(name, one.tag)));
+  const isVlanPort = (name: string, tag: string) => name.endsWith(`.${tag}`) && links.includes(name.slice(0, -tag.length - 1));
+  return links.filter((name) => !guestBridges.some((one) => one.name === name || isVlanPort(name, one.tag)));
 }
 
-/** @returns kernel errors that are new with this boot */
 export function listNewKernelErrors({ kernelErrors }: NodeBaseline, errors: readonly string[]): readonly string[] {
-  // An older release may have left some numbers in them.
+  // A baseline written by an older release may still contain numbers.
   const known = new Set(kernelErrors?.map(maskNumbers));
   return kernelErrors === undefined ? [] : errors.filter((line) => !known.has(line));
 }
@@ -126,18 +134,22 @@ export interface ClusterHealthReadings {
   readonly resources: QueryResult<ClusterResources>;
 }
 
-/** @param waiting guests that the run will start next: neither they nor what they serve can be missed */
+/**
+ * Lists the problems that are visible in the cluster's view of the node.
+ *
+ * @param pendingVmids The guests that the run starts next. Neither they nor the storages that they may serve count as missing.
+ */
 export function listClusterRecoveryProblems(
   node: string,
   before: NodeBaseline,
   now: ClusterHealthReadings,
-  waiting: readonly number[],
-  lone: boolean,
+  pendingVmids: readonly number[],
+  isStandalone: boolean,
 ): readonly string[] {
   return [
     ...checkReading(now.members, (members) =>
       members.kind === 'lone'
-        ? lone
+        ? isStandalone
           ? []
           : [`${members.ownNode} has not heard of its cluster since its pve-cluster started`]
         : [
@@ -145,7 +157,7 @@ export function listClusterRecoveryProblems(
             ...(members.quorate ? [] : ['the cluster has no quorum']),
           ],
     ),
-    ...checkReading(now.resources, (resources) => listResourceProblems(node, before, resources, waiting)),
+    ...checkReading(now.resources, (resources) => listResourceProblems(node, before, resources, pendingVmids)),
   ];
 }
 
@@ -153,17 +165,17 @@ function listResourceProblems(
   node: string,
   before: NodeBaseline,
   resources: ClusterResources,
-  waiting: readonly number[],
+  pendingVmids: readonly number[],
 ): readonly string[] {
   const row = resources.nodes.find((candidate) => candidate.name === node);
   const available = resources.storages.filter((storage) => storage.node === node && storage.available).map((storage) => storage.storage);
   return [
-    // Right after a boot the rows lack memory for some seconds; deciding on them would be deciding on nothing (measured).
+    // For a few seconds after a boot the node reports no memory (measured), and later decisions need that value.
     ...(row === undefined || row.status !== 'online' || row.memoryBytes === undefined ? [`${node} does not broadcast its state yet`] : []),
     ...before.storages
-      .filter((storage) => !available.includes(storage) && !mayBeServedByStoppedGuest(storage, resources.storages, waiting))
+      .filter((storage) => !available.includes(storage) && !mayBeServedByStoppedGuest(storage, resources.storages, pendingVmids))
       .map((storage) => `storage ${storage} is not available on ${node}`),
-    ...listStoppedOnbootGuests(node, before, resources, waiting).map(({ title }) => `${title} starts with ${node} and does not run`),
+    ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(({ title }) => `${title} starts with ${node} and does not run`),
   ];
 }
 
@@ -176,30 +188,32 @@ export function listStoppedOnbootGuests(
   node: string,
   { onBoot = [] }: NodeBaseline,
   { guests }: ClusterResources,
-  waiting: readonly number[],
+  pendingVmids: readonly number[],
 ): readonly { readonly vmid: number; readonly title: string }[] {
   return guests
-    .filter((guest) => guest.node === node && guest.status === 'stopped' && onBoot.includes(guest.vmid) && !waiting.includes(guest.vmid))
+    .filter(
+      (guest) => guest.node === node && guest.status === 'stopped' && onBoot.includes(guest.vmid) && !pendingVmids.includes(guest.vmid),
+    )
     .map(({ kind, vmid, name = '' }) => ({ vmid, title: formatGuestTitle({ kind, vmid, name }) }));
 }
 
-/** Proxmox VE takes it for dead after the same time. */
+/** Proxmox VE considers an LRM dead after the same time. */
 const lrmTimeoutS = 30;
 
 export function listHaRecoveryProblems(node: string, ha: HaFacts): readonly string[] {
   if (ha.kind === 'unused') return [];
-  const seen = ha.nodes[node];
-  if (seen === undefined) return [`HA does not know ${node}`];
+  const status = ha.nodes[node];
+  if (status === undefined) return [`HA does not know ${node}`];
   return [
-    ...(seen.state === 'online' || seen.state === 'maintenance' ? [] : [`HA says ${node} is ${seen.state}`]),
-    ...(seen.lrmAgeS > lrmTimeoutS ? [`the LRM of ${node} has been silent for ${Math.round(seen.lrmAgeS)} s`] : []),
+    ...(status.state === 'online' || status.state === 'maintenance' ? [] : [`HA says ${node} is ${status.state}`]),
+    ...(status.lrmAgeS > lrmTimeoutS ? [`the LRM of ${node} has been silent for ${Math.round(status.lrmAgeS)} s`] : []),
     ...ha.services
       .filter((service) => service.node === node && /^(error|fence|recovery)$/.test(service.state))
       .map((service) => `HA service ${service.sid} is in state ${service.state}`),
   ];
 }
 
-/** @returns what clears a service that the HA manager has given up there */
+/** Returns instructions for clearing an HA service on the node that is in the `error` state, if there is one. */
 export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefined {
   const services = ha.kind === 'unused' ? [] : ha.services;
   const lost = services.find((service) => service.node === node && service.state === 'error');
@@ -215,18 +229,18 @@ export function listCephRecoveryProblems(ceph: CephFacts): readonly string[] {
   ];
 }
 
-/** All monitors must be back before the next node leaves. */
+/** All monitors must be back before the next node goes down. */
 export function listCephMonitorProblems(ceph: CephFacts): readonly string[] {
   if (ceph.kind === 'absent' || ceph.monitors === undefined) return [];
   const { inQuorum, configured } = ceph.monitors;
   return inQuorum.length < configured ? [`${inQuorum.length} of ${configured} monitors of Ceph are in quorum`] : [];
 }
 
-function checkReading<T>(reading: QueryResult<T>, missing: (value: T) => readonly string[]): readonly string[] {
-  return reading.known ? missing(reading.value) : [reading.why];
+function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly string[]): readonly string[] {
+  return reading.known ? listProblems(reading.value) : [reading.why];
 }
 
-/** What was unknown before cannot be missed. */
+/** Nothing can be reported as missing if the earlier list is unknown. */
 function listMissingNames(
   before: readonly string[] | undefined,
   now: QueryResult<readonly string[]>,

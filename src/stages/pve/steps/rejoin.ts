@@ -1,4 +1,4 @@
-/** The node is back when all is as it was before it left, as it and the others see it. */
+/** Waits until a patched node is as healthy as before, both in its own view and in that of the cluster. */
 import { isDeepStrictEqual } from 'node:util';
 import { statusBroadcastQuery, type StatusBroadcast } from '../../../clients/proxmox/cluster/status-broadcast.ts';
 import { readCephFacts } from '../../../clients/proxmox/ceph.ts';
@@ -40,6 +40,7 @@ import {
   listNodeRecoveryProblems,
   listClusterRecoveryProblems,
   listNewKernelErrors,
+  isAutostartRunning,
   estimateGuestAutostartMs,
   findHaRecoveryAdvice,
 } from './recovery-checks.ts';
@@ -62,34 +63,36 @@ export const rejoinHandler: StepHandler<RejoinStep> = {
 };
 
 async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promise<StepProbeResult> {
-  const still = await reuseResultUntilBroadcast(step, context);
-  if (still !== undefined) return still;
-  const [inside, outside, ha, ceph] = await Promise.all([
+  const cached = await reuseResultUntilBroadcast(step, context);
+  if (cached !== undefined) return cached;
+  const [nodeView, clusterView, ha, ceph] = await Promise.all([
     checkNode(step, context),
     checkClusterView(step, context),
     checkHaRecovery(step.node, context),
     checkCephRecovery(step.node, context),
   ]);
-  const missing = [...inside.missing, ...outside.missing, ...ha.missing, ...ceph.missing];
-  if (missing.length > 0) {
-    if (missing.length === outside.down.length) assertOnbootGuestsRunning(step, outside.down, context);
+  const problems = [...nodeView.problems, ...clusterView.problems, ...ha.problems, ...ceph.problems];
+  if (problems.length > 0) {
+    if (problems.length === clusterView.down.length) assertOnbootGuestsRunning(step, clusterView.down, context);
     const { guests } = context.getClusterState();
-    const onlyHeals = missing.length === inside.healing + (ceph.heals ? 1 : 0);
-    const isOnlyUntold = missing.length === outside.missing.length && !isBroadcastWaitOver(step, context);
-    const isLong = onlyHeals && (await warnAboutSlowHealing(step, ceph.heals ? 'Ceph' : 'ZFS', missing, context));
-    const alsoMs = onlyHeals ? healingTimeoutMs : estimateGuestAutostartMs(step.node, missing, guests.known ? guests.value : []);
-    const seen = [...missing, ...(inside.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, inside.errors)])].join('; ');
+    const isOnlyHealing = problems.length === nodeView.healing + (ceph.heals ? 1 : 0);
+    const awaitsOnlyBroadcast = problems.length === clusterView.problems.length && !isBroadcastWaitOver(step, context);
+    const isSlowHealing = isOnlyHealing && (await warnAboutSlowHealing(step, ceph.heals ? 'Ceph' : 'ZFS', problems, context));
+    const isOnlyAutostart = problems.length === 1 && nodeView.isStartingGuests;
+    const autostartMs = isOnlyAutostart ? estimateGuestAutostartMs(step.node, guests.known ? guests.value : []) : undefined;
+    const alsoMs = isOnlyHealing ? healingTimeoutMs : autostartMs;
+    const seen = [...problems, ...(nodeView.errors.length === 0 ? [] : [formatNewKernelErrors(step.node, nodeView.errors)])].join('; ');
     const answer: StepProbeResult = {
       yes: false,
       seen,
       ...omitUndefined({ next: ha.next ?? findQuickBootRecoveryAdvice(step.node, context) }),
       ...(alsoMs === undefined ? {} : { alsoMs }),
-      ...(isLong ? { afterMs: healingPollIntervalMs } : isOnlyUntold ? { afterMs: broadcastPollIntervalMs } : {}),
+      ...(isSlowHealing ? { afterMs: healingPollIntervalMs } : awaitsOnlyBroadcast ? { afterMs: broadcastPollIntervalMs } : {}),
     };
-    if (isOnlyUntold) getBroadcastWaits(context).set(step.id, { broadcast: outside.broadcast, answer });
+    if (awaitsOnlyBroadcast) getBroadcastWaits(context).set(step.id, { broadcast: clusterView.broadcast, answer });
     return answer;
   }
-  for (const storage of outside.asleep) {
+  for (const storage of clusterView.unreachableStorages) {
     const next = `if its server should be on: pvesm status --storage ${storage}`;
     await context.record({
       type: 'warned',
@@ -98,21 +101,22 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
       next,
     });
   }
-  if (inside.errors.length === 0) return { yes: true };
-  const kernelErrors = inside.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
-  if (kernelErrors.length === 0) return { yes: true, detail: `its kernel complains as was accepted: ${formatFirstErrors(inside.errors)}` };
-  const said = formatNewKernelErrors(step.node, kernelErrors);
-  if (context.runtime.config.kernel_errors === 'warn') return { yes: true, detail: said };
-  // Waiting does not help.
+  if (nodeView.errors.length === 0) return { yes: true };
+  const kernelErrors = nodeView.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
+  if (kernelErrors.length === 0)
+    return { yes: true, detail: `its kernel complains as was accepted: ${formatFirstErrors(nodeView.errors)}` };
+  const evidence = formatNewKernelErrors(step.node, kernelErrors);
+  if (context.runtime.config.kernel_errors === 'warn') return { yes: true, detail: evidence };
+  // The run pauses at once, because waiting does not make kernel errors go away.
   throw new PauseError('rejoin.kernel-error', {
     what: `${step.node} is back, but its kernel logs new errors`,
-    seen: said,
+    seen: evidence,
     next: `look at it on ${step.node}: journalctl -k -p err; if it is harmless, proxroll resume accepts it for all nodes of this run`,
     kernelErrors,
   });
 }
 
-/** Its first broadcast comes within ten seconds of its membership. */
+/** We poll quickly for the node's first status broadcast, which comes within ten seconds of its joining the cluster. */
 const broadcastPollIntervalMs = 250;
 const broadcastWaitMs = 30_000;
 
@@ -121,12 +125,12 @@ function isBroadcastWaitOver({ id }: RejoinStep, context: RunContext): boolean {
   return step?.status !== 'in-flight' || context.runtime.ports.clock.now() - step.startedAtMs >= broadcastWaitMs;
 }
 
-/** By step, where only a broadcast was missing: what nodes had broadcast by then, and the answer. */
+/** Holds the last broadcast and the last result for each step that is only waiting for the node's status broadcast. */
 const getBroadcastWaits = createPerRunState(
   () => new Map<StepId, { readonly broadcast: QueryResult<StatusBroadcast>; readonly answer: StepProbeResult }>(),
 );
 
-/** Nothing else is asked until a node has broadcast again. @returns the same answer as before, while that holds */
+/** Returns the previous result as long as no node has broadcast a new status, which saves all other queries. */
 async function reuseResultUntilBroadcast(step: RejoinStep, context: RunContext): Promise<StepProbeResult | undefined> {
   const before = getBroadcastWaits(context).get(step.id);
   getBroadcastWaits(context).delete(step.id);
@@ -138,9 +142,10 @@ async function reuseResultUntilBroadcast(step: RejoinStep, context: RunContext):
 }
 
 interface NodeCheckResult {
-  readonly missing: readonly string[];
-  /** How many of them pass by themselves, perhaps in hours. */
+  readonly problems: readonly string[];
+  /** This many of the problems are resilvering pools, which recover by themselves but may take hours. */
   readonly healing: number;
+  readonly isStartingGuests: boolean;
   readonly errors: readonly string[];
 }
 
@@ -158,19 +163,19 @@ async function checkNode({ node, before }: RejoinStep, context: RunContext): Pro
     clockSynchronised: clockSynchronisedQuery,
     kernelErrors: kernelErrorsQuery,
   });
-  // Interfaces may have new names since the boot: pinned ones, or what was set in the web interface and not applied until then.
+  // Interfaces may have new names after the boot, through name pinning or through pending changes from the Proxmox VE web interface.
   const links = before.links === undefined ? {} : { links: filterConfiguredLinks(before.links, configuredLinks) };
-  const missing = listNodeRecoveryProblems(
+  const problems = listNodeRecoveryProblems(
     node,
     { ...before, ...links },
     now,
     context.getClusterState().membership.kind === 'lone',
     listVmidsAwaitingStart(context).length > 0,
   );
-  const healing = countResilveringPools(now.zfs);
-  if (before.kernelErrors === undefined) return { missing, healing, errors: [] };
-  if (!kernelErrors.known) return { missing: [...missing, kernelErrors.why], healing, errors: [] };
-  return { missing, healing, errors: listNewKernelErrors(before, kernelErrors.value) };
+  const recovering = { healing: countResilveringPools(now.zfs), isStartingGuests: isAutostartRunning(before, now) };
+  if (before.kernelErrors === undefined) return { problems, ...recovering, errors: [] };
+  if (!kernelErrors.known) return { problems: [...problems, kernelErrors.why], ...recovering, errors: [] };
+  return { problems, ...recovering, errors: listNewKernelErrors(before, kernelErrors.value) };
 }
 
 function formatNewKernelErrors(node: string, errors: readonly string[]): string {
@@ -182,10 +187,10 @@ function formatFirstErrors(errors: readonly string[]): string {
 }
 
 interface ClusterCheckResult {
-  /** Storages that no node reaches any more. */
-  readonly asleep: readonly string[];
+  /** No node can reach these storages any more, so this node is not to blame. */
+  readonly unreachableStorages: readonly string[];
   readonly broadcast: QueryResult<StatusBroadcast>;
-  readonly missing: readonly string[];
+  readonly problems: readonly string[];
   readonly down: ReturnType<typeof listStoppedOnbootGuests>;
 }
 
@@ -197,20 +202,24 @@ async function checkClusterView({ id, node, before }: RejoinStep, context: RunCo
   const now = { members: files.members, resources: await getResourcesWithApiFallback(getLocalShell(context), files) };
   const waiting = [...listVmidsAwaitingStart(context), ...context.state().acceptedDown];
   const isGraceOver = getStepElapsedMs({ id }, context) >= storageGraceMs;
-  const asleep = now.resources.known && isGraceOver ? listUnrelatedOutages(before, now.resources.value) : [];
-  const expected = { ...before, storages: before.storages.filter((storage) => !asleep.includes(storage)) };
+  const unreachableStorages = now.resources.known && isGraceOver ? listUnrelatedOutages(before, now.resources.value) : [];
+  const expected = { ...before, storages: before.storages.filter((storage) => !unreachableStorages.includes(storage)) };
   return {
-    asleep,
+    unreachableStorages,
     broadcast: files.broadcast,
-    missing: listClusterRecoveryProblems(node, expected, now, waiting, context.getClusterState().membership.kind === 'lone'),
+    problems: listClusterRecoveryProblems(node, expected, now, waiting, context.getClusterState().membership.kind === 'lone'),
     down: now.resources.known ? listStoppedOnbootGuests(node, before, now.resources.value, waiting) : [],
   };
 }
 
-/** Time for a person to finish restarting a guest by hand. */
+/** This gives an administrator time to finish restarting a guest by hand. */
 const manualRestartGraceMs = 2 * 60_000;
 
-/** The node has started its guests, so those that do not run stay down. @throws PauseError */
+/**
+ * The node has finished starting its guests, so any that are still stopped will not start by themselves.
+ *
+ * @throws PauseError
+ */
 function assertOnbootGuestsRunning({ id, node }: RejoinStep, down: ClusterCheckResult['down'], context: RunContext): void {
   if (getStepElapsedMs({ id }, context) < manualRestartGraceMs) return;
   const titles = down.map(({ title }) => title).join(', ');
@@ -223,64 +232,68 @@ function assertOnbootGuestsRunning({ id, node }: RejoinStep, down: ClusterCheckR
   });
 }
 
-/** Guests, by vmid, that the run starts once the node is back, if the node has not started them itself. */
+/** Lists the guests that the run will start once the node is back, unless the node starts them itself. */
 function listVmidsAwaitingStart(context: RunContext): readonly number[] {
   const kinds: readonly TemporaryChange['kind'][] = ['guest-stopped', 'ha-stopped', 'guest-left'];
-  return context.state().loans.flatMap((loan) => ('vmid' in loan && kinds.includes(loan.kind) ? [loan.vmid] : []));
+  return context.state().loans.flatMap((change) => ('vmid' in change && kinds.includes(change.kind) ? [change.vmid] : []));
 }
 
 async function checkHaRecovery(
   node: string,
   context: RunContext,
-): Promise<{ readonly missing: readonly string[]; readonly next?: string }> {
+): Promise<{ readonly problems: readonly string[]; readonly next?: string }> {
   const { ha } = context.getClusterState();
-  if (!ha.known || ha.value.kind === 'unused') return { missing: [] };
+  if (!ha.known || ha.value.kind === 'unused') return { problems: [] };
   const now = await observeHa(getLocalShell(context), context.runtime.ports.clock.now());
   const next = findHaRecoveryAdvice(node, now);
-  return { missing: listHaRecoveryProblems(node, now), ...(next === undefined ? {} : { next }) };
+  return { problems: listHaRecoveryProblems(node, now), ...(next === undefined ? {} : { next }) };
 }
 
-/** A host or disk that was away is brought up to date, on slow disks for hours; until then no other can be spared. */
+/** Ceph recovery and ZFS resilvering can take hours on slow disks, and no other node may go down until they finish. */
 const healingTimeoutMs = 6 * 3_600_000;
-/** A longer wait is told, and asked for less often: each look costs seconds of a core. */
+/** After this time we warn the user and poll less often, because each check costs seconds of CPU time. */
 const healingWarningDelayMs = 5 * 60_000;
 const healingPollIntervalMs = 30_000;
 
-/** Told once a step. @returns whether it takes long */
+/**
+ * Warns once per step that Ceph or ZFS is slow to recover.
+ *
+ * @returns Whether the step has been waiting long enough for that warning.
+ */
 async function warnAboutSlowHealing(
   { id, node }: RejoinStep,
-  who: 'Ceph' | 'ZFS',
-  missing: readonly string[],
+  system: 'Ceph' | 'ZFS',
+  problems: readonly string[],
   context: RunContext,
 ): Promise<boolean> {
   const { steps, warnings } = context.state();
   const state = steps.get(id);
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
-  const what = `the run waits up to ${formatDuration(healingTimeoutMs)} for ${who} to heal`;
+  const what = `the run waits up to ${formatDuration(healingTimeoutMs)} for ${system} to heal`;
   if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
-  const isTold = warnings.some((warning) => warning.atMs >= sinceMs && warning.subject === node && warning.what.startsWith(what));
-  if (!isTold)
+  const hasWarned = warnings.some((warning) => warning.atMs >= sinceMs && warning.subject === node && warning.what.startsWith(what));
+  if (!hasWarned)
     await context.record({
       type: 'warned',
       subject: node,
-      what: `${what}: ${missing.join('; ')}`,
-      next: `nothing; ${who === 'Ceph' ? 'ceph -s' : `on ${node}: zpool status`} shows how far it is`,
+      what: `${what}: ${problems.join('; ')}`,
+      next: `nothing; ${system === 'Ceph' ? 'ceph -s' : `on ${node}: zpool status`} shows how far it is`,
     });
   return true;
 }
 
 interface CephCheckResult {
-  readonly missing: readonly string[];
+  readonly problems: readonly string[];
   readonly heals: boolean;
 }
 
 async function checkCephRecovery(node: string, context: RunContext): Promise<CephCheckResult> {
   const { ceph } = context.getClusterState();
-  if (!ceph.known || ceph.value.kind === 'absent') return { missing: [], heals: false };
+  if (!ceph.known || ceph.value.kind === 'absent') return { problems: [], heals: false };
   const storesData = (ceph.value.osdsByHost[node] ?? []).length > 0;
-  if (!storesData && ceph.value.monitors?.inQuorum.includes(node) !== true) return { missing: [], heals: false };
+  if (!storesData && ceph.value.monitors?.inQuorum.includes(node) !== true) return { problems: [], heals: false };
   const now = await readCephFacts(getLocalShell(context));
-  if (!now.known) return { missing: [now.why], heals: false };
-  const missing = storesData ? listCephRecoveryProblems(now.value) : listCephMonitorProblems(now.value);
-  return { missing, heals: missing.length === 1 && now.value.kind === 'present' && now.value.heals === true };
+  if (!now.known) return { problems: [now.why], heals: false };
+  const problems = storesData ? listCephRecoveryProblems(now.value) : listCephMonitorProblems(now.value);
+  return { problems, heals: problems.length === 1 && now.value.kind === 'present' && now.value.heals === true };
 }

@@ -1,4 +1,4 @@
-/** Waits until nothing speaks against continuing, and everything that matters is known. */
+/** Waits until no check blocks the run and all the facts that it needs are known. */
 import { runQueries } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { formatDuration } from '../../../model/text/format.ts';
@@ -16,63 +16,66 @@ import { readPmxcfsVersion, waitForPmxcfsChange } from '../discovery/polling.ts'
 import { refreshClusterState } from '../discovery/refresh.ts';
 import { findUnreadableRebootFact } from '../plan/reboot-decision.ts';
 
-/** Before a node goes down, or continues after a pause, a look that is younger than this is enough. */
+/** A cluster state that is younger than this is reused before a reboot and after a resume. */
 export const freshStateMaxAgeMs = 15_000;
 
-/** Some states pass by themselves: a short task, an HA master that is just changing, metrics after a boot. */
+/** Many blockers clear within this time, such as a short task, a change of the HA master, or missing metrics after a boot. */
 const blockerTimeoutMs = 120_000;
 const minPollIntervalMs = 10_000;
-/** A look at everything costs each node a second of a core, so what takes hours is looked at this often. */
+/** Long waits back off to this interval, because observing the cluster costs each node a second of CPU time. */
 const maxPollIntervalMs = 5 * 60_000;
-/** A shorter wait is not told. */
+/** Shorter waits are not reported to the user. */
 const waitWarningDelayMs = 15_000;
 
 /**
- * Looks at the site until nothing blocks, for two minutes at most, and for up to `workMs` while all that blocks is work of others that ends
- * by itself, or a storage.
- * @param subject the machine that waits
- * @param freshMs a last look that is younger than this, and from after guests were moved, is taken for the first one
- * @param workMs only where nothing is begun yet: a person may ask for a pause or an end meanwhile
- * @returns the look that was clear @throws PauseError that names every finding that blocks; CancelRequestedError
+ * Observes the cluster until no check blocks. It waits for two minutes, or longer if the only blockers clear by themselves, such as a
+ * backup or a storage that is coming back.
+ *
+ * @param subject The machine that warnings are about.
+ * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this and no guest has moved since.
+ * @param longTimeoutMs The limit for the longer wait. The administrator can pause or stop during it, so only pass it before a change
+ * begins.
+ * @returns The cluster state that passed the checks.
+ * @throws PauseError that lists every blocking finding.
  */
 export async function waitForChecksToPass(
   context: RunContext,
   subject: string,
-  checks: (snapshot: ClusterState) => readonly Finding[],
-  freshMs = 0,
-  workMs = 0,
+  checks: (cluster: ClusterState) => readonly Finding[],
+  maxStateAgeMs = 0,
+  longTimeoutMs = 0,
 ): Promise<ClusterState> {
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  let until = beganMs + blockerTimeoutMs;
-  const told = new Set<number>();
-  // What comes after the work of others is also looked at again soon, and told only when it lasts.
+  let deadlineMs = beganMs + blockerTimeoutMs;
+  const warnedTimeouts = new Set<number>();
+  // When a long wait ends, the backoff and the warning delay start again for any blockers that remain.
   let [sinceMs, wasSlow] = [beganMs, false];
-  let fresh = context.getClusterStateAgeMs() < freshMs;
+  let fresh = context.getClusterStateAgeMs() < maxStateAgeMs;
   for (;;) {
-    const late = clock.elapsed() >= until || context.stop.aborted;
-    const snapshot = fresh ? context.getClusterState() : await tryRefreshState(context, late);
+    const isLastAttempt = clock.elapsed() >= deadlineMs || context.stop.aborted;
+    const cluster = fresh ? context.getClusterState() : await tryRefreshState(context, isLastAttempt);
     fresh = false;
-    const blocking = snapshot === undefined ? [] : checks(snapshot).filter(isBlockingFinding);
-    if (snapshot !== undefined && blocking.length === 0) return snapshot;
+    const blocking = cluster === undefined ? [] : checks(cluster).filter(isBlockingFinding);
+    if (cluster !== undefined && blocking.length === 0) return cluster;
     const waitedFor = blocking.map(({ what }) => what).join('; ');
     const next = [...new Set(blocking.map((finding) => finding.next))].join('; ');
-    const forMs = Math.max(blockerTimeoutMs, Math.min(workMs, getSelfClearingTimeoutMs(blocking)));
-    const isSlow = forMs > blockerTimeoutMs;
+    const timeoutMs = Math.max(blockerTimeoutMs, Math.min(longTimeoutMs, getSelfClearingTimeoutMs(blocking)));
+    const isSlow = timeoutMs > blockerTimeoutMs;
     if (wasSlow && !isSlow) sinceMs = clock.elapsed();
     wasSlow = isSlow;
-    // What comes after the work of others, such as memory that is not reported yet, is given its own time.
-    if (isSlow) until = Math.min(clock.elapsed() + blockerTimeoutMs, beganMs + forMs);
-    if (late && snapshot !== undefined && clock.elapsed() >= until)
+    // Blockers that follow a long wait, such as memory that is not reported yet, get the full short timeout.
+    if (isSlow) deadlineMs = Math.min(clock.elapsed() + blockerTimeoutMs, beganMs + timeoutMs);
+    if (isLastAttempt && cluster !== undefined && clock.elapsed() >= deadlineMs)
       throw new PauseError('check.blocked', {
         what: waitedFor,
         seen: blocking.map(({ seen }) => seen).join('; '),
         next: `${next}; then: proxroll resume`,
       });
-    if (context.stop.aborted && snapshot !== undefined) throw buildStoppedPause(waitedFor);
-    if (!told.has(forMs) && snapshot !== undefined && clock.elapsed() - sinceMs >= waitWarningDelayMs) {
-      told.add(forMs);
-      const what = `the run waits up to ${formatDuration(forMs)} for this to pass: ${waitedFor}`;
+    if (context.stop.aborted && cluster !== undefined) throw buildStoppedPause(waitedFor);
+    if (!warnedTimeouts.has(timeoutMs) && cluster !== undefined && clock.elapsed() - sinceMs >= waitWarningDelayMs) {
+      warnedTimeouts.add(timeoutMs);
+      const what = `the run waits up to ${formatDuration(timeoutMs)} for this to pass: ${waitedFor}`;
       await context.record({ type: 'warned', subject, what, next });
     }
     const nextMs = clock.elapsed() + getPollIntervalMs(clock.elapsed() - sinceMs, minPollIntervalMs, maxPollIntervalMs);
@@ -87,8 +90,10 @@ export async function waitForChecksToPass(
 const storageTimeoutMs = 10 * 60_000;
 
 /**
- * How long what blocks may take to end by itself: without limit a backup, a clone, a migration by hand, with the locks of the guests that
- * they work on; some minutes a storage that is on its way back, with the guests that cannot move meanwhile. 0 for all else.
+ * Returns how long the blockers may take to clear by themselves, or 0 if they will not.
+ *
+ * Backups, clones and manual migrations have no limit, and neither have the guest locks that they hold. An unavailable storage gets a few
+ * minutes, and so do the guests that cannot move without it.
  */
 function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
   const only = (expected: RegExp) => blocking.every(({ check: word, passes }) => passes === true || expected.test(word));
@@ -96,14 +101,14 @@ function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
   return blocking.some(({ passes }) => passes === true) && only(/^guest-locks$/) ? Number.POSITIVE_INFINITY : 0;
 }
 
-/** @throws PauseError, CancelRequestedError */
+/** Throws if the administrator has asked the run to pause or stop. */
 async function honourControlRequest(waitedFor: string, context: RunContext): Promise<void> {
-  const wish = await context.readControlRequest();
-  if (wish === 'stop') throw new CancelRequestedError(`asked to stop while it waited for this to pass: ${waitedFor}`);
-  if (wish === 'pause') throw createRequestedPause(`it waited for this to pass: ${waitedFor}`);
+  const request = await context.readControlRequest();
+  if (request === 'stop') throw new CancelRequestedError(`asked to stop while it waited for this to pass: ${waitedFor}`);
+  if (request === 'pause') throw createRequestedPause(`it waited for this to pass: ${waitedFor}`);
 }
 
-/** The pause of a service that was stopped while it waited. */
+/** Builds the pause for a process that was stopped while it was waiting. */
 function buildStoppedPause(waitedFor: string): PauseError {
   return new PauseError('asked', {
     what: 'the run was asked to stop',
@@ -112,33 +117,34 @@ function buildStoppedPause(waitedFor: string): PauseError {
   });
 }
 
-/** @returns nothing when not even the own node answered, which may pass @throws that error when it is `late` */
-async function tryRefreshState(context: RunContext, late: boolean): Promise<ClusterState | undefined> {
+/** Returns `undefined` after a transient error, as when even the local node does not respond. On the last attempt it rethrows the error. */
+async function tryRefreshState(context: RunContext, isLastAttempt: boolean): Promise<ClusterState | undefined> {
   try {
     return await context.refreshClusterState();
   } catch (error) {
-    if (late || !isTransientError(error)) throw error;
+    if (isLastAttempt || !isTransientError(error)) throw error;
     return undefined;
   }
 }
 
 /**
- * As `waitForChecksToPass`, for a node's turn, or for continuing it.
- * @param what `reboots` when the node is about to go down @throws PauseError, CancelRequestedError
+ * Waits for the checks that must pass before a node's turn starts or continues. See `waitForChecksToPass` for the timeouts.
+ *
+ * @param options Set `reboots` if the node is about to reboot.
  */
 export async function waitForNodeChecksToPass(
   node: string,
   context: RunContext,
-  what: { readonly reboots?: true } = {},
-  freshMs = 0,
-  workMs = 0,
+  options: { readonly reboots?: true } = {},
+  maxStateAgeMs = 0,
+  longTimeoutMs = 0,
 ): Promise<ClusterState> {
-  return await waitForChecksToPass(context, node, buildNodeChecks(node, context, what), freshMs, workMs);
+  return await waitForChecksToPass(context, node, buildNodeChecks(node, context, options), maxStateAgeMs, longTimeoutMs);
 }
 
 /**
- * Whether the reboot must be cleared before it is prepared: only slow work such as a backup is in its way, or the node would not boot again, in which
- * case no boot entry may be set.
+ * Returns whether the reboot checks must pass before the reboot is even prepared. That is the case if only slow work such as a backup
+ * blocks it, or if the node would not boot again, because then no boot entry may be set.
  */
 export function mustCheckBeforePreparingReboot(node: string, context: RunContext): boolean {
   const blockers = buildNodeChecks(node, context, { reboots: true })(context.getClusterState()).filter(isBlockingFinding);
@@ -148,12 +154,16 @@ export function mustCheckBeforePreparingReboot(node: string, context: RunContext
   );
 }
 
-function buildNodeChecks(node: string, context: RunContext, what: { readonly reboots?: true }): (seen: ClusterState) => readonly Finding[] {
+function buildNodeChecks(
+  node: string,
+  context: RunContext,
+  options: { readonly reboots?: true },
+): (seen: ClusterState) => readonly Finding[] {
   const { run, loans } = context.state();
-  return (seen) => runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, loans, ...what });
+  return (seen) => runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, loans, ...options });
 }
 
-/** One local question instead of a look at everything. @returns whether a vote is missing, or unknown */
+/** Returns whether a quorum vote is missing or the votes are unknown. This takes one local query instead of a full cluster observation. */
 export async function mayBeMissingQuorumVotes(context: RunContext): Promise<boolean> {
   if (context.getClusterState().membership.kind === 'lone') return false;
   const { votes } = await runQueries(getLocalShell(context), { votes: quorumQuery });
@@ -161,25 +171,26 @@ export async function mayBeMissingQuorumVotes(context: RunContext): Promise<bool
 }
 
 /**
- * A node that was just patched may be silent for a moment (sshd restarts); nothing is decided about it before all that matters is known.
- * @param youngerMs a last look that is younger than this is taken for the first one
+ * Waits until all the facts that decide the node's reboot are known. A freshly patched node may be unreachable while sshd restarts.
+ *
+ * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this.
  * @throws PauseError
  */
-export async function waitForNodeFacts(node: string, context: RunContext, youngerMs = 0): Promise<ClusterState> {
+export async function waitForNodeFacts(node: string, context: RunContext, maxStateAgeMs = 0): Promise<ClusterState> {
   const { clock } = context.runtime.ports;
   const beganMs = clock.elapsed();
-  const until = beganMs + minutesToMs(context.runtime.config.deadlines.rejoin);
-  let fresh = context.getClusterStateAgeMs() < youngerMs;
+  const deadlineMs = beganMs + minutesToMs(context.runtime.config.deadlines.rejoin);
+  let fresh = context.getClusterStateAgeMs() < maxStateAgeMs;
   for (;;) {
-    const late = clock.elapsed() >= until || context.stop.aborted;
-    const snapshot = fresh ? context.getClusterState() : await tryRefreshState(context, late);
+    const isLastAttempt = clock.elapsed() >= deadlineMs || context.stop.aborted;
+    const cluster = fresh ? context.getClusterState() : await tryRefreshState(context, isLastAttempt);
     fresh = false;
-    const unread = snapshot === undefined ? undefined : findUnreadableRebootFact(node, snapshot);
-    if (snapshot !== undefined && unread === undefined) return snapshot;
-    if (late && snapshot !== undefined && clock.elapsed() < until) throw buildStoppedPause(unread ?? '');
-    if (late && snapshot !== undefined)
+    const unread = cluster === undefined ? undefined : findUnreadableRebootFact(node, cluster);
+    if (cluster !== undefined && unread === undefined) return cluster;
+    if (isLastAttempt && cluster !== undefined && clock.elapsed() < deadlineMs) throw buildStoppedPause(unread ?? '');
+    if (isLastAttempt && cluster !== undefined)
       throw new PauseError('host.silent', {
-        what: getNodeOrThrow(snapshot, node).host.answered ? `how ${node} goes on cannot be decided` : `${node} does not answer`,
+        what: getNodeOrThrow(cluster, node).host.answered ? `how ${node} goes on cannot be decided` : `${node} does not answer`,
         seen: unread ?? '',
         next: `look at ${node}, then: proxroll resume`,
       });
@@ -188,20 +199,21 @@ export async function waitForNodeFacts(node: string, context: RunContext, younge
 }
 
 /**
- * Before a run ends, nodes that it has patched, and those that have guests of the plan now, must be there: one that went down is for a person to
- * look at, and guests can go home only then. While all votes are there that is one local question.
+ * Waits at the end of a run until all patched nodes, and all nodes that host guests of the plan, are online. A node that went down needs
+ * the administrator, and guests cannot return before it is back. If no vote is missing, this takes one local query.
+ *
  * @throws PauseError
  */
 export async function waitForNodesOnline(context: RunContext): Promise<void> {
   const { run, loans, plan, nodesDone, node: own } = context.state();
-  // A run that is resumed comes here after other machines, too.
+  // A resumed run may already have patched machines of later stages, which are not nodes.
   const patched = nodesDone
     .filter(({ stage, packages, rebooted }) => stage === undefined && (packages > 0 || rebooted))
     .map(({ node }) => node);
-  const ours = new Set(plan?.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
+  const plannedVmids = new Set(plan?.tracks.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
   if (!(await mayBeMissingQuorumVotes(context))) return;
   await waitForChecksToPass(context, own, (seen) => {
-    const hosting = seen.guests.known ? seen.guests.value.filter(({ vmid }) => ours.has(vmid)).map(({ node }) => node) : [];
+    const hosting = seen.guests.known ? seen.guests.value.filter(({ vmid }) => plannedVmids.has(vmid)).map(({ node }) => node) : [];
     return [...new Set([...patched, ...hosting])].flatMap((node) =>
       runPreflightChecks(seen, context.runtime.config, { when: 'before-node', node, run, loans }).filter(
         ({ subject, check: word }) => subject === node && (word === 'online' || word === 'ssh'),
@@ -211,34 +223,38 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
   await waitForHaToSettle(patched, context);
 }
 
-/** One of the manager's rounds: its own work is counted by pmxcfs, and what becomes of a guest is not. */
+/** We check at least once per round of the HA manager. Its own actions show up in pmxcfs sooner, but changes in a guest's status do not. */
 const haRoundMs = 10_000;
 
-/** A node that was gone for a moment may have left a guest of the HA manager down, and locked. @throws PauseError */
+/**
+ * A node that was briefly offline may have left an HA guest stopped and locked.
+ *
+ * @throws PauseError
+ */
 async function waitForHaToSettle(nodes: readonly string[], context: RunContext): Promise<void> {
   const { clock } = context.runtime.ports;
   const { maintenance, guest } = context.runtime.config.deadlines;
-  const mayMs = minutesToMs(maintenance + guest);
+  const timeoutMs = minutesToMs(maintenance + guest);
   let last: HaSettleProgress = { sinceMs: clock.elapsed(), services: Number.POSITIVE_INFINITY };
-  for (let told = false; ; told = true) {
+  for (let hasWarned = false; ; hasWarned = true) {
     const files = await readPmxcfsVersion(context);
     const unsettled = await readUnsettledHaState(nodes, context);
     if (unsettled === undefined) return;
     const { seen, next } = unsettled;
     if (context.stop.aborted) throw buildStoppedPause(seen);
     last = updateHaSettleProgress(unsettled, last, clock.elapsed());
-    if (unsettled.isPermanent || clock.elapsed() - last.sinceMs >= mayMs)
+    if (unsettled.isPermanent || clock.elapsed() - last.sinceMs >= timeoutMs)
       throw new PauseError('maintenance.deadline', { what: 'HA has not settled after a node was gone', seen, next });
-    const what = `a node was gone, and the run waits up to ${formatDuration(mayMs)} for HA to settle: ${seen}`;
-    if (!told) await context.record({ type: 'warned', subject: 'cluster', what, next });
+    const what = `a node was gone, and the run waits up to ${formatDuration(timeoutMs)} for HA to settle: ${seen}`;
+    if (!hasWarned) await context.record({ type: 'warned', subject: 'cluster', what, next });
     await waitForPmxcfsChange(files, haRoundMs, context);
   }
 }
 
 async function readUnsettledHaState(nodes: readonly string[], context: RunContext): Promise<UnsettledHaState | undefined> {
   try {
-    const { snapshot } = await refreshClusterState(context);
-    return nodes.map((node) => findUnsettledHaState(node, snapshot)).find((one) => one !== undefined);
+    const { snapshot: cluster } = await refreshClusterState(context);
+    return nodes.map((node) => findUnsettledHaState(node, cluster)).find((one) => one !== undefined);
   } catch (error) {
     if (!isTransientError(error)) throw error;
     const next = 'look at ha-manager status, then: proxroll resume';

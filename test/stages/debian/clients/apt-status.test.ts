@@ -1,4 +1,4 @@
-/** What apt tells of its work, as apt 2.6 has written it for four packages and for one that was removed. */
+/** The status lines were recorded from apt 2.6 while it installed four packages and removed one. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
@@ -20,7 +20,7 @@ const cases: readonly (readonly [string, ReturnType<typeof parseAptProgress>])[]
   ['1 0 pmstatus:\u001b[2J:1.0000:Preparing \u001b[2J (amd64)', undefined],
 ];
 
-test('what apt is doing must be read off its last line', () => {
+test('reads the progress from the last status line', () => {
   for (const [text, doing] of cases) assert.deepEqual(parseAptProgress(`${text}\n`, source), doing, text);
 });
 
@@ -63,9 +63,9 @@ pmstatus:alpha:88.2353:Configuring alpha (amd64)
 pmstatus:alpha:94.1176:Installed alpha (amd64)
 `;
 
-test('at every moment of an upgrade its count must go up, and never beyond the packages', () => {
+test('reports a count that never decreases and never exceeds the number of packages', () => {
   let before = { action: '', count: 0 };
-  // Cut anywhere, also within a line.
+  // The output is cut at arbitrary points, even within a line.
   for (let end = 0; end <= channel.length; end += 17) {
     const { stdout } = spawnSync('awk', [aptStatusAwkScript], { input: channel.slice(0, end), encoding: 'utf8' });
     const { action, count = 0 } = parseAptProgress(stdout, source) ?? before;

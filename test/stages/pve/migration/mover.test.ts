@@ -4,7 +4,7 @@ import { runScenario } from '../../../../sim/scenario/runner.ts';
 import { parseScenario } from '../../../../sim/scenario/scenario.ts';
 import { runProxrollAgent } from '../../../sim/scenario-agent.ts';
 
-test('a guest that is down where there is no quorum must be waited for, and started when there is', async () => {
+test('starts a stopped guest as soon as its node has quorum again', async () => {
   const { log } = await runScenario(
     parseScenario(
       `intent: A guest that is down where there is no quorum must be started as soon as there is
@@ -26,7 +26,7 @@ expect: { run: paused }`,
   assert.ok(log.some((line) => /vm 101 \(web\): runs on pve1/.test(line)));
 });
 
-test('reasons to pause must each be told once, however long another guest is still under way', async () => {
+test('reports each pause reason once while another guest is still moving', async () => {
   const { log } = await runScenario(
     parseScenario(
       `intent: Two guests that stand still must both be named once, though a large one is still under way

@@ -9,7 +9,7 @@ import { GiB, type GuestSpec, type HaRuleSpec, type NodeSpec, type WorldSpec } f
 
 const qemu = { name: 'pve-qemu-kvm', to: '10.1.2-4' };
 
-/** The same with guests in the hands of the HA manager: pairs of one node that belong together, and pairs of two nodes that are kept apart. */
+/** Adds HA guests, with affinity rules for pairs on one node and anti-affinity rules for pairs on two nodes. */
 function managedWorld(seed: number): WorldSpec {
   const world = crowdedWorld(seed);
   const draw = new SeededRandom(seed).stream('managed');
@@ -35,12 +35,12 @@ function managedWorld(seed: number): WorldSpec {
   return { ...world, guests, ha: { rules } };
 }
 
-/** Nodes of unequal size, all due, with guests on shared storage that take most of the memory there is. */
+/** Builds nodes of unequal size that all need patching. Their guests use shared storage and most of the memory. */
 function crowdedWorld(seed: number): WorldSpec {
   const draw = new SeededRandom(seed).stream('crowd');
   const names = Array.from({ length: 3 + draw.int(3) }, (_, index) => `pve${index + 1}`);
   const sizes = new Map(names.map((name) => [name, 32 * (1 + draw.int(2))]));
-  // The reserve of a tenth and what the host takes itself are not for guests.
+  // Guests can use neither the 10 % reserve nor the memory of the host itself.
   const free = new Map(names.map((name) => [name, (sizes.get(name) ?? 0) * 0.9 - 3]));
   const guests: Record<number, GuestSpec> = {};
   const most = 4 + draw.int(4 * names.length);
@@ -62,7 +62,7 @@ function crowdedWorld(seed: number): WorldSpec {
 
 interface Told {
   readonly plan: Plan;
-  /** `101 pve1 pve2`, sorted, by the node whose turn it was. */
+  /** Holds the sorted moves of each node's turn, in the form `101 pve1 pve2`. */
   readonly made: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -80,7 +80,7 @@ function toldBy(journal: readonly JournalEntry[]): Told {
 }
 
 for (const returns of [true, false])
-  test(`every planned run must end with the moves that were planned, where guests ${returns ? 'return' : 'rotate'}`, async () => {
+  test(`executes exactly the planned moves when guests ${returns ? 'return' : 'rotate'}`, async () => {
     const counts = { finished: 0, blocked: 0, madeRoom: 0 };
     for (const seed of seedsTo(25)) {
       const world = crowdedWorld(seed);
@@ -105,7 +105,7 @@ for (const returns of [true, false])
     assert.ok(!triesAll || (counts.finished >= 10 && counts.madeRoom >= 1), JSON.stringify(counts));
   });
 
-test('a plan must never break a rule of the HA manager, and its run must end with every move as planned, those of the manager too', async () => {
+test('plans no move that breaks an HA rule, and executes all moves as planned, including those of the HA manager', async () => {
   const counts = { finished: 0, blocked: 0, managed: 0, together: 0, apart: 0 };
   for (const seed of seedsTo(40)) {
     const world = managedWorld(seed);

@@ -13,22 +13,22 @@ const last = guest(104, { tags: ['stop'] });
 const unread = guest(105, { tags: ['stop'], config: unknownValue('damaged') });
 const leaving = guest(106, { tags: ['dies'] });
 
-const going: readonly (readonly [obligation: string, left: readonly GuestFacts[], now: readonly number[]])[] = [
-  ['who moves waits for nobody, and who is stopped waits for them', [mover, first, last], [101]],
-  ['those without a start order go down first', [first, second, last], [104]],
-  ['then those that start late, those that start first at the end', [first, second], [103]],
-  ['one whose config cannot be read goes down with those without an order', [first, unread, last], [105, 104]],
-  ['who may go down with the node is not waited for', [leaving, first], [106, 102]],
+const going: readonly (readonly [title: string, left: readonly GuestFacts[], now: readonly number[]])[] = [
+  ['migrates guests before it shuts any down', [mover, first, last], [101]],
+  ['shuts down guests without a start order first', [first, second, last], [104]],
+  ['shuts down guests in reverse start order', [first, second], [103]],
+  ['treats a guest with an unreadable configuration as having no start order', [first, unread, last], [105, 104]],
+  ['does not wait for a guest that stops with its node', [leaving, first], [106, 102]],
 ];
-for (const [obligation, left, now] of going)
-  test(obligation, () =>
+for (const [title, left, now] of going)
+  test(title, () =>
     assert.deepEqual(
       left.filter((one) => mayEvacuateGuestYet(one, left, snapshot(), stopped)).map(({ vmid }) => vmid),
       now,
     ),
   );
 
-test('guests are started in their order, those without one last', () => {
+test('starts guests in their start order, and those without one last', () => {
   const all = [last, second, first];
   assert.deepEqual(
     all.filter((one) => mayStartGuestYet(one, all, snapshot())).map(({ vmid }) => vmid),

@@ -10,11 +10,14 @@ const plan = {
 } as unknown as Plan;
 
 const asked = (...refused: readonly number[]) =>
-  listPendingCapacityMoves('pve2', [small], { plan }, new Set(refused)).map(({ guest: { vmid } }) => vmid);
+  listPendingCapacityMoves('pve2', [small], { plan }, (vmid) => refused.includes(vmid)).map(({ guest: { vmid } }) => vmid);
 
-test('a guest that is planned to make room is asked', () => assert.deepEqual(asked(), [111]));
+test('lists a planned move that frees capacity', () => assert.deepEqual(asked(), [111]));
 
-test('one that refused is not asked again', () => assert.deepEqual(asked(111), []));
+test('skips a guest whose move has failed', () => assert.deepEqual(asked(111), []));
 
-test('one that is not where the plan has it is left alone', () =>
-  assert.deepEqual(listPendingCapacityMoves('pve2', [guest(111, { node: 'pve3' })], { plan }, new Set()), []));
+test('skips a guest that is not where the plan expects it', () =>
+  assert.deepEqual(
+    listPendingCapacityMoves('pve2', [guest(111, { node: 'pve3' })], { plan }, () => false),
+    [],
+  ));

@@ -11,21 +11,21 @@ import type { GuestMove } from '../../../../src/engine/journal/run-state.ts';
 const attempts = 2;
 const closed = 'ssh: connect to host 192.0.2.13 port 22: No route to host';
 
-const cases: readonly [obligation: string, refusal: Partial<ReturnFailure> & Pick<ReturnFailure, 'how'>, next: ReturnFailureAction][] = [
-  ['a guest that does not start must be tried at once', { how: 'start' }, 'at-once'],
-  ['a guest whose disks may come later must be tried later', { how: 'start', times: 2 }, 'later'],
-  ['a guest that never starts must be named in the end', { how: 'start', times: 7 }, 'stays'],
-  ['a guest that went down on its way must not be passed over', { how: 'start', times: 2, wasMoved: true }, 'lost'],
-  ['a container must not be shut down twice for its way home', { how: 'restart-migration' }, 'stays'],
-  ['a container whose home did not answer must be asked later', { how: 'restart-migration', why: closed }, 'later'],
-  ['a VM that would not shut down must not be asked again', { how: 'halt' }, 'stays'],
-  ['a VM that could not be moved while down must be started', { how: 'offline-migration' }, 'start-here'],
-  ['a live migration that failed must be asked for later', { how: 'live-migration' }, 'later'],
-  ['an errand that never began must be begun at once', { how: 'halt', begun: false }, 'at-once'],
+const cases: readonly [title: string, refusal: Partial<ReturnFailure> & Pick<ReturnFailure, 'how'>, next: ReturnFailureAction][] = [
+  ['retries a failed start at once', { how: 'start' }, 'at-once'],
+  ['retries a start later, because the disks may not be available yet', { how: 'start', failures: 2 }, 'later'],
+  ['gives up on a guest that never starts', { how: 'start', failures: 7 }, 'stays'],
+  ['treats a moved guest that does not start as lost', { how: 'start', failures: 2, wasMoved: true }, 'lost'],
+  ['does not shut a container down twice to move it home', { how: 'restart-migration' }, 'stays'],
+  ['retries a container later if its home node was unreachable', { how: 'restart-migration', why: closed }, 'later'],
+  ['does not retry a VM that failed to shut down', { how: 'halt' }, 'stays'],
+  ['starts a VM where it is if its offline migration fails', { how: 'offline-migration' }, 'start-here'],
+  ['retries a failed live migration later', { how: 'live-migration' }, 'later'],
+  ['retries an operation at once if its command never ran', { how: 'halt', begun: false }, 'at-once'],
 ];
-for (const [obligation, refusal, next] of cases)
-  test(obligation, () =>
-    assert.equal(decideAfterReturnFailure({ begun: true, why: 'x', times: 1, wasMoved: false, ...refusal }, attempts), next),
+for (const [title, refusal, next] of cases)
+  test(title, () =>
+    assert.equal(decideAfterReturnFailure({ begun: true, why: 'x', failures: 1, wasMoved: false, ...refusal }, attempts), next),
   );
 
 const start: GuestMove = {
@@ -40,14 +40,16 @@ const start: GuestMove = {
   end: 'stayed',
 };
 const titles = (trips: readonly Partial<GuestMove>[], why = 'start failed') =>
-  listFailedGuestStarts({ guests: trips.map((trip) => ({ ...start, ...trip })) }, 'pve2', new Map([[102, why]])).map(({ title }) => title);
+  listFailedGuestStarts({ guests: trips.map((trip) => ({ ...start, ...trip })) }, 'pve2', [{ vmid: 102, strandedReason: why }]).map(
+    ({ title }) => title,
+  );
 
-test('a guest that its patched node refuses to start must be told', () => {
+test('reports a guest that fails to start on its patched node', () => {
   assert.deepEqual(titles([{}]), ['vm 102 (db)']);
   assert.deepEqual(titles([{}, { from: 'pve3', to: 'pve3', end: 'arrived' }]), ['vm 102 (db)'], 'it runs where it was meanwhile');
 });
 
-test('what says nothing of the packages must not stop a run', () => {
+test('ignores failures that are unrelated to the new packages', () => {
   assert.deepEqual(titles([{}, { end: 'arrived' }]), [], 'it has started since');
   assert.deepEqual(titles([{ begun: false }]), [], 'its tool never ran');
   assert.deepEqual(titles([{ how: 'live-migration', to: 'pve3' }]), [], 'it did not come home');

@@ -15,7 +15,7 @@ expect: ${expect}`,
     'give-up.yaml',
   );
 
-test('without leave to give up a node the run must pause at the first that cannot be emptied', async () => {
+test('pauses at a node that cannot be drained when limits.failed_nodes is 0', async () => {
   const { problems } = await runScenario(
     stubborn('{ failed_nodes: 0 }', '{ run: paused, pause: drain.refused, nodes: { pve2: { reboots: 0 } } }'),
     runProxrollAgent,
@@ -23,12 +23,12 @@ test('without leave to give up a node the run must pause at the first that canno
   assert.deepEqual(problems, []);
 });
 
-test('with leave to give up one node the others must be patched, and that one must be as it was', async () => {
+test('leaves a node that cannot be drained unchanged and patches the others when limits.failed_nodes is 1', async () => {
   const expect = `{ run: finished, nodes: { pve1: { reboots: 1 }, pve2: { reboots: 0, packages-pending: 11 }, pve3: { reboots: 1 } }, guests: { each: { running: true, interruptions: 0 } } }`;
   const { problems, log } = await runScenario(stubborn('{ failed_nodes: 1 }', expect), runProxrollAgent);
   assert.deepEqual(problems, []);
   const said = log.find((line) => /pve2 is given up in this run/.test(line)) ?? '';
-  // There is nothing to resume: the run goes on.
+  // The run continues, so there is nothing to resume.
   assert.match(said, /; then: proxroll run --node pve2 \(this run goes on without it\)$/);
   assert.doesNotMatch(said, /proxroll resume/);
 });

@@ -20,59 +20,59 @@ const plan: Plan = {
   left: [],
   moves: { kind: 'planned', movedBytes: 0, boundBytes: 0, without: { movedBytes: 0, stranded: [] }, spare: [] },
 };
-const trip = (from: string, to: string, end: GuestMove['end']): GuestMove => ({
+const guestMove = (from: string, to: string, end: GuestMove['end']): GuestMove => ({
   ...{ vmid: 101, kind: 'qemu', title, from, to, startedAtMs: 0, attempt: 1, how: 'live-migration', end },
 });
-type Told = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'loans'>;
-const told = (differs: Partial<Told> = {}): Told => ({ plan, guests: [], warnings: [], loans: [], ...differs });
+type History = Pick<RunState, 'plan' | 'guests' | 'warnings' | 'loans'>;
+const history = (differs: Partial<History> = {}): History => ({ plan, guests: [], warnings: [], loans: [], ...differs });
 const on = (node: string, differs: Partial<GuestFacts> = {}): GuestFacts => guest(101, { node, ...differs });
 const warned = { atMs: 0, subject: title, what: 'stays on pve2: pve1: it is on hold', next: '', stays: 'pve1: it is on hold' };
 const managed = { ha: { requested: 'started', crmState: 'started' } };
 
 const cases: readonly (readonly [
-  obligation: string,
-  state: Told,
+  description: string,
+  state: History,
   guest: GuestFacts | undefined,
   returns: boolean,
   why: string | undefined,
 ])[] = [
-  ['a guest that is at home is as planned', told(), on('pve1'), true, undefined],
-  ['a guest that stayed where its plan sent it is as planned', told(), on('pve2'), false, undefined],
-  ['a guest that did not get home tells why', told({ warnings: [warned] }), on('pve2'), true, 'pve1: it is on hold'],
+  ['accepts a guest on its home node', history(), on('pve1'), true, undefined],
+  ['accepts a guest on its planned target', history(), on('pve2'), false, undefined],
+  ['explains why a guest did not return', history({ warnings: [warned] }), on('pve2'), true, 'pve1: it is on hold'],
   [
-    'a guest that would not go tells where to',
-    told({ guests: [trip('pve1', 'pve2', 'stayed')] }),
+    'names the target of a failed move',
+    history({ guests: [guestMove('pve1', 'pve2', 'stayed')] }),
     on('pve1'),
     false,
     'it would not go to pve2',
   ],
   [
-    'a guest that was sent elsewhere tells that its planned node could not take it',
-    told({ guests: [trip('pve1', 'pve3', 'arrived')] }),
+    'explains that the planned target could not take the guest',
+    history({ guests: [guestMove('pve1', 'pve3', 'arrived')] }),
     on('pve3'),
     false,
     'pve2 could not take it when it left',
   ],
-  ['a guest of the HA manager is where that has it', told(), on('pve3', managed), true, 'the HA manager has it there'],
-  ['a guest that nobody of us moved was moved by somebody', told(), on('pve3'), true, 'somebody else moved it'],
-  ['a guest that was removed is gone', told(), undefined, true, 'somebody removed it during the run'],
+  ['attributes the location of an HA guest to the HA manager', history(), on('pve3', managed), true, 'the HA manager has it there'],
+  ['reports a guest that someone else moved', history(), on('pve3'), true, 'somebody else moved it'],
+  ['reports a deleted guest', history(), undefined, true, 'somebody removed it during the run'],
   [
-    'a guest that is down at home is told',
-    told(),
+    'reports a guest that is stopped on its home node',
+    history(),
     on('pve1', { status: knownValue({ kind: 'stopped' }) }),
     true,
     'it does not run: somebody stopped it, or it ended by itself',
   ],
   [
-    'a guest that is down elsewhere is told',
-    told(),
+    'reports a guest that is stopped on another node',
+    history(),
     on('pve3', { status: knownValue({ kind: 'stopped' }) }),
     true,
     'it was stopped there by somebody else, or ended by itself',
   ],
   [
-    'where no moves were planned any place is as good',
-    told({
+    'accepts any node if no moves were planned',
+    history({
       plan: { ...plan, moves: { kind: 'not-found', node: 'pve1', missingBytes: 1, guests: [], without: { movedBytes: 0, stranded: [] } } },
     }),
     on('pve3'),
@@ -80,15 +80,15 @@ const cases: readonly (readonly [
     undefined,
   ],
   [
-    'a guest that was started later, moved and went down where it stays is told',
-    told({ plan: { ...plan, tracks: [] }, guests: [trip('pve1', 'pve3', 'arrived')] }),
+    'reports an unplanned guest that was moved and then stopped',
+    history({ plan: { ...plan, tracks: [] }, guests: [guestMove('pve1', 'pve3', 'arrived')] }),
     on('pve3', { status: knownValue({ kind: 'stopped' }) }),
     false,
     'it does not run: somebody stopped it, or it ended by itself',
   ],
 ];
-for (const [obligation, state, who, returns, why] of cases)
-  test(obligation, () => {
+for (const [description, state, who, returns, why] of cases)
+  test(description, () => {
     const guests = who === undefined ? [] : [who];
     const stopped = new Set(guests.filter(({ status }) => status.known && status.value.kind === 'stopped').map(({ vmid }) => vmid));
     assert.equal(listGuestsNotAsPlanned(state, guests, stopped, returns)[0]?.why, why);
@@ -103,7 +103,7 @@ const after = {
   unseen: 'pve4: no route',
 };
 
-test('what a person must look at and what is only good to know are told apart', () => {
+test('separates problems from remarks', () => {
   assert.deepEqual(listFinalGuestProblems(after, []), [
     'vm 101 (web) is on pve2 and not on pve1: pve1: it is on hold',
     'some guests could not be checked: pve4: no route',
@@ -114,14 +114,14 @@ test('what a person must look at and what is only good to know are told apart', 
   ]);
 });
 
-test('a guest that is still on loan is not named twice', () => {
+test('omits a guest whose temporary change is already reported', () => {
   const loan = { kind: 'guest-moved', vmid: 101, guest: 'qemu', title: 'vm 101 (web)', home: 'pve1', to: 'pve2' } as const;
   assert.deepEqual(listFinalGuestProblems({ ...after, unseen: 'pve4: no route' }, [loan]), [
     'some guests could not be checked: pve4: no route',
   ]);
 });
 
-test('text, page and data of a report tell who is elsewhere, and who runs an old QEMU', () => {
+test('lists displaced guests and outdated QEMU processes in the text, HTML and JSON reports', () => {
   const entries = toJournalEntries(untilFinished).map((entry) =>
     entry.event.type === 'run.finished' ? { ...entry, event: { ...entry.event, after } } : entry,
   );

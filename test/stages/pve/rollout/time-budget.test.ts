@@ -8,7 +8,7 @@ import { simulateRunForReport } from '../../../report/simulated-run.ts';
 
 const entries = await simulateRunForReport({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1' });
 
-/** The run with what a step of pve2 took changed to this many minutes. */
+/** Returns the run with the duration of one step of pve2 changed to the given minutes. */
 function withStep(step: 'upgrade' | 'reboot' | 'drain', minutes: number): RunState {
   const changed = entries.map((entry): JournalEntry =>
     entry.event.type === 'step.done' && entry.event.step === `pve/pve2/${step}`
@@ -32,22 +32,22 @@ const minutes = (what: RegExp, earlier: readonly RunState[]) => {
   return part === undefined ? undefined : Math.round(part.ms / 60_000);
 };
 
-test('a node that was never patched must be given half an hour', () => {
+test('assumes half an hour for a node that was never patched', () => {
   assert.ok(begun !== undefined);
   assert.deepEqual(estimateNodeTurnDurations(begun, 'pve2', []), [{ what: 'a first turn', ms: 30 * 60_000 }]);
 });
 
-test('a server that boots slowly must be given what 95 of 100 of its boots took, not what other servers take', () => {
+test('uses the 95th percentile of the boot times of the node itself', () => {
   const slow = Array.from({ length: 20 }, (_, at) => withStep('reboot', at === 0 ? 90 : 30));
   const boot = minutes(/^boot$/, slow) ?? 0;
   assert.ok(boot >= 33 && boot < 60, `${boot} min`);
 });
 
-test('one slow upgrade must not be the measure of all others', () => {
+test('does not let one slow upgrade set the estimate', () => {
   assert.equal(minutes(/^apt$/, [withStep('upgrade', 10), withStep('upgrade', 10), withStep('upgrade', 10)]), 10);
 });
 
-test('moving guests must be told by the memory that has to move', () => {
+test('estimates migration time from the memory to move', () => {
   const parts =
     begun === undefined ? [] : estimateNodeTurnDurations(begun, 'pve2', [withStep('drain', 8), withStep('drain', 8), withStep('drain', 8)]);
   const moving = parts.find(({ what }) => /^moving \d+ GiB of guests$/.test(what));

@@ -1,4 +1,4 @@
-/** What a node earns and loses over several runs. */
+/** Checks how a node becomes eligible for quick boots, and loses that, over several runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configSchema } from '../../../../src/config/schema.ts';
@@ -10,7 +10,7 @@ import type { World } from '../../../../sim/world/world.ts';
 import { threeNodeWorld } from '../../../../sim/world/presets.ts';
 import { createTestWorld } from '../../../sim/test-world.ts';
 
-test('a node comes back normally in its first run, quickly in the next, and normally again once a quick boot has failed', async () => {
+test('uses quick boots from the second run on, until one fails', async () => {
   const nodes = Object.fromEntries(['pve1', 'pve2', 'pve3'].map((name) => [name, { installed: { 'kexec-tools': '1:2.0.29' } }]));
   const { world, clock } = createTestWorld({ ...threeNodeWorld, nodes });
   let disk: SimDisk | undefined;

@@ -10,13 +10,15 @@ import {
   listCephRecoveryProblems,
   listHaRecoveryProblems,
   countResilveringPools,
+  estimateGuestAutostartMs,
+  isAutostartRunning,
   listNodeRecoveryProblems,
   listClusterRecoveryProblems,
   listNewKernelErrors,
   type NodeHealthReadings,
   type ClusterHealthReadings,
 } from '../../../../src/stages/pve/steps/recovery-checks.ts';
-import { ha, quorum, node, service, serviceNames, storage } from '../../../builders.ts';
+import { guest as buildGuest, ha, quorum, node, service, serviceNames, storage } from '../../../builders.ts';
 
 const before: NodeBaseline = {
   bootId: 'before',
@@ -45,7 +47,7 @@ const inside: NodeHealthReadings = {
   clockSynchronised: knownValue(true),
 };
 
-const wrongInside: readonly (readonly [obligation: string, differs: Partial<NodeHealthReadings>, missing: string])[] = [
+const wrongInside: readonly (readonly [description: string, differs: Partial<NodeHealthReadings>, missing: string])[] = [
   ['a service that is not active', { services: knownValue({ ...services, pvestatd: 'failed' }) }, 'pvestatd on pve3 is failed'],
   [
     'guests that are still being started',
@@ -57,8 +59,8 @@ const wrongInside: readonly (readonly [obligation: string, differs: Partial<Node
     { services: knownValue({ ...services, pvedaemon: undefined as never }) },
     'pvedaemon on pve3 is not there',
   ],
-  ['a unit that failed anew', { failed: knownValue(['new.service', 'old.service']) }, 'new.service on pve3 has failed and had not before'],
-  ['a dpkg that is not whole', { audit: knownValue('half configured: bash') }, 'dpkg on pve3 is not whole: half configured: bash'],
+  ['a newly failed unit', { failed: knownValue(['new.service', 'old.service']) }, 'new.service on pve3 has failed and had not before'],
+  ['unfinished packages', { audit: knownValue('half configured: bash') }, 'dpkg on pve3 is not whole: half configured: bash'],
   ['an unhealthy pool', { zfs: knownValue({ kind: 'unhealthy', text: 'DEGRADED' }) }, 'ZFS on pve3: DEGRADED'],
   ['no quorum of its own', { quorum: knownValue({ ...votes, quorate: false }) }, 'pve3 itself has no quorum'],
   ['a read-only /etc/pve', { pmxcfs: knownValue('read-only') }, '/etc/pve on pve3 is read-only'],
@@ -67,18 +69,36 @@ const wrongInside: readonly (readonly [obligation: string, differs: Partial<Node
   ['a link of corosync that is dead', { corosyncLinks: knownValue([]) }, 'corosync on pve3: link 0 to node 1 is not connected'],
   ['a clock that is not synchronised', { clockSynchronised: knownValue(false) }, 'the clock of pve3 is not synchronised yet'],
 ];
-test('a node that is as it was before is whole', () =>
-  assert.deepEqual(listNodeRecoveryProblems('pve3', before, inside, false, false), []));
-for (const [obligation, differs, missing] of wrongInside)
-  test(`${obligation} must keep a node from being whole`, () =>
+test('finds no problem on an unchanged node', () => assert.deepEqual(listNodeRecoveryProblems('pve3', before, inside, false, false), []));
+for (const [description, differs, missing] of wrongInside)
+  test(`reports ${description}`, () =>
     assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, ...differs }, false, false), [missing]));
 for (const name of Object.keys(inside) as (keyof NodeHealthReadings)[])
-  test(`a node whose ${name} cannot be read is not whole`, () =>
+  test(`reports a problem if ${name} cannot be read`, () =>
     assert.deepEqual(listNodeRecoveryProblems('pve3', before, { ...inside, [name]: unknownValue('it did not say') }, false, false), [
       'it did not say',
     ]));
 
-test('bridges and VLANs that came with a guest are not missed, those of the node are', () => {
+test('detects that pve-guests is still starting guests', () => {
+  const withState = (state: string) => ({ ...inside, services: knownValue({ ...services, 'pve-guests': state }) });
+  assert.equal(isAutostartRunning(before, withState('activating')), true);
+  assert.equal(isAutostartRunning(before, withState('active')), false);
+  assert.equal(isAutostartRunning(before, withState('failed')), false);
+  assert.equal(isAutostartRunning({ ...before, activeServices: [] }, withState('activating')), false);
+  assert.equal(isAutostartRunning(before, { ...inside, services: unknownValue('no answer') }), false);
+});
+
+test('adds up the start delays of the onboot guests of the node', () => {
+  const guests = [
+    buildGuest(101, { node: 'pve3', configFacts: { onBoot: true } }),
+    buildGuest(102, { node: 'pve3', configFacts: { onBoot: true, startDelayS: 120 } }),
+    buildGuest(103, { node: 'pve3', configFacts: { onBoot: false } }),
+    buildGuest(104, { node: 'pve2', configFacts: { onBoot: true } }),
+  ];
+  assert.equal(estimateGuestAutostartMs('pve3', guests), 543_000);
+});
+
+test('ignores missing bridges and VLANs that a guest had created', () => {
   const had = { ...before, links: ['eno1', 'eno1.100', 'eno1.20', 'vmbr0', 'vmbr0v100', 'vmbr1.100', 'wanv6'] };
   assert.deepEqual(listNodeRecoveryProblems('pve3', had, { ...inside, links: knownValue(['eno1', 'vmbr0']) }, false, false), [
     'eno1.20 on pve3 is not up and was before',
@@ -87,7 +107,7 @@ test('bridges and VLANs that came with a guest are not missed, those of the node
   ]);
 });
 
-test('a pool that is whole is not waited for, one that heals is, and counts as healing', () => {
+test('waits for a resilvering pool but not for a healthy one', () => {
   const pool = (name: string, condition: ZfsPoolFacts['condition']): ZfsPoolFacts => ({
     name,
     state: 'ONLINE',
@@ -107,26 +127,26 @@ test('a pool that is whole is not waited for, one that heals is, and counts as h
   );
 });
 
-test('the clock is not waited for while guests are started only after that, as one may be the router', () => {
+test('does not wait for time synchronisation while guests are stopped, because one may be the router', () => {
   const now = { ...inside, clockSynchronised: knownValue(false) };
   assert.deepEqual(listNodeRecoveryProblems('pve3', before, now, false, true), []);
   assert.deepEqual(listNodeRecoveryProblems('pve3', before, now, false, false), ['the clock of pve3 is not synchronised yet']);
 });
 
-test('a lone node needs neither quorum nor links of corosync', () =>
+test('requires neither quorum nor corosync links on a standalone node', () =>
   assert.deepEqual(
     listNodeRecoveryProblems('pve1', before, { ...inside, quorum: unknownValue('none'), corosyncLinks: unknownValue('none') }, true, false),
     [],
   ));
-test('what was not known before the reboot is not missed after it', () => {
+test('ignores facts that were unknown before the reboot', () => {
   const { bootId, failedUnits, activeServices, storages } = before;
   const now = { ...inside, links: unknownValue('no ip'), corosyncLinks: knownValue([]), clockSynchronised: knownValue(false) };
   assert.deepEqual(listNodeRecoveryProblems('pve3', { bootId, failedUnits, activeServices, storages }, now, false, false), []);
   assert.deepEqual(listNewKernelErrors({ bootId, failedUnits, activeServices, storages }, ['a']), []);
 });
-test('what an older release wrote down of the kernel before is still the same message', () =>
+test('recognises kernel errors in the baseline of an older release', () =>
   assert.deepEqual(listNewKernelErrors({ ...before, kernelErrors: ['ccp #:af:#.#: failed'] }, ['ccp #:#:#.#: failed']), []));
-test('only what the kernel did not say before is new', () =>
+test('lists only new kernel errors', () =>
   assert.deepEqual(listNewKernelErrors(before, ['ACPI Error', 'I/O error, dev sda']), ['I/O error, dev sda']));
 
 const resources: ClusterResources = {
@@ -144,7 +164,7 @@ const members: ClusterMemberList = {
 };
 const outside: ClusterHealthReadings = { members: knownValue(members), resources: knownValue(resources) };
 const stoppedGuest = { ...resources, guests: resources.guests.map((guest) => ({ ...guest, status: 'stopped' })) };
-const wrongOutside: readonly (readonly [obligation: string, differs: Partial<ClusterHealthReadings>, missing: readonly string[]])[] = [
+const wrongOutside: readonly (readonly [description: string, differs: Partial<ClusterHealthReadings>, missing: readonly string[]])[] = [
   [
     'a node that is no member',
     { members: knownValue({ ...members, nodes: members.nodes.map((each) => ({ ...each, online: each.name !== 'pve3' })) }) },
@@ -168,14 +188,14 @@ const wrongOutside: readonly (readonly [obligation: string, differs: Partial<Clu
     ['vm 101 (web) starts with pve3 and does not run'],
   ],
 ];
-test('a node that its peers see as before is whole', () =>
+test('finds no problem if the cluster sees the node as before', () =>
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, outside, [], false), []));
-for (const [obligation, differs, missing] of wrongOutside)
-  test(`${obligation} must keep the cluster from being whole`, () =>
+for (const [description, differs, missing] of wrongOutside)
+  test(`reports ${description}`, () =>
     assert.deepEqual(listClusterRecoveryProblems('pve3', before, { ...outside, ...differs }, [], false), missing));
-test('a guest that the run itself stopped is started later', () =>
+test('ignores a guest that the run will start later', () =>
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, { ...outside, resources: knownValue(stoppedGuest) }, [101], false), []));
-test('a storage that no node sees is not missed while the run has guests stopped, as one of them may serve it', () => {
+test('ignores an unreachable storage while guests are stopped, because one may serve it', () => {
   const nas = (pve1: boolean) => ({
     ...outside,
     resources: knownValue({
@@ -187,7 +207,7 @@ test('a storage that no node sees is not missed while the run has guests stopped
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(true), [102], false), ['storage nfs is not available on pve3']);
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, nas(false), [], false), ['storage nfs is not available on pve3']);
 });
-test('a member that shows no cluster has lost it, a lone node has none to lose', () => {
+test('reports a missing cluster on a member but not on a standalone node', () => {
   const alone: ClusterHealthReadings = { ...outside, members: knownValue({ kind: 'lone' as const, ownNode: 'pve1' }) };
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], true), []);
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], false), [
@@ -195,7 +215,7 @@ test('a member that shows no cluster has lost it, a lone node has none to lose',
   ]);
 });
 
-test('HA must know the node, hear its LRM and have no service of it in trouble', () => {
+test('requires a known HA node, a live LRM and no failed HA service', () => {
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3')])), []);
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { lrmAgeS: 90 } })), ['the LRM of pve3 has been silent for 90 s']);
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { state: 'fence' } })), ['HA says pve3 is fence']);
@@ -205,7 +225,7 @@ test('HA must know the node, hear its LRM and have no service of it in trouble',
   ]);
 });
 
-test('Ceph must have all OSDs up and all placement groups clean', () => {
+test('requires all OSDs to be up and all placement groups to be clean', () => {
   const clean: CephFacts = {
     kind: 'present',
     health: 'HEALTH_OK',
