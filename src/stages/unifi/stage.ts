@@ -132,8 +132,7 @@ function planDevice(
     controller,
     mac,
     model,
-    ...(version === undefined ? {} : { version }),
-    ...(device.version === undefined ? {} : { installedVersion: device.version }),
+    ...omitUndefined({ version, installedVersion: device.version }),
     ...(kind === 'console' || kind === 'gateway' ? { isWayOut: true } : {}),
     ...(condition.is === 'away' ? { isAway: true } : {}),
   };

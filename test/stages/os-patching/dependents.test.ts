@@ -31,8 +31,8 @@ test('guests whose disks lie on it must be named, and none that only has an imag
     ]),
   };
   assert.deepEqual(findMachineDependents(place, seen, [], { receivers }), {
-    others: ['storage nfs is on it'],
-    disksOf: [shop],
+    sharedServices: ['storage nfs is on it'],
+    guestsWithDisks: [shop],
   });
 });
 

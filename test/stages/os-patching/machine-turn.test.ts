@@ -16,17 +16,17 @@ test('a container must not restart for a kernel, and nobody for a package that n
 
 test('what was there and is not must be worse, what is new must not, and what cannot be seen any more must not count as fine', () => {
   const before = { services: ['a.service', 'b.service'], ports: ['0.0.0.0:80'], failed: ['old.service'], lasting: ['ports 0.0.0.0:80'] };
-  const nothing = { worse: [], notUndone: [], gone: [] };
+  const nothing = { regressions: [], beyondRollback: [], notAutostarted: [] };
   assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
   const lasting = ['failed b.service'];
   assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }), {
     ...nothing,
-    worse: ['service b.service is missing', 'b.service has failed'],
+    regressions: ['service b.service is missing', 'b.service has failed'],
   });
   assert.deepEqual(diffBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is missing']);
   assert.deepEqual(diffBaselines(before, { services: before.services, failed: before.failed }), {
     ...nothing,
-    notUndone: ['ports cannot be seen'],
+    beyondRollback: ['ports cannot be seen'],
   });
 });
 
@@ -41,13 +41,13 @@ test('what a machine does not bring back by itself must be told and never count 
   };
   const now = { ports: [], mounts: [], containers: [], disks: [], failed: ['fwupd-refresh.service'], lasting: [] };
   const {
-    regressions: worse,
-    beyondRollback: notUndone,
-    notAutostarted: gone,
+    regressions,
+    beyondRollback,
+    notAutostarted,
   } = diffBaselines(before, now, { disks: (name) => `not so: ${name}` });
-  assert.deepEqual(worse, []);
-  assert.deepEqual(notUndone, ['not so: sda calls itself healthy']);
-  assert.deepEqual(gone, [
+  assert.deepEqual(regressions, []);
+  assert.deepEqual(beyondRollback, ['not so: sda calls itself healthy']);
+  assert.deepEqual(notAutostarted, [
     'port 0.0.0.0:8080 is missing',
     'mount /mnt/usb is missing',
     'container job is missing',
