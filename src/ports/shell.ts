@@ -87,6 +87,19 @@ export function formatCommandLine(argv: Argv): string {
   return argv.map((word) => (word.includes('\n') ? '…' : word)).join(' ');
 }
 
+const maxCommandLength = 100;
+
+/** Shortens a long command for an error message. It drops whole arguments, because a partial secret would not be redacted. */
+export function abbreviateCommandLine([program, ...args]: Argv): string {
+  let shown: Argv = [program];
+  for (const argument of args) {
+    const longer: Argv = [...shown, argument];
+    if (formatCommandLine(longer).length > maxCommandLength) return `${formatCommandLine(shown)} …`;
+    shown = longer;
+  }
+  return formatCommandLine(shown);
+}
+
 /**
  * The detail may be a machine's entire output. Redaction looks beyond the final length, so that it recognises a secret that crosses the
  * cut.
@@ -94,6 +107,22 @@ export function formatCommandLine(argv: Argv): string {
 function redactAndTruncate(detail: string): string {
   const redacted = redactLikelySecrets(detail.slice(0, 4 * maxReasonLength));
   return redacted.length <= maxReasonLength ? redacted : `${redacted.slice(0, maxReasonLength - 1)}…`;
+}
+
+/** A failed connection does not depend on the command, so the command line is only named where it is part of the evidence. */
+function formatShellError(kind: ShellErrorKind, host: string, argv: Argv, detail: string): string {
+  switch (kind) {
+    case 'unreachable':
+      return `cannot reach ${host}: ${detail}`;
+    case 'host-key':
+      return `cannot verify the identity of ${host}: ${detail}`;
+    case 'login':
+      return `cannot run commands on ${host}: ${detail}`;
+    case 'no-answer':
+      return `${host}: ${detail} (while running \`${abbreviateCommandLine(argv)}\`)`;
+    case 'dry-run':
+      return `${host}: ${detail} (\`${abbreviateCommandLine(argv)}\`)`;
+  }
 }
 
 export class ShellError extends Error {
@@ -107,7 +136,7 @@ export class ShellError extends Error {
     options?: { readonly cause?: unknown },
   ) {
     const redacted = redactAndTruncate(detail);
-    super(`${host}: ${formatCommandLine(argv)}: ${redacted}`, options);
+    super(formatShellError(kind, host, argv, redacted), options);
     this.detail = redacted;
   }
 }

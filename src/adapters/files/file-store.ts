@@ -182,7 +182,8 @@ async function detectFullDisk<T>(path: string, work: () => Promise<T>): Promise<
     return await work();
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code;
-    if (code === 'ENOSPC' || code === 'EDQUOT') throw new DiskFullError(`no room to write ${path} (${code})`, { cause: error });
+    if (code === 'ENOSPC' || code === 'EDQUOT')
+      throw new DiskFullError(`not enough disk space to write ${path} (${code})`, { cause: error });
     throw error;
   }
 }
@@ -221,7 +222,7 @@ async function lockFile(file: string, onLost: () => void): Promise<StoreLock | '
   holder.stdin.on('error', (error) => (errorOutput += error.message));
   const outcome = await Promise.race([waitForEcho(holder), ended]);
   if (outcome === BUSY_EXIT_CODE) return 'busy';
-  if (outcome !== 'held') throw new Error(`cannot lock ${file}: flock ended with ${outcome}: ${errorOutput.trim()}`);
+  if (outcome !== 'held') throw new Error(`cannot lock ${file}: flock failed with exit code ${outcome}: ${errorOutput.trim()}`);
   keepAlive(holder, false);
   let released = false;
   void ended.then(() => {

@@ -59,11 +59,11 @@ async function connectWithPinnedCertificate({ url }: HttpRequest, accepted: stri
   const presented = socket.getPeerCertificate().fingerprint256;
   if (presented === accepted) return socket;
   socket.destroy();
-  const expectation = accepted === undefined ? 'it was never accepted' : `${accepted} was accepted`;
+  const expectation = accepted === undefined ? 'is not trusted yet' : `differs from the trusted one, ${accepted}`;
   throw new HttpRequestError(
     'certificate',
     getUrlOrigin(url),
-    `it shows the certificate ${presented}, and ${expectation}; compare it and accept it with: proxroll trust ${server.host}`,
+    `its certificate ${presented} ${expectation}; verify the fingerprint, then run: proxroll trust ${server.host}`,
   );
 }
 
@@ -80,7 +80,7 @@ function parseServer(url: string): ServerAddress {
 export async function openUnverifiedTlsSocket(server: ServerAddress, name: string, signal: AbortSignal): Promise<TLSSocket> {
   const { connect } = await import('node:tls');
   const socket = connect({ ...server, rejectUnauthorized: false, ...(isIP(name) === 0 ? { servername: name } : {}) });
-  const abort = (): void => void socket.destroy(new Error('no answer in time'));
+  const abort = (): void => void socket.destroy(new Error('the TLS connection timed out'));
   signal.addEventListener('abort', abort, { once: true });
   try {
     await once(socket, 'secureConnect');
@@ -144,7 +144,7 @@ function toHttpError({ url, deadlineMs }: HttpRequest, error: unknown, timedOut:
   const { code, message } = findRootCause(error);
   const kind: HttpErrorKind = tlsErrorCodes.test(code) ? 'certificate' : connectErrorCodes.test(code) ? 'unreachable' : 'no-answer';
   // fetch's own message quotes the invalid URL, which may contain a secret.
-  const detail = code === 'ERR_INVALID_URL' ? 'this is not an address' : [message, code].filter((part) => part !== '').join(', ');
+  const detail = code === 'ERR_INVALID_URL' ? 'the URL is invalid' : [message, code].filter((part) => part !== '').join(', ');
   return new HttpRequestError(kind, origin, detail);
 }
 

@@ -21,7 +21,7 @@ export async function serveMetrics(
   const { createServer } = await import('node:http');
   const server = createServer((request, response) => {
     if (request.url?.split('?')[0] !== '/metrics' || (request.method !== 'GET' && request.method !== 'HEAD')) {
-      response.writeHead(404, { 'content-type': 'text/plain' }).end('the figures are at /metrics\n');
+      response.writeHead(404, { 'content-type': 'text/plain' }).end('Not found. The metrics are at /metrics.\n');
       return;
     }
     getSharedText().then(

@@ -77,7 +77,7 @@ async function queryOverTcp({ server }: DnsQuestion, packet: Packet, signal: Abo
       if (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0))
         return assertMatchingResponse(packet, streamDecode(received));
     }
-    throw new Error('it hung up without an answer');
+    throw new Error('the server closed the connection without answering');
   } finally {
     socket.destroy();
   }
@@ -87,7 +87,7 @@ async function queryOverUdp({ server: { host, port } }: DnsQuestion, packet: Pac
   const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', signal });
   try {
     return await new Promise<Packet>((resolve, reject) => {
-      signal.addEventListener('abort', () => reject(new Error('too late')), { once: true });
+      signal.addEventListener('abort', () => reject(new Error('timed out')), { once: true });
       socket.once('error', reject);
       // Connecting the UDP socket filters out other senders, and makes a closed port raise an error.
       socket.connect(port, host, (error?: Error) => (error === undefined ? socket.send(encode(packet)) : reject(error)));
@@ -105,6 +105,6 @@ async function queryOverUdp({ server: { host, port } }: DnsQuestion, packet: Pac
 }
 
 function assertMatchingResponse({ id }: Packet, response: Packet | null): Packet {
-  if (response?.type !== 'response' || response.id !== id) throw new Error('what came is no answer to the question');
+  if (response?.type !== 'response' || response.id !== id) throw new Error('the response does not match the DNS query');
   return response;
 }

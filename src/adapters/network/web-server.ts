@@ -44,7 +44,7 @@ export async function startWebServer(
       .catch((error: unknown) => {
         onUnexpectedError(error);
         if (!response.headersSent) response.writeHead(500, { 'content-type': 'text/plain' });
-        response.end('This page has failed. The reason is in the log of its node: journalctl -u proxroll-page\n');
+        response.end('Internal server error. For details, run this on the node: journalctl -u proxroll-page\n');
       })
       .finally(() => {
         activeRequests -= 1;

@@ -9,6 +9,7 @@ import {
   type AgentExecResult,
 } from '../../clients/proxmox/guests/guest-agent.ts';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
+import { formatDuration } from '../../model/text/format.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { RandomSource } from '../../ports/ports.ts';
 import {
@@ -36,7 +37,7 @@ import { buildBatchScript, buildSingleCommandScript } from './remote-script.ts';
 /** The tool on the node gets this much time in addition to the command's own timeout. */
 const toolOverheadMs = 15_000;
 
-/** A container is considered hung if no shell starts in it within this time. */
+/** A container is considered hung if the container did not start a shell within this time. */
 const attachTimeoutS = 20;
 
 const maxQuoteLength = 300;
@@ -105,7 +106,7 @@ export function createGuestShell(
     if (!needsPveTool.has(accessKey)) {
       const direct = await tryDirectAccess(node, command(['sh', '-c', attachScript, `${vmid}`, ...guestArgv]));
       if (direct !== undefined && hasStarted(direct)) return direct;
-      if (direct?.stdout === 'hangs\n') throw markHung(host, request, `no shell starts in it within ${attachTimeoutS} s`);
+      if (direct?.stdout === 'hangs\n') throw markHung(host, request, `the container did not start a shell within ${attachTimeoutS} s`);
     }
     const result = await runOnNode(node, command(['pct', 'exec', `${vmid}`, '--', ...guestArgv]));
     if (hasStarted(result)) needsPveTool.add(accessKey);
@@ -134,11 +135,11 @@ export function createGuestShell(
       case 'ended':
         return outcome.answer;
       case 'goes-on':
-        throw markHung(host, request, `no answer within ${deadlineMs} ms; it is ended inside the VM`);
+        throw markHung(host, request, `no answer within ${formatDuration(deadlineMs)}; the command will be killed inside the VM`);
       case 'forgotten':
-        throw createError(host, request, 'no-answer', 'its guest agent does not say what became of it');
+        throw createError(host, request, 'no-answer', 'the guest agent lost track of the command');
       case 'cut':
-        throw createError(host, request, 'no-answer', 'printed more than the guest agent keeps');
+        throw createError(host, request, 'no-answer', "the output exceeded the guest agent's limit");
       case 'refused':
         throw createError(host, request, 'unreachable', outcome.why);
       default:
@@ -150,7 +151,7 @@ export function createGuestShell(
     const through = getGuestRoute(host);
     const hungSince = hungAt.get(through.vmid);
     if (request.effect === 'reads' && hungSince !== undefined && clock.elapsed() - hungSince < hungGuestBackoffMs)
-      throw createError(host, request, 'no-answer', 'it gave no answer a moment ago');
+      throw createError(host, request, 'no-answer', 'not tried again, because the guest timed out less than a minute ago');
     const guestArgv: Argv = ['env', '-i', '/bin/sh', '-c', request.script];
     try {
       const result = await (through.kind === 'lxc' ? runInContainer : runInVm)(host, through, guestArgv, request);
@@ -177,7 +178,7 @@ export function createGuestShell(
     const current = commands[results.length];
     if (current !== undefined && output.tooLong) results.push(buildOutputLimitResult(current));
     else if (current !== undefined) {
-      const detail = `the batch ended after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
+      const detail = `the guest's shell exited after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
       throw new ShellError('no-answer', host.name, current.argv, detail);
     }
     return results.map((item) => ({ ...item, tookMs: result.tookMs / results.length }));
@@ -209,7 +210,9 @@ export function createGuestShell(
 
 function createNotStartedError(host: Host, argv: Argv, { stdout, stderr }: CommandResult): ShellError {
   const [why, output] = [toSingleLine(stderr, maxQuoteLength), toSingleLine(stdout, maxQuoteLength)];
-  const detail = why || (output === '' ? 'it was not started, for an unknown reason' : `something else than a shell answers: ${output}`);
+  const detail =
+    why ||
+    (output === '' ? 'the command did not start, and there was no error message' : `unexpected output instead of a shell: ${output}`);
   return new ShellError('unreachable', host.name, argv, detail);
 }
 
@@ -221,6 +224,6 @@ function extendTimeout(command: ShellCommand): ShellCommand {
 }
 
 function getGuestRoute({ name, through }: Host): GuestAccess {
-  if (through === undefined) throw new Error(`${name} is no guest`);
+  if (through === undefined) throw new Error(`${name} is not a guest`);
   return through;
 }

@@ -4,6 +4,7 @@
  */
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
+import { formatDuration } from '../../model/text/format.ts';
 import type { Clock } from '../../ports/clock.ts';
 import { ShellError, type CommandResult, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
 import { startDeadline } from './deadline.ts';
@@ -57,17 +58,17 @@ async function runCommand(clock: Clock, host: Host, command: ShellCommand, onKil
   const fail = (kind: 'no-answer' | 'unreachable', detail: string) => new ShellError(kind, host.name, argv, detail);
   switch (end.kind) {
     case 'timeout':
-      throw fail('no-answer', `no answer within ${deadlineMs} ms; it was ended`);
+      throw fail('no-answer', `no answer within ${formatDuration(deadlineMs)}, so the command was killed`);
     case 'too-long':
       if (onKilled === 'answers') return { ...buildOutputLimitResult(command), tookMs: clock.elapsed() - started };
       throw fail('no-answer', formatOutputLimitError(command));
     case 'not-started':
       if (end.error.code === 'ENOENT') return result(127, `${argv[0]}: not found\n`);
       if (end.error.code === 'EACCES') return result(126, `${argv[0]}: cannot be executed\n`);
-      throw fail('unreachable', `could not be started: ${end.error.message}`);
+      throw fail('unreachable', `${argv[0]} could not be started: ${end.error.message}`);
     case 'ended': {
       if (end.signal === null) return result(end.exitCode ?? 1);
-      if (onKilled === 'fails') throw fail('no-answer', `was ended by ${end.signal}`);
+      if (onKilled === 'fails') throw fail('no-answer', `the command was killed by ${end.signal}`);
       const exitCode = 128 + constants.signals[end.signal];
       return { ...result(exitCode), ...failureIfKilled(exitCode) };
     }

@@ -119,7 +119,7 @@ export class BatchOutputParser {
 
   /** Returns the stderr output after the last complete command, which explains why the script ended early. */
   get trailingStderr(): string {
-    return this.#streams.stderr.output.rest().toString('utf8').trim() || 'it printed no reason';
+    return this.#streams.stderr.output.rest().toString('utf8').trim() || 'no error message';
   }
 
   push(stream: 'stdout' | 'stderr', chunk: Buffer): readonly UntimedCommandResult[] {
@@ -138,7 +138,7 @@ export class BatchOutputParser {
 
 /** Exit code 137 (SIGKILL) means that the command timed out or the host ran out of memory, so its output must not be used. */
 export function failureIfKilled(exitCode: number): Pick<CommandResult, 'failure'> {
-  return exitCode === 137 ? { failure: 'was ended by SIGKILL' } : {};
+  return exitCode === 137 ? { failure: 'the command was killed by SIGKILL' } : {};
 }
 
 /** Creates the result for a command in a batch that exceeded its output limit. */
@@ -148,7 +148,7 @@ export function buildOutputLimitResult(command: ShellCommand): UntimedCommandRes
 }
 
 export function formatOutputLimitError({ maxOutputBytes = DEFAULT_MAX_OUTPUT_BYTES }: Pick<ShellCommand, 'maxOutputBytes'>): string {
-  return `printed more than ${maxOutputBytes} bytes`;
+  return `the command printed more than ${maxOutputBytes} bytes`;
 }
 
 /**

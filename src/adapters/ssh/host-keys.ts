@@ -42,7 +42,7 @@ export interface HostKeyFiles {
 const clusterAdvice: Advice = {
   hostKey: (node) => `run \`pvecm updatecerts\` on ${node}`,
   // root's authorized_keys file is stored on the cluster file system, which pve-cluster provides.
-  login: (node) => `see whether ${node} has the key in authorized_keys and runs pve-cluster`,
+  login: (node) => `check that the key is in authorized_keys on ${node} and that pve-cluster is running there`,
 };
 
 export const clusterHostKeyFiles: HostKeyFiles = {
@@ -116,12 +116,12 @@ export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): 
       getKeyFingerprint(presentedKey) === reportedFingerprint.replace(/=$/, '')
     )
       return undefined;
-    return `it shows the host key ${getKeyFingerprint(presentedKey)}, which is not the one that its controller knows; ${advice.hostKey(node)}`;
+    return `its host key ${getKeyFingerprint(presentedKey)} differs from the one that its controller reports; ${advice.hostKey(node)}`;
   }
   const expected = trusted.map(({ type, blob }) => `${type} ${getKeyFingerprint(blob)}`).join(', ');
   return (
-    `it shows the host key ${getKeyFingerprint(presentedKey)}, but ${fileList} has ${expected}. ` +
-    `If ${node} was reinstalled or got new host keys, ${advice.hostKey(node)}; if not, another machine answers in its place`
+    `its host key is ${getKeyFingerprint(presentedKey)}, but ${fileList} has ${expected}. ` +
+    `If ${node} was reinstalled or got new host keys, ${advice.hostKey(node)}; otherwise a different machine is answering at its address`
   );
 }
 
@@ -129,8 +129,8 @@ export function findHostKeyProblem(known: KnownHostKeys, presentedKey: Buffer): 
 export function explainUnknownHostKey({ node, files, trusted, advice }: KnownHostKeys): string {
   const types = trusted.map(({ type }) => type).join(', ');
   const problem =
-    types === '' ? `no host key of ${node} is known` : `the known host keys of ${node} (${types}) are of no type that can be checked`;
-  return `${problem}; looked in ${files.join(', ')}; ${advice.hostKey(node)}`;
+    types === '' ? `no SSH host key is known for ${node}` : `the known host keys of ${node} (${types}) are of unsupported types`;
+  return `${problem} (searched ${files.join(', ')}); ${advice.hostKey(node)}`;
 }
 
 export function getKeyFingerprint(blob: Buffer): string {

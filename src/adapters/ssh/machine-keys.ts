@@ -29,8 +29,8 @@ export function getMachineHostKeyFiles(folder: string): HostKeyFiles {
     getHostFile: (address) => join(folder, 'hosts', address),
     shared: ['/root/.ssh/known_hosts', '/etc/ssh/ssh_known_hosts'],
     advice: {
-      hostKey: (address) => `compare its fingerprint and accept it with: proxroll trust ${posixQuote(address)}`,
-      login: (address) => `add the key that \`proxroll key\` prints to authorized_keys on ${address}`,
+      hostKey: (address) => `verify its fingerprint, then run: proxroll trust ${posixQuote(address)}`,
+      login: (address) => `add the key printed by \`proxroll key\` to authorized_keys on ${address}`,
     },
   };
 }
@@ -97,7 +97,7 @@ async function scanHostKeys(address: string, port: number): Promise<readonly Hos
   if (keys.length > 0) return keys;
   // Lines that start with `#` are informational, not errors.
   const why = stderr.split('\n').find((line) => line !== '' && !line.startsWith('#'));
-  throw new Error(why ?? `nothing answers as an ssh server at ${address} port ${port}`);
+  throw new Error(why ?? `no SSH server responds at ${address} port ${port}`);
 }
 
 async function runSshKeygen(...args: readonly string[]): Promise<string> {

@@ -1,7 +1,8 @@
 /** Manages one SSH connection to one machine. A closed connection is never reopened; the connection pool creates a new one. */
-import { Socket } from 'node:net';
+import { isIPv6, Socket } from 'node:net';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ParsedKey, PasswordAuthMethod, PublicKeyAuthMethod } from 'ssh2';
+import { formatDuration } from '../../model/text/format.ts';
 import type { ShellErrorKind } from '../../ports/shell.ts';
 import { readFileUpTo } from '../files/bounded-file.ts';
 import { listHostKeyAlgorithms, findHostKeyProblem, explainUnknownHostKey, type KnownHostKeys } from './host-keys.ts';
@@ -61,7 +62,7 @@ export class SshConnection {
     const algorithms = listHostKeyAlgorithms(known, target.allowSha1);
     if (algorithms.length === 0) throw new SshConnectError('host-key', explainUnknownHostKey(known));
     if (keys.usable.length === 0 && password === undefined)
-      throw new SshConnectError('login', `no private key to log in with: ${keys.unusable.join(', ')}`);
+      throw new SshConnectError('login', `no usable SSH private key: ${keys.unusable.join(', ')}`);
     const socket = new Socket();
     const client = new ssh2.Client();
     const connection = new SshConnection(client, socket);
@@ -77,8 +78,8 @@ export class SshConnection {
         socket.destroy();
         reject(toConnectError(target, phase, hostKeyProblem, error));
       };
-      const abort = (): void => fail(new Error('the connection is no longer wanted'));
-      const closed = (): void => fail(new Error('the other side closed the connection'));
+      const abort = (): void => fail(new Error('the connection attempt was cancelled'));
+      const closed = (): void => fail(new Error('the server closed the connection'));
       if (signal.aborted) return abort();
       signal.addEventListener('abort', abort);
       client.on('error', fail).on('close', closed);
@@ -139,7 +140,7 @@ export class SshConnection {
 
   /** Closes the connection immediately. The results of running commands are lost. */
   end(): void {
-    this.#errorMessage ??= 'the connection was closed by us';
+    this.#errorMessage ??= 'proxroll closed the connection';
     this.#open = false;
     this.#client.end();
     // The socket is destroyed because `end` waits for the peer, which may be dead. The kernel still sends any buffered data.
@@ -171,7 +172,7 @@ export class SshConnection {
         channel.on('data', onStdout);
         channel.stderr.on('data', onStderr);
         channel.on('close', () =>
-          finish(end ?? { kind: 'lost', detail: this.#errorMessage ?? 'the connection broke before the command ended' }),
+          finish(end ?? { kind: 'lost', detail: this.#errorMessage ?? 'the SSH connection was lost before the command finished' }),
         );
         channel.end(stdin);
       };
@@ -186,7 +187,7 @@ export class SshConnection {
   #classifyOpenError(error: Error): ChannelEnd {
     // This is the only ssh2 error that occurs after the command was sent. All others occur while opening the channel.
     if (error.message === 'Unable to exec')
-      return { kind: 'lost', detail: this.#errorMessage ?? 'the ssh server did not start the command' };
+      return { kind: 'lost', detail: this.#errorMessage ?? 'the SSH server did not start the command' };
     return { kind: 'not-started', detail: this.#errorMessage ?? error.message };
   }
 }
@@ -196,28 +197,42 @@ type Phase = 'connecting' | 'logging in';
 function toConnectError(target: SshTarget, phase: Phase, hostKeyProblem: string | undefined, error: Error): SshConnectError {
   const { address, port, user, known, keys } = target;
   const errorOptions = { cause: error };
+  const endpoint = `${isIPv6(address) ? `[${address}]` : address}:${port}`;
   if (hostKeyProblem !== undefined) return new SshConnectError('host-key', hostKeyProblem, errorOptions);
   if (error.message.includes('no matching host key format')) {
     const types = known.trusted.map(({ type }) => type).join(', ');
     return new SshConnectError(
       'host-key',
-      `it has no host key of a type that is known for it (${types} in ${known.files.join(', ')})`,
+      `it offers no host key of a known type (${known.files.join(', ')} lists ${types})`,
       errorOptions,
     );
   }
   const level = 'level' in error ? error.level : undefined;
   // A numeric code is the reason from an SSH disconnect message, such as "Too many authentication failures".
   if (level === 'client-authentication' || (phase === 'logging in' && 'code' in error && typeof error.code === 'number')) {
-    const files = [...keys.usable.map(({ file }) => file), ...(target.password === undefined ? [] : ['its password'])].join(', ');
+    const files = [...keys.usable.map(({ file }) => file), ...(target.password === undefined ? [] : ['the password'])].join(', ');
     const advice = known.advice.login(known.node);
     return new SshConnectError(
       'login',
-      `${address} port ${port} does not let ${user} in with ${files} (${error.message}); ${advice}`,
+      `${endpoint} rejected the SSH login as ${user} with ${files} (${error.message}); ${advice}`,
       errorOptions,
     );
   }
-  const detail = level === 'client-timeout' ? `no ssh login within ${target.connectTimeoutMs} ms` : getErrorMessage(error);
-  return new SshConnectError('unreachable', `no ssh connection to ${address} port ${port} (while ${phase}): ${detail}`, errorOptions);
+  const outcome = level === 'client-timeout' ? `timed out after ${formatDuration(target.connectTimeoutMs)}` : describeSocketError(error);
+  const attempt = phase === 'connecting' ? 'connection' : 'login';
+  return new SshConnectError('unreachable', `SSH ${attempt} to ${endpoint} ${outcome}`, errorOptions);
+}
+
+const socketErrorOutcomes: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'refused',
+  EHOSTUNREACH: 'failed: no route to host',
+  ENETUNREACH: 'failed: network is unreachable',
+  ENOTFOUND: 'failed: the host name cannot be resolved',
+  ETIMEDOUT: 'timed out',
+};
+
+function describeSocketError(error: NodeJS.ErrnoException): string {
+  return socketErrorOutcomes[error.code ?? ''] ?? `failed: ${getErrorMessage(error)}`;
 }
 
 /** If a host has several addresses and all fail, Node.js throws an AggregateError with an empty message. */

@@ -41,7 +41,7 @@ export async function runSshSession(
     failureReason ||= reason;
     stop.abort();
   };
-  deadline.signal.addEventListener('abort', () => abortSession('no answer within its deadline'));
+  deadline.signal.addEventListener('abort', () => abortSession('the command timed out'));
   const fail = (kind: ShellErrorKind, detail: string, cause?: unknown): ShellError =>
     new ShellError(kind, host.name, getCurrentArgv(), detail, { cause });
   const attempt = async (connection: SshConnection): Promise<number | 'not-started'> => {
@@ -55,7 +55,7 @@ export async function runSshSession(
       case 'exit':
         return end.exitCode;
       case 'signal':
-        throw fail('no-answer', `was ended by ${end.signal}`);
+        throw fail('no-answer', `the command was killed by ${end.signal}`);
       case 'lost':
         throw fail('no-answer', end.detail);
       case 'aborted':
@@ -72,7 +72,7 @@ export async function runSshSession(
     // A pooled connection may have died while idle. The script was then never sent, so it is safe to try once more.
     for (let attempts = 0; attempts < 2; attempts += 1) {
       const connection = await raceWithAbort(pool.connect(host), stop.signal);
-      if (connection === undefined) throw fail('unreachable', 'no ssh connection within the deadline of the command');
+      if (connection === undefined) throw fail('unreachable', 'the SSH connection timed out');
       const ended = await attempt(connection);
       if (ended !== 'not-started') return ended;
     }

@@ -107,7 +107,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
     }
     if (!output.hasStarted) throw createNotStartedError(host, first.argv, user, output.trailingStderr);
     if (results.length !== commands.length) {
-      const detail = `the batch ended after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
+      const detail = `the remote shell exited after ${results.length} of ${commands.length} commands: ${output.trailingStderr}`;
       throw new ShellError('no-answer', host.name, getCurrentCommand().argv, detail);
     }
     return results;
@@ -135,7 +135,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
         streams,
       );
       const [out, err] = [stdout.rest().toString('utf8'), stderr.rest().toString('utf8')];
-      if (startedStreams.size < 2) throw createNotStartedError(host, command.argv, user, `${out}${err}`.trim() || 'it printed no reason');
+      if (startedStreams.size < 2) throw createNotStartedError(host, command.argv, user, `${out}${err}`.trim() || 'no error message');
       const result: CommandResult = { exitCode, stdout: out, stderr: err, tookMs: clock.elapsed() - started };
       assertSudoAllowed(host, command, result, elevation, user);
       return result;
@@ -165,7 +165,7 @@ export function createSshShell(options: SshShellOptions): SshShell {
 export function createMachineSshShell(options: Omit<SshShellOptions, 'user'>, logins: CredentialsByConfigKey = {}): Shell {
   const shells = new Map<string, Shell>();
   const withShell = <T>({ name, ssh: sshTarget }: Host, action: (shell: Shell, sshHost: Host) => Promise<T>): Promise<T> => {
-    if (sshTarget === undefined) throw new Error(`${name} is not reached over ssh`);
+    if (sshTarget === undefined) throw new Error(`${name} has no SSH settings`);
     const { user, port, address, device } = sshTarget;
     const key = JSON.stringify([user, port, device]);
     const shell = shells.get(key) ?? createSshShell({ ...options, user, ...omitUndefined({ port }), ...getDeviceOptions(device, logins) });
@@ -205,12 +205,12 @@ async function openConnection(
 }
 
 function createNotStartedError(host: Host, argv: Argv, user: string, output: string): ShellError {
-  return new ShellError('login', host.name, argv, `the login shell of ${user} did not start it: ${output}`);
+  return new ShellError('login', host.name, argv, `the login shell of ${user} did not run the command: ${output}`);
 }
 
 function assertSudoAllowed(host: Host, command: ShellCommand, result: CommandResult, elevation: PrivilegeElevation, user: string): void {
   const refusal = elevation === 'sudo' ? findSudoRefusal(result.exitCode, result.stderr) : undefined;
   if (refusal === undefined) return;
-  const next = `sudo on ${host.name} must let it run everything without asking, as the rule does that \`proxroll config sudoers\` prints`;
-  throw new ShellError('login', host.name, command.argv, `sudo does not let ${user} run it (${refusal}); ${next}`);
+  const next = `install the sudo rule printed by \`proxroll config sudoers\` on ${host.name}`;
+  throw new ShellError('login', host.name, command.argv, `sudo does not allow ${user} to run ${command.argv[0]} (${refusal}); ${next}`);
 }

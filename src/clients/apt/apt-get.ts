@@ -121,7 +121,7 @@ export const heldPackagesQuery: Query<readonly string[]> = textQuery(
   (text, source) => {
     const names = nonEmptyLines(text).map((line) => line.trim());
     const invalid = names.find((name) => !isValidPackageName(name));
-    if (invalid !== undefined) throw unparsableOutput(source, 'the name of a package', invalid);
+    if (invalid !== undefined) throw unparsableOutput(source, 'a package name', invalid);
     return names.sort();
   },
 );

@@ -26,12 +26,12 @@ export function wasDpkgBusyDuringAudit(audit: string): boolean {
 
 /** These short labels replace the headings of `dpkg --audit`, which explain at length what to do in dselect. */
 const conditions: readonly (readonly [heading: RegExp, words: string])[] = [
-  [/in a mess/, 'to be installed anew'],
-  [/unpacked but not yet configured/, 'unpacked and not configured'],
+  [/in a mess/, 'must be reinstalled'],
+  [/unpacked but not yet configured/, 'unpacked but not configured'],
   [/only half configured/, 'half configured'],
   [/only half installed/, 'half installed'],
-  [/been triggered/, 'waiting for their triggers'],
-  [/awaiting processing of triggers/, 'waiting for the triggers of others'],
+  [/been triggered/, 'triggers pending'],
+  [/awaiting processing of triggers/, "waiting for other packages' triggers"],
 ];
 
 /** Lists the unfinished packages on one line. Output that lists no known condition is returned in dpkg's own words. */
@@ -205,7 +205,7 @@ export const installedPackagesQuery: Query<InstalledVersions> = textQuery(
         throw unparsableOutput(source, 'a package', line);
       // In the second status letter, `n` means not installed and `c` means that only configuration files remain.
       if (/^.[nc]/.test(status)) return [];
-      if (!isValidPackageChange({ name, to: version })) throw unparsableOutput(source, 'the name and version of a package', line);
+      if (!isValidPackageChange({ name, to: version })) throw unparsableOutput(source, "a package's name and version", line);
       return [[name, version]];
     });
     return Object.fromEntries(versions);

@@ -26,7 +26,7 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
   (text, source) => {
     const files = [...nonEmptyLines(text)].sort();
     const invalid = files.length === 0 ? text : files.find((line) => !/^\d+ \d+\.\d+$/.test(line));
-    if (invalid !== undefined) throw unparsableOutput(source, 'a file of apt', invalid);
+    if (invalid !== undefined) throw unparsableOutput(source, "the list of apt's files", invalid);
     return files.join('\n');
   },
 );

@@ -29,7 +29,7 @@ class UnmetDependenciesError extends CommandFailedError {
   constructor(host: string, argv: Argv, result: CommandResult, conflicts: readonly string[]) {
     super(host, argv, result);
     const more = conflicts.length > maxConflicts ? `; and ${conflicts.length - maxConflicts} more` : '';
-    this.message = `apt finds no way: ${redactLikelySecrets(conflicts.slice(0, maxConflicts).join('; '))}${more} (${host}: ${argv.join(' ')})`;
+    this.message = `${host}: apt cannot resolve the dependencies: ${redactLikelySecrets(conflicts.slice(0, maxConflicts).join('; '))}${more}`;
   }
 }
 
@@ -133,7 +133,7 @@ export function parseAptSimulation(text: string, source: OutputOrigin): PackageS
   const phased = listPackagesAfter(lines, /deferred due to phasing:$/);
   const keptBack = [...listPackagesAfter(lines, /kept back:$/), ...phased];
   const invalid = [...removals, ...keptBack].find((name) => !isValidPackageName(name));
-  if (invalid !== undefined) throw unparsableOutput(source, 'the name of a package', invalid);
+  if (invalid !== undefined) throw unparsableOutput(source, 'a package name', invalid);
   return { changes, removals, keptBack, ...(phased.length === 0 ? {} : { phased }) };
 }
 
@@ -146,7 +146,7 @@ function parseInstLine(line: string, source: OutputOrigin): PackageChange {
     source,
   );
   const change = { name, ...(from === '' ? {} : { from }), to, origin: origin.trim() };
-  if (!isValidPackageChange(change)) throw unparsableOutput(source, 'the name and versions of a package', line);
+  if (!isValidPackageChange(change)) throw unparsableOutput(source, "a package's name and versions", line);
   return change;
 }
 

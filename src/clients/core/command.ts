@@ -2,7 +2,7 @@
 import { omitUndefined } from '../../model/omit-undefined.ts';
 import { maxReasonLength, toSingleLine } from '../../model/text/untrusted-text.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
-import { formatCommandLine, type CommandResult, type Argv, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
+import { abbreviateCommandLine, type CommandResult, type Argv, type ShellCommand, type Host, type Shell } from '../../ports/shell.ts';
 
 export interface HostShell {
   readonly shell: Shell;
@@ -30,7 +30,7 @@ export class UnparsableOutputError extends Error {
     readonly field: string,
     readonly seen: string,
   ) {
-    super(`${host}: \`${command}\`: cannot make sense of ${field}: ${seen}`);
+    super(`${host}: cannot parse ${field}: found ${seen} (in the output of \`${command}\`)`);
   }
 }
 
@@ -41,7 +41,8 @@ export class CommandFailedError extends Error {
     readonly argv: Argv,
     readonly answer: CommandResult,
   ) {
-    super(`${host}: \`${formatCommandLine(argv)}\` failed with exit code ${answer.exitCode}: ${summarizeCommandOutput(answer)}`);
+    const cause = summarizeCommandOutput(answer) || 'a command failed without an error message';
+    super(`${host}: ${cause} (exit code ${answer.exitCode} from \`${abbreviateCommandLine(argv)}\`)`);
   }
 }
 
@@ -73,7 +74,8 @@ export function withLargeOutputLimit(command: ShellCommand): ShellCommand {
  * @throws Error if the argument starts with a dash.
  */
 export function assertNotOption(argument: string): string {
-  if (argument.startsWith('-')) throw new Error(`an option in place of a name: ${toSingleLine(argument, 100)}`);
+  if (argument.startsWith('-'))
+    throw new Error(`invalid name, because it would be read as a command-line option: ${toSingleLine(argument, 100)}`);
   return argument;
 }
 

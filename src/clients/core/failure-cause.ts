@@ -19,7 +19,7 @@ export function findFailureCause(log: string): string {
   const uniqueCauses = [
     ...new Set(causes.map((line) => truncateCause(stripErrorPrefix(withAnnouncedCause(line, lines)).replace(/\s+/g, ' ')))),
   ].filter((line) => line !== '');
-  if (uniqueCauses.length === 0) return findExitMessage(log) ?? 'it wrote nothing';
+  if (uniqueCauses.length === 0) return findExitMessage(log) ?? 'no error message was logged';
   const more = uniqueCauses.length > maxCauses ? [`and ${uniqueCauses.length - maxCauses} more`] : [];
   return [...uniqueCauses.slice(0, maxCauses), ...more].join(' / ');
 }

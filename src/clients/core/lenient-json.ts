@@ -13,12 +13,12 @@ export const lenientNumber = scalarSchema('a number', (value) => {
 });
 
 /** Accepts numbers too, because Perl may serialise a string of digits as a number. */
-export const lenientString = scalarSchema('a text', (value) =>
+export const lenientString = scalarSchema('a string', (value) =>
   typeof value === 'number' ? String(value) : typeof value === 'string' ? value : undefined,
 );
 
 /** Accepts 0, 1, "0", "1", true, false, "" and null. */
-export const lenientBoolean = scalarSchema('yes or no', (value) => {
+export const lenientBoolean = scalarSchema('a boolean', (value) => {
   if (value === true || value === 1 || value === '1') return true;
   return value === false || value === 0 || value === '0' || value === '' || value === null ? false : undefined;
 });
@@ -73,11 +73,7 @@ export function parseJsonOutput<T>(schema: z.ZodType<T>, text: string, source: O
   const issue = result.error.issues[0];
   const path = issue?.path ?? [];
   const actual = path.reduce<unknown>((value, key) => (value as Record<PropertyKey, unknown> | undefined)?.[key], data);
-  throw unparsableOutput(
-    source,
-    formatFieldPath(path),
-    `${issue?.message ?? 'it does not fit'}, seen ${JSON.stringify(actual) ?? 'nothing'}`,
-  );
+  throw unparsableOutput(source, formatFieldPath(path), `${JSON.stringify(actual) ?? 'nothing'} (${issue?.message ?? 'invalid value'})`);
 }
 
 /** @param transform Converts the validated JSON to the query's result type. */

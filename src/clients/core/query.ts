@@ -1,5 +1,5 @@
 /** A query pairs a command with the parser for its output. Several queries can be sent to a host in one round trip. */
-import { ShellError, type CommandResult, type Argv, type ShellCommand } from '../../ports/shell.ts';
+import { abbreviateCommandLine, ShellError, type CommandResult, type Argv, type ShellCommand } from '../../ports/shell.ts';
 import { truncateLongLines } from '../../model/text/long-lines.ts';
 import { knownValue, unknownValue, type QueryResult } from '../../model/query-result.ts';
 import { redactLikelySecrets } from '../../model/text/redact.ts';
@@ -93,13 +93,17 @@ function limitLineLengths({ host }: HostShell, query: Query<unknown>, result: Co
 }
 
 export function parseQueryResult<T>(query: Query<T>, result: CommandResult | undefined, host: string): QueryResult<T> {
-  if (result === undefined) return unknownValue(`${host}: \`${query.command.argv.join(' ')}\`: the batch gave no answer to it`);
-  if (result.failure !== undefined) return unknownValue(`${host}: \`${query.command.argv.join(' ')}\`: ${result.failure}`);
+  if (result === undefined) return unknownValue(describeMissingResult(host, query, 'no result was returned'));
+  if (result.failure !== undefined) return unknownValue(describeMissingResult(host, query, result.failure));
   try {
     return knownValue(parseWithCache(query, result, host));
   } catch (error) {
     return errorToUnknownValue(error);
   }
+}
+
+function describeMissingResult(host: string, { command }: Query<unknown>, reason: string): string {
+  return `${host}: ${reason} (while running \`${abbreviateCommandLine(command.argv)}\`)`;
 }
 
 /** Caches the latest output and its parsed value for each query and host. */

@@ -96,7 +96,7 @@ export class WebServiceError extends Error {
 
 /** Explains why a machine that is managed through this service is skipped. */
 export function serviceErrorToSkipReason({ message, next }: WebServiceError): SkipReason {
-  return { why: message, lift: next === '' ? 'see whether it is on and can be reached from here' : next };
+  return { why: message, lift: next === '' ? 'check that it is running and reachable from this node' : next };
 }
 
 /**

@@ -20,7 +20,7 @@ export async function findServiceCheckFailure(
   ports: NetworkPorts,
 ): Promise<string | undefined> {
   const host = check.host ?? machineAddress;
-  if (host === undefined) return 'its address is not known';
+  if (host === undefined) return 'its address is unknown';
   const { kind, port, wanted } = check;
   switch (kind) {
     case 'tcp':
@@ -29,7 +29,7 @@ export async function findServiceCheckFailure(
       const question: DnsQuestion = { server: { host, port }, name: wanted, type: 'A', over: 'udp' };
       return captureFailure(async () => {
         const { code, records } = await ports.net.lookUp(question, checkTimeoutMs);
-        return code === 'NOERROR' && records > 0 ? undefined : `it says ${code} with ${records} records`;
+        return code === 'NOERROR' && records > 0 ? undefined : `the DNS response was ${code} with ${records} records`;
       });
     }
     case 'http':
@@ -37,7 +37,7 @@ export async function findServiceCheckFailure(
       const url = `${kind}://${host.includes(':') ? `[${host}]` : host}:${port}${wanted}`;
       return captureFailure(async () => {
         const { status } = await ports.http.send({ method: 'GET', url, deadlineMs: checkTimeoutMs, effect: 'reads', anyCertificate: true });
-        return status < 400 ? undefined : `it answers with ${status}`;
+        return status < 400 ? undefined : `HTTP status ${status}`;
       });
     }
     default:

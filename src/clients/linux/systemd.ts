@@ -254,7 +254,7 @@ export const nodeServicesQuery: Query<Readonly<Record<string, string>>> = rawQue
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', ...nodeServices),
   (result, source) => {
     const states = nonEmptyLines(result.stdout).map((line) => line.trim());
-    if (states.length !== nodeServices.length) throw unparsableOutput(source, 'one word for each unit', result.stdout || result.stderr);
+    if (states.length !== nodeServices.length) throw unparsableOutput(source, 'the unit states', result.stdout || result.stderr);
     return Object.fromEntries(nodeServices.map((name, index) => [name, states[index] ?? '']));
   },
 );

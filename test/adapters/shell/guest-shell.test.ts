@@ -137,7 +137,7 @@ test('a VM that prints without an end must be left by its node, not be carried t
     clock,
   );
   const flood = counted.runAll(vm, [reads('sh', '-c', 'yes | head -c 9000000')]);
-  await assert.rejects(flood, { kind: 'no-answer', detail: 'printed more than the guest agent keeps' });
+  await assert.rejects(flood, { kind: 'no-answer', detail: "the output exceeded the guest agent's limit" });
   assert.ok(heard < 1000, `${heard} characters`);
   try {
     leftByAgent = 'x'.repeat(15_000_000);
@@ -206,7 +206,7 @@ test('of a guest that answers with noise, a few plain words must be quoted', asy
   const noise = { exitCode: 0, stdout: '\u001b[2J\u0007 noise\n'.repeat(300_000), stderr: '', tookMs: 1 };
   const { detail } = await refused(container, noise);
   assert.ok(detail.length <= 400, `${detail.length} characters`);
-  assert.match(detail, /^something else than a shell answers: \[2J +noise [^\p{Cc}]*…$/u);
+  assert.match(detail, /^unexpected output instead of a shell: \[2J +noise [^\p{Cc}]*…$/u);
 });
 
 test('a program that outlives its time must be no answer, for it may have done its work', async () => {
@@ -227,7 +227,7 @@ test('a container that hangs must be no answer long before its deadline, and not
   for (let time = 0; time < 3; time++) {
     const { kind, message } = await failureOf(shell.runAll(frozen, [reads('true'), reads('true')]));
     assert.equal(kind, 'no-answer');
-    assert.match(message, time === 0 ? /no shell starts in it within 20 s/ : /gave no answer a moment ago/);
+    assert.match(message, time === 0 ? /did not start a shell within 20 s/ : /timed out less than a minute ago/);
   }
   assert.equal(readFileSync(join(folder, 'frozen'), 'utf8'), 'asked\n');
 });

@@ -102,7 +102,7 @@ test('a deadline ends the command and all it started, also what does not end whe
   const pids = join(folder, 'pids');
   const script = `trap '' TERM; sleep 60 & echo $$ $! >${pids}; wait; while :; do sleep 60; done`;
   const error = await noAnswer(shell.run(host, { ...reads('sh', '-c', script), deadlineMs: 1_000 }));
-  assert.match(error.message, /no answer within 1000 ms/);
+  assert.match(error.message, /no answer within 1 s/);
   const started = readFileSync(pids, 'utf8').trim().split(' ').map(Number);
   assert.equal(started.length, 2);
   const end = clock.elapsed() + 5000;

@@ -70,7 +70,7 @@ test('a command that outlives its deadline is ended where it runs, although nobo
     timeout: 20_000,
   });
   const [late, next] = answers(stdout, stderr, 1000);
-  assert.deepEqual([late?.exitCode, late?.failure, next?.stdout], [137, 'was ended by SIGKILL', 'next\n']);
+  assert.deepEqual([late?.exitCode, late?.failure, next?.stdout], [137, 'the command was killed by SIGKILL', 'next\n']);
 });
 
 for (const line of [

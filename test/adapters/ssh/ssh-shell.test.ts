@@ -107,7 +107,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     });
     test('more output than allowed is no answer, and says so', async () => {
       const wild = await failure('no-answer', shell().run(sshd.host, { ...reads('yes'), maxOutputBytes: 100_000 }));
-      assert.match(wild.message, /^pve2: yes: printed more than 100000 bytes$/);
+      assert.match(wild.message, /^pve2: the command printed more than 100000 bytes \(while running `yes`\)$/);
     });
     test('a command that a signal ended gives no answer', async () => {
       assert.match((await failure('no-answer', shell().run(sshd.host, reads('sh', '-c', 'kill -KILL $$')))).message, /SIGKILL/);
@@ -116,7 +116,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const one = shell();
       const before = (await one.run(sshd.host, reads('sh', '-c', 'echo $SSH_CONNECTION'))).stdout;
       const late = await failure('no-answer', one.run(sshd.host, bounded(200, 'sleep', '5')));
-      assert.match(late.message, /^pve2: sleep 5: no answer within its deadline$/);
+      assert.match(late.message, /^pve2: the command timed out \(while running `sleep 5`\)$/);
       assert.notEqual((await one.run(sshd.host, reads('sh', '-c', 'echo $SSH_CONNECTION'))).stdout, before);
     });
     test('a deadline takes no other command of that connection with it', async () => {
@@ -211,7 +211,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
         answers.map(({ stdout, failure: why }) => [stdout, why]),
         [
           ['one\n', undefined],
-          ['', 'printed more than 4194304 bytes'],
+          ['', 'the command printed more than 4194304 bytes'],
           ['three\n', undefined],
         ],
       );
@@ -234,7 +234,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const refused = await failure('host-key', shell({ hostKeyFiles: sshd.knownFrom('nothing', 'empty') }).run(sshd.host, reads('true')));
       assert.match(
         refused.message,
-        /no host key of pve2 is known; looked in .*nodes\/pve2\/ssh_known_hosts, .*nothing, .*empty; run `pvecm updatecerts` on pve2$/,
+        /no SSH host key is known for pve2 \(searched .*nodes\/pve2\/ssh_known_hosts, .*nothing, .*empty\); run `pvecm updatecerts` on pve2$/,
       );
     });
     test('the name of another node does not count', async () => {
@@ -273,14 +273,14 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await own.stop();
       await own.run(`HostKey ${own.path('host-ed25519')}`);
       const refused = await failure('host-key', own.shell().run(own.host, reads('true')));
-      assert.match(refused.message, /no host key of a type that is known for it \(ssh-rsa in /);
+      assert.match(refused.message, /no host key of a known type \(.* lists ssh-rsa\)/);
     });
   });
 
   describe('login', () => {
     test('without any key file the message names where it looked', async () => {
       const refused = await failure('login', shell({ keyFiles: [sshd.path('none')] }).run(sshd.host, reads('true')));
-      assert.match(refused.message, /no private key to log in with: .*none \(missing\)$/);
+      assert.match(refused.message, /no usable SSH private key: .*none \(missing\)$/);
     });
     test('a file that holds no private key is named with its reason', async () => {
       const refused = await failure(
@@ -291,7 +291,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     });
     test('a key that is not authorised is refused by name', async () => {
       const refused = await failure('login', shell({ keyFiles: [sshd.path('stranger')] }).run(sshd.host, reads('true')));
-      assert.match(refused.message, /does not let root in with .*stranger/);
+      assert.match(refused.message, /rejected the SSH login as root with .*stranger/);
     });
     test('the next key is tried when one is refused or missing', async () => {
       const keyFiles = [sshd.path('none'), sshd.path('stranger'), sshd.path('user-ed25519')];
@@ -300,7 +300,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     test('a user whose login shell starts no commands is refused', async () => {
       const own = await start('ForceCommand echo this account is not available; exit 1');
       const refused = await failure('login', own.shell().run(own.host, reads('true')));
-      assert.match(refused.message, /login shell of root did not start it: this account is not available/);
+      assert.match(refused.message, /login shell of root did not run the command: this account is not available/);
       await failure('login', own.shell().runAll(own.host, [reads('true')]));
     });
   });
@@ -346,7 +346,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await one.run(own.host, reads('true'));
       own.signal('SIGSTOP');
       assert.match((await failure('no-answer', one.run(own.host, bounded(300, 'true')))).message, /deadline/);
-      assert.match((await failure('unreachable', one.run(own.host, reads('true')))).message, /no ssh login within 1500 ms/);
+      assert.match((await failure('unreachable', one.run(own.host, reads('true')))).message, /SSH connection to 127\.0\.0\.1:\d+ timed out after \d/);
       assert.match(
         (await failure('unreachable', own.shell({ connectTimeoutMs: 60_000 }).run(own.host, bounded(300, 'true')))).message,
         /within the deadline/,
@@ -387,7 +387,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const refused = await failure('login', one.run(own.host, reads('stat', '/run/reboot-required')));
       assert.match(
         refused.message,
-        /sudo does not let root run it \(sudo: a password is required\); sudo on \S+ must let it run everything without asking, .* `proxroll config sudoers` prints/,
+        /sudo does not allow root to run \S+ \(sudo: a password is required\); install the sudo rule printed by `proxroll config sudoers` on \S+/,
       );
       assert.deepEqual((await failure('login', one.runAll(own.host, [reads('true'), reads('stat', '/')]))).argv, ['true']);
       assert.equal((await one.run(own.host, reads('proxroll-no-such-program'))).exitCode, 127);

@@ -57,7 +57,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
   });
 
   test('must not be entered before a person has accepted its host key, and no script accepts one unseen', async () => {
-    assert.match(await logIn(), /no host key of 127\.0\.0\.1 is known.*proxroll trust 127\.0\.0\.1$/);
+    assert.match(await logIn(), /no SSH host key is known for 127\.0\.0\.1.*proxroll trust 127\.0\.0\.1$/);
     const { exit, err } = await proxroll(['trust', 'web']);
     assert.equal(exit, 2);
     assert.match(
@@ -80,7 +80,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
 
   test('must be entered on the port that the configuration names, by the key that was accepted for it', async () => {
     const { port } = sshd;
-    const advice = new RegExp(`no host key of \\[127\\.0\\.0\\.1\\]:${port} is known.*proxroll trust '(.*)'$`);
+    const advice = new RegExp(`no SSH host key is known for \\[127\\.0\\.0\\.1\\]:${port}.*proxroll trust '(.*)'$`);
     const [, asked = ''] = advice.exec(await logIn({ port })) ?? [];
     assert.match((await proxroll(['key'])).err, new RegExp(`-p ${port} ${sshd.user}@127.0.0.1`));
     for (const name of [asked, 'box', `127.0.0.1:${port}`])
@@ -91,7 +91,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
   test('must not be entered when it shows another one, until that is accepted by its fingerprint', async () => {
     await sshd.stop();
     await sshd.run(`HostKey ${sshd.path('host-new')}`);
-    assert.match(await logIn(), /has no host key of a type that is known for it/);
+    assert.match(await logIn(), /offers no host key of a known type/);
     const { err } = await proxroll(['trust', 'web']);
     const [fingerprint = '', before] = err.match(/SHA256:[\w+/]+/g) ?? [];
     assert.match(err.replaceAll(/\s+/g, ' '), /and not SHA256:\S+ as before/);

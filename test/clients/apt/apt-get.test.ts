@@ -27,7 +27,7 @@ const unmet: readonly (readonly [obligation: string, lines: readonly string[], c
   [
     'a package that conflicts with another is named',
     ['The following packages have unmet dependencies:', ' pve-firmware : Conflicts: firmware-linux-free but 20240610-1 is to be installed'],
-    'apt finds no way: pve-firmware : Conflicts: firmware-linux-free but 20240610-1 is to be installed (pve1: ',
+    'pve1: apt cannot resolve the dependencies: pve-firmware : Conflicts: firmware-linux-free but 20240610-1 is to be installed',
   ],
   [
     'each package is named once, with all that it lacks',
@@ -38,12 +38,12 @@ const unmet: readonly (readonly [obligation: string, lines: readonly string[], c
       ' zfs-dkms : Depends: linux-headers-generic or',
       '                     linux-headers but it is not installable',
     ],
-    'apt finds no way: qemu-server : Depends: pve-qemu-kvm (>= 10) but 9.2.0-6 is to be installed, Depends: libpve-common-perl (>= 9) but it is not installable; zfs-dkms : Depends: linux-headers-generic or linux-headers but it is not installable (pve1: ',
+    'pve1: apt cannot resolve the dependencies: qemu-server : Depends: pve-qemu-kvm (>= 10) but 9.2.0-6 is to be installed, Depends: libpve-common-perl (>= 9) but it is not installable; zfs-dkms : Depends: linux-headers-generic or linux-headers but it is not installable',
   ],
   [
     'the heading of a newer apt is known',
     ['Unsatisfied dependencies:', ' a : Breaks: b (< 2) but 1.0 is to be installed'],
-    'apt finds no way: a : Breaks: b (< 2) but 1.0 is to be installed (pve1: ',
+    'pve1: apt cannot resolve the dependencies: a : Breaks: b (< 2) but 1.0 is to be installed',
   ],
   [
     'of many the first five are named',
@@ -51,16 +51,16 @@ const unmet: readonly (readonly [obligation: string, lines: readonly string[], c
       'The following packages have unmet dependencies:',
       ...[1, 2, 3, 4, 5, 6, 7].map((n) => ` p${n} : Depends: x but it is not installable`),
     ],
-    'p5 : Depends: x but it is not installable; and 2 more (pve1: ',
+    'p5 : Depends: x but it is not installable; and 2 more',
   ],
 ];
 for (const [obligation, lines, cause] of unmet)
-  test(`where apt finds no way, ${obligation}`, () => {
+  test(`when apt cannot resolve dependencies, ${obligation}`, () => {
     const stdout = ['Reading package lists...', 'Calculating upgrade...', ...lines, ''].join('\n');
     const answer = { exitCode: 100, stdout, stderr: 'E: Unable to correct problems, you have held broken packages.\n', tookMs: 1 };
     assert.throws(
       () => upgradeSimulationQuery.parse(answer, 'pve1'),
-      (error: Error) => error instanceof CommandFailedError && error.message.includes(cause) && !/held broken packages/.test(error.message),
+      (error: Error) => error instanceof CommandFailedError && error.message.endsWith(cause) && !/held broken packages/.test(error.message),
     );
   });
 

@@ -23,7 +23,7 @@ The following packages are only half configured, probably due to problems
 configuring them the first time.  The configuration should be retried using
 dpkg --configure <package> or the configure menu option in dselect:
  pve-manager          Proxmox Virtual Environment Management Tools`,
-    'unpacked and not configured: libexample3, exampletool; half configured: pve-manager',
+    'unpacked but not configured: libexample3, exampletool; half configured: pve-manager',
   ],
   [
     'a complaint that is not known must not be lost beside one that is',
@@ -34,7 +34,7 @@ has not yet been done:
 The following packages are missing the list control file in the
 database, they need to be reinstalled:
  exampletool          example tool`,
-    'waiting for their triggers: man-db; not fully installed: exampletool',
+    'triggers pending: man-db; not fully installed: exampletool',
   ],
   [
     'a complaint that is not known must be told as it is',

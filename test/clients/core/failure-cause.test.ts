@@ -522,7 +522,7 @@ startup for container '104' failed`,
 
 const others: readonly [obligation: string, log: string, cause: string][] = [
   ['a log that sounds like no trouble must be told by its last lines', 'one\ntwo\nthree\nfour', 'two / three / four'],
-  ['an empty log must be told as such', '\n', 'it wrote nothing'],
+  ['an empty log must be told as such', '\n', 'no error message was logged'],
   [
     'more than three causes must be counted',
     'E: a is broken\nE: b is broken\nE: c is broken\nE: d is broken',

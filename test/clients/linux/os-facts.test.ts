@@ -132,5 +132,5 @@ test('the real programs of this machine must be understood', async () => {
     kernels: kernelPackagesQuery,
   });
   for (const [name, reading] of Object.entries(seen))
-    assert.ok(reading.known || /failed with exit code 127/.test(reading.why), `${name}: ${reading.known ? '' : reading.why}`);
+    assert.ok(reading.known || /exit code 127 from/.test(reading.why), `${name}: ${reading.known ? '' : reading.why}`);
 });

@@ -79,7 +79,7 @@ export async function readClusterMembers(hostShell: HostShell): Promise<ClusterM
     configVersion: file.version,
     quorate: false,
     nodes: withLocalNode(file.nodes, ownNode).map(({ name, nodeId }) => ({ name, nodeId, online: name === ownNode })),
-    unheard: `${path} names ${names}, and /etc/pve/.members nobody: pve-cluster has not reached corosync since it started`,
+    unheard: `${path} lists ${names}, but /etc/pve/.members lists no nodes: pve-cluster has not reached corosync since it started`,
   };
 }
 
@@ -96,7 +96,7 @@ function withLocalNode<T extends { readonly name: string; readonly nodeId: numbe
 export function groupGrepLinesByFile(stdout: string, source: OutputOrigin): ReadonlyMap<string, readonly string[]> {
   const files = new Map<string, string[]>();
   for (const line of nonEmptyLines(stdout)) {
-    const [path, text] = matchOrThrow(line, /^\/etc\/pve\/([^:]+):(.*)$/, 'a line of grep', source);
+    const [path, text] = matchOrThrow(line, /^\/etc\/pve\/([^:]+):(.*)$/, 'a line', source);
     const lines = files.get(path) ?? [];
     files.set(path, lines);
     lines.push(text);

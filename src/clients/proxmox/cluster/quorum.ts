@@ -76,7 +76,7 @@ function buildQdeviceFacts(status: QuorumStatus, device: QdeviceState): QdeviceF
     kind: 'configured',
     votes: status.qdeviceVotes ?? 0,
     trusted: connected && alive,
-    seen: `it says ${state}; members see ${members.join(', ')}`,
+    seen: `device state: ${state}; flags per node: ${members.join(', ')}`,
     ...(device.kind === 'configured' && device.host !== undefined ? { host: device.host } : {}),
   };
 }

@@ -41,7 +41,7 @@ export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandRe
   const parsed = agentExecStatusSchema.safeParse(tryParseJson(stdout));
   if (exitCode !== 0 && stderr.includes('guest-exec has been disabled: the agent is in frozen state')) return frozenResult;
   if (exitCode !== 0 || !parsed.success)
-    return { kind: 'refused', why: extractQmError(stderr) || stdout.trim() || `qm ended with exit code ${exitCode}` };
+    return { kind: 'refused', why: extractQmError(stderr) || stdout.trim() || `qm failed with exit code ${exitCode}` };
   return toAgentExecResult(parsed.data, decodeQmOutput, tookMs);
 }
 

@@ -43,7 +43,7 @@ function splitGrepOutputByFile(stdout: string, source: OutputOrigin): ReadonlyMa
     const lineEnd = endOfLine(stdout, start);
     const end = stdout.indexOf('.conf:', start + nodesFolder.length) + '.conf'.length;
     if (!stdout.startsWith(nodesFolder, start) || end < start + nodesFolder.length || end >= lineEnd)
-      throw unparsableOutput(source, 'a line of grep', stdout.slice(start, lineEnd));
+      throw unparsableOutput(source, 'a line', stdout.slice(start, lineEnd));
     const values = stdout.slice(start, end + 1);
     next = lineEnd;
     while (stdout.startsWith(values, next)) next = endOfLine(stdout, next);

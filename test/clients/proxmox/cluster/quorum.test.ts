@@ -85,7 +85,7 @@ test('a quorum device that is connected and seen by all members is trusted', () 
     kind: 'configured',
     votes: 2,
     trusted: true,
-    seen: 'it says Connected; members see pve1 A,V,NMW, pve2 A,V,NMW, pve3 A,V,NMW',
+    seen: 'device state: Connected; flags per node: pve1 A,V,NMW, pve2 A,V,NMW, pve3 A,V,NMW',
   });
 });
 

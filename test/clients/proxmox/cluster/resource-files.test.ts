@@ -107,7 +107,7 @@ const whole = {
   'figures that are none': 'pve2-storage/pve1/local:1797607463:many:5\n',
 };
 for (const [what, text] of Object.entries(whole))
-  test(`${what} is left to Proxmox VE`, () => assert.throws(() => parsed(statusBroadcastQuery, text), /cannot make sense of/));
+  test(`${what} is left to Proxmox VE`, () => assert.throws(() => parsed(statusBroadcastQuery, text), /cannot parse/));
 
 test('where the files do not tell, pvesh is asked, and a guest without a config is never left out', async () => {
   const at = createTestWorld({ ...threeNodeWorld, guests: { 101: { on: 'pve1', memoryBytes: GiB }, 102: { on: 'pve2' } } });

@@ -119,10 +119,10 @@ test('a certificate that nobody has accepted, or that has changed since, must be
     { key: simulatedUnifiKey },
     async (controller, { asked, origin }) => {
       const first = await refusal(fetchUnifiDevices(controller));
-      assert.match(first.message, /^it shows the certificate ([0-9A-F]{2}:){31}[0-9A-F]{2}, and it was never accepted/);
+      assert.match(first.message, /^its certificate ([0-9A-F]{2}:){31}[0-9A-F]{2} is not trusted yet/);
       assert.equal(first.next, 'proxroll trust network');
       await createMachineKeyStore(folder).trustCertificate(origin, 'AA:BB');
-      assert.match((await refusal(fetchUnifiDevices(controller))).message, /, and AA:BB was accepted/);
+      assert.match((await refusal(fetchUnifiDevices(controller))).message, / differs from the trusted one, AA:BB;/);
       assert.equal(asked.size, 0);
     },
     { isTrusted: false },
