@@ -1,6 +1,6 @@
 /**
- * Machines may print anything, and one process looks after all of them: no text may end it with an error of another kind, or hold it up. So each
- * reader of foreign text gets odd ones of growing length, and four times the text may not take many times four times the work.
+ * A machine may print anything, and one process handles all machines, so no output may crash or stall a parser. Each parser gets malformed
+ * input of growing length, and its run time must grow roughly linearly.
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
@@ -37,7 +37,7 @@ const linesOf = (text: string) => text.split('\n');
 const guest = { kind: 'lxc', vmid: 101 };
 const files = { certificate: '/etc/ssl/one.pem', key: '/etc/ssl/one.key' };
 
-/** How the functions of the clients that read a text, or that make a query for one thing, are called. */
+/** Gives the arguments for each client function that parses text or builds a query. */
 const calls: Readonly<Record<string, Arguments>> = {
   ...same(
     'getArgsFromDefaultsFile formatDpkgAudit wasDpkgBusyDuringAudit listAuditedPackages findFailureCause nonEmptyLines classifyGuestCommandFailure isGenericFailureLine isInformativeLine tryParseJson',
@@ -104,13 +104,13 @@ const calls: Readonly<Record<string, Arguments>> = {
   taskLogQuery: () => [{ node: 'pve1', upid: 'UPID:pve1:' }],
 };
 
-/** Those that read no text, or that get a reader handed in. */
+/** These functions parse no output themselves, or receive the parser as an argument. */
 const noReaders = new Set(['rawQuery', 'jsonQuery', 'textQuery', 'optionalFileQuery', 'splitArgv']);
 
 interface Reader {
   readonly name: string;
   readonly read: (text: string) => unknown;
-  /** Something that it does understand. */
+  /** This is a valid input, from which malformed ones are derived. */
   readonly good: string;
 }
 
@@ -134,7 +134,7 @@ const others: Readonly<Record<string, (text: string) => unknown>> = {
 
 const known = ['debian-12', 'pve-9.2', 'pve-9.2-guests', 'guests', 'proxmox-backup'].flatMap(recordings);
 
-/** What some failed programs wrote, and some secrets. */
+/** This sample contains error messages of real programs, and some secrets. */
 const words = `E: Repository 'http://a/debian trixie InRelease' changed its 'Suite' value from 'stable' to 'oldstable'
 E: Could not get lock /var/lib/dpkg/lock. It is held by process 12 (apt-get)
 Err:5 https://enterprise.proxmox.com/debian/pve trixie InRelease 401  Unauthorized [IP: 10.0.0.1 443]
@@ -149,21 +149,21 @@ password: "hunter2", https://me:hunter2@host/api/webhooks/1/2 //me:hunter2@nas/s
 pcieport 0000:af:00.0: AER: error 0x12ab
 reason: disks`;
 
-/** The recorded answer to the command that is most like this one. */
+/** Returns the recorded output of the most similar command. */
 function goodAnswer({ command: { argv } }: Query<unknown>): string {
   const alike = ({ command }: Recording) => argv.filter((word) => command.split(' ').includes(word)).length;
   const [best] = known.filter(({ command }) => command.startsWith(`${argv[0]} `)).sort((one, other) => alike(other) - alike(one));
   return best?.stdout.slice(0, 20_000) || words;
 }
 
-/** Both when the command succeeds and when it fails. */
+/** Passes the text to the query twice, as the output of a successful and of a failed command. */
 function answersTo(query: Query<unknown>): (text: string) => void {
   return (text) => {
     for (const answer of [said(text), failed(text)]) unlessUnclear(() => query.parse(answer, 'pve2'));
   };
 }
 
-/** These are the errors that close one machine; another one would end the look at all. */
+/** These errors only affect one machine. Any other error would abort the whole discovery. */
 function unlessUnclear(read: () => unknown): void {
   try {
     read();
@@ -172,7 +172,7 @@ function unlessUnclear(read: () => unknown): void {
   }
 }
 
-/** Which exported functions of a file make a query, and which take a text, by the types that are written there. */
+/** Uses the declared types to find the exported functions that return a query or take text. */
 function declared(file: URL): ReadonlyMap<string, 'query' | 'text'> {
   const takesText = /\b(text|log|lines?|audit|value): (string|readonly string\[\])|\b(CommandResult|HttpResponse|CommandFailedError)\b/;
   const functions = readFileSync(file, 'utf8').matchAll(/^export function (\w+)[^(]*\((.*?)\): (\S+)/gms);
@@ -201,16 +201,16 @@ for (const { path, url, exported } of everyClient) {
   }
 }
 
-/** What stands before, what is repeated, and what stands behind. */
+/** A malformed input consists of a prefix, a repeated part and a suffix. */
 type Odd = readonly [before: string, again: string, after: string];
 
-/** Each character by itself, and some that belong together. */
+/** These single characters and the sequences below are repeated to form inputs. */
 const signs = [...' \n\t0a-_/:=@,.#|\\"\'[({<\0\ufffd'];
 const groups = [' \n', '\r\n', 'A1', 'a ', 'a: ', 'a=', '0:', 'a\n', '{}', '[]', '()', '""', "' ", '//', '://', '{{', 'password'];
 const headings = ['-----BEGIN PRIVATE KEY-----', '-----BEGIN CERTIFICATE-----'];
 const always = [...signs, ...groups, ...headings].map((again): Odd => ['x\n', again, '\u0001\nx']);
 
-/** A line that makes sense, in which something is repeated that stands there, or a blank; and nothing that makes sense behind it. */
+/** Takes a valid line, repeats one of its parts or a space, and may append garbage. */
 function changed(good: string, chance: RandomStream): Odd {
   const lines = good.split('\n').filter((line) => line !== '');
   const at = chance.int(lines.length);
@@ -223,7 +223,7 @@ function changed(good: string, chance: RandomStream): Odd {
 }
 
 const lengths = [2_000, 8_000];
-/** Less is noise on a busy machine. */
+/** Shorter times are just noise on a busy machine. */
 const leastMs = 12;
 
 function workMs(read: () => unknown): number {
@@ -233,7 +233,7 @@ function workMs(read: () => unknown): number {
   return (user + system) / 1000;
 }
 
-/** @returns what is wrong: more than eight times the work for four times the text, and that each time it is looked at */
+/** Describes the problem if four times the input takes more than eight times the CPU time, in three measurements in a row. */
 function slowed(read: (text: string) => unknown, [before, again, after]: Odd): string | undefined {
   const textOf = (length: number) => before + again.repeat(length / again.length) + after;
   for (const length of lengths) {

@@ -12,7 +12,7 @@ import { recording } from '../recorded.ts';
 import { everyClient } from './every-client.ts';
 import { assertUnparsable, parsed } from './command-results.ts';
 
-/** Where nothing printed is an answer: no holds, no failed units, a whole dpkg. */
+/** For these queries, empty output is a valid result, such as no held packages or no failed units. */
 const mayBeSilent = new Set([
   ...['backupLogsQuery', 'finishedBackupsQuery', 'failedBackupsQuery'],
   ...['dkmsStatusQuery', 'dkmsModulesQuery', 'outOfTreeModulesQuery'],
@@ -61,7 +61,7 @@ const mayBeSilent = new Set([
   ...['hasPendingNetworkConfigQuery', 'hasSdnConfigQuery', 'isWatchdogUnstoppableQuery'],
 ]);
 
-/** Where any text is taken as it is, or where only the exit code counts. */
+/** These queries accept any text, or only use the exit code. */
 const mayBeAnything = new Set([
   'aptSettingsQuery',
   'nameServersQuery',
@@ -96,7 +96,7 @@ for (const { exported } of everyClient) {
   }
 }
 
-/** Names are for people; a cut through the last of them changes nothing that is decided. */
+/** Member names are ignored, because they are only displayed and truncating the last one affects no decision. */
 const votesQuery: Query<unknown> = {
   command: quorumQuery.command,
   parse: (answer, host) => {
@@ -117,7 +117,7 @@ for (const [query, version, name] of cut)
   test(`${name}, cut short wherever, is refused and never read as less`, () => {
     const whole = recording(version, name).stdout.trimEnd();
     const expected = query.parse({ exitCode: 0, stdout: whole, stderr: '', tookMs: 0 }, 'pve2');
-    // Every place would take long for the large ones; these are enough to hit every line and most fields.
+    // Cutting at every position would be slow for large outputs. These steps hit every line and most fields.
     for (let end = 0; end < whole.length; end += Math.max(1, Math.floor(whole.length / 300))) {
       let read: unknown;
       try {

@@ -1,4 +1,4 @@
-/** Answers and hosts written by hand, for what no recording shows. */
+/** Builds command results and hosts by hand, for cases that no recording covers. */
 import assert from 'node:assert/strict';
 import { UnparsableOutputError, type HostShell } from '../../src/clients/core/command.ts';
 import type { Query, OutputOrigin } from '../../src/clients/core/query.ts';
@@ -6,17 +6,17 @@ import type { CommandResult, ShellCommand } from '../../src/ports/shell.ts';
 
 export const source: OutputOrigin = { host: 'pve2', command: 'the command' };
 
-/** An answer that succeeded, unless told otherwise. */
+/** Builds a command result, which is successful by default. */
 export function said(stdout: string, more: { readonly exitCode?: number; readonly stderr?: string } = {}): CommandResult {
   return { exitCode: more.exitCode ?? 0, stdout, stderr: more.stderr ?? '', tookMs: 0 };
 }
 
-/** What `query` makes of an answer of pve2. */
+/** Parses the output as if pve2 had returned it. */
 export function parsed<T>(query: Query<T>, stdout: string, more: { readonly exitCode?: number; readonly stderr?: string } = {}): T {
   return query.parse(said(stdout, more), 'pve2');
 }
 
-/** Demands an `Unparsable` that names the host, the command and the field. */
+/** Asserts an `UnparsableOutputError` that names the host, the command and the field. */
 export function assertUnparsable(act: () => unknown, expected: { readonly command: string; readonly field: RegExp }): void {
   assert.throws(act, (error: unknown) => {
     assert.ok(error instanceof UnparsableOutputError, String(error));
@@ -28,7 +28,7 @@ export function assertUnparsable(act: () => unknown, expected: { readonly comman
   });
 }
 
-/** What is run on pve1, where every command succeeds and prints nothing. */
+/** Returns the commands that `act` runs on pve1, where every command succeeds and prints nothing. */
 export async function commandsOf(act: (at: HostShell) => Promise<unknown>): Promise<readonly ShellCommand[]> {
   const commands: ShellCommand[] = [];
   const run = (_host: unknown, command: ShellCommand) => (commands.push(command), Promise.resolve(said('')));

@@ -38,7 +38,7 @@ type Built = Argv | ShellCommand | { readonly command: ShellCommand } | Promise<
 
 const guest = { kind: 'lxc', vmid: 101 } as const;
 const asked: Argv[] = [];
-/** Keeps what it is asked, and answers nothing. */
+/** This shell records each command and returns empty output. */
 const at: HostShell = {
   host: { name: 'pve1', own: true },
   shell: {
@@ -48,7 +48,7 @@ const at: HostShell = {
   },
 };
 
-/** What builds a command out of words, each time with one of them in question. */
+/** Lists each function that builds a command from strings, with one call for each argument under test. */
 const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   partialDownloadSizeQuery: [(word) => aptSimulation.partialDownloadSizeQuery([word])],
   partialUpgradeSimulationQuery: [(word) => aptSimulation.partialUpgradeSimulationQuery([word])],
@@ -56,7 +56,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   unusedPackagesQuery: [(word) => aptSimulation.unusedPackagesQuery([word])],
   owningPackagesQuery: [(word) => owningPackagesQuery([word])],
   withAptStatusOutput: [],
-  // It wraps a command that was built elsewhere.
+  // This only wraps a command that was built elsewhere.
   wrapToRunOutsideSandbox: [],
   storedBackupsQuery: [(word) => storedBackupsQuery(word, 'local'), (word) => storedBackupsQuery('pve1', word)],
   distUpgradeArgv: [(word) => apt.distUpgradeArgv('everything', [word]), (word) => apt.distUpgradeArgv('everything', undefined, [word])],
@@ -68,7 +68,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   setCephNoout: [(word) => ceph.setCephNoout(at, word, 'set')],
   autostartContainersQuery: [(word) => autostartContainersQuery('docker', [word])],
   changelogQuery: [(word) => changelogQuery(word, '1', undefined)],
-  // It looks for the kernel's name in a file.
+  // This only searches a file's content for the kernel's name.
   readKernelCommandLine: [],
   buildKexecLoadCommand: [(word) => quickBoot.buildKexecLoadCommand(word, 'root=x', '0')],
   setHaSchedulerOptions: [(word) => setHaSchedulerOptions(at, word)],
@@ -131,7 +131,7 @@ const built: Readonly<Record<string, readonly ((word: string) => Built)[]>> = {
   taskLogQuery: [(word) => taskLogQuery({ node: word, upid: 'x' }), (word) => taskLogQuery({ node: 'x', upid: word })],
 };
 
-/** They take no words: numbers, kinds that the code names itself, or what goes to stdin. */
+/** These functions take no strings from data, only numbers, constants or input for stdin. */
 const wordless = new Set([
   'diskSpaceQuery',
   'guestAgentSettingQuery',
@@ -166,7 +166,7 @@ const wordless = new Set([
   ...['readClusterTasks', 'readHaState', 'readHaStateFromApi', 'readPackageState', 'readClusterResources', 'getResourcesWithApiFallback'],
 ]);
 
-/** Paths and names that an administrator has written into the configuration; no machine says any of them. */
+/** These functions take only paths and names from the administrator's configuration, never from a machine's output. */
 const configured = new Set([
   ...[
     'signCertificateRequest',
@@ -184,7 +184,7 @@ const configured = new Set([
   ],
 ]);
 
-/** They are handed whole commands, or write some down for a person. */
+/** These functions receive complete commands, or format commands for display. */
 const makers = new Set([
   ...[
     'readOnlyCommand',
@@ -225,7 +225,7 @@ test('whatever builds a command out of words is asked here', () => {
   assert.ok(builders.size > 80, `${builders.size}`);
 });
 
-/** Behind these stands a value, whatever it looks like. */
+/** The argument after one of these options is always read as a value. */
 const takesNext = new Set(['-name', '--maintenance-mode']);
 
 function isOption(argv: Argv, word: string): boolean {
@@ -233,7 +233,7 @@ function isOption(argv: Argv, word: string): boolean {
   return argv.some((one, index) => one.startsWith(word) && !takesNext.has(argv[index - 1] ?? '') && (end === -1 || index < end));
 }
 
-/** Every command that comes of it; none where it is refused. */
+/** Returns every command that the call produces, or none if it rejects the argument. */
 async function commandsOf(way: (word: string) => Built, word: string): Promise<readonly Argv[]> {
   asked.length = 0;
   try {
@@ -242,7 +242,7 @@ async function commandsOf(way: (word: string) => Built, word: string): Promise<r
     if (typeof made !== 'object' || made === null) return [...asked];
     return [('command' in made ? (made.command as ShellCommand) : (made as ShellCommand)).argv];
   } catch {
-    // What was asked before it makes no sense of an empty answer counts all the same.
+    // Commands that ran before the empty output caused an error still count.
     return [...asked];
   }
 }

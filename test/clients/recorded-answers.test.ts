@@ -26,7 +26,7 @@ import { recordings, answerOf, type Recording } from '../recorded.ts';
 const guestConfig = (kind: 'qemu' | 'lxc') => textQuery(clusterMembersQuery.command, (text) => parseGuestConfig(kind, text.split('\n')));
 const accepted = textQuery(clusterMembersQuery.command, (text) => text);
 
-/** Which of our queries reads a command, also in forms of it that print the same but that we do not ask. */
+/** Maps each recorded command to the query that parses it, including variants that print the same output. */
 const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = [
   [/^cat \/etc\/pve\/\.members$/, clusterMembersQuery],
   [/^cat \/etc\/pve\/\.vmlist$/, guestLocationsQuery],
@@ -37,7 +37,7 @@ const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = 
   [/^pvesh get \/cluster\/ha\/status\/manager_status /, haManagerStatusQuery],
   [/^pvesh get \/cluster\/ha\/resources /, haResourcesQuery],
   [/^pvesh get \/cluster\/tasks /, clusterTasksQuery],
-  // The configuration of storages is read from its file.
+  // proxroll reads the storage configuration from its file instead.
   [/^pvesh get \/storage /, accepted],
   [/^pvesh get \/nodes\/\S+\/qemu\/\d+\/migrate /, migrationPreconditionsQuery('pve1', 'qemu', 100)],
   [/^pvesh get \/nodes\/\S+\/lxc\/\d+\/migrate /, migrationPreconditionsQuery('pve1', 'lxc', 200)],
@@ -67,7 +67,7 @@ const readers: readonly (readonly [command: RegExp, query: Query<unknown>])[] = 
   [/^head -v /, host.holdFilesQuery(['/etc/proxroll/hold'])],
 ];
 
-/** Answers that are failures and must be read as such. */
+/** These recordings are failures, and the queries must report them as such. */
 const failures = new Set([
   'corostop-pve2-own-pvecm-status.txt',
   'corostop-pve2-own-quorumtool.txt',
@@ -87,7 +87,7 @@ function readerOf(recording: Recording): Query<unknown> {
 for (const version of ['pve-9.2', 'debian-12'])
   for (const recording of recordings(version)) {
     const query = readerOf(recording);
-    // Where there is no cluster, quorum is not asked; the recording shows what would be said.
+    // A standalone node is never queried for quorum. The recording only shows what it would print.
     if (failures.has(recording.name) || recording.name === 'pvecm-status-no-cluster.txt')
       test(`${version}/${recording.name} is a failure that names node and exit code`, () =>
         assert.throws(
@@ -101,7 +101,7 @@ for (const version of ['pve-9.2', 'debian-12'])
       test(`${version}/${recording.name} can be read`, () => assert.notEqual(query.parse(answerOf(recording), recording.node), undefined));
   }
 
-/** What no client asks, or asks only for its exit code: the rest of what was recorded. */
+/** No client runs the remaining recorded commands, or only their exit code is used. */
 for (const recording of recordings('pve-9.2-unread')) {
   const { name, command, node, exitCode, stdout, stderr } = recording;
   const json = / --output-format json$/.test(command) && /^[[{"]/.test(stdout);

@@ -129,7 +129,7 @@ describe('a full disk', { skip: process.getuid?.() === 0 ? false : 'only root ca
 
 describe('the lock', () => {
   test("where its file cannot be made, the system's own reason is told", async () =>
-    // Nobody can make a file there, root neither.
+    // Not even root can create a file there.
     assert.rejects(createFileStore('/sys/kernel').lock('run'), ({ code, path }: NodeJS.ErrnoException) => {
       assert.match(code ?? '', /^(EACCES|EPERM|EROFS)$/);
       assert.equal(path, '/sys/kernel/run.lock');
@@ -148,7 +148,7 @@ describe('the lock', () => {
     assert.notEqual(await createFileStore(folder).lock('run'), 'busy');
   });
 
-  /** Another process that takes the lock, says so, and goes on as told. */
+  /** Starts another process that takes the lock, prints the outcome and then runs the code in `then`. */
   const holder = (folder: string, then: string): ReturnType<typeof spawn> => {
     const module = new URL('../../../src/adapters/files/file-store.ts', import.meta.url).pathname;
     const file = join(root, `holder-${(made += 1)}.mts`);
@@ -162,7 +162,7 @@ describe('the lock', () => {
     new Promise((resolve) => child.stdout?.once('data', (chunk: Buffer) => resolve(chunk.toString().trim())));
   const ended = (child: ReturnType<typeof spawn>): Promise<number | null> =>
     new Promise((resolve) => child.once('exit', (code) => resolve(code)));
-  /** The kernel gives the lock back in its own time. */
+  /** The kernel releases the lock asynchronously, so this retries. */
   const takenSoon = async (folder: string): Promise<void> => {
     for (let tries = 0; tries < 500; tries += 1) {
       const lock = await createFileStore(folder).lock('run');
@@ -224,7 +224,7 @@ describe('the lock', () => {
   });
 });
 
-/** What was on its way to the disk for good, in order: the name, and how much of the file was there by then. */
+/** Records each fsync in order, with the file's name and its size at that moment. */
 async function synced(work: () => Promise<void>): Promise<readonly string[]> {
   const seen: string[] = [];
   const probe = await open('/dev/null');

@@ -9,7 +9,7 @@ import { NetworkProbeError, type DnsQuestion } from '../../../src/ports/net.ts';
 
 const net = createNetworkClient(createSystemRandom());
 
-/** A name server that knows one name, answers nothing to `silent`, and to `odd` something else than was asked. */
+/** This DNS server knows one name. It never answers for `silent`, and sends a mismatched response for `odd`. */
 function answerTo(question: Packet): Packet | undefined {
   const name = question.questions?.[0]?.name ?? '';
   if (name === 'silent') return undefined;
@@ -30,7 +30,7 @@ describe('a name server on this machine', () => {
     socket.on('data', (bytes: Buffer) => {
       const question = streamDecode(bytes);
       const answer = question === null ? undefined : answerTo(question);
-      // In two pieces, as it may come.
+      // The response is sent in two pieces, because TCP may split it.
       if (answer === undefined) return;
       const whole = streamEncode(answer);
       socket.write(whole.subarray(0, 1));

@@ -12,7 +12,7 @@ const other: Host = { name: 'pve2', own: false };
 const answer: CommandResult = { exitCode: 7, stdout: 'output secret', stderr: 'error secret', tookMs: 3 };
 const command: ShellCommand = { argv: ['tee', '/x'], stdin: 'stdin secret', deadlineMs: 1000, effect: 'changes' };
 
-/** The other side of the route: answers by its name, or fails for the host that is down. */
+/** This fake remote shell answers with its own name, and fails for the host that is down. */
 function remote(): Shell & { readonly ended: string[] } {
   const ended: string[] = [];
   const run = (host: Host, { argv }: ShellCommand): Promise<CommandResult> =>

@@ -1,4 +1,4 @@
-/** The scripts run in real shells, in an environment as bare as that of a guest; what `pct` and `qm` make of them is as recorded. */
+/** The scripts run in real shells, with an environment as minimal as a guest's. The behaviour of `pct` and `qm` follows the recordings. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
@@ -41,7 +41,7 @@ after(() => {
   rmSync(folder, { recursive: true });
 });
 
-/** A container of its own for each that is entered: `lxc-attach` here runs what it is given. */
+/** This folder holds a fake `lxc-attach` that runs its arguments locally. */
 const programs = join(folder, 'programs');
 mkdirSync(programs);
 const attach = `#!/bin/sh
@@ -51,12 +51,12 @@ shift 3
 exec "$@"
 `;
 writeFileSync(join(programs, 'lxc-attach'), attach, { mode: 0o755 });
-// So that nobody has to wait for what hangs.
+// The fake `timeout` keeps the tests from waiting for a hung container.
 writeFileSync(join(programs, 'timeout'), '#!/bin/sh\nshift 3\nexec /usr/bin/timeout -s KILL 0.3 "$@"\n', { mode: 0o755 });
 
 type Tool = (host: Host, command: ShellCommand) => Promise<CommandResult>;
 
-/** What a node of today does with what it is asked. */
+/** Simulates a node on which `lxc-attach` and the agent socket work. */
 const short: Tool = (host, { argv, ...command }) => {
   assert.equal(host, node);
   const words = argv.map((word) => word.replace('/var/run/qemu-server', folder));
@@ -64,7 +64,7 @@ const short: Tool = (host, { argv, ...command }) => {
   return local.run({ name: 'here', own: true }, { ...command, argv: found as unknown as Argv });
 };
 
-/** A node where only the tools of Proxmox VE help: runs what stands behind `--` here, and answers as they do. */
+/** Simulates a node on which only `pct` and `qm` work. It runs the arguments after `--` locally and formats the result as they do. */
 const long: Tool = async (host, { argv, ...command }) => {
   assert.equal(host, node);
   if (argv[0] !== 'pct' && argv[0] !== 'qm') return { exitCode: 127, stdout: '', stderr: `${argv[0]}: not found\n`, tookMs: 1 };
@@ -75,7 +75,7 @@ const long: Tool = async (host, { argv, ...command }) => {
   assert.match(tool, /^qm guest exec 105 --timeout \d+( --pass-stdin 1)?$/);
   assert.equal(tool.endsWith('--pass-stdin 1'), command.stdin !== undefined);
   const { exitCode, stdout, stderr } = inner;
-  // It takes each byte for a character, and writes that in two where it is none of ASCII.
+  // qm treats each byte as a character, so every non-ASCII byte is encoded as two.
   const [out, err] = [stdout, stderr].map((text) => Buffer.from(text).toString('latin1'));
   const parts = { ...(stdout === '' ? {} : { 'out-data': out }), ...(stderr === '' ? {} : { 'err-data': err }) };
   return { ...inner, exitCode: 0, stderr: '', stdout: JSON.stringify({ exited: 1, exitcode: exitCode, ...parts }) };
@@ -104,7 +104,7 @@ for (const [guest, onNode, kind] of [
   test(`a batch in ${kind} must be one call on the node, and one that is missing must not stop the others`, async () => {
     let calls = 0;
     const counted = createGuestShell((host, command) => (calls++, onNode(host, command)), createSystemRandom(), clock);
-    // Which way works is found out once.
+    // The working access method is detected only once.
     await counted.run(guest, reads('true'));
     calls = 0;
     const answers = await counted.runAll(guest, [
@@ -159,14 +159,14 @@ test('on the own node a container must be entered from a unit of its own: the sa
   );
   const through = { node: { name: 'pve1', own: true }, kind: 'lxc', vmid: 110 } as const;
   await assert.rejects(own.run({ ...container, through }, reads('dpkg-query', '-f=${Package}')));
-  // The long way is tried where the short one does not lead in.
+  // `pct exec` is tried if `lxc-attach` fails.
   assert.equal(asked.length, 2);
   for (const words of asked) {
     assert.match(
       words,
       /^systemd-run --pipe --wait --quiet --collect --property=RuntimeMaxSec=\d+ -- (sh -c [^]* 110|pct exec 110 --) env -i \/bin\/sh -c /,
     );
-    // With one dollar systemd would put its own value there, and dpkg-query answer with empty lines.
+    // With a single dollar sign, systemd would expand the variable and dpkg-query would print empty lines.
     assert.match(words, /-f=\$\$\{Package\}/);
   }
 });

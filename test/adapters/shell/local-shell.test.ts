@@ -28,7 +28,7 @@ async function noAnswer(call: Promise<unknown>): Promise<ShellError> {
 }
 
 function isAlive(pid: number): boolean {
-  // A zombie is dead; it waits for a parent that is not us.
+  // A zombie counts as dead, because it only waits for a parent other than us to reap it.
   const stat = ofProcess(pid, 'stat');
   return stat !== '' && !/\) [ZX] /.test(stat);
 }

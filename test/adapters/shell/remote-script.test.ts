@@ -9,7 +9,7 @@ const MARK = 'proxroll-00';
 const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 1000, effect: 'reads' });
 const three = [reads('a'), reads('b'), reads('c')].map((command) => ({ ...command, maxOutputBytes: 1000 }));
 
-/** All answers in these bytes, given in pieces of one length. */
+/** Parses all results from this output, fed to the parser in chunks of equal length. */
 function answers(
   stdout: string,
   stderr: string,

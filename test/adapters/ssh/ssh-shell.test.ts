@@ -13,7 +13,7 @@ const clock = createSystemClock();
 const reads = (...argv: Argv): ShellCommand => ({ argv, deadlineMs: 20_000, effect: 'reads' });
 const bounded = (deadlineMs: number, ...argv: Argv): ShellCommand => ({ argv, deadlineMs, effect: 'reads' });
 
-/** The failure that a call must end with. */
+/** Asserts that the call fails with this kind of error, and returns the error. */
 async function failure(kind: ShellErrorKind, call: Promise<unknown>): Promise<ShellError> {
   const error = await call.then(
     (answer) => assert.fail(`answered ${JSON.stringify(answer)?.slice(0, 200)}`),
@@ -24,13 +24,13 @@ async function failure(kind: ShellErrorKind, call: Promise<unknown>): Promise<Sh
   return error;
 }
 
-/** Empty when it has just ended. */
+/** Returns an empty string if the process has just exited. */
 function commandLine(pid: number): string {
   const file = `/proc/${pid}/cmdline`;
   return existsSync(file) ? readFileSync(file, 'utf8') : '';
 }
 
-/** Waits for something in the world outside, as what happens there has no promise. */
+/** Polls for a condition in another process, for which there is no promise to await. */
 async function until(what: () => boolean): Promise<void> {
   const end = clock.elapsed() + 10_000;
   while (!what()) {
@@ -42,7 +42,7 @@ async function until(what: () => boolean): Promise<void> {
 describe('over ssh', { skip: withoutSshd }, () => {
   let sshd: Sshd;
   const servers: Sshd[] = [];
-  /** A server of the test's own, to be stopped, cut and set otherwise. */
+  /** Starts a separate server that the test can stop, disconnect or reconfigure. */
   const start = async (...settings: readonly string[]): Promise<Sshd> => {
     const server = await Sshd.start(...settings);
     servers.push(server);
@@ -186,7 +186,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await one.run(sshd.host, reads('true'));
       const fine = await one.runAll(
         sshd.host,
-        // Together longer than one deadline, each far shorter, also on a busy machine.
+        // Together the commands exceed one timeout, but each stays far below it even on a busy machine.
         [...Array(4)].map(() => bounded(8_000, 'sleep', '2.5')),
       );
       assert.equal(fine.length, 4);
@@ -346,7 +346,10 @@ describe('over ssh', { skip: withoutSshd }, () => {
       await one.run(own.host, reads('true'));
       own.signal('SIGSTOP');
       assert.match((await failure('no-answer', one.run(own.host, bounded(300, 'true')))).message, /deadline/);
-      assert.match((await failure('unreachable', one.run(own.host, reads('true')))).message, /SSH connection to 127\.0\.0\.1:\d+ timed out after \d/);
+      assert.match(
+        (await failure('unreachable', one.run(own.host, reads('true')))).message,
+        /SSH connection to 127\.0\.0\.1:\d+ timed out after \d/,
+      );
       assert.match(
         (await failure('unreachable', own.shell({ connectTimeoutMs: 60_000 }).run(own.host, bounded(300, 'true')))).message,
         /within the deadline/,

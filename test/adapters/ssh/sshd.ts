@@ -1,4 +1,4 @@
-/** A real sshd on a high port of 127.0.0.1, with keys of its own, for as long as a test file needs it. */
+/** Runs a real sshd with its own keys on a high port of 127.0.0.1, for the duration of a test file. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, connect, type AddressInfo } from 'node:net';
@@ -11,7 +11,7 @@ import type { Host } from '../../../src/ports/shell.ts';
 
 const SSHD = '/usr/sbin/sshd';
 
-/** Why no sshd can be started here, or false. */
+/** Holds the reason why sshd cannot be started on this machine, or false if it can. */
 export const withoutSshd: string | false = !existsSync(SSHD)
   ? 'sshd is not installed'
   : process.getuid?.() !== 0
@@ -36,7 +36,7 @@ export class Sshd {
     return sshd;
   }
 
-  /** Starts it (again), with both host keys unless `settings` names others. */
+  /** Starts or restarts the server. It uses both host keys unless `settings` names others. */
   async run(...settings: readonly string[]): Promise<void> {
     mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
     const hostKeys = settings.some((line) => line.startsWith('HostKey'))
@@ -63,12 +63,12 @@ export class Sshd {
     return pid;
   }
 
-  /** The server processes of the connections now open; newer versions have two for each. */
+  /** Lists the server processes of the open connections. Newer OpenSSH versions have two per connection. */
   connections(): readonly number[] {
     return this.sessions().filter((pid) => ofProcess(pid, 'comm').startsWith('sshd'));
   }
 
-  /** The server processes of connections now open, and all that they started. */
+  /** Lists the server processes of the open connections, and all their descendants. */
   sessions(): readonly number[] {
     return descendants(this.pid);
   }
@@ -105,17 +105,17 @@ export class Sshd {
     return this.path(name);
   }
 
-  /** Type and base64 of a public key made by `start`. */
+  /** Returns the type and base64 text of a public key that `start` generated. */
   publicKey(name: string): string {
     return this.read(`${name}.pub`).split(' ').slice(0, 2).join(' ');
   }
 
-  /** Known hosts from these files of the folder instead of the cluster's. */
+  /** Uses these files in the server's folder as known_hosts, instead of the cluster's files. */
   knownFrom(...names: readonly string[]): HostKeyFiles {
     return { getHostFile: (node) => this.path(`nodes/${node}/ssh_known_hosts`), shared: names.map((name) => this.path(name)) };
   }
 
-  /** A shell whose connections end with this server. */
+  /** Creates a shell whose connections are closed together with this server. */
   shell(options: Partial<SshShellOptions> = {}): SshShell {
     const made = createSshShell({
       clock: createSystemClock(),
@@ -133,7 +133,7 @@ export class Sshd {
 
 let keyFolder: string | undefined;
 
-/** RSA keys cost half a second: made once for all servers of a test file. */
+/** Generating RSA keys takes half a second, so all servers of a test file share them. */
 function keys(): string {
   if (keyFolder !== undefined) return keyFolder;
   const folder = (keyFolder = mkdtempSync(join(tmpdir(), 'proxroll-keys-')));
@@ -145,7 +145,7 @@ function keys(): string {
   return folder;
 }
 
-/** It may have ended by itself. */
+/** Ignores a process that has already exited. */
 function tell(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
@@ -162,7 +162,7 @@ function children(pid: number): readonly number[] {
   return ofProcess(pid, `task/${pid}/children`).trim().split(' ').filter(Boolean).map(Number);
 }
 
-/** A file of the process in /proc; nothing when it has ended, which it may do at any moment. */
+/** Reads one of a process's files in /proc. The process may exit at any moment, and there is then nothing to read. */
 export function ofProcess(pid: number, name: string): string {
   try {
     return readFileSync(`/proc/${pid}/${name}`, 'utf8');

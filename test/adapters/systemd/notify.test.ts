@@ -21,7 +21,7 @@ test('without a socket nobody is told', () => {
 
 const skip = existsSync('/usr/bin/systemd-notify') ? false : 'systemd-notify is not installed';
 
-/** Waits for something in the world outside, as what happens there has no promise. */
+/** Polls for a condition in another process, for which there is no promise to await. */
 async function until(what: () => boolean): Promise<void> {
   const end = clock.elapsed() + 10_000;
   while (!what()) {
@@ -39,7 +39,7 @@ test('reports only the first message that cannot be sent, and never throws', { s
   assert.equal(failures.length, 1);
 });
 
-/** What systemd would hear at this socket. Node has no datagram sockets of this family; perl is on every Debian. */
+/** Collects the messages that systemd would receive. It uses Perl, because Node.js has no Unix datagram sockets. */
 async function listening(socket: string): Promise<{ readonly heard: () => string; readonly end: () => Promise<unknown> }> {
   const listener = `socket(S, PF_UNIX, SOCK_DGRAM, 0); bind(S, sockaddr_un($ARGV[0])) or die; $| = 1; while (1) { recv(S, $b, 4096, 0); print "$b\\n"; }`;
   const perl = spawn('perl', ['-MSocket', '-e', listener, socket], { stdio: ['ignore', 'pipe', 'inherit'] });
@@ -49,7 +49,7 @@ async function listening(socket: string): Promise<{ readonly heard: () => string
   const end = (): Promise<unknown> => {
     const gone = once(perl, 'exit');
     perl.kill();
-    // Whoever counts processes next must not count it.
+    // The listener must be gone before the next test counts processes.
     return gone;
   };
   return { heard: () => heard, end };
@@ -76,7 +76,7 @@ test('systemd is told the status as one line, and of a burst at least the last',
   tell('pve2: drain\nsecond line');
   for (let n = 0; n < 20; n += 1) tell(`step ${n}`);
   await until(() => heard().includes('step 19'));
-  // systemd-notify follows its message by one that waits for the reader (sd_notify_barrier(3)): perl has to hear that too.
+  // systemd-notify sends a second message that waits for the reader (sd_notify_barrier(3)), so the listener has to stay until it exits.
   await until(() => descendants(process.pid).length === before + 1);
   await end();
   assert.ok(heard().startsWith('STATUS=pve2: drain / second line\n'), heard());

@@ -10,7 +10,7 @@ import { configSchema } from '../../../src/config/schema.ts';
 import { observeHost } from '../../../src/stages/pve/discovery/observe-host.ts';
 import { createTestWorld } from '../../sim/test-world.ts';
 
-/** What is pending on pve2 before and after `change`, and how often apt was asked for it. */
+/** Returns the pending updates on pve2 before and after `change`, and how often apt was queried. */
 async function twice(
   change: (world: World) => void,
   host = 'pve2',

@@ -1,4 +1,4 @@
-/** The real apt, with packages and a system of its own below a temporary folder. Nothing is installed on this machine. */
+/** Runs the real apt with its own packages and root in a temporary folder. Nothing is installed on this machine. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -36,7 +36,7 @@ Dir::Bin::dpkg "/usr/bin/dpkg"; DPkg::Options { "--root=${root}"; "--force-not-r
   );
 }
 
-/** Each new version with what it depends on. */
+/** Publishes a new version of each package, with its dependencies. */
 function publish(version: string, packages: Readonly<Record<string, string>>): void {
   for (const [name, needs] of Object.entries(packages)) {
     const tree = join(folder, `${name}-${version}`);
@@ -56,7 +56,7 @@ function publish(version: string, packages: Readonly<Record<string, string>>): v
   run(['apt-get', '-q', 'update']);
 }
 
-/** With the status channel in a file of this test. */
+/** Redirects apt's status channel to a file of this test. */
 function inFolder(argv: Argv): Argv {
   return argv.map((word) => (word === aptStatusFile ? join(folder, 'status') : word)) as unknown as Argv;
 }

@@ -9,7 +9,7 @@ import { parsed } from '../command-results.ts';
 
 const summary = (upgraded: number, gone = 0) => `${upgraded} upgraded, 0 newly installed, ${gone} to remove and 0 not upgraded.\n`;
 
-/** What each tool prints of a package that is called so, and whose new version is called so. */
+/** Parses each package manager's output for a package with the given name and new version. */
 const tools: Readonly<Record<string, (name: string, version: string) => unknown>> = {
   'apt-get, upgraded': (name, version) =>
     parsed(upgradeSimulationQuery, `${summary(1)}Inst ${name} [1-1] (${version} Debian:13 [amd64])\n`),
@@ -19,7 +19,7 @@ const tools: Readonly<Record<string, (name: string, version: string) => unknown>
   'apt-get, kept back': (name) => parsed(upgradeSimulationQuery, `The following packages have been kept back:\n  ${name}\n${summary(0)}`),
   'apt-mark': (name) => parsed(heldPackagesQuery, `${name}\n`),
   'dpkg-query': (name, version) => parsed(installedPackagesQuery, `ii \t${name}\t${version}\n`),
-  // A dash stands only before the release there.
+  // In an RPM version, a dash may only precede the release.
   dnf: (name, version) => parsed(dnfUpgradesQuery, `${name} 0:${version.replaceAll('-', '.')}-1 fedora\n`),
   rpm: (name, version) => parsed(rpmInstalledQuery, `${name} 0:${version.replaceAll('-', '.')}-1 1700000000\n`),
   apk: (name, version) => parsed(apkSimulationQuery, `(1/1) Upgrading ${name} (1-r0 -> ${version})\nOK: 9 MiB in 15 packages\n`),

@@ -4,7 +4,7 @@ import { findFailureCause } from '../../../src/clients/core/failure-cause.ts';
 import { wasDpkgKilled } from '../../../src/clients/apt/failure-causes.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 
-/** How dpkg and apt end when a script of a package has failed. */
+/** Returns the last lines that dpkg and apt print after a package script has failed. */
 function failing(name: string, exit = 1): string {
   return `dpkg: error processing package ${name} (--configure):
  installed ${name} package post-installation script subprocess returned error exit status ${exit}
@@ -17,7 +17,7 @@ E: Sub-process /usr/bin/dpkg returned an error code (1)`;
 const kernel = 'proxmox-kernel-6.17.4-2-pve-signed';
 const image = '/boot/initrd.img-6.17.4-2-pve';
 
-/** What apt 3 says of a key that was signed with SHA-1. */
+/** apt 3 prints this for a key that was signed with SHA-1. */
 const sqv = `Sub-process /usr/bin/sqv returned an error code (1), error message is: Signing key on 0123456789ABCDEF0123456789ABCDEF01234567 is not bound:            No binding signature at time 2026-03-02T09:11:10Z   because: Policy rejected non-revocation signature (PositiveCertification) requiring second pre-image resistance   because: SHA1 is not considered secure since 2026-02-01T00:00:00Z`;
 const boundBySha1 =
   'https://packages.example.com/debian stable InRelease: Signing key on 0123456789ABCDEF0123456789ABCDEF01234567 is not bound: SHA1 is not considered secure since 2026-02-01T00:00:00Z';
@@ -570,7 +570,7 @@ const ends: readonly [obligation: string, log: string, killed: boolean][] = [
 ];
 for (const [obligation, log, killed] of ends) test(obligation, () => assert.equal(wasDpkgKilled(log), killed));
 
-/** Logs that nobody has seen: lines of the ones above, in any order, cut anywhere. */
+/** The logs are random: they mix lines from the logs above in any order, and are cut at any point. */
 test('any log must be told in one line, without what is written anyway', () => {
   const lines = [...packages, ...tasks, ...others].flatMap(([, log]) => log.split('\n'));
   const random = new SeededRandom(17).stream('logs');

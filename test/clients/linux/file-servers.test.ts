@@ -30,7 +30,7 @@ const writers = (name: string) =>
 test('whoever has a file open for writing must be named with it, and nobody else', () => {
   assert.deepEqual(writers('smb-status-writing'), ['alice at 127.0.0.1: /srv/data/report.odt']);
   assert.equal(writers('smb-status-appending').length, 1);
-  // The other one reads.
+  // The second client only reads.
   assert.equal(writers('smb-status-two-clients').length, 1);
   for (const idle of ['reading', 'directory', 'started', 'never-started', 'after-stop'])
     assert.deepEqual(writers(`smb-status-${idle}`), [], idle);
@@ -122,7 +122,7 @@ test('settings that wait, names that fit an interface and disks must be read as 
   assert.equal(smartHealthQuery('/dev/vda').parse(said('smartctl-health-virtual'), 'nas'), undefined);
 });
 
-/** Users, shares and files have any name that a file system takes. */
+/** Users, shares and files may have any name that a file system allows. */
 test('any name of a file and a user must come through whole', () => {
   const letter = fc.constantFrom('a', 'Ä', ' ', '"', '\\', '\n', '漢', '%', '}', '/', '\u0007');
   assertProperty(

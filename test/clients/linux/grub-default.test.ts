@@ -1,4 +1,4 @@
-/** Which kernel was chosen in GRUB, by every name that its manual allows. */
+/** Tests which kernel GRUB selects, for every way of naming an entry that its manual allows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findGrubDefaultKernel, grubMenuQuery } from '../../../src/clients/linux/grub-default.ts';
@@ -42,7 +42,7 @@ const cases: readonly [obligation: string, word: string, kernel: string | undefi
 ];
 for (const [obligation, word, kernel, saved] of cases) test(obligation, () => assert.deepEqual(chosen(word, saved), knownValue(kernel)));
 
-/** EFI partitions that proxmox-boot-tool keeps with GRUB, and the kernels on them. */
+/** Simulates EFI partitions that proxmox-boot-tool manages with GRUB, holding these kernels. */
 const onPartitions = (word: string, ...versions: readonly (readonly string[])[]) =>
   findGrubDefaultKernel(
     parseQueryResult(grubMenuQuery, { exitCode: 0, stdout: menu(word), stderr: '', tookMs: 0 }, 'pve1'),

@@ -1,4 +1,4 @@
-/** Facts of whole nodes, from files, against the kernel that comes up next and why it is due. */
+/** Checks, for the boot files of whole nodes, which kernel boots next and why a reboot is due. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { listCurrentRebootReasons } from '../../../src/stages/pve/plan/reboot-reasons.ts';
@@ -7,7 +7,7 @@ import { config, hostFacts, node, packageSet, snapshot } from '../../builders.ts
 import { knownValue } from '../../../src/model/query-result.ts';
 import { runCheck } from '../../stages/pve/checks/check-table.ts';
 
-/** `due` is the kernel's reason to reboot; `lacking` the EFI partitions that do not have it. */
+/** `due` is the kernel-related reason to reboot, and `lacking` lists the EFI partitions without that kernel. */
 type Expected =
   | { readonly boots: string; readonly due: boolean; readonly pinned: boolean; readonly lacking?: readonly string[]; readonly gone?: true }
   | { readonly unknown: RegExp };

@@ -106,11 +106,11 @@ test('an address that stands on several interfaces is one address', () => {
     addr_info: [{ local, prefixlen }],
   });
   const meshes = [
-    // By hand, with the loopback; by a fabric of the SDN, with a dummy; with IPv6; and a plain address beside it.
+    // The layouts are a manual mesh on the loopback, an SDN fabric on a dummy interface next to an ordinary address, and an IPv6 mesh.
     [on('lo', '10.15.15.1', 32), on('ens19', '10.15.15.1', 32), on('ens20', '10.15.15.1', 32)],
     [on('dummy_mesh', '10.15.15.1', 32), on('ens19', '10.15.15.1', 32), on('ens20', '10.15.15.1', 32), on('vmbr0', '192.0.2.11', 24)],
     [on('lo', 'fc00::1', 128), on('ens19', 'fc00::1', 128), on('ens20', 'fc00::1', 128)],
-    // The same network on two links, each with an address of its own.
+    // Here two links are in the same network, each with its own address.
     [on('ens19', '10.15.15.1', 24), on('ens20', '10.15.15.2', 24)],
   ];
   assert.deepEqual(

@@ -146,7 +146,7 @@ test('fewer words than services are refused, because nobody could tell which is 
 test('of a unit that has repeated itself for ever the end must be told, in an answer of usual length', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-log-'));
   try {
-    // Says what it was asked, and then too much.
+    // The fake program prints its arguments and then floods the output.
     const text = `#!/bin/sh\necho "$*"; yes 'password=hunter2 noise' | head -c 9000000; echo; echo "$*"\n`;
     await writeFile(join(folder, 'journalctl'), text, { mode: 0o755 });
     const { command, parse } = unitLogQuery('u', 20);

@@ -1,4 +1,4 @@
-/** The wait for a unit is a script, so a real shell runs it here, with a `systemctl` that names a process of this test. */
+/** Runs the wait script in a real shell, with a fake `systemctl` that reports a process of this test. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ function waitedFor(mainPid: string, t: TestContext): 'ended' | 'at-work' | 'unkn
 }
 
 test('the end of a unit must be told when its program is gone, and not before', (t) => {
-  // A child of ours would stay as a zombie, which systemd does not let happen.
+  // The process must not be our child, which would remain as a zombie. Under systemd it would be reaped.
   const pid = Number(spawnSync('sh', ['-c', 'sleep 0.5 >/dev/null 2>&1 & echo $!'], { encoding: 'utf8' }).stdout);
   assert.equal(waitedFor(String(pid), t), 'ended');
   assert.throws(() => process.kill(pid, 0), { code: 'ESRCH' });

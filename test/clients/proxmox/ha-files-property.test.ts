@@ -1,4 +1,4 @@
-/** HA's files in forms that nobody thought of: what is read of them is what Proxmox VE reads, or it is left to it. */
+/** Generates random HA files. The parser must either agree with Proxmox VE or fall back to pvesh. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -34,7 +34,7 @@ const someLines = [
   ...['\tcomment state stopped', '\tgroup left', '\tfailback 0', '\tmax_restart 3'],
 ];
 
-/** What `PVE::SectionConfig` makes of the file: sid and state. */
+/** Returns each sid and state as `PVE::SectionConfig` would parse them. */
 function asProxmoxReads(text: string): Readonly<Record<string, string>> {
   const resources: Record<string, string> = {};
   const lines = text.split('\n').filter((line) => !/^\s*#/.test(line));
@@ -42,7 +42,7 @@ function asProxmoxReads(text: string): Readonly<Record<string, string>> {
     const [, type = '', name = ''] = /^(\S+):\s*(\S+)\s*$/.exec(line) ?? [];
     if (type === '') continue;
     let state: string | undefined;
-    // Perl takes an empty line and a lone zero for the end of the section.
+    // Perl treats both an empty line and a single zero as the end of the section.
     for (let next = lines.shift(); next !== undefined && next !== '' && next !== '0'; next = lines.shift()) {
       const [, value] = /^\s+state\s+(.*\S)\s*$/.exec(next) ?? [];
       if (value !== undefined && /^(started|stopped|enabled|disabled|ignored)$/.test(value)) state ??= value;
@@ -67,7 +67,7 @@ test('resources are read as Proxmox VE reads them, or not at all', () => {
 
 type Json = null | string | number | boolean | Json[] | { [key: string]: Json };
 
-/** The same with one thing in it changed, somewhere. */
+/** Returns a copy with one random change. */
 function changed(value: Json, chance: RandomStream): Json {
   if (typeof value !== 'object' || value === null || chance.next() < 0.15)
     return chance.pick<Json>([null, 0, 1, '', '1', 'x', true, [], {}]);
@@ -117,7 +117,7 @@ test('grep says of real files, as hosts of the lab have them, what the simulated
     await files.write((host) => world.pmxcfsFiles(host));
     const { argv } = haFilesQuery.command;
     const simulated = await run('pve1', argv);
-    // What a host mounts where, without mounting it.
+    // The test's files replace those in `/etc/pve`, without mounting anything.
     const outside = (word: string) =>
       word.startsWith('/etc/pve/') ? word.replace('/etc/pve', join(folder, word.endsWith('.members') ? 'pve1' : 'shared')) : word;
     const real = execFileSync(argv[0], argv.slice(1).map(outside), { encoding: 'utf8' });

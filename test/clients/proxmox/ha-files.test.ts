@@ -13,7 +13,7 @@ import type { CommandResult, ShellCommand, Shell } from '../../../src/ports/shel
 import { answerOf, recording, recordings } from '../../recorded.ts';
 import { parsed } from '../command-results.ts';
 
-/** What grep prints of these files below `/etc/pve`. */
+/** Formats these files in `/etc/pve` as grep prints them. */
 function grepped(files: Readonly<Record<string, string | undefined>>): string {
   return Object.entries({ '.members': '{"nodename":"pve1"}', ...files })
     .flatMap(([path, text]) =>
@@ -27,7 +27,7 @@ function grepped(files: Readonly<Record<string, string | undefined>>): string {
     .join('');
 }
 
-/** Of files that have a known form. */
+/** Parses files that are expected to have a known format. */
 function written(files: Readonly<Record<string, string | undefined>>): HaStatusAndResources {
   const said = parsed(haFilesQuery, grepped(files));
   assert.ok(said);
@@ -36,7 +36,7 @@ function written(files: Readonly<Record<string, string | undefined>>): HaStatusA
 
 const resourcesCfg = 'vm: 108\n\tcomment ha test vm\n\tstate started\n\n';
 
-/** The files of which Proxmox VE made this answer: it puts them together and adds the quorum (PVE::API2::HA::Status). */
+/** Reconstructs the files behind an API response. Proxmox VE merges them and adds the quorum (PVE::API2::HA::Status). */
 function filesBehind(answer: string): Readonly<Record<string, string | undefined>> {
   const { manager_status: manager, lrm_status: lrms = {} } = JSON.parse(answer) as Record<string, Record<string, unknown> | undefined>;
   return {

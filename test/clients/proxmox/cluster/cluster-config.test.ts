@@ -4,7 +4,7 @@ import { clusterConfigQuery } from '../../../../src/clients/proxmox/cluster/clus
 import { replicationStateQuery } from '../../../../src/stages/pve/clients/replication.ts';
 import { parsed } from '../../command-results.ts';
 
-/** Files as grep prints them. */
+/** Formats files as grep prints them. */
 function said(files: Readonly<Record<string, string>>): string {
   const all = { '.vmlist': '{', ...files };
   return Object.entries(all)

@@ -11,7 +11,7 @@ const [shared, local] = ['/etc/pve/corosync.conf', '/etc/corosync/corosync.conf'
 const command = `grep -H . ${shared} ${local}`;
 const recorded = recording('pve-9.2', 'cat-corosync-conf').stdout;
 
-/** What grep prints of a file: its path before every line that holds anything. */
+/** Formats a file as grep prints it, with its path before every non-empty line. */
 function grepped(path: string, text: string): string {
   const lines = text.split('\n').filter((line) => line !== '');
   return lines.map((line) => `${path}:${line}\n`).join('');

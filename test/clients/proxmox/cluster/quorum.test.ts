@@ -5,7 +5,7 @@ import { parseQuorumStatus, buildQuorumFacts, quorumQuery } from '../../../../sr
 import { answerOf, recording } from '../../../recorded.ts';
 import { assertUnparsable, parsed, source } from '../../command-results.ts';
 
-/** As corosync-quorumtool prints it; the recordings have no quorum device. */
+/** This follows the format of corosync-quorumtool. It is hand-written because no recording has a quorum device. */
 const withDevice = `Quorum information
 ------------------
 Date:             Mon Sep 22 10:00:00 2025

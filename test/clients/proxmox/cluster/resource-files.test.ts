@@ -1,4 +1,4 @@
-/** What the files of the cluster say of guests, nodes and storages, held against what Proxmox VE itself says of the same. */
+/** Compares the guests, nodes and storages read from the cluster's files with what the Proxmox VE API reports. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { statusBroadcastQuery } from '../../../../src/clients/proxmox/cluster/status-broadcast.ts';
@@ -30,7 +30,7 @@ for (const version of ['pve-8-files', 'pve-9-files'])
   test(`what the files of ${version} say is what Proxmox VE itself made of them in the same moment`, async () => {
     const own = { shell: recordedShell(recordings(version)), host: { name: 'pve1', own: true } };
     const ofPvesh = await runQuery(own, clusterResourcesQuery);
-    // Nothing has been broadcast of guest 106 in release 9's, and pvesh does not say that it is a template. Its config does.
+    // In the release 9 recording, guest 106 has no status row, so only its config shows that it is a template.
     const guests = ofPvesh.guests.map((row) => (row.vmid === 106 ? { ...row, template: true } : row));
     assert.deepEqual(buildResourcesFromFiles(await runQueries(own, resourceFileQueries)), { ...ofPvesh, guests });
   });
@@ -58,7 +58,7 @@ test('what three real nodes broadcast is read with the second in which it was wr
   assert.equal(storages.size, 6);
 });
 
-/** Everything of one simulated moment, as the files have it and as pvesh says it. */
+/** Reads one simulated moment twice, from the files and through pvesh. */
 async function bothOf(
   at: ReturnType<typeof createTestWorld>,
   node: string,

@@ -1,4 +1,4 @@
-/** Rows of `/etc/pve/.rrd` as nobody thought of them: what is read is what was written, or it is left to Proxmox VE. */
+/** Generates random rows of `/etc/pve/.rrd`. The parser must either return what was written or fall back to pvesh. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UnparsableOutputError } from '../../../../src/clients/core/command.ts';

@@ -1,4 +1,4 @@
-/** The real Perl program against an agent whose file systems a backup has frozen. */
+/** Runs the real Perl script against an agent whose file systems are frozen for a backup. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -26,7 +26,7 @@ async function exec(refuses: NonNullable<Agent['refuses']>, deadlineMs = 60_000)
   }
 }
 
-/** The agent is frozen from the first `command` on, for so many requests. */
+/** The agent freezes at the first `command` and stays frozen for this many requests. */
 function frozenFrom(command: string, requests: number): NonNullable<Agent['refuses']> {
   let seen = 0;
   return (asked) => {
