@@ -66,7 +66,7 @@ describe('a name server on this machine', () => {
     test(`must not be believed over ${over} when it answers another question, nor be waited for without end`, async () => {
       await assert.rejects(
         ask('odd', over),
-        (error) => error instanceof NetworkProbeError && /no answer to the question/.test(error.message),
+        (error) => error instanceof NetworkProbeError && /does not match the DNS query/.test(error.message),
       );
       await assert.rejects(
         ask('silent', over, 300),

@@ -197,9 +197,9 @@ const refused = async (guest: Host, answer: CommandResult): Promise<ShellError> 
 
 test('a guest that cannot be got into must be unreachable, named by itself, with the reason of the node', async () => {
   const { kind, message } = await refused(vm, answerOf(recording('pve-9.2-guests', 'qm-guest-exec-agent-stopped')));
-  assert.deepEqual([kind, message], ['unreachable', 'vm 105 (web): true: QEMU guest agent is not running']);
+  assert.deepEqual([kind, message], ['unreachable', 'cannot reach vm 105 (web): QEMU guest agent is not running']);
   const down = { exitCode: 255, stdout: '', stderr: "container '110' not running!\n", tookMs: 1 };
-  assert.match((await refused(container, down)).message, /^ct 110 \(dns1\): true: container '110' not running!$/);
+  assert.match((await refused(container, down)).message, /^cannot reach ct 110 \(dns1\): container '110' not running!$/);
 });
 
 test('of a guest that answers with noise, a few plain words must be quoted', async () => {
@@ -236,7 +236,7 @@ test('an agent that does not answer must not be given anything to do, and be cal
   agentAnswers = false;
   const { kind, message } = await failureOf(shell.run(vm, reads('true')));
   agentAnswers = true;
-  assert.deepEqual([kind, message], ['unreachable', 'vm 105 (web): true: QEMU guest agent is not running']);
+  assert.deepEqual([kind, message], ['unreachable', 'cannot reach vm 105 (web): QEMU guest agent is not running']);
 });
 
 test('one command that prints too much must not take the answers of the others with it', async () => {

@@ -95,7 +95,7 @@ test('output of exactly the allowed length is an answer', async () => {
 });
 
 test('a command that a signal ended gives no answer', async () => {
-  assert.match((await noAnswer(shell.run(host, reads('sh', '-c', 'kill -KILL $$')))).message, /ended by SIGKILL/);
+  assert.match((await noAnswer(shell.run(host, reads('sh', '-c', 'kill -KILL $$')))).message, /killed by SIGKILL/);
 });
 
 test('a deadline ends the command and all it started, also what does not end when asked', async () => {

@@ -41,8 +41,7 @@ describe('a guest that is reached over ssh', { skip: withoutSshd }, () => {
     const refused = shell('').run(guest(), command);
     await assert.rejects(
       refused,
-      (error) =>
-        error instanceof ShellError && error.kind === 'host-key' && /accept it with: proxroll trust 127\.0\.0\.1$/.test(error.message),
+      (error) => error instanceof ShellError && error.kind === 'host-key' && /then run: proxroll trust 127\.0\.0\.1$/.test(error.message),
     );
   });
 });

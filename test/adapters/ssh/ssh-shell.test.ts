@@ -243,7 +243,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
     test('a host that shows another key is refused with both fingerprints', async () => {
       const refused = await failure('host-key', shell(known(`pve2 ${sshd.publicKey('host-new')}`)).run(sshd.host, reads('true')));
       const print = (name: string): string => getKeyFingerprint(Buffer.from(sshd.publicKey(name).split(' ')[1] ?? '', 'base64'));
-      assert.ok(refused.message.includes(`shows the host key ${print('host')}`), refused.message);
+      assert.ok(refused.message.includes(`its host key is ${print('host')}`), refused.message);
       assert.ok(refused.message.includes(`has ssh-rsa ${print('host-new')}`), refused.message);
       assert.match(refused.message, /pvecm updatecerts/);
     });
@@ -308,7 +308,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
   describe('trouble on the way', () => {
     test('a port where nobody listens is unreachable', async () => {
       const refused = await failure('unreachable', shell({ port: await freePort() }).run(sshd.host, reads('true')));
-      assert.match(refused.message, /ECONNREFUSED/);
+      assert.match(refused.message, /^cannot reach pve2: SSH connection to 127\.0\.0\.1:\d+ refused$/);
     });
     test('a name that does not resolve is unreachable', async () => {
       await failure('unreachable', shell().run({ name: 'pve2', address: 'no-such-host.invalid', own: false }, reads('true')));
@@ -345,7 +345,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const one = own.shell({ connectTimeoutMs: 1_500 });
       await one.run(own.host, reads('true'));
       own.signal('SIGSTOP');
-      assert.match((await failure('no-answer', one.run(own.host, bounded(300, 'true')))).message, /deadline/);
+      assert.match((await failure('no-answer', one.run(own.host, bounded(300, 'true')))).message, /the command timed out/);
       assert.match(
         (await failure('unreachable', one.run(own.host, reads('true')))).message,
         /SSH connection to 127\.0\.0\.1:\d+ timed out after \d/,
@@ -370,7 +370,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       const call = failure('no-answer', one.run(sshd.host, reads('sh', '-c', `touch ${sshd.path('begun')}; sleep 5`)));
       await until(() => existsSync(sshd.path('begun')));
       await one.disconnect(sshd.host);
-      assert.match((await call).message, /closed by us/);
+      assert.match((await call).message, /proxroll closed the connection/);
       assert.equal((await one.run(sshd.host, reads('true'))).exitCode, 0);
       await one.disconnect({ ...sshd.host, name: 'never-seen' });
     });

@@ -68,7 +68,7 @@ test('an apt that fails for another reason says why itself', () =>
   assert.throws(
     () =>
       parsed(upgradeSimulationQuery, 'Reading package lists...\n', { exitCode: 100, stderr: 'E: The package x needs to be reinstalled\n' }),
-    /exit code 100: E: The package x needs/,
+    /E: The package x needs to be reinstalled \(exit code 100 from/,
   ));
 
 test('what is to be fetched is the sum of what apt would fetch', () => {

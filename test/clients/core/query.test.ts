@@ -33,12 +33,12 @@ test('an answer of a batch that makes no sense is unknown with its reason and le
   const [bootId, uptime, codename] = await runQueryList(at, [bootIdQuery, uptimeQuery, osCodenameQuery]);
   assert.deepEqual(uptime, { known: true, value: 12.5 });
   assert.ok(!bootId.known && /pve1.*boot id.*nonsense/.test(bootId.why));
-  assert.ok(!codename.known && /exit code 1: cat: broken/.test(codename.why));
+  assert.ok(!codename.known && /cat: broken \(exit code 1 from/.test(codename.why));
 });
 
 test('an answer that a batch left out is unknown', async () => {
   const [, uptime] = await runQueryList({ host, shell: shellSaying(said('x')) }, [bootIdQuery, uptimeQuery]);
-  assert.ok(!uptime.known && /no answer/.test(uptime.why));
+  assert.ok(!uptime.known && /no result was returned/.test(uptime.why));
 });
 
 test('no answer at all is the failure itself, so that nobody takes silence for a finding', async () => {
