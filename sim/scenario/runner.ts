@@ -49,6 +49,10 @@ export interface ScenarioResult {
   readonly log: readonly string[];
   /** Unmet expectations, broken invariants and triggers that never fired. The list is empty if the scenario passed. */
   readonly problems: readonly string[];
+  /** The entries of `problems` that describe a broken invariant. */
+  readonly brokenInvariants: readonly string[];
+  /** The entries of `problems` that describe a trigger that never fired. */
+  readonly unfiredTriggers: readonly string[];
   readonly world: World;
   readonly calls: number;
   /** The number of writes to the state folder. */
@@ -287,15 +291,28 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
     },
     printed: `${log.join('\n')}${[...agent.disk.files.values()].join('\n')}`,
   };
+  const brokenInvariants = listBrokenInvariants(history);
+  const unfiredTriggers = [...triggers.unfired, ...[...delayed].map(({ when }) => when.text)].map(
+    (text) => `'${text}' never happened, so its fault proves nothing`,
+  );
   const problems = [
-    ...listBrokenInvariants(history),
+    ...brokenInvariants,
     ...listUnmetExpectations(world, ending, scenario.expect),
-    ...[...triggers.unfired, ...[...delayed].map(({ when }) => when.text)].map(
-      (text) => `'${text}' never happened, so its fault proves nothing`,
-    ),
+    ...unfiredTriggers,
     ...calls.untriggered.map((title) => `'${title}' met no call, so it proves nothing`),
   ];
-  return { ending, earlierEndings, log, problems, world, calls: agent.calls, writes: agent.disk.writes, tookMs: clock.elapsed() };
+  return {
+    ending,
+    earlierEndings,
+    log,
+    problems,
+    brokenInvariants,
+    unfiredTriggers,
+    world,
+    calls: agent.calls,
+    writes: agent.disk.writes,
+    tookMs: clock.elapsed(),
+  };
 }
 
 function formatElapsedTime(ms: number): string {

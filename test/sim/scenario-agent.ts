@@ -1,4 +1,4 @@
-/** The product itself as the agent of a rehearsal, saying what its service says. */
+/** Runs the real engine as the agent of a scenario and logs the same lines as the service. */
 import { configSchema } from '../../src/config/schema.ts';
 import { isBlockingFinding } from '../../src/model/run/finding.ts';
 import { formatHoldStatus } from '../../src/model/cluster/hold.ts';

@@ -1,4 +1,4 @@
-/** What a rehearsed run tells people and monitoring, as lines of its log; only where its config names receivers or figures. */
+/** Writes a run's notifications and metrics to the scenario's log, if its configuration has receivers or metrics. */
 import { createMetricsListener } from '../../src/metrics/export.ts';
 import { combineRunListeners, createNotificationListener } from '../../src/cli/actions/run-listeners.ts';
 import { readSecrets } from '../../src/config/secrets.ts';
@@ -9,7 +9,7 @@ import type { Runtime } from '../../src/engine/runtime.ts';
 import type { AgentProcessContext } from '../../sim/scenario/runner.ts';
 import type { RunListener } from '../../src/notifications/run-listener.ts';
 
-/** No secret is needed for what takes messages in a scenario. */
+/** The receivers in a scenario need no secrets. */
 const noSecretSources = {
   env: () => undefined,
   credentialsFolder: undefined,
@@ -17,7 +17,7 @@ const noSecretSources = {
   run: () => Promise.reject(new Error('a scenario has no programs')),
 };
 
-/** @returns the site as its run must know it, and what listens to the run */
+/** Returns the runtime to start the run with, and the listener that reports on it. */
 export async function setUpScenarioReporting(
   site: Runtime,
   life: AgentProcessContext,
@@ -46,7 +46,7 @@ export async function setUpScenarioReporting(
   };
 }
 
-/** One line for each series that has another value or is gone since the file was last written. What begins with 0 is not worth a line. */
+/** Logs each series that has changed or disappeared since the last write. A new series with the value 0 is not logged. */
 function createMetricsChangeLogger({ say }: AgentProcessContext): (text: string) => Promise<boolean> {
   let before: ReadonlyMap<string, string> = new Map();
   return (text) => {

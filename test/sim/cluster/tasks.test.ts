@@ -28,7 +28,7 @@ const shapeOf = (line: string) =>
     .replace(/pve\d/, 'pve')
     .replace(/:\w+:\d*:/, ':type:id:');
 
-test('simulated qm must tell syslog of its tasks in the recorded words', async () => {
+test('simulated qm logs its tasks to syslog in the recorded format', async () => {
   const shapes = new Set(recorded.map(([, user = '', message = '']) => shapeOf(`<${user}> ${message}`)));
   const taskLines = (await journalOf(['qm', 'migrate', '102', 'pve3', '--online', '1'], () => undefined)).filter((line) =>
     /^<.*> .* task /.test(line),
@@ -37,7 +37,7 @@ test('simulated qm must tell syslog of its tasks in the recorded words', async (
   for (const line of taskLines) assert.ok(shapes.has(shapeOf(line)), line);
 });
 
-test('what simulated qm fails over must stand among what it tells of its task, and be found there once', async () => {
+test('the cause of a failed migration can be found in the journal of its unit', async () => {
   const journal = await journalOf(['qm', 'migrate', '102', 'pve3', '--online', '1'], (world) => {
     const guest = world.guests.find(102) ?? assert.fail('no such guest');
     guest.refusal = 'guest agent refuses';

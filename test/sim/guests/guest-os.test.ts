@@ -63,7 +63,7 @@ test('the pending packages of a container and of a VM must be read by the client
   }
 });
 
-test('who cannot be got into must say why, in the words of the node', async () => {
+test('an unreachable guest fails with the error that its node prints', async () => {
   const { world, clock, shell, guest } = cluster();
   const asked = (host: Host) => clock.drive(runQuery({ shell, host }, dpkgAuditQuery));
   await assert.rejects(asked(guest('qemu', 106, 'pve3')), /No QEMU guest agent configured/);

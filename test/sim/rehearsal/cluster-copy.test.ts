@@ -182,7 +182,7 @@ const cases: readonly (readonly [what: string, world: WorldSpec, keys?: unknown]
 ];
 
 for (const [what, world, keys] of cases)
-  test(`the twin must lead to the same findings and the same plan: ${what}`, async () => {
+  test(`the copy leads to the same findings and the same plan: ${what}`, async () => {
     const policy = config(keys);
     const real = await planSimulatedCluster({ world, ownNode: 'pve1' }, policy);
     const copy = buildClusterCopy(real.snapshot);
@@ -192,14 +192,14 @@ for (const [what, world, keys] of cases)
     assert.equal(formatPlan(copyResult.plan, plain), formatPlan(real.plan, plain));
   });
 
-test('a service that does not fail back must not do so in the twin', async () => {
+test('copies the failback setting of an HA service', async () => {
   const world: WorldSpec = { ...threeNodeWorld, guests: { 102: { on: 'pve2', ha: { failback: false } }, 103: { on: 'pve3', ha: {} } } };
   const { snapshot: seen } = await planSimulatedCluster({ world, ownNode: 'pve1' }, config());
   const { guests = {} } = buildClusterCopy(seen).world;
   assert.deepEqual([guests[102]?.ha, guests[103]?.ha], [{ state: 'started', failback: false }, { state: 'started' }]);
 });
 
-test('what a guest is given to start and to shut down must be given to its twin, as its node is whole only after that', async () => {
+test('copies the startup order and delays of a guest', async () => {
   const startup = 'order=2,up=600,down=300';
   const world: WorldSpec = { ...threeNodeWorld, guests: { 101: { on: 'pve1', config: { startup } }, 102: { on: 'pve1' } } };
   const { snapshot: seen } = await planSimulatedCluster({ world, ownNode: 'pve1' }, config());
@@ -211,7 +211,7 @@ for (const [what, world] of [
   ['a rule', threeNodeWorld],
   ['a group of Proxmox VE 8', presetWorlds['three-nodes-pve8'] ?? { nodes: {} }],
 ] as const)
-  test(`the priorities of ${what} must be those of the twin`, async () => {
+  test(`copies the node priorities of ${what}`, async () => {
     const rule = { services: ['vm:102'], nodes: ['pve1', 'pve2', 'pve3'], priorities: { pve2: 3, pve3: 2 } };
     const ruled: WorldSpec = { ...world, guests: { 102: { on: 'pve2', ha: {} } }, ha: { rules: [rule] } };
     const { snapshot: seen } = await planSimulatedCluster({ world: ruled, ownNode: 'pve1' }, config());
@@ -232,7 +232,7 @@ const runs: readonly (readonly [what: string, world: WorldSpec, keys?: unknown])
   ['a guest that cannot leave', { ...threeNodeWorld, guests: { 101: { on: 'pve2', config: { hostpci0: '0000:01:00.0' } } } }],
 ];
 for (const [what, world, keys] of runs)
-  test(`a run on the twin must end as one on the original: ${what}`, async () => {
+  test(`a run on the copy ends like one on the original: ${what}`, async () => {
     const policy = config(keys);
     const real = await planSimulatedCluster({ world, ownNode: 'pve1' }, policy);
     const played = async (spec: WorldSpec) => (await simulateRun(scenarioOn(spec, policy), { version: 'x' })).rehearsed;
@@ -315,7 +315,7 @@ const said: readonly (readonly [what: string, seen: ReturnType<typeof snapshot>,
   ],
 ];
 for (const [what, seen, text] of said)
-  test(`what is not in the twin must be said: ${what}`, () => {
+  test(`reports what the copy does not reproduce: ${what}`, () => {
     const { missing } = buildClusterCopy(seen);
     assert.ok(
       missing.some((line) => text.test(line)),

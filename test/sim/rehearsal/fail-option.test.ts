@@ -35,7 +35,8 @@ const words: readonly (readonly [words: string, written: object])[] = [
   ['apt failing-postinst on pve2 of libc6', { when: 'pve/pve2/upgrade started', apt: 'failing-postinst', on: 'pve2', package: 'libc6' }],
 ];
 for (const [text, written] of words)
-  test(`'${text.trim()}' must be a deed at a moment of the plan`, () => assert.deepEqual(parseFailOption(text, stage).written, written));
+  test(`'${text.trim()}' becomes an action tied to a step of the plan`, () =>
+    assert.deepEqual(parseFailOption(text, stage).written, written));
 
 const wrong: readonly (readonly [words: string, says: RegExp])[] = [
   ['pve2 explodes', /'pve2 explodes' is nothing that can be made to fail; say it as in: 'pve2 never-returns'/],

@@ -15,13 +15,13 @@ const fiveKeys = { guests: { by_vmid: { '111': 'shutdown' } }, limits: { moves_a
 /** This is a Saturday, because a real cluster is not discovered at the simulator's default start time. */
 const seenAtMs = Date.UTC(2026, 10, 21, 13, 20);
 
-async function twinOf(world: WorldSpec, keys: unknown = {}, seed = 0) {
+async function prepareCopy(world: WorldSpec, keys: unknown = {}, seed = 0) {
   const policy = config(keys);
   return prepareClusterRehearsal(await planSimulatedCluster({ world, ownNode: 'pve1', startMs: seenAtMs }, policy), policy, seed);
 }
 
-test('a node that is about to go away must be told with the votes and the memory that are left', async () => {
-  const { rehearsed } = await runRehearsal(await twinOf(threeNodeWorld), noFault);
+test('reports the remaining votes and memory when a node reboots', async () => {
+  const { rehearsed } = await runRehearsal(await prepareCopy(threeNodeWorld), noFault);
   assert.equal(rehearsed.end.kind, 'finished');
   assert.deepEqual(
     rehearsed.margins.map(({ node, votes, memory }) => [node, votes, memory?.node, Math.round((memory?.freeBytes ?? 0) / 1024 ** 3)]),
@@ -35,10 +35,10 @@ test('a node that is about to go away must be told with the votes and the memory
   assert.equal(rehearsed.acts.filter((act) => act.margin !== undefined).length, 3);
 });
 
-test('guests that take less than they may must do so wherever they go, and leave none of it where they were', async () => {
+test('moves the used memory of a guest with it, rather than its configured memory', async () => {
   const gib = { memoryBytes: 28 * GiB, takesBytes: 10 * GiB };
   const guests = { 101: { on: 'pve1', ...gib }, 102: { on: 'pve2', ...gib }, 103: { on: 'pve3', ...gib } };
-  const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, guests }, { return_guests: false }), noFault);
+  const { rehearsed } = await runRehearsal(await prepareCopy({ ...threeNodeWorld, guests }, { return_guests: false }), noFault);
   assert.deepEqual(
     rehearsed.margins.map(({ node, memory }) => [node, memory?.node, Math.round((memory?.freeBytes ?? 0) / GiB)]),
     // Each time, one 64 GiB node holds two guests and uses 2 GiB itself.
@@ -50,8 +50,8 @@ test('guests that take less than they may must do so wherever they go, and leave
   );
 });
 
-test('what keeps the real cluster from a run must keep its twin from one, with the same findings', async () => {
-  const { rehearsed, singleFaults } = await runRehearsal(await twinOf(presetWorlds['two-nodes'] ?? { nodes: {} }), {
+test('blocks the rehearsal with the findings that block the real cluster', async () => {
+  const { rehearsed, singleFaults } = await runRehearsal(await prepareCopy(presetWorlds['two-nodes'] ?? { nodes: {} }), {
     ...noFault,
     everySingleFault: true,
   });
@@ -59,8 +59,8 @@ test('what keeps the real cluster from a run must keep its twin from one, with t
   assert.equal(singleFaults, undefined);
 });
 
-test('a fault that is asked for must strike, be told, and end the run as in a scenario', async () => {
-  const { rehearsed } = await runRehearsal(await twinOf(threeNodeWorld), { ...noFault, fail: ['pve2 never-returns'] });
+test('injects and logs a requested fault, and ends as the equivalent scenario does', async () => {
+  const { rehearsed } = await runRehearsal(await prepareCopy(threeNodeWorld), { ...noFault, fail: ['pve2 never-returns'] });
   assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'reboot.deadline' && rehearsed.end.step === 'pve/pve2/reboot');
   assert.ok(rehearsed.acts.some((act) => act.subject === '!' && act.text === 'pve2 will not return'));
   assert.deepEqual([rehearsed.broken, rehearsed.unstruck], [[], []]);
@@ -77,7 +77,7 @@ const saved: readonly (readonly [what: string, world: WorldSpec, keys: unknown, 
 ];
 for (const [what, world, keys, fail, seed] of saved)
   test(`a saved rehearsal must be a scenario that is replayed to the same end: ${what}`, async () => {
-    const first = await runRehearsal(await twinOf(world, keys, seed), { ...noFault, fail });
+    const first = await runRehearsal(await prepareCopy(world, keys, seed), { ...noFault, fail });
     const again = await runRehearsal(await prepareScenarioRehearsal(first.scenarioText ?? '', 'saved.yaml', undefined), noFault);
     assert.deepEqual(again.problems, []);
     assert.equal(again.rehearsed.end.kind, first.rehearsed.end.kind);
@@ -89,20 +89,20 @@ for (const [what, world, keys, fail, seed] of saved)
   });
 
 test('outside of its maintenance windows a run must be rehearsed as it would be in the next one', async () => {
-  const setup = await twinOf(threeNodeWorld, { windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
+  const setup = await prepareCopy(threeNodeWorld, { windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
   const { rehearsed, beginsAtMs } = await runRehearsal(setup, noFault);
   assert.deepEqual([rehearsed.end.kind, rehearsed.turns.length], ['finished', 3]);
   assert.equal(beginsAtMs, Date.UTC(2026, 10, 22, 4));
 });
 
 test('a rehearsal that a maintenance window ends must be saved with the end of its replay, which has no windows', async () => {
-  const setup = await twinOf(threeNodeWorld, { windows: ['sun 04:00-04:20'], time_zone: 'UTC' });
+  const setup = await prepareCopy(threeNodeWorld, { windows: ['sun 04:00-04:20'], time_zone: 'UTC' });
   const { rehearsed, scenarioText = '' } = await runRehearsal(setup, noFault);
   assert.ok(rehearsed.end.kind === 'paused' && rehearsed.end.code === 'window.closed');
   assert.deepEqual((await runRehearsal(await prepareScenarioRehearsal(scenarioText, 'saved.yaml', undefined), noFault)).problems, []);
 });
 
-test('a rehearsal that something keeps from beginning must be saved with the end of a twin that does not have it', async () => {
+test('saves a blocked rehearsal with the outcome of its replay, which lacks the blocker', async () => {
   const policy = config({ windows: ['sun 04:00-08:00'], time_zone: 'UTC' });
   const { snapshot, plan } = await planSimulatedCluster({ world: threeNodeWorld, ownNode: 'pve1', startMs: seenAtMs }, policy);
   const backup = { upid: 'UPID:pve2', node: 'pve2', type: 'vzdump', id: '102', user: 'root@pam', startedAtS: seenAtMs / 1000 - 60 };
@@ -118,16 +118,16 @@ test('a rehearsal that something keeps from beginning must be saved with the end
   assert.deepEqual([again.rehearsed.end.kind, again.problems], ['finished', []]);
 });
 
-test('a saved rehearsal must hold of the configuration only what is special about it', async () => {
+test('saves only the settings that differ from the defaults', async () => {
   const keys = { ssh_user: 'patcher', windows: ['sat 12:00-18:00'], time_zone: 'UTC', ...fiveKeys };
-  const { scenarioText = '' } = await runRehearsal(await twinOf(fiveNodeWorld, keys), noFault);
+  const { scenarioText = '' } = await runRehearsal(await prepareCopy(fiveNodeWorld, keys), noFault);
   assert.match(scenarioText, /^config:\n {2}guests:\n {4}by_vmid:\n {6}"111": shutdown\n {2}limits:\n {4}moves_at_once: 3\n/m);
   assert.match(scenarioText, /^# The windows of the config are left out/m);
   assert.doesNotMatch(scenarioText, /patcher/);
 });
 
-test('a replay that ends otherwise than the file says must be told', async () => {
-  const { scenarioText = '' } = await runRehearsal(await twinOf(threeNodeWorld), noFault);
+test('reports a replay that does not end as the file expects', async () => {
+  const { scenarioText = '' } = await runRehearsal(await prepareCopy(threeNodeWorld), noFault);
   const { problems } = await runRehearsal(
     await prepareScenarioRehearsal(scenarioText.replace('run: finished', 'run: paused'), 'saved.yaml', undefined),
     noFault,
@@ -150,12 +150,12 @@ test('a scenario whose plan was approved must be rehearsed with that approval', 
 });
 
 /** This rehearsal runs once and is shared by the tests below. */
-const threeNodesFailing = twinOf(threeNodeWorld).then(async (setup) => ({
+const threeNodesFailing = prepareCopy(threeNodeWorld).then(async (setup) => ({
   stand: setup,
   report: await runRehearsal(setup, { ...noFault, everySingleFault: true }),
 }));
 
-test('every single fault must leave the run paused, going on or without anybody who carries it, and lose nothing', async () => {
+test('every single fault lets the run pause, continue or stop with its node, and breaks no invariant', async () => {
   const { singleFaults } = (await threeNodesFailing).report;
   const outcomes = singleFaults?.outcomes ?? [];
   assert.ok(outcomes.length > 70, `${outcomes.length} outcomes`);
@@ -180,7 +180,7 @@ test('every single fault must leave the run paused, going on or without anybody 
     assert.ok(codes.has(code), code);
 });
 
-test('a single fault of the table must end as the same words do in a whole rehearsal', async () => {
+test('a fault in the single-fault table ends as it does in a full rehearsal', async () => {
   const {
     stand: setup,
     report: { singleFaults },
@@ -198,7 +198,7 @@ test('a single fault of the table must end as the same words do in a whole rehea
   }
 });
 
-test('guests that stop with the power of a node must be those of a whole rehearsal, on nodes whose turn it is not too', async () => {
+test('lists the same guests as a full rehearsal when any node loses power', async () => {
   const {
     stand: setup,
     report: { singleFaults },
@@ -217,7 +217,7 @@ test('guests that stop with the power of a node must be those of a whole rehears
   }
 });
 
-test('apt that stays locked must be answered in the table with the advice of a whole rehearsal', async () => {
+test('gives the same advice as a full rehearsal when apt stays locked', async () => {
   const {
     stand: setup,
     report: { singleFaults },
@@ -230,12 +230,12 @@ test('apt that stays locked must be answered in the table with the advice of a w
   }
 });
 
-test('in a large cluster alike nodes and guests must stand for each other, and it must be said', async () => {
+test('samples similar nodes and guests in a large cluster, and says so', async () => {
   const guests = Object.fromEntries(
     Array.from({ length: 15 }, (_, at) => [100 + at, { on: `pve${1 + (at % 5)}`, ...(at % 3 === 0 ? { kind: 'lxc' as const } : {}) }]),
   );
   const nodes = Object.fromEntries(['pve1', 'pve2', 'pve3', 'pve4', 'pve5'].map((name) => [name, { ...threeNodeWorld.nodes['pve1'] }]));
-  const { singleFaults } = await runRehearsal(await twinOf({ name: 'big', nodes, guests }), { ...noFault, everySingleFault: true });
+  const { singleFaults } = await runRehearsal(await prepareCopy({ name: 'big', nodes, guests }), { ...noFault, everySingleFault: true });
   assert.deepEqual([...new Set(singleFaults?.outcomes.map(({ node }) => node))].length, 2);
   assert.match(
     singleFaults?.sampled.join('\n') ?? '',
@@ -243,11 +243,11 @@ test('in a large cluster alike nodes and guests must stand for each other, and i
   );
 });
 
-test('exporters must be installed in the twin where they would be, and those that are there must be there too', async () => {
+test('plans the same exporters in the copy as in the real cluster', async () => {
   const installed = { 'prometheus-node-exporter': '1.9.0-1+b4' };
   const guests = { 110: { kind: 'lxc', name: 'web', on: 'pve1', inside: {} } } as const;
   const machines = { '192.0.2.5': { name: 'nas' }, '192.0.2.6': { name: 'media', installed } };
-  const setup = await twinOf(
+  const setup = await prepareCopy(
     { ...threeNodeWorld, guests, machines },
     {
       guests: { patch: { 110: 'web' } },
@@ -265,27 +265,27 @@ test('exporters must be installed in the twin where they would be, and those tha
   assert.deepEqual(rehearsed.broken, []);
 });
 
-test('guests that would be patched must be patched in the twin too, and those that nobody gets into must not', async () => {
+test('patches the planned guests in the copy, but not unreachable ones', async () => {
   const pending = [{ name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1' }];
   const guests = {
     110: { on: 'pve1', kind: 'lxc', name: 'web', inside: { pending, rebootRequired: ['libc6'] } },
     111: { on: 'pve2', name: 'closed', inside: { pending } },
   } as const;
-  const setup = await twinOf({ ...threeNodeWorld, guests }, { guests: { patch: { 110: 'web', 111: 'closed' } } });
+  const setup = await prepareCopy({ ...threeNodeWorld, guests }, { guests: { patch: { 110: 'web', 111: 'closed' } } });
   const { rehearsed } = await runRehearsal(setup, noFault);
   const lines = rehearsed.acts.map(({ text }) => text);
   assert.ok(lines.some((text) => /^ct 110 \(web\): done, 1 package, restart/.test(text)));
   assert.ok(!lines.some((text) => /^vm 111 \(closed\): done/.test(text)));
 });
 
-test('machines outside of the cluster must have their turn in the twin too, with the steps that they would have', async () => {
+test('patches machines outside the cluster in the copy', async () => {
   const pending = [{ name: 'samba', from: '4.22.6-1', to: '4.22.11-1' }];
   const machines = {
     '192.0.2.5': { name: 'nas', product: 'omv', services: ['smbd.service'], pending },
     '192.0.2.6': { name: 'dark', off: true },
   } as const;
   const named = { machines: { nas: { kind: 'omv', host: '192.0.2.5' }, dark: { kind: 'linux', host: '192.0.2.6' } } };
-  const { rehearsed, scenarioText = '' } = await runRehearsal(await twinOf({ ...threeNodeWorld, machines }, named), noFault);
+  const { rehearsed, scenarioText = '' } = await runRehearsal(await prepareCopy({ ...threeNodeWorld, machines }, named), noFault);
   const lines = rehearsed.acts.map(({ text }) => text);
   assert.ok(
     lines.some((text) => /^nas: done, 1 package/.test(text)),
@@ -295,7 +295,7 @@ test('machines outside of the cluster must have their turn in the twin too, with
   assert.match(scenarioText, /\n {2}192\.0\.2\.5:\n {4}name: nas\n/);
 });
 
-test('a backup server that goes down for its node must answer in the twin too, also where it has no turn itself', async () => {
+test('copies a backup server that is shut down for its node, even if it has no turn itself', async () => {
   const guests = {
     110: { on: 'pve2', name: 'pbs', config: { agent: '1' }, inside: { product: 'pbs', pending: [], stores: { tank: '' } } },
   } as const;
@@ -305,7 +305,7 @@ test('a backup server that goes down for its node must answer in the twin too, a
     upgrade: 'none',
     reboot: 'always',
   };
-  const setup = await twinOf({ ...threeNodeWorld, guests }, named);
+  const setup = await prepareCopy({ ...threeNodeWorld, guests }, named);
   assert.deepEqual(
     setup.missing.filter((text) => /backup server/.test(text)),
     [],
@@ -313,7 +313,7 @@ test('a backup server that goes down for its node must answer in the twin too, a
   assert.equal((await runRehearsal(setup, noFault)).rehearsed.end.kind, 'finished');
 });
 
-test('devices of a network must have their turn in the twin too, but those that are left alone', async () => {
+test('updates UniFi devices in the copy, except skipped ones', async () => {
   const [gateway, core, attic] = ['74:ac:b9:00:00:01', '74:ac:b9:00:00:02', '74:ac:b9:00:00:03'];
   const cables = { pve1: [core], pve2: [core], pve3: [core] };
   const newer = '7.2.120.16300';
@@ -325,7 +325,7 @@ test('devices of a network must have their turn in the twin too, but those that 
   const controllers = { '192.0.2.1': { devices, cables } };
   const network = { kind: 'unifi', host: '192.0.2.1', key: { env: 'K' }, action: 'both' };
   const named = { machines: { network: { ...network, devices: { [gateway]: 'gateway', [core]: 'core', [attic]: 'attic' } } } };
-  const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, controllers }, named), noFault);
+  const { rehearsed } = await runRehearsal(await prepareCopy({ ...threeNodeWorld, controllers }, named), noFault);
   const lines = rehearsed.acts.map(({ text }) => text);
   assert.deepEqual(
     ['gateway', 'core', 'attic'].filter((name) => lines.some((text) => text.startsWith(`${name}: done`))),
@@ -333,7 +333,7 @@ test('devices of a network must have their turn in the twin too, but those that 
   );
 });
 
-test('certificates must have their turn in the twin too, but those that are left alone', async () => {
+test('renews certificates in the copy, except skipped ones', async () => {
   const inside = (shows: object) => ({ on: 'pve1', kind: 'lxc' as const, inside: shows });
   const manager = { certificates: { home: { names: ['*.home.arpa'], leftMs: 86_400_000 } }, hosts: { 'a.home.arpa': 'home' } };
   const tls = { certificate: '/etc/web.crt', key: '/etc/web.key', names: ['web.home.arpa'], leftMs: 86_400_000 };
@@ -345,7 +345,7 @@ test('certificates must have their turn in the twin too, but those that are left
     web: { names: ['web.home.arpa'], ca: 201, files: files(203) },
     gone: { names: ['gone.home.arpa'], ca: 201, files: files(999) },
   };
-  const { rehearsed } = await runRehearsal(await twinOf({ ...threeNodeWorld, guests }, { certificates }), noFault);
+  const { rehearsed } = await runRehearsal(await prepareCopy({ ...threeNodeWorld, guests }, { certificates }), noFault);
   const done = rehearsed.acts.flatMap(({ text }) => /^certificate (\w+): done/.exec(text)?.[1] ?? []);
   assert.deepEqual(done, ['proxy', 'web']);
 });

@@ -19,7 +19,7 @@ const worlds: readonly (readonly [what: string, world: WorldSpec, keys: Scenario
   ],
 ];
 for (const [what, world, keys, faults] of worlds)
-  test(`a rehearsal that shares its beginning with others must go to the millisecond as it does alone: ${what}`, async () => {
+  test(`a rehearsal gives identical results with and without the replay cache: ${what}`, async () => {
     const policy = config(keys);
     const targets = { world, ownNode: 'pve1', config: policy, ...(await planSimulatedCluster({ world, ownNode: 'pve1' }, policy)) };
     const replayCache = new CallReplayCache();

@@ -10,7 +10,7 @@ test('an hour must pass in no time', async () => {
   assert.equal(clock.elapsed(), 3_600_000);
 });
 
-test('what is due at the same moment must happen in the order in which it was asked for', async () => {
+test('runs timers that are due together in the order they were set', async () => {
   const clock = new VirtualClock();
   const order: number[] = [];
   for (const at of [3, 1, 2, 1]) clock.after(at, () => order.push(at * 10 + order.length));
@@ -28,7 +28,7 @@ test('a promise that takes longer than it may must be reported', async () => {
   await assert.rejects(clock.drive(clock.sleep(10_000), 5_000), SimulationStuckError);
 });
 
-test('what was called off must not happen, and must not count as waiting', async () => {
+test('neither runs nor counts a cancelled timer', async () => {
   const clock = new VirtualClock();
   const cancel = clock.after(5, () => assert.fail('it happened'));
   cancel();
@@ -84,7 +84,7 @@ test('a process that is killed while it appends must leave a torn line and a fre
   assert.deepEqual(await second.list('runs'), ['a']);
 });
 
-test('a lock that lives must be busy for others', async () => {
+test('reports a held lock as busy to other processes', async () => {
   const disk = new SimDisk(new VirtualClock());
   const lock = await disk.open().lock('run');
   assert.equal(await disk.open().lock('run'), 'busy');

@@ -15,12 +15,12 @@ const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[]
     /^a\.yaml:5: unknown word: nodes\.pve1\.memori$/m,
   ],
   [
-    'a missing word of a deed, by the deed that was meant',
+    'a missing key of an action, judged by the closest match,',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: start\n    call: slow\n    by: 20\n${end}`,
     /^a\.yaml:4: do\.0\.factor: .*\na\.yaml:6: unknown word: do\.0\.by$/m,
   ],
   [
-    'an unknown word of a deed',
+    'an unknown key of an action',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: start\n    kill: agent\n    restart: 5s\n${end}`,
     /^a\.yaml:6: unknown word: do\.0\.restart$/m,
   ],
@@ -155,7 +155,7 @@ test('a delayed fault whose time does not come before the end must fail the scen
   );
 });
 
-test('an agent that never ends must be told as stuck', async () => {
+test('an agent that never ends is reported as stuck', async () => {
   const { ending } = await runScenario(
     parseScenario(`intent: A run must end\nworld: three-nodes\n${end}`, 'a.yaml'),
     () => new Promise(() => undefined),

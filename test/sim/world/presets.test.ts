@@ -11,7 +11,7 @@ for (const name of Object.keys(presetWorlds))
     assert.deepEqual(parseWorldFile(readFileSync(new URL(`${name}.yaml`, folder), 'utf8'), `${name}.yaml`), presetWorlds[name]);
   });
 
-test('no world file may lie there that nobody knows', () => {
+test('every world file belongs to a preset', () => {
   assert.deepEqual(
     readdirSync(folder).sort(),
     Object.keys(presetWorlds)
