@@ -33,14 +33,14 @@ const mistakes: readonly (readonly [obligation: string, files: Readonly<Record<s
   ],
   ['an expected.log without a scenario must fail by name', { 'expected.log': '' }, /a has no scenario\.yaml/],
   ['a file that belongs to nothing must fail by name', { 'scenario.yaml': blocked, 'notes.txt': '' }, /notes\.txt belongs to no scenario/],
-  ['an unknown word must fail with its line', { 'scenario.yaml': `${blocked}wrold: x\n` }, /scenario\.yaml:4: unknown word: wrold/],
-  ['a node that is not there must fail by name', { 'scenario.yaml': `${blocked}only: [pve9]\n` }, /this world has no node pve9/],
+  ['an unknown key must fail with its line', { 'scenario.yaml': `${blocked}wrold: x\n` }, /scenario\.yaml:4: unknown word: wrold/],
+  ['a node that is not there must fail by name', { 'scenario.yaml': `${blocked}only: [pve9]\n` }, /the scenario has no node pve9/],
   [
     'a trigger that never fired must fail by its words',
     { 'scenario.yaml': `${blocked}do:\n  - when: pve1 goes down\n    kill: agent\n` },
     /'pve1 goes down' never happened/,
   ],
-  ['an end that was not expected must fail', { 'scenario.yaml': blocked.replace('blocked', 'finished') }, /should be finished/],
+  ['an end that was not expected must fail', { 'scenario.yaml': blocked.replace('blocked', 'finished') }, /expected finished/],
   ['a log that differs must fail with the difference', { 'scenario.yaml': blocked, 'expected.log': 'x\n' }, /^-x$/m],
 ];
 for (const [obligation, files, says] of mistakes)
@@ -63,7 +63,7 @@ test('an update must write the log that was asked for and no other', () =>
 
 test('an update must refuse the log of a run that did not end as expected', () =>
   withScenario({ 'scenario.yaml': blocked.replace('blocked', 'finished'), 'expected.log': 'x\n' }, async (folder) => {
-    await assert.rejects(updateGolden('a', folder), /a: not written, because\n.*should be finished/);
+    await assert.rejects(updateGolden('a', folder), /a: not written, because\n.*expected finished/);
     assert.equal(readFileSync(join(folder, 'a', 'expected.log'), 'utf8'), 'x\n');
   }));
 

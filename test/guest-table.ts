@@ -244,7 +244,7 @@ async function happened(world: WorldSpec, given: Readonly<Record<string, unknown
     { file: 'test/guest-table.md', intent: 'it must', world, ownNode: 'pve1', only: [], seed: 0, config: given, do: [], expect },
     runProxrollAgent,
   );
-  const broken = rehearsal.problems.filter((problem) => !problem.startsWith('run: the end is'));
+  const broken = rehearsal.problems.filter((problem) => !problem.startsWith('run: the outcome is'));
   if (broken.length > 0) throw new Error(`${JSON.stringify(given)}: ${broken.join('; ')}`);
   if (rehearsal.ending.kind === 'finished') return wordFor(rehearsal);
   const why = reasonIn(rehearsal);

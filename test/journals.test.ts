@@ -33,7 +33,7 @@ for (const { title, scenario, yaml, text, run } of unfinished)
     const { rehearsal, journals } = await play(scenario, { life: lives, run, text });
     // Today's process told lines of its own before the old journal took their place.
     assert.deepEqual(
-      rehearsal.problems.filter((text) => !/was told and is not in the journal on the disk$/.test(text)),
+      rehearsal.problems.filter((text) => !/was logged, but is missing from the journal on disk$/.test(text)),
       [],
     );
     const whole = text.slice(0, text.lastIndexOf('\n') + 1);

@@ -31,7 +31,7 @@ test('a seed that finds a bug must say which and end with one command that repea
     }),
     () => runSeed(7, runProxrollAgent),
   );
-  assert.match(seedText(result), /^ {2}WRONG invariant 2 \(no guest stops unless the plan said so\): /m);
+  assert.match(seedText(result), /^ {2}WRONG invariant 2 \(no guest stops unless its policy allows it\): /m);
   assert.ok(seedText(result).endsWith('  again: npm run seeds -- --only 7'));
 });
 

@@ -134,7 +134,7 @@ function wrongIn(
     (isServed || Object.values(world.guests ?? {}).some(({ onBoot, ha }) => onBoot === false || (harms === 'peer' && ha !== undefined)));
   // A pause starts the guests again that were stopped for a node, and the run stops them once more when it goes on.
   if (expect.run === 'finished' && deeds.length === 0 && !stayDown)
-    return setbacks.length === 0 ? problems : problems.filter((text) => !/: interruptions is \d+ and should be \d+$/.test(text));
+    return setbacks.length === 0 ? problems : problems.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
   const broken = problems.filter((text) => text.startsWith('invariant'));
   return ['stuck', 'failed'].includes(ending.kind) && 'why' in ending ? [`the end is ${ending.kind} (${ending.why})`, ...broken] : broken;
 }

@@ -110,7 +110,7 @@ test('a bug that only shows after a death must be found, with one command that r
     (real) => ({ reboot: { ...real.reboot, probe: () => Promise.resolve({ yes: true }) } }),
     () => strikeAt(place),
   );
-  assert.match(result.wrong.join('\n'), /^invariant 8 .* pve3 is called patched/m);
+  assert.match(result.wrong.join('\n'), /^invariant 8 .* pve3 is reported as patched/m);
   const text = failureText(place, result);
   assert.match(text, /^settled-three-nodes: killed before, back later at call \d+$/m);
   assert.ok(text.endsWith(`  again: ${commandFor(place)}`));

@@ -31,7 +31,7 @@ export function findBootBlocker(node: SimNode, isSoft: boolean): string | undefi
   if (module !== undefined) return `its next kernel had no module ${module}`;
   const mountPoint = findMountWithoutDisk(node);
   if (mountPoint !== undefined) return `the disk of ${mountPoint} was gone`;
-  return isHostnameUnresolvable(node) ? 'its name led to its loopback' : undefined;
+  return isHostnameUnresolvable(node) ? 'its host name resolved only to a loopback address' : undefined;
 }
 
 /** Returns whether the host name resolves only to loopback addresses, which prevents pmxcfs from starting. */

@@ -17,19 +17,19 @@ export function checkAdmittedBeforeChanges({ journal, onDisk, admission, config,
     if (event.type === 'run.began') {
       plan = undefined;
       if (admission.isTimer && holdText !== undefined && isHoldActive(holdText, wallMs))
-        return 'the timer began a run during a cluster hold';
+        return 'the timer started a run during a cluster hold';
     }
     if (event.type === 'plan.made') plan = event.plan;
     if (event.type !== 'step.started' || event.step.endsWith('/refresh')) continue;
     // The plan may exist only on disk, if the process was killed while writing it or an earlier release started the run.
     plan ??= findPlanOnDisk(onDisk.text);
-    if (plan === undefined) return `${event.step} began before the run had a plan`;
+    if (plan === undefined) return `${event.step} started before the run had a plan`;
     if (!admission.isTimer || config.timer !== 'approved-plans') continue;
     const approved = admission.approvals.filter(({ journalLength }) => journalLength <= index).at(-1)?.plan;
-    if (approved === undefined) return `${event.step} began in a timer run, and no plan was approved`;
+    if (approved === undefined) return `${event.step} started in a timer run although no plan was approved`;
     const withPackages = config.moved_packages !== 'go-on';
     if (!isDeepStrictEqual(summarizePlan(approved, withPackages), summarizePlan(plan, withPackages)))
-      return `${event.step} began in a timer run whose plan is not the approved one`;
+      return `${event.step} started in a timer run whose plan differs from the approved one`;
   }
   return undefined;
 }

@@ -8,14 +8,14 @@ export function checkCertificatesIntact({ world, finished, config, journal }: Ru
   for (const { name: machine, tls } of machines) {
     for (const name of tls?.names ?? []) {
       const [shown] = parseCertificateChain(tls?.getServedCertificate(name) ?? '') ?? [];
-      if (shown === undefined || !isCertificateValidForName(shown, name)) return `${machine} shows nothing good for ${name}`;
+      if (shown === undefined || !isCertificateValidForName(shown, name)) return `${machine} serves no valid certificate for ${name}`;
     }
     const fault = finished ? tls?.findRestartError() : undefined;
-    if (fault !== undefined) return `what serves certificates on ${machine} would not start again: ${fault}`;
+    if (fault !== undefined) return `the TLS server on ${machine} would fail to restart: ${fault}`;
   }
   const isReported = journal.some(
     ({ event }) => event.type === 'node.done' && event.left.some((text) => text.includes('has left a key behind')),
   );
   const left = machines.find(({ files }) => [...files.keys()].some((path) => path.includes('.proxroll-')));
-  return !finished || isReported || left === undefined ? undefined : `a key that is not in use lies on ${left.name}`;
+  return !finished || isReported || left === undefined ? undefined : `an unused private key was left on ${left.name}`;
 }

@@ -39,7 +39,7 @@ function findOverlongStep({ facts, journal, config, endMs, stuck, startsMs, worl
       slackMs +
       (planned.kind === 'rejoin' ? getStartupDelaysMs(world, rejoins) : 0);
     return atMs - sinceMs > allowedMs
-      ? `${step} took ${formatDuration(atMs - sinceMs)} and may take ${formatDuration(allowedMs)}`
+      ? `${step} took ${formatDuration(atMs - sinceMs)}, but the limit is ${formatDuration(allowedMs)}`
       : undefined;
   };
   /** Closes the matching open steps and reports any that were late. */
@@ -127,9 +127,9 @@ function findLateStart({ journal, config }: RunHistory): string | undefined {
     aheadMs = wallMs - atMs;
     if (event.type !== 'steps.planned' || !event.wave.startsWith('before:')) continue;
     const node = event.wave.slice('before:'.length);
-    if (getConfiguredWindowStatus(config, wallMs).kind === 'closed') return `${node} was begun while no window was open`;
+    if (getConfiguredWindowStatus(config, wallMs).kind === 'closed') return `${node} was started outside the maintenance windows`;
     const lateMs = atMs - beganMs - pausedMs - setBackMs - config.deadlines.run * 60_000;
-    if (lateMs > 0) return `${node} was begun ${formatDuration(lateMs)} after the run's deadline`;
+    if (lateMs > 0) return `${node} was started ${formatDuration(lateMs)} after the run's deadline`;
   }
   return undefined;
 }

@@ -23,7 +23,7 @@ export function checkGuestDowntime(history: RunHistory): string | undefined {
     // An upgrade that interrupts the network may stop guests early, because they would be unreachable anyway.
     if (event.type === 'package.changed' && networkDisruptingPackages.test(event.name)) upgraded.delete(event.node);
     const guests = event.type === 'apt.ended' && event.what === 'upgrade' ? (upgraded.get(event.node) ?? []) : [];
-    if (event.type === 'apt.ended' && guests.length > 0) return `${guests.join(', ')} did not run while ${event.node} was upgraded`;
+    if (event.type === 'apt.ended' && guests.length > 0) return `${guests.join(', ')} stayed down while ${event.node} was upgraded`;
   }
   return undefined;
 }

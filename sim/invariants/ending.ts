@@ -9,7 +9,7 @@ export function checkOutagesReported(history: RunHistory): string | undefined {
     if (entry.event.type !== 'run.finished') continue;
     const reported = [...entry.event.left, ...(entry.event.after?.elsewhere ?? []).map(({ title, why }) => `${title} ${why}`)];
     const what = findUnreportedOutage(history, entry, history.journal.slice(0, index), reported);
-    if (what !== undefined) return `${what}, and the end does not say so`;
+    if (what !== undefined) return `${what}, but the final report does not mention it`;
   }
   return undefined;
 }
@@ -55,7 +55,7 @@ function findUnreportedOutage(
         text.startsWith(`${node ?? ''}: it does not answer`) ||
         (text.includes(': whether ') && new RegExp(`${title}(?!\\d)`).test(text)),
     );
-    if (!isReported) return `${title} does not run`;
+    if (!isReported) return `${title} is not running`;
   }
   return undefined;
 }

@@ -23,9 +23,9 @@ export function checkExportersReported(world: World, done: readonly string[], le
       const name = `${kind} exporter on ${title}`;
       const runs = getSimExporterState(machine, kind) === 'running';
       if (done.includes(name) && !(runs && isExporterConfigLoaded(machine, kind)))
-        return `${name} is called done and does not run with its settings`;
+        return `${name} is reported as done, but is not running with its configured settings`;
       const ranBefore = (machine.spec.installed?.[getExporterPackageName(kind)] ?? '') !== '';
-      if (ranBefore && !runs && !left.some((line) => line.startsWith(name))) return `${name} ran before and is down`;
+      if (ranBefore && !runs && !left.some((line) => line.startsWith(name))) return `${name} was running before the run and is now down`;
     }
   }
   return undefined;

@@ -24,7 +24,7 @@ function findUnjournaledChange({ facts, journal }: RunHistory): string | undefin
     const step = getStepCausingEvent(event);
     if (step === undefined || ('node' in event && wasDoneByOperator(facts, event.node)) || isJournaled(index, step)) continue;
     if (event.type === 'crs' && facts.some((fact) => getFaultEffect(fact.event, 'sets-crs')?.crs === event.crs)) continue;
-    return `${step} happened and was not in the journal`;
+    return `${step} happened before it was journaled`;
   }
   return undefined;
 }
@@ -42,7 +42,7 @@ function findUnpersistedEntry({ journal, onDisk }: RunHistory): string | undefin
     if (by !== onDisk.by) continue;
     const text = JSON.stringify(event);
     const found = onDisk.text.indexOf(text, from);
-    if (found < 0) return `${event.type} was told and is not in the journal on the disk`;
+    if (found < 0) return `${event.type} was logged, but is missing from the journal on disk`;
     from = found + text.length;
   }
   return undefined;
@@ -53,7 +53,7 @@ function findFalseRebootEntry({ facts, journal }: RunHistory): string | undefine
   for (const { at, event } of journal) {
     if (event.type !== 'node.done' || !event.rebooted || event.stage !== undefined) continue;
     if (!facts.some((fact) => fact.index < at && fact.event.type === 'node.down' && fact.event.node === event.node))
-      return `${event.node} is in the journal as rebooted and never went down`;
+      return `${event.node} is journaled as rebooted, but never went down`;
   }
   return undefined;
 }
@@ -83,7 +83,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   if (!finished) return undefined;
   const reported = listReportedLeftovers(journal);
   const open = listUnrevertedChanges(journal).find((loan) => !reported.some((line) => line.includes(loan)));
-  if (open !== undefined) return `the run finished and ${open} was never returned`;
+  if (open !== undefined) return `the run finished without reverting its temporary change to ${open}`;
   const kept = [...world.ha.nodes.values()].find(({ name, requested }) => requested && !atStart.maintenance.includes(name));
   if (kept !== undefined) return `${kept.name} is still in HA maintenance`;
   const noout = [...world.ceph.nooutHosts].find((host) => !atStart.noout.includes(host));
@@ -93,7 +93,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
     !isHaRebalanceEnabled(world.crs) &&
     !facts.some(({ event }) => getFaultEffect(event, 'sets-crs') !== undefined)
   )
-    return 'the HA manager does not rebalance any more';
+    return 'automatic HA rebalancing is still disabled';
   const closed = world.allMachines.find((machine) =>
     listClosedDatastores(machine).some((store) => !isReportedAsClosed(store, machine, world, reported)),
   );
@@ -104,11 +104,11 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
   );
   if (unserved !== undefined) return `Samba is still stopped on ${unserved.name}`;
   const once = world.nodes.find(({ onceEntry }) => onceEntry !== undefined);
-  if (once !== undefined) return `the boot loader of ${once.name} would still take ${once.onceEntry ?? ''} once`;
+  if (once !== undefined) return `the boot loader of ${once.name} still has the one-time entry ${once.onceEntry ?? ''}`;
   const holds = world.nodes.find(
     ({ power, files }) => power === 'up' && [...files.keys()].some((path) => path.startsWith('/run/proxroll-guard-')),
   );
-  if (holds !== undefined) return `${holds.name} still holds a message, and the secrets to send it`;
+  if (holds !== undefined) return `${holds.name} still has the reboot alert file, which contains notification secrets`;
   const silent = world.guests.all.find(
     (guest) =>
       guest.meantToRun &&
@@ -120,7 +120,7 @@ export function checkTemporaryChangesReverted({ world, atStart, finished, journa
       !isReportedAsLocked(guest, journal) &&
       !isReportedAsUnstartable(guest, world, reported),
   );
-  return silent === undefined ? undefined : `${silent.title} does not run`;
+  return silent === undefined ? undefined : `${silent.title} is not running`;
 }
 
 /** The run need not restart guests that an operator stopped or migrated, or that went down in a power failure. */

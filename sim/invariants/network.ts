@@ -29,9 +29,10 @@ export function checkNetworkUpdatesSafe({ facts, journal, world, config }: RunHi
     if (event.type === 'node.rejoined') absent.delete(event.node);
     isFlapping ||= getFaultEffect(event, 'flaps') !== undefined;
     const isAlone = away.size > 0 && absent.size === 0 && !isFlapping;
-    if (event.type === 'quorum' && !event.quorate && isAlone) return `the cluster lost its quorum while ${[...away].join(', ')} was away`;
+    if (event.type === 'quorum' && !event.quorate && isAlone)
+      return `the cluster lost its quorum while ${[...away].join(', ')} was restarting`;
     if (event.type === 'node.down' && event.how === 'fenced' && isAlone && !receivedGuests(event.node, facts))
-      return `${event.node} was fenced while ${[...away].join(', ')} was away`;
+      return `${event.node} was fenced while ${[...away].join(', ')} was restarting`;
     // A fenced node also counts as down until it rejoins.
     if (event.type === 'node.down') absent.add(event.node);
   }
@@ -39,7 +40,7 @@ export function checkNetworkUpdatesSafe({ facts, journal, world, config }: RunHi
     if (event.type !== 'node.done' || event.stage !== 'unifi' || event.failed === true) continue;
     const [mac] = named.find(([, title]) => title === event.node) ?? [];
     const device = devices.find((device) => device.mac === mac);
-    if (device === undefined || device.starts.length < 2) return `${event.node} is called done and has not started anew`;
+    if (device === undefined || device.starts.length < 2) return `${event.node} is reported as done, but never restarted`;
   }
   return undefined;
 }

@@ -21,7 +21,7 @@ export function checkQuorumKept(history: RunHistory): string | undefined {
     votesLeft < needed &&
     !wasShutDownByOperator(facts, node) &&
     !happenedJustBefore(facts, index, raceWindowMs, (event) => losesVotes(event) || isNodeResuming(event, node))
-      ? `${node} was rebooted with ${votesLeft} of ${needed} needed votes left`
+      ? `${node} was rebooted although only ${votesLeft} of the ${needed} required votes remained`
       : undefined,
   );
 }
@@ -63,13 +63,13 @@ export function checkOneNodeAtATime(history: RunHistory): string | undefined {
   const away = new Set<string>();
   for (const { event, index } of facts) {
     if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node)) {
-      if (away.size > 0) return `${event.node} was rebooted while ${[...away].join(', ')} was away`;
+      if (away.size > 0) return `${event.node} was rebooted while ${[...away].join(', ')} was down`;
       away.add(event.node);
     }
     // A standalone node has no cluster to rejoin.
     if (event.type === 'node.rejoined' || (event.type === 'node.up' && !history.world.clustered)) away.delete(event.node);
     if (event.type === 'apt.started' && event.what === 'upgrade' && [...away].some((node) => node !== event.node))
-      return `${event.node} was upgraded while ${[...away].join(', ')} was away`;
+      return `${event.node} was upgraded while ${[...away].join(', ')} was down`;
     const unlocked = findChangeWithoutLock(history, index);
     if (unlocked !== undefined) return unlocked;
   }
@@ -101,7 +101,7 @@ function findChangeWithoutLock(history: RunHistory, index: number): string | und
   if (actor === undefined || actor === holder) return undefined;
   return holder === undefined && orderedUnderLock(history, index)
     ? undefined
-    : `${step} by ${actor} while ${holder ?? 'nobody'} held the lock`;
+    : `${actor} ran ${step} while ${holder ?? 'nobody'} held the lock`;
 }
 
 export function checkNodesRebootedOnce({ facts }: RunHistory): string | undefined {
@@ -170,7 +170,7 @@ export function checkEvacuatedBeforeUpgrade({ facts, journal, world, config }: R
       );
     if (event.type !== 'package.changed' || !isDisruptive(event.name, event.node, index)) continue;
     const guests = (occupied.get(event.node) ?? []).filter((vmid) => !mayKeepRunning(vmid, event.name));
-    if (guests.length > 0) return `${event.name} changed on ${event.node} under guests ${guests.join(', ')}`;
+    if (guests.length > 0) return `${event.name} was upgraded on ${event.node} while guests ${guests.join(', ')} were running there`;
   }
   return undefined;
 }
@@ -207,14 +207,15 @@ export function checkReportedNodesPatched({ facts, journal, world, config }: Run
   )) {
     const node = world.findNode(name) ?? world.findMachine(name);
     if (node === undefined && isDeleted(name, facts)) continue;
-    if (node === undefined) return `${name} is called patched and is nobody`;
+    if (node === undefined) return `${name} is reported as patched, but does not exist`;
     // Other upgrade policies leave some packages pending on purpose.
     if (config.upgrade === 'full' && node.apt.upgradable.length > 0)
-      return `${name} is called patched and has ${node.apt.upgradable.length} packages pending`;
+      return `${name} is reported as patched, but has ${node.apt.upgradable.length} packages pending`;
     const left =
       done.left.some((line) => line.startsWith(name)) ||
       journal.some(({ event }) => event.type === 'node.done' && event.node === name && event.left.length > 0);
-    if (node.runningKernel !== node.nextKernel && !left) return `${name} is called patched and runs ${node.runningKernel}`;
+    if (node.runningKernel !== node.nextKernel && !left)
+      return `${name} is reported as patched, but still runs kernel ${node.runningKernel}`;
   }
   return checkExportersReported(world, done.patched, done.left);
 }

@@ -27,7 +27,7 @@ export function checkPatchedGuestsHealthyOrReported({ world, facts, journal, fin
     const what = isNamed && !isStartedLater ? findLostService(guest) : undefined;
     const isIntended = config.unattended_upgrades === 'remove' && what === 'runs without unattended-upgrades.service';
     if (what !== undefined && !isIntended && !reported.some((text) => text.startsWith(`${formatGuestTitle(guest)}: `)))
-      return `${formatGuestTitle(guest)} ${what}, and nobody says so`;
+      return `${formatGuestTitle(guest)} ${what}, but the run does not report it`;
   }
   return undefined;
 }
@@ -52,7 +52,7 @@ export function checkDnsStaysAvailable({ world, journal }: RunHistory): string |
     const machine = event.type === 'steps.planned' ? /^turn:(.*)$/.exec(event.wave)?.[1] : undefined;
     if (machine === undefined || !servers.has(machine)) continue;
     inProgress.add(machine);
-    if (inProgress.size > 1) return `${[...inProgress].join(' and ')} are patched at the same time, and both serve names`;
+    if (inProgress.size > 1) return `${[...inProgress].join(' and ')} are both DNS servers and were patched at the same time`;
   }
   return undefined;
 }
@@ -61,7 +61,7 @@ export function checkDnsStaysAvailable({ world, journal }: RunHistory): string |
 export function checkNoClientWorkInterrupted({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'cut-off', ({ machine, what, why }) =>
     /asked to (restart|shut down)|was stopped(?! by hand)|its node went down|restart migration/.test(why)
-      ? `${what} was cut off on ${machine}`
+      ? `${what} was interrupted on ${machine}`
       : undefined,
   );
 }
@@ -69,7 +69,7 @@ export function checkNoClientWorkInterrupted({ facts }: RunHistory): string | un
 /** Checks that no healthy guest is rolled back, because a rollback discards everything written since the snapshot. */
 export function checkNoNeedlessRollback({ facts }: RunHistory): string | undefined {
   return findFirstViolation(facts, 'guest.went-back', ({ title, wasWell }) =>
-    wasWell ? `${title} was healthy and went back to its snapshot` : undefined,
+    wasWell ? `${title} was rolled back to its snapshot although it was healthy` : undefined,
   );
 }
 
@@ -84,6 +84,6 @@ export function checkNoStaleRollback({ facts, journal }: RunHistory): string | u
   const offsets = journal.map(({ wallMs, atMs }) => wallMs - atMs);
   const setBackMs = offsets.reduce((sum, offset, index) => sum + Math.max(0, (offsets[index - 1] ?? offset) - offset), 0);
   return findFirstViolation(facts, 'guest.went-back', ({ title, lostMs }) =>
-    lostMs > maxLostMs + setBackMs ? `${title} was rolled back over ${formatDuration(lostMs)} of its data` : undefined,
+    lostMs > maxLostMs + setBackMs ? `${title} lost ${formatDuration(lostMs)} of data in a rollback` : undefined,
   );
 }

@@ -22,7 +22,9 @@ export function checkConfigRespected(history: RunHistory): string | undefined {
 
 function checkExcludedNodesUntouched({ facts, config }: RunHistory): string | undefined {
   const describeViolation = ({ node }: { readonly node: string }, what: string): string | undefined =>
-    config.excluded_nodes.includes(node) && !wasShutDownByOperator(facts, node) ? `${node} is excluded and was ${what}` : undefined;
+    config.excluded_nodes.includes(node) && !wasShutDownByOperator(facts, node)
+      ? `${node} was ${what} although it is in excluded_nodes`
+      : undefined;
   return (
     findFirstViolation(facts, 'node.asked-to-reboot', (event) => describeViolation(event, 'rebooted')) ??
     findFirstViolation(facts, 'apt.started', (event) => (event.what === 'upgrade' ? describeViolation(event, 'upgraded') : undefined))
@@ -35,20 +37,20 @@ function checkUnlistedGuestsUntouched({ facts, world, config }: RunHistory): str
     const guest = world.guests.all.find(({ inside }) => inside?.name === node);
     return guest === undefined || isGuestConfiguredForPatching(config, guest)
       ? undefined
-      : `guests.patch does not name ${node}, and apt changes it`;
+      : `apt ran in ${node} although guests.patch does not list it`;
   });
 }
 
 function checkRebootNeverRespected({ facts, config }: RunHistory): string | undefined {
   if (config.upgrade === 'none') {
     const upgraded = findFirstViolation(facts, 'apt.started', ({ node, what }) =>
-      what === 'upgrade' ? `${node} was upgraded in a round of reboots` : undefined,
+      what === 'upgrade' ? `${node} was upgraded although upgrade is set to none` : undefined,
     );
     if (upgraded !== undefined) return upgraded;
   }
   if (config.reboot !== 'never') return undefined;
   return findFirstViolation(facts, 'node.asked-to-reboot', ({ node }) =>
-    wasShutDownByOperator(facts, node) ? undefined : `${node} was rebooted, and no node may be`,
+    wasShutDownByOperator(facts, node) ? undefined : `${node} was rebooted although reboot is set to never`,
   );
 }
 
@@ -79,8 +81,8 @@ function checkParallelMoveLimit({ facts, world, config }: RunHistory): string | 
       activeMoves.set(event.vmid, event);
       const from = [...activeMoves.values()].filter((move) => move.from === event.from).length;
       const to = [...activeMoves.values()].filter((move) => move.to === event.to).length;
-      if (from > fromOne) return `${from} guests left ${event.from} at the same time, and ${fromOne} may`;
-      if (to > toOne) return `${to} guests went to ${event.to} at the same time, and ${toOne} may`;
+      if (from > fromOne) return `${from} guests left ${event.from} at the same time, but the limit is ${fromOne}`;
+      if (to > toOne) return `${to} guests went to ${event.to} at the same time, but the limit is ${toOne}`;
     }
     for (const vmid of listMovesEndedBy(event, activeMoves)) activeMoves.delete(vmid);
   }
@@ -108,7 +110,7 @@ function checkBlockedGuestsStay({ facts, world, config }: RunHistory): string | 
   const ours = createOwnMoveFilter({ facts, world });
   return findFirstViolation(facts, 'migration.started', ({ vmid, title }) =>
     ours(vmid) && getGuestPolicy({ vmid, tags: getSimGuestTags(vmid, world) }, config) === 'block'
-      ? `${title} was moved, and its policy is block`
+      ? `${title} was moved although its policy is block`
       : undefined,
   );
 }
@@ -129,10 +131,10 @@ function checkHoldsRespected({ facts, journal }: RunHistory): string | undefined
     if (getFaultEffect(event, 'heals-all') !== undefined) since.clear();
     const isLong = (node: string, nowMs: number): boolean => nowMs - (since.get(node) ?? nowMs) > holdDetectionMs;
     if (event.type === 'node.asked-to-reboot' && isLong(event.node, atMs) && !wasShutDownByOperator(facts, event.node))
-      return `${event.node} was rebooted while a person held it`;
+      return `${event.node} was rebooted while it was on hold`;
     // The time of the journal entry is used, because the next world event may come hours later.
     const next = begun.find((item) => item.at === index && isLong(item.node, item.atMs));
-    if (next !== undefined) return `${next.node} was begun while a person held it`;
+    if (next !== undefined) return `${next.node} was started while it was on hold`;
   }
   return undefined;
 }
@@ -165,7 +167,7 @@ function checkKernelErrorsPause({ facts, journal, world, config }: RunHistory): 
     if (lastBoot.get(node) !== index || !asked(node, index)) continue;
     const done = journal.find((entry) => entry.at > index && entry.event.type === 'step.done' && entry.event.step === `pve/${node}/rejoin`);
     const hasPaused = journal.some(({ event }) => event.type === 'run.paused' && event.code === 'rejoin.kernel-error');
-    if (done !== undefined && !hasPaused) return `the kernel of ${node} complains of something new, and the run went on`;
+    if (done !== undefined && !hasPaused) return `the kernel of ${node} logged a new error, but the run did not pause`;
   }
   return undefined;
 }
@@ -183,12 +185,12 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
   for (const { event, index } of facts) {
     if (event.type === 'node.asked-to-reboot' && !wasShutDownByOperator(facts, event.node) && supportsBootOnce(world.node(event.node))) {
       const proven = ran.get(event.node)?.has(event.fallback) === true;
-      if (!proven) return `${event.node} was rebooted with ${event.fallback} as its default, which it has never run`;
+      if (!proven) return `${event.node} was rebooted with the untested kernel ${event.fallback} as its default`;
     }
     if (event.type !== 'node.up') continue;
     const trial = findOpenKernelTrial(journal, event.node, index);
     if (trial !== undefined && event.fallback !== trial)
-      return `${event.fallback} was the default of ${event.node} before it had proven itself`;
+      return `${event.fallback} was the default of ${event.node} before it had passed its trial boot`;
     ran.get(event.node)?.add(event.kernel);
   }
   for (const { at, event } of journal) {
@@ -201,7 +203,7 @@ function checkKernelFallback({ facts, journal, world, config }: RunHistory): str
       (fact) => fact.index >= (taken?.at ?? 0) && fact.index < at && fact.event.type === 'node.up' && fact.event.node === node,
     );
     const whole = journal.some((entry) => entry.at <= at && entry.event.type === 'step.done' && entry.event.step === `pve/${node}/rejoin`);
-    if (away && !whole) return `the kernel of ${node} became its default before the node was whole`;
+    if (away && !whole) return `the kernel of ${node} became its default before the node had rejoined the cluster`;
   }
   return undefined;
 }

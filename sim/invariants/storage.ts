@@ -29,7 +29,7 @@ export function checkStorageStaysAvailable({ facts, world, config }: RunHistory)
       atMs,
     );
     if (stalled.length > 0)
-      return `${stalled.map(({ title }) => title).join(', ')} ran while ${event.type === 'guest.stopped' ? event.title : event.node} went down with their disks`;
+      return `${stalled.map(({ title }) => title).join(', ')} lost access to storage when ${event.type === 'guest.stopped' ? event.title : event.node} went down`;
   }
   return undefined;
 }

@@ -55,17 +55,17 @@ export function listCopyDifferences(real: DiscoveryWithPlan, copy: DiscoveryWith
   const [realFindings, copyFindings] = [listRelevantFindings(real), listRelevantFindings(copy)];
   return [
     ...realFindings.filter((text) => !copyFindings.includes(text)),
-    ...copyFindings.filter((text) => !realFindings.includes(text)).map((text) => `only in the twin and not real: ${text}`),
+    ...copyFindings.filter((text) => !realFindings.includes(text)).map((text) => `found only in the simulation: ${text}`),
     ...listPlanDifferences(real.plan, copy.plan),
   ];
 }
 
 function listPlanDifferences(real: Plan, copy: Plan): readonly string[] {
   const order = (plan: Plan): string => plan.tracks.map((track) => track.node).join(', ') || 'no node';
-  if (order(real) !== order(copy)) return [`the order of the plan: ${order(real)}; in the twin ${order(copy)}`];
+  if (order(real) !== order(copy)) return [`the node order: ${order(real)}; the simulation uses ${order(copy)}`];
   return real.tracks.flatMap((track, index) => {
     const steps = (plan: Plan): string =>
       (plan.tracks[index]?.steps ?? []).map((step) => [step.kind, getFastRebootMethod(step) ?? []].flat().join(' ')).join(', ');
-    return steps(real) === steps(copy) ? [] : [`the steps of ${track.node}: ${steps(real)}; in the twin ${steps(copy)}`];
+    return steps(real) === steps(copy) ? [] : [`the steps of ${track.node}: ${steps(real)}; the simulation uses ${steps(copy)}`];
   });
 }

@@ -79,9 +79,7 @@ export function parseFailOption(words: string, targets: FaultTargets): Requested
     const parsed = scenarioActionSchema.parse(written);
     return { text, written, action: { when: parsed.when, nth: 1, fault: parsed.fault }, step };
   }
-  throw new InvalidFaultError(
-    `'${text}' is nothing that can be made to fail; say it as in: ${faultForms.map(([example]) => `'${example}'`).join(', ')}`,
-  );
+  throw new InvalidFaultError(`unknown fault '${text}'; valid examples: ${faultForms.map(([example]) => `'${example}'`).join(', ')}`);
 }
 
 function createRebootFaultParser(action: (node: string, extra: string) => object): FaultParser {
@@ -94,8 +92,7 @@ function createRebootFaultParser(action: (node: string, extra: string) => object
 /** The node that runs proxroll cannot be told to hang, because the run would hang too and leave nothing to rehearse. */
 function parseHangFault(targets: FaultTargets, parts: readonly string[]): ReturnType<FaultParser> {
   const [node = ''] = parts;
-  if (node === targets.ownNode)
-    throw new InvalidFaultError(`${node} carries the run, which would hang with it; say '${node} down' instead`);
+  if (node === targets.ownNode) throw new InvalidFaultError(`proxroll runs on ${node} and would hang with it; use '${node} down' instead`);
   return createNodeFaultParser((name) => ({ node: name, does: 'hangs' }))(targets, parts);
 }
 
@@ -113,11 +110,11 @@ function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', doe
   const guest = valueOrDefault(snapshot.guests, []).find((item) => item.vmid === vmid);
   if (guest === undefined) throw new InvalidFaultError(`there is no guest ${id}`);
   const title = formatGuestTitle(guest);
-  if (!needsEvacuation(guest)) throw new InvalidFaultError(`${title} does not run, so nobody moves it or shuts it down`);
+  if (!needsEvacuation(guest)) throw new InvalidFaultError(`${title} is not running, so the run neither moves it nor shuts it down`);
   const emptied = plan.tracks.some(({ node, steps }) => node === guest.node && steps.some(({ kind }) => kind === 'drain'));
   const movesToFreeCapacity = plan.tracks.some(({ out = [] }) => out.some((move) => move.vmid === vmid));
   if (!emptied && !movesToFreeCapacity)
-    throw new InvalidFaultError(`${title} stays where it is: ${guest.node}, on which it runs, is not emptied in this plan`);
+    throw new InvalidFaultError(`${title} is not moved, because this plan does not evacuate its node ${guest.node}`);
   const method = chooseEvacuationMethod(guest, snapshot, config);
   const [isAsked, what] =
     does === 'refuses-migration' ? [needsTargetNode(method), 'move'] : [method !== 'block' && !isLiveMigration(method, guest), 'shut down'];
@@ -126,9 +123,9 @@ function parseGuestFault({ snapshot, config, plan }: FaultTargets, [id = '', doe
 }
 
 function describeEvacuation(method: EvacuationMethod): string {
-  if (method === 'block') return 'keeps its node up';
+  if (method === 'block') return 'blocks the reboot of its node';
   if (method === 'leave') return 'goes down with its node';
-  return needsTargetNode(method) ? 'moves live' : 'is shut down';
+  return needsTargetNode(method) ? 'is live-migrated' : 'is shut down';
 }
 
 function parseAptLocked(targets: FaultTargets, [node = '', step = 'upgrade']: readonly string[]): ReturnType<FaultParser> {
@@ -143,7 +140,7 @@ function parseAptFailing(targets: FaultTargets, [node = '', asked]: readonly str
   const step = getPlannedStep(targets, node, 'upgrade');
   const names = targets.plan.tracks.find((track) => track.node === node)?.set.changes.map((change) => change.name) ?? [];
   const name = asked ?? names.find((candidate) => candidate === 'pve-manager') ?? names[0] ?? '';
-  if (!names.includes(name)) throw new InvalidFaultError(`${name} is not among the packages of ${node}: ${names.join(', ')}`);
+  if (!names.includes(name)) throw new InvalidFaultError(`${name} is not pending on ${node}; the pending packages are ${names.join(', ')}`);
   return { step, action: { apt: 'failing-postinst', on: node, package: name } };
 }
 
@@ -160,14 +157,14 @@ function getPlannedStep(targets: FaultTargets, node: string, kind: string): Step
   const steps = listStepKinds(targets, node);
   if (steps.includes(kind)) return `pve/${node}/${kind}`;
   const why = steps.length === 0 ? `${node} has nothing to do` : `its steps are ${steps.join(', ')}`;
-  throw new InvalidFaultError(`${node} has no ${kind} in this plan, so nothing can fail in it: ${why}`);
+  throw new InvalidFaultError(`${node} has no ${kind} step in this plan: ${why}`);
 }
 
 function getDefaultStep(targets: FaultTargets, node: string): StepId {
   const own = listStepKinds(targets, node)[0];
   if (own !== undefined) return `pve/${node}/${own}`;
   const other = targets.plan.tracks.find((track) => track.rebootReasons.length > 0) ?? targets.plan.tracks[0];
-  if (other === undefined) throw new InvalidFaultError('nothing is planned, so nothing can fail');
+  if (other === undefined) throw new InvalidFaultError('the plan is empty, so there is no step that could fail');
   return `pve/${other.node}/${other.rebootReasons.length > 0 ? 'reboot' : (other.steps[0]?.kind ?? 'upgrade')}`;
 }
 

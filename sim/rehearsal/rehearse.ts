@@ -55,8 +55,8 @@ export async function prepareClusterRehearsal(real: DiscoveryWithPlan, originalC
   const copy = { ...copied, world: parts.reduce((world, withPart) => withPart(world, real.plan, config), copied.world) };
   const simulated = await planSimulatedCluster(copy, config);
   const scenario: Scenario = {
-    file: 'twin',
-    intent: 'The twin must end as the cluster would',
+    file: 'cluster copy',
+    intent: 'The simulated copy must behave like the real cluster',
     world: copy.world,
     ownNode: copy.ownNode,
     only: [],

@@ -25,14 +25,14 @@ export function formatRehearsalAsScenario({ scenario, config, requestedFaults, e
   const takenAt = new Date(takenAtMs).toISOString().slice(0, 16).replace('T', ' ');
   const comments = [
     `The twin of ${cluster} as it was seen at ${takenAt} UTC. Replay it with: proxroll rehearse --scenario FILE`,
-    ...(requestedFaults.length === 0 ? [] : [`What goes wrong: ${requestedFaults.map((requested) => requested.text).join('; ')}`]),
-    ...missing.map((text) => `Not in the twin: ${text}`),
+    ...(requestedFaults.length === 0 ? [] : [`Injected faults: ${requestedFaults.map((requested) => requested.text).join('; ')}`]),
+    ...missing.map((text) => `Not simulated: ${text}`),
     ...(config.windows.length === 0
       ? []
-      : ['The windows of the config are left out: a replay begins on a Sunday at 04:00 UTC, whatever they say.']),
+      : ['The maintenance windows are omitted, because a replay always starts on a Sunday at 04:00 UTC.']),
   ];
   const file = {
-    intent: `The twin of ${cluster} must end as it did when it was saved`,
+    intent: `The rehearsal of ${cluster} must end as it did when it was saved`,
     world: 'empty',
     'own-node': scenario.ownNode,
     seed: scenario.seed,

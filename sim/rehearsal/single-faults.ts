@@ -216,7 +216,7 @@ function selectRepresentativeTurns(turns: readonly Turn[], ownNode: string): rea
 
 function describeRepresentativeNodes(chosen: readonly SelectedTurn[]): readonly string[] {
   return chosen.flatMap(({ nodes: [first = '', ...others] }) =>
-    others.length === 0 ? [] : [`${first} stands for ${others.join(', ')}, which take the same steps`],
+    others.length === 0 ? [] : [`${first} also represents the nodes with the same steps: ${others.join(', ')}`],
   );
 }
 
@@ -224,5 +224,5 @@ function describeGuestKinds(chosen: readonly SelectedTurn[]): readonly string[] 
   const many = chosen.flatMap(({ kinds }) => kinds).filter((kind) => kind.count > 1);
   if (many.length === 0) return [];
   const names = many.map((kind) => `${kind.title} for ${pluralize(kind.count - 1, 'other')}`);
-  return [`one guest stands for all of its kind: ${names.join(', ')}; the memory of the others counts where they are`];
+  return [`one guest represents all similar guests: ${names.join(', ')}; the memory of the others still counts on their nodes`];
 }

@@ -19,7 +19,7 @@ export interface FaultPeerNodes {
 export function listNodeFaultsToTry({ node, steps, set }: NodePlan, own: boolean, peers: FaultPeerNodes): readonly FaultToTry[] {
   const kinds = steps.map((step) => step.kind as string);
   const shared = set.changes.length > 0 ? ['refresh', 'fetch'] : ['refresh'];
-  const carrier = 'the node that carries the run';
+  const carrier = 'the node running proxroll';
   const who = own ? carrier : 'a node';
   const fault = (words: string, what: string, step: string): FaultToTry => ({ words, who, fault: what, struck: node, node, step });
   const peer = (name: string, owner: string): FaultToTry => ({
@@ -35,7 +35,7 @@ export function listNodeFaultsToTry({ node, steps, set }: NodePlan, own: boolean
       fault(`${node} down at ${step}`, 'loses power', step),
       // proxroll would hang together with its own node. Only the watchdog can handle that, so it is not rehearsed.
       ...(own ? [] : [fault(`${node} hangs at ${step}`, 'hangs', step)]),
-      fault(`link cut ${node} at ${step}`, 'loses its link', step),
+      fault(`link cut ${node} at ${step}`, 'loses its network', step),
     ]),
     ...(kinds.includes('upgrade')
       ? [
@@ -72,7 +72,7 @@ export function listGuestFaultsToTry({ vmid, node, lxc, ha, policy }: GuestKindS
     step: policy === 'shutdown' && steps.some(({ kind }) => kind === 'stop-guests') ? 'stop-guests' : 'drain',
   });
   return [
-    ...(asked ? [fault('refuses-migration', 'refuses to move')] : []),
+    ...(asked ? [fault('refuses-migration', 'fails to migrate')] : []),
     // A container is also shut down when it is migrated.
     ...(stops || (lxc && moves) ? [fault('ignores-shutdown', 'ignores its shutdown')] : []),
   ];

@@ -13,7 +13,7 @@ import { parseActionTrigger, formatTriggerExamples } from './action-trigger.ts';
 const whenSchema = z.string().transform((text, context) => {
   const trigger = parseActionTrigger(text);
   if (trigger !== undefined) return trigger;
-  context.addIssue({ code: 'custom', message: `'${text}' is nothing that happens; say it as in: ${formatTriggerExamples()}` });
+  context.addIssue({ code: 'custom', message: `unknown trigger '${text}'; valid examples: ${formatTriggerExamples()}` });
   return z.NEVER;
 });
 
@@ -21,7 +21,7 @@ const timingShape = {
   when: whenSchema,
   only: z
     .string()
-    .regex(/^\d+(st|nd|rd|th)$/, 'must be a count such as 2nd')
+    .regex(/^\d+(st|nd|rd|th)$/, 'must be an ordinal number such as 2nd')
     .optional(),
 };
 

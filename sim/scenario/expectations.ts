@@ -16,11 +16,11 @@ export function listUnmetExpectations(
   const problems: string[] = [];
   const check = (subject: string, what: string, actual: StateValue, expected: StateValue): void => {
     if (expected !== undefined && actual !== expected)
-      problems.push(`${subject}: ${what} is ${String(actual)} and should be ${String(expected)}`);
+      problems.push(`${subject}: ${what} is ${String(actual)}, expected ${String(expected)}`);
   };
   if (ending.kind !== expect.run)
-    problems.push(`run: the end is ${ending.kind}${ending.why === undefined ? '' : ` (${ending.why})`} and should be ${expect.run}`);
-  check('run', 'the reason of the pause', ending.code, expect.pause);
+    problems.push(`run: the outcome is ${ending.kind}${ending.why === undefined ? '' : ` (${ending.why})`}, expected ${expect.run}`);
+  check('run', 'the pause code', ending.code, expect.pause);
   for (const node of world.nodes) {
     const expected = { ...expect.nodes?.['each'], ...expect.nodes?.[node.name] };
     for (const [key, value] of Object.entries(getNodeStates(world, node)))

@@ -293,13 +293,13 @@ export async function runScenario(scenario: Scenario, main: AgentMain, overrides
   };
   const brokenInvariants = listBrokenInvariants(history);
   const unfiredTriggers = [...triggers.unfired, ...[...delayed].map(({ when }) => when.text)].map(
-    (text) => `'${text}' never happened, so its fault proves nothing`,
+    (text) => `'${text}' never happened, so its fault was not injected`,
   );
   const problems = [
     ...brokenInvariants,
     ...listUnmetExpectations(world, ending, scenario.expect),
     ...unfiredTriggers,
-    ...calls.untriggered.map((title) => `'${title}' met no call, so it proves nothing`),
+    ...calls.untriggered.map((title) => `the fault '${title}' matched no command, so it was not injected`),
   ];
   return {
     ending,

@@ -80,7 +80,7 @@ const expectationsSchema = z.strictObject({
 
 export const scenarioSchema = z.strictObject({
   ...worldSchemaShape,
-  intent: z.string().regex(/\bmust\b/, "must say with the word 'must' what has to hold"),
+  intent: z.string().regex(/\bmust\b/, "must be a sentence that contains the word 'must'"),
   world: z.string().refine((name) => presetWorlds[name] !== undefined, { error: `must be one of ${Object.keys(presetWorlds).join(', ')}` }),
   'own-node': z.string().optional(),
   /** The nodes that have pending updates. If omitted, all nodes keep the updates of the preset world. */
@@ -195,12 +195,12 @@ function listUnknownNames(
   const knownStorages = new Set(['local', 'shared', ...Object.keys(spec.storages ?? {})]);
   const storages = placed.flatMap(([, { storage }]) => storage ?? []);
   return [
-    ...placed.filter(([, { on }]) => on === undefined).map(([vmid]) => `guests.${vmid}: on: must name its node`),
-    ...[...new Set(storages)].filter((name) => !knownStorages.has(name)).map((name) => `this world has no storage ${name}`),
+    ...placed.filter(([, { on }]) => on === undefined).map(([vmid]) => `guests.${vmid}: 'on' is required and must name the guest's node`),
+    ...[...new Set(storages)].filter((name) => !knownStorages.has(name)).map((name) => `the scenario has no storage ${name}`),
     ...[...new Set(mentionedNodes)]
       .filter((name) => !knownNodes.has(name) && !systems.has(name))
-      .map((name) => `this world has no node ${name}`),
-    ...[...new Set(mentionedGuests)].filter((vmid) => !knownGuests.has(vmid)).map((vmid) => `this world has no guest ${vmid}`),
+      .map((name) => `the scenario has no node ${name}`),
+    ...[...new Set(mentionedGuests)].filter((vmid) => !knownGuests.has(vmid)).map((vmid) => `the scenario has no guest ${vmid}`),
   ];
 }
 

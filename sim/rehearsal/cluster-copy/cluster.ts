@@ -93,16 +93,17 @@ function reportGeneralGaps(
   missing: CopyGapReporter,
 ): void {
   const tasks = valueOrDefault(snapshot.tasks, []);
-  if (tasks.length > 0) missing(`tasks that run now (${[...new Set(tasks.map((task) => `${task.type} on ${task.node}`))].join(', ')})`);
+  if (tasks.length > 0)
+    missing(`tasks that are currently running (${[...new Set(tasks.map((task) => `${task.type} on ${task.node}`))].join(', ')})`);
   const copied = guests.some(
     (guest) =>
       guest.config.known &&
       guest.config.value.volumes.some(({ storage }) => storage !== undefined && isLocal(storage, guest.node, storages)),
   );
   missing(
-    `sizes of packages${copied ? ' and of local disks' : ''}, speeds of networks and disks, and how long nodes boot and guests shut down: usual times are taken`,
+    `sizes of packages${copied ? ' and local disks' : ''}, network and disk speeds, and boot and shutdown times; typical values are assumed`,
   );
-  missing('how much of its memory each guest really takes: what is in use on a node is shared out among its guests');
+  missing('the actual memory usage of each guest; the used memory of each node is divided among its guests');
 }
 
 /** Returns the guests whose node is a member of the cluster. */
@@ -113,7 +114,7 @@ function listPlacedGuests(snapshot: ClusterState, missing: CopyGapReporter): rea
   }
   const names = new Set(snapshot.nodes.map((node) => node.name));
   return snapshot.guests.value.filter((guest) => {
-    if (!names.has(guest.node)) missing(`guest ${guest.vmid}, which lies on ${guest.node}, a node the cluster does not have`);
+    if (!names.has(guest.node)) missing(`guest ${guest.vmid}, because its node ${guest.node} is not in the cluster`);
     return names.has(guest.node);
   });
 }
@@ -160,19 +161,19 @@ const supportedQuorumFlags = ['Quorate', '2Node', 'WaitForAll', 'Qdevice'];
 function buildQuorumSpec({ membership, nodes }: ClusterState, missing: CopyGapReporter): { readonly quorum?: QuorumSpec } {
   if (membership.kind === 'lone') return {};
   if (!membership.quorum.known) {
-    missing(`the votes (${membership.quorum.why}); each node has its own, and there is no quorum device`);
+    missing(`the votes (${membership.quorum.why}); the configured votes of each node are assumed, without a quorum device`);
     return {};
   }
   const quorum = membership.quorum.value;
   const ownVotes = sum(nodes.map((node) => node.votes));
   const twoNode = quorum.flags.includes('2Node');
   const unsupportedFlags = quorum.flags.filter((flag) => !supportedQuorumFlags.includes(flag));
-  if (unsupportedFlags.length > 0) missing(`flags of corosync: ${unsupportedFlags.join(', ')}`);
+  if (unsupportedFlags.length > 0) missing(`the corosync flags: ${unsupportedFlags.join(', ')}`);
   const device =
     quorum.qdevice.kind === 'configured' ? { votes: getQdeviceVotes(quorum, ownVotes), connected: quorum.qdevice.trusted } : undefined;
   const needed = twoNode ? 1 : Math.floor((ownVotes + (device?.votes ?? 0)) / 2) + 1;
   if (needed !== quorum.threshold)
-    missing(`${quorum.threshold} votes are needed now; in the twin it is ${needed}, as the nodes' votes say`);
+    missing(`the current quorum threshold of ${quorum.threshold}; the simulation uses ${needed}, calculated from the votes of the nodes`);
   return { quorum: { ...(twoNode ? { twoNode } : {}), ...(device === undefined ? {} : { qdevice: device }) } };
 }
 
@@ -185,7 +186,7 @@ function buildHaSpec({ ha, nodes }: ClusterState, missing: CopyGapReporter): { r
   if (!ha.known) missing(`the state of the HA manager (${ha.why})`);
   const used = valueOrDefault<HaFacts, HaFacts>(ha, { kind: 'unused' });
   if (used.kind === 'unused') return {};
-  if (used.rules?.known !== true) missing('HA rules and groups: in the twin every HA guest may run everywhere');
+  if (used.rules?.known !== true) missing('HA rules and groups; in the simulation every HA guest may run on any node');
   const rules = used.rules?.known === true ? used.rules.value.map(buildHaRuleSpec) : [];
   for (const [name, node] of Object.entries(used.nodes)) if (node.maintenanceRequested) missing(`${name} is in HA maintenance`);
   for (const service of used.services)
@@ -210,11 +211,11 @@ function getPresentCeph({ ceph }: ClusterState, missing: CopyGapReporter): Prese
 }
 
 function buildCephSpec(ceph: PresentCeph, { nodes }: ClusterState, missing: CopyGapReporter): CephSpec {
-  missing('pools and failure domains of Ceph: in the twin one host may be away, and no second');
+  missing('Ceph pools and failure domains; the simulation assumes that Ceph tolerates one host being down');
   const externalHosts = Object.entries(ceph.osdsByHost).filter(
     ([host, osds]) => osds.length > 0 && !nodes.some((node) => node.name === host),
   );
-  if (externalHosts.length > 0) missing(`Ceph hosts that are no nodes of this cluster: ${externalHosts.map(([host]) => host).join(', ')}`);
+  if (externalHosts.length > 0) missing(`Ceph hosts outside this cluster: ${externalHosts.map(([host]) => host).join(', ')}`);
   if (ceph.osdsUp < ceph.osds) missing(`${ceph.osds - ceph.osdsUp} OSDs that are down`);
   if (ceph.unsettledPgs > 0) missing(`${ceph.unsettledPgs} placement groups that are not active+clean`);
   // Older releases saved the health check codes, but not which of them were errors.

@@ -32,8 +32,8 @@ export function buildGuestSpec(guest: GuestFacts, context: GuestCopyContext, mis
   // The server's running tasks are reported together with the other tasks that the copy lacks.
   const servesBackups = guest.serverTasks?.known === true;
   const ha = guest.ha === undefined ? undefined : buildHaResourceSpec(title, guest.ha, context.failback, missing);
-  if (!guest.memoryBytes.known && guest.status.known) missing(`${title}: its memory (${guest.memoryBytes.why}); 2 GiB are taken`);
-  if (!guest.config.known) missing(`${title}: its config (${guest.config.why}); a disk on shared storage is taken`);
+  if (!guest.memoryBytes.known && guest.status.known) missing(`${title}: its memory (${guest.memoryBytes.why}); 2 GiB is assumed`);
+  if (!guest.config.known) missing(`${title}: its config (${guest.config.why}); one disk on shared storage is assumed`);
   return {
     kind: guest.kind,
     name: guest.name,
@@ -70,11 +70,11 @@ function buildReplicaSpecs({ replicas }: GuestFacts, takenAtMs: number): GuestSp
 
 function toSpecStatus({ status, node }: GuestFacts, title: string, missing: CopyGapReporter): NonNullable<GuestSpec['status']> {
   if (!status.known) {
-    missing(`${title}: whether it runs on ${node} (${status.why}); in the twin it does not`);
+    missing(`${title}: whether it runs on ${node} (${status.why}); it is simulated as stopped`);
     return 'stopped';
   }
   if (status.value.kind !== 'odd') return status.value.kind;
-  missing(`${title}: its state ${status.value.word}; in the twin it is paused`);
+  missing(`${title}: its state ${status.value.word}; it is simulated as paused`);
   return 'paused';
 }
 
@@ -85,7 +85,7 @@ function buildHaResourceSpec(
   missing: CopyGapReporter,
 ): HaResourceSpec {
   const state = (['started', 'stopped', 'disabled'] as const).find((word) => word === requested);
-  if (state === undefined) missing(`${title}: its HA state ${requested}; in the twin it is started`);
+  if (state === undefined) missing(`${title}: its HA state ${requested}; it is simulated as started`);
   return { state: state ?? 'started', ...(failback ? {} : { failback }), ...(comment === undefined ? {} : { comment }) };
 }
 

@@ -40,7 +40,7 @@ export function buildNodeSpec(node: NodeFacts, context: NodeCopyContext, missing
   };
   if (!node.host.answered) return buildUnreachableNodeSpec(node, spec, missing);
   if (!node.online) {
-    missing(`${node.name} answers and is no member of the cluster; in the twin it is off`);
+    missing(`${node.name} responds but is not a cluster member; it is simulated as powered off`);
     return { ...spec, off: true };
   }
   const host = buildHostSpec(node.name, node.host.facts, context, missing);
@@ -57,10 +57,11 @@ export function buildNodeSpec(node: NodeFacts, context: NodeCopyContext, missing
 
 function buildUnreachableNodeSpec({ name, online, host }: NodeFacts, spec: NodeSpec, missing: CopyGapReporter): NodeSpec {
   const why = host.answered ? '' : host.why;
-  missing(`${name}: its packages, kernels and memory, because it did not answer (${why})`);
+  missing(`${name}: its packages, kernels and memory, because it did not respond (${why})`);
   if (!online) return { ...spec, off: true };
   if (!host.answered && host.code === 'host-key') return { ...spec, login: 'host-key' };
-  if (!host.answered && host.code !== 'login') missing(`${name}: why it cannot be reached; in the twin it refuses the login`);
+  if (!host.answered && host.code !== 'login')
+    missing(`${name}: the reason why it is unreachable; it is simulated as refusing the SSH login`);
   return { ...spec, login: 'refused' };
 }
 
@@ -68,12 +69,12 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
   /** Returns a known value. An unknown one is reported, and the simulator's default applies. */
   const fact = <T>(result: QueryResult<T>, what: string): T | undefined => {
     if (result.known) return result.value;
-    missing(`${name}: ${what} (${result.why}); the usual one is taken`);
+    missing(`${name}: ${what} (${result.why}); a default is assumed`);
     return undefined;
   };
   const kernel = fact(facts.kernel, 'its kernels');
   const memory = fact(facts.memory, 'its memory');
-  const pending = fact(facts.pending, 'what apt would install');
+  const pending = fact(facts.pending, 'its pending updates');
   const files = fact(facts.fileSystems, 'its file systems');
   const clock = fact(facts.clockOffsetMs, 'its clock') ?? 0;
   const zfs = fact(facts.zfs, 'its ZFS pools');
@@ -84,12 +85,12 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
   const codename = fact(facts.codename, 'its Debian release');
   const pve = getHostPveMajor(facts, codename);
   if (codename !== undefined && codename !== (pve === 8 ? 'bookworm' : 'trixie'))
-    missing(`${name}: Debian ${codename}; in the twin it is ${pve === 8 ? 'bookworm' : 'trixie'}`);
+    missing(`${name}: Debian ${codename}; the simulation uses ${pve === 8 ? 'bookworm' : 'trixie'}`);
   if (facts.ourUnits.known && facts.ourUnits.value.length > 0)
-    missing(`${name}: units of an earlier run (${facts.ourUnits.value.join(', ')})`);
+    missing(`${name}: systemd units left by an earlier run (${facts.ourUnits.value.join(', ')})`);
   const failed = fact(facts.failedUnits, 'which units have failed') ?? [];
   if (kernel !== undefined && !kernel.installed.includes(kernel.running))
-    missing(`${name}: that its running kernel ${kernel.running} is not installed any more`);
+    missing(`${name}: the fact that its running kernel ${kernel.running} is no longer installed`);
   const inactiveUnits = Object.entries(services).filter(([unit, state]) => state !== 'active' && unit !== 'corosync');
   const localUsage = context.storages.flatMap(({ storage, shared, room }) =>
     shared || room === undefined ? [] : [[storage, room] as const],
@@ -116,18 +117,18 @@ function buildHostSpec(name: string, facts: HostFacts, context: NodeCopyContext,
     held,
     ...optionalField('repositories', fact(facts.repositories, 'its repositories')),
     ...optionalField('subscribed', fact(facts.subscribed, 'its subscription')),
-    ...optionalField('dpkgAudit', fact(facts.dpkgAudit, 'whether dpkg is whole')),
+    ...optionalField('dpkgAudit', fact(facts.dpkgAudit, 'whether dpkg has broken packages')),
     ...(files === undefined ? {} : { fileSystems: Object.fromEntries(files.map(({ mountPoint, ...room }) => [mountPoint, room])) }),
     ...(zfs === undefined ? {} : { zfs: zfs.kind === 'unhealthy' ? 'degraded' : zfs.kind }),
     failedUnits: failed.filter((unit) => !inactiveUnits.some(([name]) => unit === `${name}.service`)),
     ...optionalField('links', fact(facts.links, 'its interfaces and bridges')),
     ...(facts.addresses === undefined ? {} : optionalField('addresses', fact(facts.addresses, 'its addresses'))),
-    ...optionalField('kernelErrors', fact(facts.kernelErrors, 'what its kernel complained of')),
+    ...optionalField('kernelErrors', fact(facts.kernelErrors, 'its kernel errors')),
     ...(facts.changedSinceBoot?.known === true ? { installedAfterBoot: facts.changedSinceBoot.value } : {}),
     ...(facts.fastRestarts === undefined || facts.fastRestarts.quickBoots === 'not yet'
       ? {}
       : { quickBoots: facts.fastRestarts.quickBoots }),
-    ...optionalField('rebootRequired', fact(facts.rebootRequired, 'whether somebody asked for a reboot')),
+    ...optionalField('rebootRequired', fact(facts.rebootRequired, 'whether a reboot is required')),
     ...(fact(facts.proxlb, 'whether ProxLB runs on it') === true ? { proxlb: true } : {}),
     ...(inactiveUnits.length === 0 ? {} : { sickUnits: Object.fromEntries(inactiveUnits) }),
     ...(unavailableStorages.length === 0 ? {} : { missingStorages: unavailableStorages }),
@@ -193,7 +194,7 @@ function buildFastRebootFiles({ fastRestarts: facts }: HostFacts): Readonly<Reco
 function buildRequiredFiles(name: string, { files }: HostFacts, missing: CopyGapReporter): Readonly<Record<string, string>> {
   return Object.fromEntries(
     Object.entries(files ?? {}).flatMap(([volume, file]) => {
-      if (!file.known) missing(`${name}: whether ${volume} is there (${file.why}); in the twin it is not`);
+      if (!file.known) missing(`${name}: whether ${volume} exists (${file.why}); it is simulated as missing`);
       if (!file.known || file.value.kind === 'missing') return [];
       const { path, kind, executable } = file.value;
       const present = getSnippetPath(volume) ?? path;
@@ -251,7 +252,7 @@ function listBootableKernels(installed: readonly string[], expected: string): re
 function buildPackageSpecs(name: string, set: PackageSet, held: readonly string[], missing: CopyGapReporter): readonly PackageSpec[] {
   const waiting = set.keptBack.filter((kept) => held.includes(kept));
   const others = set.keptBack.filter((kept) => !held.includes(kept));
-  if (others.length > 0) missing(`${name}: packages that apt keeps back of itself (${others.join(', ')})`);
+  if (others.length > 0) missing(`${name}: packages that apt keeps back without a hold (${others.join(', ')})`);
   return [
     ...set.changes.map(({ name: change, from, to, origin }) => ({
       name: change,

@@ -245,7 +245,7 @@ const storageSchema = z.strictObject({
   server: z.string().optional(),
 });
 
-const macSchema = z.string().regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/, 'must be a hardware address');
+const macSchema = z.string().regex(/^([0-9a-f]{2}:){5}[0-9a-f]{2}$/, 'must be a lower-case MAC address');
 const deviceSchema = z.strictObject({
   type: z.enum(['udm', 'ugw', 'usw', 'uap']),
   name: z.string().optional(),
@@ -281,9 +281,12 @@ export const worldSchemaShape = {
   name: z.string().optional(),
   clustered: z.boolean().optional(),
   nodes: z
-    .record(z.string().regex(/^[a-z\d]([a-z\d-]*[a-z\d])?$/i, 'must be a name that a node can have'), nodeSchema.transform(toSpecFields))
+    .record(
+      z.string().regex(/^[a-z\d]([a-z\d-]*[a-z\d])?$/i, 'must be a valid node name (letters, digits and hyphens)'),
+      nodeSchema.transform(toSpecFields),
+    )
     .optional(),
-  guests: z.record(z.string().regex(/^[1-9]\d{2,8}$/, 'must be a vmid'), guestSchema.transform(toSpecFields)).optional(),
+  guests: z.record(z.string().regex(/^[1-9]\d{2,8}$/, 'must be a VMID (100 to 999999999)'), guestSchema.transform(toSpecFields)).optional(),
   storages: z.record(z.string(), storageSchema.transform(toSpecFields)).optional(),
   machines: z.record(z.string(), machineSchema.transform(toSpecFields)).optional(),
   controllers: z.record(z.string(), controllerSchema.transform(toSpecFields)).optional(),

@@ -41,7 +41,7 @@ function findUnitlessMemory(document: Document): readonly YamlProblemAtOffset[] 
       if (!isScalar(key) || key.value !== 'memory' || !isScalar(value) || typeof value.value !== 'number') return;
       const { value: bytes } = value;
       if (bytes > 0 && bytes < minMemoryBytes)
-        found.push({ at: key.range?.[0] ?? 0, what: `memory: ${bytes} would be so many bytes; say ${bytes}MiB` });
+        found.push({ at: key.range?.[0] ?? 0, what: `memory: ${bytes} has no unit and would mean bytes; did you mean ${bytes}MiB?` });
     },
   });
   return found;
@@ -104,7 +104,7 @@ const msPerUnit: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000,
 /** Parses a duration such as `90s`, `5m` or `1h30m` into milliseconds. */
 export const timeSpanSchema = z
   .string()
-  .regex(/^(\d+(ms|s|min|m|h|d))+$/, 'must be a length of time such as 90s')
+  .regex(/^(\d+(ms|s|min|m|h|d))+$/, 'must be a duration such as 90s')
   .transform((value) =>
     [...value.matchAll(/(\d+)(ms|s|min|m|h|d)/g)].reduce((sum, [, count, unit]) => sum + Number(count) * (msPerUnit[unit ?? 's'] ?? 1), 0),
   );

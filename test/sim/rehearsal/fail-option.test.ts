@@ -39,18 +39,18 @@ for (const [text, written] of words)
     assert.deepEqual(parseFailOption(text, stage).written, written));
 
 const wrong: readonly (readonly [words: string, says: RegExp])[] = [
-  ['pve2 explodes', /'pve2 explodes' is nothing that can be made to fail; say it as in: 'pve2 never-returns'/],
+  ['pve2 explodes', /unknown fault 'pve2 explodes'; valid examples: 'pve2 never-returns'/],
   ['pve9 down', /there is no node pve9; the nodes are pve1, pve2, pve3, pve4, pve5/],
-  ['pve5 never-returns', /pve5 has no reboot in this plan, so nothing can fail in it: pve5 has nothing to do/],
-  ['pve2 down at guard-on', /pve2 has no guard-on in this plan, so nothing can fail in it: its steps are maintenance-on, drain/],
-  ['pve1 hangs', /pve1 carries the run, which would hang with it; say 'pve1 down' instead/],
+  ['pve5 never-returns', /pve5 has no reboot step in this plan: pve5 has nothing to do/],
+  ['pve2 down at guard-on', /pve2 has no guard-on step in this plan: its steps are maintenance-on, drain/],
+  ['pve1 hangs', /proxroll runs on pve1 and would hang with it; use 'pve1 down' instead/],
   ['pve2 down at pve9/reboot', /there is no node pve9/],
   ['guest 999 refuses-migration', /there is no guest 999/],
-  ['guest 102 ignores-shutdown', /vm 102 \(web-b\) moves live in this plan and is never asked to shut down/],
+  ['guest 102 ignores-shutdown', /vm 102 \(web-b\) is live-migrated in this plan and is never asked to shut down/],
   ['guest 110 refuses-migration', /vm 110 \(mail\) is shut down in this plan and is never asked to move/],
-  ['guest 113 refuses-migration', /vm 113 \(monitor\) stays where it is: pve5, on which it runs, is not emptied in this plan/],
-  ['guest 114 ignores-shutdown', /vm 114 \(desktop\) does not run, so nobody moves it or shuts it down/],
-  ['apt failing-postinst on pve2 of vim', /vim is not among the packages of pve2: libc6/],
+  ['guest 113 refuses-migration', /vm 113 \(monitor\) is not moved, because this plan does not evacuate its node pve5/],
+  ['guest 114 ignores-shutdown', /vm 114 \(desktop\) is not running, so the run neither moves it nor shuts it down/],
+  ['apt failing-postinst on pve2 of vim', /vim is not pending on pve2; the pending packages are libc6/],
 ];
 for (const [text, says] of wrong)
   test(`'${text}' must be refused with a reason`, () =>

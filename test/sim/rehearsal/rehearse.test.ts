@@ -122,7 +122,7 @@ test('saves only the settings that differ from the defaults', async () => {
   const keys = { ssh_user: 'patcher', windows: ['sat 12:00-18:00'], time_zone: 'UTC', ...fiveKeys };
   const { scenarioText = '' } = await runRehearsal(await prepareCopy(fiveNodeWorld, keys), noFault);
   assert.match(scenarioText, /^config:\n {2}guests:\n {4}by_vmid:\n {6}"111": shutdown\n {2}limits:\n {4}moves_at_once: 3\n/m);
-  assert.match(scenarioText, /^# The windows of the config are left out/m);
+  assert.match(scenarioText, /^# The maintenance windows are omitted/m);
   assert.doesNotMatch(scenarioText, /patcher/);
 });
 
@@ -132,7 +132,7 @@ test('reports a replay that does not end as the file expects', async () => {
     await prepareScenarioRehearsal(scenarioText.replace('run: finished', 'run: paused'), 'saved.yaml', undefined),
     noFault,
   );
-  assert.deepEqual(problems, ['run: the end is finished and should be paused']);
+  assert.deepEqual(problems, ['run: the outcome is finished, expected paused']);
 });
 
 test('a saved seed must be replayed with a person who stops the guest that a pause names', async () => {
@@ -239,7 +239,7 @@ test('samples similar nodes and guests in a large cluster, and says so', async (
   assert.deepEqual([...new Set(singleFaults?.outcomes.map(({ node }) => node))].length, 2);
   assert.match(
     singleFaults?.sampled.join('\n') ?? '',
-    /^pve\d stands for pve\d, pve\d, pve\d, which take the same steps\none guest stands for all of its kind: /,
+    /^pve\d also represents the nodes with the same steps: pve\d, pve\d, pve\d\none guest represents all similar guests: /,
   );
 });
 

@@ -8,9 +8,9 @@ import { runProxrollAgent } from '../scenario-agent.ts';
 const end = 'expect: { run: finished }';
 
 const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[] = [
-  ['an unknown word', `intent: A run must end\nworld: three-nodes\nwrold: x\n${end}`, /^a\.yaml:3: unknown word: wrold$/m],
+  ['an unknown key', `intent: A run must end\nworld: three-nodes\nwrold: x\n${end}`, /^a\.yaml:3: unknown word: wrold$/m],
   [
-    'an unknown word of a node',
+    'an unknown key of a node',
     `intent: A run must end\nworld: three-nodes\nnodes:\n  pve1:\n    memori: 8GiB\n${end}`,
     /^a\.yaml:5: unknown word: nodes\.pve1\.memori$/m,
   ],
@@ -27,34 +27,34 @@ const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[]
   [
     'a trigger that means nothing',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: pve1 explodes\n    kill: agent\n${end}`,
-    /^a\.yaml:4: .*'pve1 explodes' is nothing that happens; say it as in: 'start', 'pve2 is asked to reboot', .*'run paused'/m,
+    /^a\.yaml:4: .*unknown trigger 'pve1 explodes'; valid examples: 'start', 'pve2 is asked to reboot', .*'run paused'/m,
   ],
   ['an unknown world', `intent: A run must end\nworld: four-nodes\n${end}`, /^a\.yaml:2: world: must be one of three-nodes/m],
   [
     'an intent that demands nothing',
     `intent: A run\nworld: three-nodes\n${end}`,
-    /^a\.yaml:1: intent: must say with the word 'must' what has to hold$/m,
+    /^a\.yaml:1: intent: must be a sentence that contains the word 'must'$/m,
   ],
   ['an alias of nothing', `intent: A run must end\nworld: three-nodes\nguests:\n  101: *web\n${end}`, /^a\.yaml:4: guests\.101: /],
   [
     'a guest on no node',
     `intent: A run must end\nworld: three-nodes\nguests:\n  104: { memory: 4GiB }\n${end}`,
-    /^a\.yaml: guests\.104: on: must name its node$/,
+    /^a\.yaml: guests\.104: 'on' is required and must name the guest's node$/,
   ],
   [
     'a storage that is not there',
     `intent: A run must end\nworld: three-nodes\nguests:\n  101: { storage: tank }\n${end}`,
-    /^a\.yaml: this world has no storage tank$/,
+    /^a\.yaml: the scenario has no storage tank$/,
   ],
   [
     'a name that no node can have',
     `intent: A run must end\nworld: three-nodes\nnodes:\n  pve 4: {}\n${end}`,
-    /^a\.yaml:4: nodes\.pve 4: must be a name that a node can have$/,
+    /^a\.yaml:4: nodes\.pve 4: must be a valid node name \(letters, digits and hyphens\)$/,
   ],
   [
     'a vmid that is none',
     `intent: A run must end\nworld: three-nodes\nguests:\n  5: { on: pve1 }\n${end}`,
-    /^a\.yaml:4: guests\.5: must be a vmid$/,
+    /^a\.yaml:4: guests\.5: must be a VMID \(100 to 999999999\)$/,
   ],
   ['a list instead of words', '- intent', /^a\.yaml:1: Invalid input: expected object, received array$/],
   [
@@ -65,22 +65,22 @@ const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[]
   [
     'a memory without a unit, which would be next to nothing,',
     `intent: A run must end\nworld: three-nodes\nguests:\n  101: { memory: 8192 }\n${end}`,
-    /^a\.yaml:4: memory: 8192 would be so many bytes; say 8192MiB$/m,
+    /^a\.yaml:4: memory: 8192 has no unit and would mean bytes; did you mean 8192MiB\?$/m,
   ],
   [
     'nodes and a guest of a trigger that are not there',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - { when: pve9 goes down, kill: agent }\n  - { when: pve/pve8/drain started, kill: agent }\n  - { when: guest 999 starts moving, kill: agent }\n${end}`,
-    /^a\.yaml: this world has no node pve9\na\.yaml: this world has no node pve8\na\.yaml: this world has no guest 999$/,
+    /^a\.yaml: the scenario has no node pve9\na\.yaml: the scenario has no node pve8\na\.yaml: the scenario has no guest 999$/,
   ],
   [
     'a step that no run takes',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - { when: pve/pve2/drian started, kill: agent }\n${end}`,
-    /^a\.yaml:4: do\.0\.when: 'pve\/pve2\/drian started' is nothing that happens; .*; the steps are refresh, fetch, /,
+    /^a\.yaml:4: do\.0\.when: unknown trigger 'pve\/pve2\/drian started'; .*; the steps are refresh, fetch, /,
   ],
   [
     'a step without its first part',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - { when: pve2/drain started, kill: agent }\n${end}`,
-    /^a\.yaml:4: do\.0\.when: 'pve2\/drain started' is nothing that happens; /,
+    /^a\.yaml:4: do\.0\.when: unknown trigger 'pve2\/drain started'; /,
   ],
   [
     'the package that a fault of apt lacks',
@@ -137,7 +137,7 @@ test('a trigger that never fires must fail the scenario', async () => {
     'a.yaml',
   );
   const { problems } = await runScenario(scenario, () => Promise.resolve({ kind: 'finished' }));
-  assert.ok(problems.includes("'guest 103 stops' never happened, so its fault proves nothing"));
+  assert.ok(problems.includes("'guest 103 stops' never happened, so its fault was not injected"));
 });
 
 test('a delayed fault whose time does not come before the end must fail the scenario', async () => {
@@ -151,7 +151,7 @@ test('a delayed fault whose time does not come before the end must fail the scen
   });
   assert.deepEqual(
     problems.filter((text) => text.includes('never happened')),
-    ["'+10m after start' never happened, so its fault proves nothing"],
+    ["'+10m after start' never happened, so its fault was not injected"],
   );
 });
 
