@@ -85,6 +85,7 @@ const getHandlers: Readonly<Record<string, ((world: SimCluster, from: SimNode, t
   '/cluster/ha/status/current': (world, from) => ({ value: listHaStatusRows(world, from) }),
   '/cluster/ha/resources': (world) => ({ value: listHaResourceRows(world) }),
   '/cluster/tasks': (world, from) => ({ value: listTasks(world, from) }),
+  '/cluster/firewall/ipset': () => ({ value: [] }),
   '/cluster/backup': (world) => ({ value: listBackupJobs(world) }),
   '/storage': (world) => ({ value: shuffleRows(world, listStorages(world)) }),
 };
