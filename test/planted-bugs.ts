@@ -464,7 +464,7 @@ config: { guests: { patch: { 109: web, 110: dns1, 111: dns2 } } }`,
     invariant: 20,
     bug: 'nobody looks before a reboot whether the node would come back',
     scenario: `${three}do:\n  - { when: apt upgrade begins on pve2, node: pve2, does: loses-a-disk-of-its-fstab }`,
-    handlers: blindReboot,
+    ports: (real) => withAnswers(real, ({ argv }, { stdout }) => (argv.includes('--fstab') ? '' : stdout)),
   },
   {
     invariant: 22,
