@@ -4,6 +4,15 @@ import type { RunHistory } from './history.ts';
 /** A run cannot notice a failure that happens this shortly before its end. */
 const detectionDelayMs = 60_000;
 
+/** A guest that had not finished an earlier boot did not answer before the run restarted it either. */
+function wasBootingWhenProbed(vmid: number, bootMs: number, { facts, journal }: Pick<RunHistory, 'facts' | 'journal'>): boolean {
+  const probed = journal.find(({ event }) => event.type === 'guests.probed' && event.guests.some((guest) => guest.vmid === vmid));
+  if (probed === undefined) return false;
+  return facts
+    .slice(0, probed.at)
+    .some(({ event, atMs }) => event.type === 'guest.runs' && event.vmid === vmid && probed.atMs - atMs < bootMs + detectionDelayMs);
+}
+
 export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistory): string | undefined {
   const end = journal.find(({ event }) => event.type === 'run.finished');
   const hasFailure = journal.some(({ event }) => event.type === 'node.done' && event.failed === true);
@@ -25,7 +34,8 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
   if (down !== undefined) return `${down} is down, and the run ends as a success`;
   const booting = world.guests.all.find(({ vmid, title, spec }) => {
     const sinceMs = end.atMs - (startedAtMs.get(vmid) ?? -Infinity);
-    return restarted.has(title) && spec.config?.['agent'] !== undefined && sinceMs < (spec.inside?.answersAfterMs ?? 0);
+    const bootMs = spec.config?.['agent'] === undefined ? 0 : (spec.inside?.answersAfterMs ?? 0);
+    return restarted.has(title) && sinceMs < bootMs && !wasBootingWhenProbed(vmid, bootMs, { facts, journal });
   });
   return booting === undefined ? undefined : `${booting.title} does not answer yet, and the run ends as a success`;
 }

@@ -60,7 +60,8 @@ function followPauseAdvice(context: FaultContext, ending: ScenarioEnding): void 
       guest.shutdownMs = undefined;
     // This stands for `qm unlock` on a running guest whose migration was interrupted.
     if (guest.up && guest.lock === 'migrate' && !hasRunningTask(guest, world)) guest.lock = undefined;
-    if (!isLost(guest, code, isNamedInEnding(guest, ending)) || guest.up || !node.alive) continue;
+    if (!(isLost(guest, code, isNamedInEnding(guest, ending)) || servesNamedStorage(guest, ending, world)) || guest.up || !node.alive)
+      continue;
     // This stands for `qm unlock` and `qm start` or `pct start` after a power failure during a migration.
     guest.lock = undefined;
     if (!world.ha.manages(guest)) void world.guests.start(guest, node);
@@ -90,6 +91,12 @@ function bootNewestKernel(world: World): void {
 
 function isNamedInEnding({ title }: SimGuest, ending: ScenarioEnding): boolean {
   return 'what' in ending && ending.what?.includes(`${title} (`) === true;
+}
+
+/** Whoever is told that a storage is unavailable starts the guest that serves it. */
+function servesNamedStorage({ vmid }: SimGuest, ending: ScenarioEnding, { storages }: World): boolean {
+  const text = ending.kind === 'blocked' ? undefined : 'what' in ending ? ending.what : '';
+  return storages.all.some(({ id, servedBy }) => servedBy === vmid && (text?.includes(`storage ${id} `) ?? true));
 }
 
 function hasRunningTask({ vmid }: SimGuest, { tasks }: World): boolean {

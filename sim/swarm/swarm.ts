@@ -80,8 +80,11 @@ const faultDraws: Readonly<Record<string, FaultDraw>> = {
   },
   'guest deleted': (context, stream) => {
     const vmid = pickGuest(context, stream);
-    // Guests on local storage are named in the configuration, so deleting one would also need a configuration change.
-    return vmid === undefined || context.world.guest(vmid).disks[0]?.storage === 'local' ? [] : immediately(guestFaults.isDeleted(vmid));
+    if (vmid === undefined) return [];
+    // Deleting either of these would also need a change to the configuration of proxroll or of the storages.
+    const isNamedInConfig = context.world.guest(vmid).disks[0]?.storage === 'local';
+    const servesStorage = context.world.storages.all.some(({ servedBy }) => servedBy === vmid);
+    return isNamedInConfig || servesStorage ? [] : immediately(guestFaults.isDeleted(vmid));
   },
   'disk full': (_scene, stream) => temporarily(agentFaults.diskFull(), agentFaults.diskRoomy(), pickDurationMs(stream, 10)),
   clock: (_scene, stream) => immediately(agentFaults.clockJumps((stream.int(120) - 60) * 60_000)),
