@@ -176,12 +176,27 @@ export async function killAgain(cluster: LabCluster, times: number): Promise<Kil
   let memoryMib = 0;
   for (let killed = 0; killed < times; killed++) {
     await delay(5_000 + 14_000 * moments.next());
-    const { exitCode, stdout } = await cluster.ssh.try(first(cluster), killScript);
-    if (exitCode !== 0) return { killed, memoryMib };
+    const stdout = await killWhenRunning(cluster);
+    if (stdout === undefined) return { killed, memoryMib };
     memoryMib = Math.max(memoryMib, memoryIn(stdout));
     console.log(`lab: killed ${killed + 1} times`);
   }
   return { killed: times, memoryMib };
+}
+
+/**
+ * Kills the service and starts it again. While its own node reboots there is no process, so this waits for the run to resume.
+ *
+ * @returns the output of the script, or `undefined` if the run is over.
+ */
+async function killWhenRunning(cluster: LabCluster): Promise<string | undefined> {
+  for (const endMs = Date.now() + 5 * 60_000; Date.now() < endMs; await delay(2_000)) {
+    const kill = await cluster.ssh.try(first(cluster), killScript);
+    if (kill.exitCode === 0) return kill.stdout;
+    const status = await cluster.ssh.try(first(cluster), 'proxroll status --json');
+    if (/"phase": "(?!running")/.test(status.stdout)) break;
+  }
+  return undefined;
 }
 
 /** Somebody moves it while its packages are being set up. */
