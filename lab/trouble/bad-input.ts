@@ -83,7 +83,7 @@ for each in ${files}; do cp $each /root/$(basename $each).good; sed -i "/^\\(pve
     verdict('strange host key: check ends with exit code 3', is(checked, 3)),
     verdict(
       'strange host key: the node is named, and that it is its key',
-      says(checked, /pve3 shows a host key that the cluster does not know/),
+      says(checked, /pve3 presents an SSH host key that the cluster does not know/),
     ),
   ];
 }

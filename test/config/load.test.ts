@@ -371,7 +371,7 @@ test('a policy for nobody, a node that is none and an impossible reserve are tol
     [
       'excluded_nodes (/c.yaml:1) names node pve9, which does not exist',
       'guests.by_vmid.999 (/c.yaml:6) names guest 999, which does not exist',
-      'limits.memory_reserve_percent (/c.yaml:3) is impossible: with it no node could take a single guest',
+      'limits.memory_reserve_percent (/c.yaml:3) is too high: no node could accept even one guest',
     ],
   );
 });

@@ -113,9 +113,9 @@ function describeNodeObjections(nodes: Readonly<Record<string, Readonly<Record<s
           case 'unavailable_storages':
             return [`storage ${names.join(', ')} is not available there`];
           case 'unavailable-resources':
-            return [`it does not have what ${names.join(', ')} is mapped as`];
+            return [`it has no device for the resource mapping of ${names.join(', ')}`];
           case 'blocking-ha-resources':
-            return [`the HA rules keep it from there because of ${names.join(', ')}`];
+            return [`HA rules forbid this target because of ${names.join(', ')}`];
           default:
             return [`${key}: ${names.join(', ')}`];
         }

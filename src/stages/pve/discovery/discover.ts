@@ -223,7 +223,7 @@ async function addNodeFiles(
 }
 
 const kernelPathPattern = /^\/(dev|proc|sys)\//;
-const notQueried = unknownValue('nobody asked');
+const notQueried = unknownValue('it was not queried');
 
 function getPathFacts(result: QueryResult<ReadonlyMap<string, QueryResult<PathFacts>>> | undefined, path: string): QueryResult<PathFacts> {
   return result?.known === true ? (result.value.get(path) ?? notQueried) : (result ?? notQueried);
@@ -251,7 +251,7 @@ async function addReplicas(view: GuestObservation, shell: Shell, hosts: readonly
     if (guest.replicas === undefined) return guest;
     return {
       ...guest,
-      replicas: buildReplicaFacts(guest.vmid, jobs, states.get(guest.node) ?? unknownValue(`${guest.node} was not asked`)),
+      replicas: buildReplicaFacts(guest.vmid, jobs, states.get(guest.node) ?? unknownValue(`${guest.node} was not queried`)),
     };
   });
   return { ...view, guests: knownValue(guests) };
@@ -269,7 +269,7 @@ function buildReplicaFacts(
       const state = states.value.find(({ job }) => job === id);
       return {
         target,
-        lastSyncS: state === undefined ? unknownValue(`pvesr says nothing of ${id}`) : knownValue(state.lastSyncS),
+        lastSyncS: state === undefined ? unknownValue(`pvesr does not list job ${id}`) : knownValue(state.lastSyncS),
         ...(enabled ? {} : { switchedOff: true }),
       };
     }),
@@ -313,20 +313,20 @@ function buildGuestFacts(
         node,
         name: row?.name ?? '',
         status: parseGuestStatus(row?.status),
-        memoryBytes: row?.maxMemoryBytes === undefined ? unknownValue('its node has not broadcast it') : knownValue(row.maxMemoryBytes),
+        memoryBytes: row?.maxMemoryBytes === undefined ? unknownValue('its node has not reported it') : knownValue(row.maxMemoryBytes),
         ...(row?.usedBytes === undefined ? {} : { usedBytes: row.usedBytes }),
         template: row?.template ?? false,
         tags: row?.tags ?? [],
         config: !configs.known
           ? configs
           : config === undefined
-            ? unknownValue(`no config of ${vmid} was found on any node, or two`)
+            ? unknownValue(`the config of guest ${vmid} is missing, or exists on more than one node`)
             : config.config,
         ...(row?.lock === undefined ? {} : { lock: row.lock }),
         ...(row?.pool === undefined ? {} : { pool: row.pool }),
         ...(replicated?.has(vmid) === false
           ? {}
-          : { replicas: unknownValue(clusterConfig.known ? 'nobody has asked its node yet' : clusterConfig.why) }),
+          : { replicas: unknownValue(clusterConfig.known ? 'its node has not been queried yet' : clusterConfig.why) }),
         ...(service === undefined || service.requested === 'ignored'
           ? {}
           : { ha: { requested: service.requested, crmState: service.state } }),
@@ -417,7 +417,7 @@ function buildNodeFacts(
 }
 
 function notQueriedHost(name: string): NodeFacts['host'] {
-  return { answered: false, code: 'no-answer', why: `${name} was not asked` };
+  return { answered: false, code: 'no-answer', why: `${name} was not queried` };
 }
 
 /** If the host does not respond at all, every result is unknown. */

@@ -45,7 +45,7 @@ export function findUnsettledHaState(node: string, cluster: ClusterState): Unset
   return findFailedHaServices(cluster) ?? findMovingServices(ha, node) ?? findStoppedHaGuests(ha, cluster);
 }
 
-const checkStatusAdvice = 'look at ha-manager status, then: proxroll resume';
+const checkStatusAdvice = 'check ha-manager status, then: proxroll resume';
 
 /** A run cannot start while a service is in the `error` state, so these services failed during this run. */
 export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
@@ -56,7 +56,7 @@ export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | 
   const unlock = suggestUnlock(listServiceGuests(services, cluster));
   return {
     seen: `given up: ${services.map((service) => `${formatService(service)}${listServiceGuests([service], cluster).map(formatLock).join('')}`).join(', ')}`,
-    next: `${unlock ?? 'see why in the task list, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
+    next: `${unlock ?? 'find the cause in the task list, then: '}${setStateCommand} disabled, and ${setStateCommand} started; then: proxroll resume`,
     isPermanent: true,
     services: services.length,
   };
@@ -66,7 +66,7 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
   const haNode = ha.nodes[node];
   if (haNode !== undefined && (haNode.state !== 'online' || haNode.maintenanceRequested || haNode.lrmMode === 'maintenance'))
     return {
-      seen: `HA says ${node} is ${haNode.state}, its LRM is in mode ${haNode.lrmMode}`,
+      seen: `the HA state of ${node} is ${haNode.state} and its LRM mode is ${haNode.lrmMode}`,
       next: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
@@ -90,7 +90,7 @@ function findMovingServices(ha: ActiveHa, node: string): UnsettledHaState | unde
 function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaState | undefined {
   if (!cluster.guests.known)
     return {
-      seen: `it is unknown which guests run: ${cluster.guests.why}`,
+      seen: `cannot tell which guests are running: ${cluster.guests.why}`,
       next: checkStatusAdvice,
       isPermanent: false,
       services: ha.services.length,
@@ -114,7 +114,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
 export function explainPendingMaintenance(ha: HaFacts, node: string): string | undefined {
   const haNode = ha.kind === 'used' ? ha.nodes[node] : undefined;
   if (haNode === undefined || (haNode.state === 'maintenance' && haNode.lrmMode === 'maintenance')) return undefined;
-  return `HA says ${node} is ${haNode.state}, its LRM is in mode ${haNode.lrmMode}`;
+  return `the HA state of ${node} is ${haNode.state} and its LRM mode is ${haNode.lrmMode}`;
 }
 
 /**
@@ -135,7 +135,7 @@ function listServiceGuests(services: readonly HaServiceFacts[], { guests }: Clus
 function suggestUnlock(guests: readonly GuestFacts[]): string | undefined {
   const locked = guests.find(({ lock }) => lock !== undefined);
   if (locked === undefined) return undefined;
-  return `make sure that nothing works on it, then on ${locked.node}: ${formatUnlockCommand(locked)}; then: `;
+  return `make sure that no task is using it, then on ${locked.node}: ${formatUnlockCommand(locked)}; then: `;
 }
 
 function formatLock({ lock }: GuestFacts): string {

@@ -64,7 +64,7 @@ export function hasBootedSince(atMs: number, { uptimeS }: NodeBootState, context
 export async function detectStartingGuests(node: string, guests: readonly GuestFacts[], context: RunContext): Promise<string | undefined> {
   if (!mayHaveBooted(node, guests, context)) return undefined;
   const { isRecent, startsGuests: starts, pveGuestsState } = await readNodeBootState(node, context);
-  if (starts) return `${node} has ${isRecent ? 'just ' : ''}booted and starts its guests (pve-guests is ${pveGuestsState})`;
+  if (starts) return `${node} has ${isRecent ? 'just ' : ''}booted and is starting its guests (pve-guests is ${pveGuestsState})`;
   if (!isRecent) return undefined;
   const notRunning = guests.filter((guest) => guest.node === node && !guest.template && !isKnownToBeRunning(guest));
   for (const guest of notRunning) if (await isGuestUp(guest, context)) return `${formatGuestTitle(guest)} has just started on ${node}`;

@@ -51,8 +51,7 @@ export function listMigrationObjections(
     byNode: Object.fromEntries(
       others.flatMap((node) => {
         const reported = preconditions.against[node] ?? [];
-        const missing =
-          reported.length === 0 && preconditions.allowed?.includes(node) === false ? ['it is not among the nodes that are allowed'] : [];
+        const missing = reported.length === 0 && preconditions.allowed?.includes(node) === false ? ['it is not an allowed target'] : [];
         return reported.length + missing.length === 0 ? [] : [[node, [...reported, ...missing]] as const];
       }),
     ),
@@ -90,5 +89,5 @@ function listDiskObjections(
   const unreplicated = new Set(listUnreplicatedDisks(guest, cluster).map(({ volume }) => volume));
   const copied = isLiveMigration(method, guest) && isReplicated(guest) ? disks.filter(({ volume }) => unreplicated.has(volume)) : disks;
   const bytes = copied.reduce((sum, disk) => sum + (disk.bytes ?? 0), 0);
-  return bytes <= limit * gib ? images : [...images, `its local disks are ${formatBytes(bytes)} together, and ${limit} GiB may be copied`];
+  return bytes <= limit * gib ? images : [...images, `its local disks total ${formatBytes(bytes)}, and the copy limit is ${limit} GiB`];
 }

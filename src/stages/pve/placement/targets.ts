@@ -267,7 +267,7 @@ function listMemoryObstacles(guest: GuestFacts, capacity: QueryResult<number>): 
   const missing = required.value - capacity.value;
   return missing > 0
     ? [
-        `${formatBytes(missing)} of memory are missing (${formatBytes(required.value)} wanted, room for ${formatBytes(Math.max(0, capacity.value))})`,
+        `needs ${formatBytes(missing)} more memory (${formatBytes(required.value)} required, ${formatBytes(Math.max(0, capacity.value))} available)`,
       ]
     : [];
 }

@@ -24,6 +24,6 @@ export function forecastKernelTrial(facts: HostFacts, set: PackageSet): KernelTr
     const { why, lacks } = bootOnce.value;
     return { ...noTrial(why), ...(lacks === undefined ? {} : { lacks }) };
   }
-  if (!installed.includes(running)) return noTrial(`kernel ${running}, which runs, is not installed any more`);
+  if (!installed.includes(running)) return noTrial(`the running kernel ${running} is no longer installed`);
   return { kind: 'trial', trial: { by: bootOnce.value.by, kernel: next, before: running } };
 }

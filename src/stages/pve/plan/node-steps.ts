@@ -30,7 +30,7 @@ export function planStepsThroughUpgrade(
   rebootReasons: readonly string[],
 ): readonly Step[] {
   const why =
-    rebootReasons[0] ?? `${listDisruptivePackages(set, isHaInUse(cluster)).join(', ') || 'packages'} would disturb what runs here`;
+    rebootReasons[0] ?? `${listDisruptivePackages(set, isHaInUse(cluster)).join(', ') || 'packages'} would disrupt running guests`;
   const steps: Step[] = drained
     ? [...planDrainSteps(name, cluster, config.drain === 'always' && rebootReasons.length === 0 ? 'drain: always' : why)]
     : [];
@@ -72,7 +72,7 @@ export function planStepsAfterUpgrade(
         id: buildNodeStepId(name, 'protect'),
         kind: 'protect',
         node: name,
-        why: `${pluralize(listNodeOsds(cluster, name).length, 'OSD')} here will be away while it boots`,
+        why: `${pluralize(listNodeOsds(cluster, name).length, 'OSD')} will be down during the reboot`,
       });
     const facts = getHostFacts(cluster, name);
     const trial = planKernelTrial(facts, pendingPackages, config);
@@ -81,7 +81,7 @@ export function planStepsAfterUpgrade(
         id: buildNodeStepId(name, 'try-kernel'),
         kind: 'try-kernel',
         node: name,
-        why: `${trial.kernel} boots once, and a power cycle brings back ${trial.before}`,
+        why: `${trial.kernel} is selected for one boot; a power cycle falls back to ${trial.before}`,
         trial,
       });
     const peers = name === cluster.ownNode ? chooseGuardPeers(name, cluster) : [];
@@ -105,7 +105,7 @@ export function planStepsAfterUpgrade(
     });
   }
   if (reboots && name === cluster.ownNode && chooseGuardPeers(name, cluster).length > 0)
-    steps.push({ id: buildNodeStepId(name, 'guard-off'), kind: 'guard-off', node: name, why: 'it is back' });
+    steps.push({ id: buildNodeStepId(name, 'guard-off'), kind: 'guard-off', node: name, why: 'the node is back' });
   steps.push({
     id: buildNodeStepId(name, 'rejoin'),
     kind: 'rejoin',
@@ -171,7 +171,7 @@ export function planStepsToRepeat(
   const isInMaintenance = ha.known && ha.value.kind === 'used' && ha.value.nodes[name]?.maintenanceRequested === true;
   const why =
     wasPutInMaintenance && !isInMaintenance
-      ? 'its maintenance was ended'
+      ? 'its HA maintenance mode was disabled'
       : findReasonToDrainAgain(name, cluster, config, isShutdownPending && (isInMaintenance || !isHaInUse(cluster)));
   const drainSteps = why === undefined ? [] : planDrainSteps(name, cluster, why);
   const hasNoout = ceph.known && ceph.value.kind === 'present' && ceph.value.nooutHosts.includes(name);
@@ -186,12 +186,12 @@ function findReasonToDrainAgain(name: string, cluster: ClusterState, config: Con
   const remaining = listGuestsToEvacuate(cluster, name, config).filter(
     (guest) => !isShutdownPending || !isShutdownMethod(chooseEvacuationMethod(guest, cluster, config)),
   );
-  if (remaining.length > 0) return 'guests run here again';
+  if (remaining.length > 0) return 'guests are running on it again';
   if (!isShutdownPending && listRemoteConsumersToStop(getNodeOrThrow(cluster, name), cluster, config).length > 0)
     return 'guests use its storage again';
   const { uptimeS, services } = getHostFacts(cluster, name);
   const starts = !uptimeS.known || !services.known || isAutostartingGuests(uptimeS.value, services.value);
-  return starts ? 'it was booted meanwhile and may start guests' : undefined;
+  return starts ? 'it has rebooted since and may start guests' : undefined;
 }
 
 function planDrainSteps(name: string, cluster: ClusterState, why: string): readonly Step[] {
@@ -202,7 +202,7 @@ function planDrainSteps(name: string, cluster: ClusterState, why: string): reado
       id: buildNodeStepId(name, 'maintenance-on'),
       kind: 'maintenance-on',
       node: name,
-      why: 'the HA manager moves its guests away and leaves the node alone',
+      why: 'the HA manager moves its guests off the node',
     },
     drain,
   ];

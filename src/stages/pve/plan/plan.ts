@@ -9,7 +9,7 @@ import { formatHoldSummary } from '../../../model/cluster/hold.ts';
 import type { NodeFacts } from '../../../model/cluster/node.ts';
 import { isEmptyPackageSet, type PackageSet } from '../../../model/packages/package-set.ts';
 import {
-  nodeUpToDateReason,
+  nothingPendingReason,
   type GuestEvacuation,
   type SkippedMachine,
   type Plan,
@@ -44,9 +44,8 @@ export function buildClusterPlan(cluster: ClusterState, config: Config, only: re
 /** Returns why a node is excluded from the run. Such a node is neither refreshed nor patched. */
 export function findNodeSkipReason(node: NodeFacts, config: Config, only: readonly string[]): SkipReason | undefined {
   if (config.excluded_nodes.includes(node.name))
-    return { why: 'excluded by excluded_nodes', lift: `take ${node.name} out of excluded_nodes` };
-  if (only.length > 0 && !only.includes(node.name))
-    return { why: 'not among the nodes asked for', lift: `ask for it: --node ${node.name}` };
+    return { why: 'excluded by excluded_nodes', lift: `remove ${node.name} from excluded_nodes` };
+  if (only.length > 0 && !only.includes(node.name)) return { why: 'not selected with --node', lift: `add --node ${node.name}` };
   if (!node.host.answered) return { why: `does not answer: ${node.host.why}`, lift: fixAndRecheck };
   const { hold } = node.host.facts;
   if (hold.known && hold.value !== 'none') {
@@ -71,10 +70,10 @@ export type NodePlanResult = { readonly kind: 'track'; readonly track: NodePlan 
 export function buildNodePlan(name: string, cluster: ClusterState, config: Config): NodePlanResult {
   const facts = getHostFacts(cluster, name);
   if (!facts.pending.known)
-    return { kind: 'left', reason: { why: `what would be installed is unknown: ${facts.pending.why}`, lift: fixAndRecheck } };
+    return { kind: 'left', reason: { why: `cannot read its pending updates: ${facts.pending.why}`, lift: fixAndRecheck } };
   const set = facts.pending.value;
   const rebootReasons = listPlannedRebootReasons(facts, set, config);
-  if (isEmptyPackageSet(set) && rebootReasons.length === 0) return { kind: 'left', reason: { why: nodeUpToDateReason } };
+  if (isEmptyPackageSet(set) && rebootReasons.length === 0) return { kind: 'left', reason: nothingPendingReason };
   const rebootBlocker = rebootReasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   const reboots = rebootReasons.length > 0 && rebootBlocker === undefined;
   if (isEmptyPackageSet(set) && !reboots)
@@ -105,7 +104,7 @@ export function buildNodePlan(name: string, cluster: ClusterState, config: Confi
         cluster,
         rebootBlocker === undefined
           ? undefined
-          : `a reboot will be due (${rebootReasons.join('; ')}) and is left, because ${rebootBlocker}`,
+          : `a reboot will be needed (${rebootReasons.join('; ')}) but will be skipped, because ${rebootBlocker}`,
         describeEarlyShutdown(planned, name, set, cluster, config),
       ),
     },

@@ -34,7 +34,7 @@ export function decideReboot(
   const blocker = reasons.length === 0 ? undefined : findRebootBlocker(name, cluster, config);
   return blocker === undefined
     ? { reasons }
-    : { reasons: [], left: `a reboot is due (${reasons.join('; ')}) and was left, because ${blocker}` };
+    : { reasons: [], left: `a reboot is due (${reasons.join('; ')}) but was skipped, because ${blocker}` };
 }
 
 /** Returns why the node will need a reboot after `set` is installed, even if its guests prevent one. */
@@ -54,6 +54,6 @@ export function findRebootBlocker(name: string, cluster: ClusterState, config: C
 /** With `reboot: always`, a node reboots after every upgrade and in a reboot-only run, even if nothing requires it. */
 function applyRebootAlways(reasons: readonly string[], set: PackageSet, config: Config): readonly string[] {
   if (reasons.length > 0 || config.reboot !== 'always') return reasons;
-  if (config.upgrade === 'none') return ['it was asked for'];
+  if (config.upgrade === 'none') return ['a reboot was requested'];
   return isEmptyPackageSet(set) ? [] : ['reboot: always'];
 }

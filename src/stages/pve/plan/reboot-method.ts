@@ -55,20 +55,20 @@ const firmwarePackagePattern = /^(?:.+-microcode|pve-firmware|firmware-.+)$/;
 export function findKexecBlocker(name: string, cluster: ClusterState, pendingPackages: PackageSet): string | undefined {
   const facts = getHostFacts(cluster, name);
   const { kernel, fastRestarts, changedSinceBoot } = facts;
-  if (fastRestarts === undefined) return 'nobody has asked whether it can';
+  if (fastRestarts === undefined) return 'kexec support was not checked';
   const { hasKexec, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers, quickBoots } = fastRestarts;
   if (!hasKexec.known) return hasKexec.why;
-  if (!hasKexec.value) return `it has no kexec-tools (on ${name}: apt install kexec-tools)`;
-  if (quickBoots === 'not yet') return 'the first reboot is a normal one, to see that it comes back healthy';
+  if (!hasKexec.value) return `kexec-tools is not installed (on ${name}: apt install kexec-tools)`;
+  if (quickBoots === 'not yet') return 'a node must first come back healthy from a normal reboot';
   if (quickBoots === 'lost')
-    return `it did not come back healthy from one (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
+    return `it did not come back healthy from its last quick boot (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
   for (const result of [kernel, changedSinceBoot, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers])
     if (result?.known === false) return result.why;
   if (isLockedDown.known && isLockedDown.value) return 'Secure Boot forbids it';
   if (isKexecOff.known && isKexecOff.value) return 'kexec is switched off (kernel.kexec_load_disabled)';
   if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be switched off';
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
-    return 'GRUB boots it from EFI partitions, each with a list of its own';
+    return 'it boots with GRUB from EFI partitions that each have their own menu';
   const changed =
     changedSinceBoot?.known === true ? changedSinceBoot.value.filter((packageName) => !isUpdateInEffect(packageName, facts)) : [];
   const firmwarePackage = [...pendingPackages.changes.map((change) => stripArchitecture(change.name)), ...changed].find((packageName) =>
@@ -76,9 +76,10 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   );
   if (firmwarePackage !== undefined) return `${firmwarePackage} only takes effect with a normal boot`;
   const [driver] = unreadyDrivers.known ? unreadyDrivers.value : [];
-  if (driver !== undefined) return `devices of ${driver} need the reset of a normal boot`;
+  if (driver !== undefined) return `devices that use the ${driver} driver need a hardware reset`;
   // A reboot that no package requires may be meant to activate new firmware.
-  if (predictRebootReasons(facts, pendingPackages).length === 0) return 'no package is the reason';
+  if (predictRebootReasons(facts, pendingPackages).length === 0)
+    return 'no package requires this reboot, so it may be meant for new firmware';
   return findPassthroughBlocker(name, cluster);
 }
 
@@ -87,7 +88,7 @@ function findPassthroughBlocker(name: string, { guests }: ClusterState): string 
   if (!guests.known) return guests.why;
   for (const guest of guests.value.filter(({ node }) => node === name)) {
     if (!guest.config.known) return guest.config.why;
-    if (guest.config.value.pinnedBy.some((key) => key.startsWith('hostpci'))) return `${formatGuestTitle(guest)} has a device of it`;
+    if (guest.config.value.pinnedBy.some((key) => key.startsWith('hostpci'))) return `${formatGuestTitle(guest)} uses PCI passthrough`;
   }
   return undefined;
 }

@@ -52,12 +52,17 @@ function listKernelRebootReasons({ kernel }: HostFacts): readonly string[] {
   return [`kernel ${expected} ${pinned ? 'is pinned' : 'is installed'}, ${running} is running`];
 }
 
+/** The list holds only a placeholder if the flag file names no package. */
+function describeRebootFlag(packages: readonly string[]): string {
+  return packages.includes('(unnamed)') ? '/run/reboot-required exists' : `required by ${packages.join(', ')}`;
+}
+
 /** @param omitted The names of packages that the caller reports itself. */
 function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[] = []): readonly string[] {
   const { rebootRequired, changedSinceBoot } = facts;
   const changed = changedSinceBoot?.known === true ? changedSinceBoot.value : [];
   return [
-    ...(rebootRequired.known && rebootRequired.value.length > 0 ? [`required by ${rebootRequired.value.join(', ')}`] : []),
+    ...(rebootRequired.known && rebootRequired.value.length > 0 ? [describeRebootFlag(rebootRequired.value)] : []),
     ...changed
       .filter((name) => !omitted.includes(name) && !isUpdateInEffect(name, facts))
       .map((name) => `${name} was installed after the last boot`),

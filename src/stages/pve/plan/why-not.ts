@@ -76,10 +76,10 @@ function explainWhyGuestStays(
   { snapshot: cluster, plan }: CheckedPlan,
   config: Config,
 ): readonly WhyNotReason[] {
-  if (!needsEvacuation(guest)) return [{ subject: title, why: `it does not run, so it stays on ${guest.node}`, lift: '' }];
+  if (!needsEvacuation(guest)) return [{ subject: title, why: `it is not running, so it stays on ${guest.node}`, lift: '' }];
   if (!hasTurn) {
     const left = plan.left.find(({ subject }) => subject === guest.node);
-    return [{ subject: title, why: `it stays, because nothing is done to ${guest.node}: ${left?.why ?? 'it is not planned'}`, lift: '' }];
+    return [{ subject: title, why: `it stays, because ${guest.node} is skipped: ${left?.why ?? 'it is not planned'}`, lift: '' }];
   }
   const method = chooseEvacuationMethod(guest, cluster, config);
   if (!needsTargetNode(method))
@@ -89,7 +89,9 @@ function explainWhyGuestStays(
     .filter((node) => node.name !== guest.node)
     .flatMap((node): readonly WhyNotReason[] => {
       const targetObstacles = findMigrationObstacles(guest, node.name, cluster, options);
-      return targetObstacles.length === 0 ? [] : [{ subject: title, why: `not to ${node.name}: ${targetObstacles.join('; ')}`, lift: '' }];
+      return targetObstacles.length === 0
+        ? []
+        : [{ subject: title, why: `cannot move to ${node.name}: ${targetObstacles.join('; ')}`, lift: '' }];
     });
 }
 

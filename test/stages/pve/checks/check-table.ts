@@ -1,4 +1,4 @@
-/** Asking one check, and stating what it says of a site: the shape all tests of checks share. */
+/** Runs a single check against a table of cluster states. All tests of checks use this format. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadConfig } from '../../../../src/config/load.ts';
@@ -17,7 +17,7 @@ export interface CheckInput {
   readonly scope?: CheckScope;
 }
 
-/** What one check says, in the order in which it says it. */
+/** Returns the findings of one check, in order. */
 export function runCheck(
   word: CheckName,
   { snapshot: seen, config: wanted = config(), scope = { when: 'start' } }: CheckInput,
@@ -25,7 +25,7 @@ export function runCheck(
   return runPreflightChecks(seen, wanted, scope).filter((finding) => finding.check === word);
 }
 
-/** One row: an obligation, the site, and what must be said of it: nothing, or one finding with this severity whose texts match. */
+/** A case has a title, the input, and the expected result: no finding, or one finding with this severity and matching texts. */
 export type CheckCase = readonly [
   obligation: string,
   asked: CheckInput,
@@ -50,7 +50,7 @@ export function testCheck(word: CheckName, rows: readonly CheckCase[]): void {
     });
 }
 
-/** @returns what the configuration has against the lines that a finding gives people to paste */
+/** Returns the validation errors for the configuration lines that a finding suggests. */
 function refusedAdvice({ what, next, fixes = [] }: Finding): readonly string[] {
   const inWords = `${what} ${next}`.match(/\b[a-z]+_?[a-z]*\.[\w.-]+: [\w-]+/g) ?? [];
   return [...inWords, ...fixes.flatMap(({ lines = [] }) => lines)].flatMap((line) => {
@@ -59,7 +59,7 @@ function refusedAdvice({ what, next, fixes = [] }: Finding): readonly string[] {
   });
 }
 
-/** The usual three nodes, of which one says something else. All of them have a kernel pending, so each will be emptied and rebooted. */
+/** Builds three nodes, one of which has different facts. All have a kernel update pending, so each will be drained and rebooted. */
 export function buildThreeNodes(name = 'pve2', facts: Partial<HostFacts> = {}, differs: Partial<NodeFacts> = {}): readonly NodeFacts[] {
   return ['pve1', 'pve2', 'pve3'].map((each) =>
     node(each, each === name ? { ...differs, facts: { pending: kernelPending, ...facts } } : { facts: { pending: kernelPending } }),
@@ -68,15 +68,15 @@ export function buildThreeNodes(name = 'pve2', facts: Partial<HostFacts> = {}, d
 
 export const kernelPending = knownValue(packageSet('proxmox-kernel-6.14.11-1-pve-signed'));
 
-/** The site with one node that says something else. */
+/** Builds a cluster in which one node has these facts. */
 export function clusterWithNodeFacts(facts: Partial<HostFacts>, name = 'pve2'): CheckInput {
   return { snapshot: snapshot({ nodes: buildThreeNodes(name, facts) }) };
 }
 
-/** The turn of one node, with these loans outstanding. */
+/** Builds the scope for one node's turn, with these temporary changes in place. */
 export function beforeNodeScope(nodeName: string, ...loans: readonly TemporaryChange[]): CheckScope {
   return { when: 'before-node', node: nodeName, run: 'r1', loans };
 }
 
-/** The lock as this run holds it. */
+/** This is the cluster lock while the run under test holds it. */
 export const ourLock = knownValue({ node: 'pve1', run: 'r1', bootId: 'b1', sinceMs: Date.UTC(2025, 8, 22, 9) });

@@ -17,7 +17,7 @@ before(() => {
 });
 after(() => rmSync(folder, { recursive: true }));
 
-/** The real program, with files of this folder. */
+/** Runs the real Perl script against files in this folder. */
 async function stateOf(vmid: number) {
   const query = guestStateQuery({ kind: 'qemu', vmid });
   const [perl, ...words] = query.command.argv.map((word) => word.replace(/\/(etc\/pve|run)\/qemu-server/g, folder));

@@ -64,8 +64,8 @@ const judged: readonly (readonly [
     'restart-elsewhere',
     {
       byNode: {
-        pve2: ['it does not have what hostpci0 is mapped as'],
-        pve3: ['it does not have what hostpci0 is mapped as'],
+        pve2: ['it has no device for the resource mapping of hostpci0'],
+        pve3: ['it has no device for the resource mapping of hostpci0'],
       },
     },
   ],
@@ -94,7 +94,7 @@ const spoken: readonly (readonly [obligation: string, answer: object, way: Evacu
     'a node that is not among the allowed ones is refused though nothing is named',
     { allowed_nodes: ['pve2'], not_allowed_nodes: { pve2: {}, pve3: {} } },
     'live-migration',
-    { byNode: { pve3: ['it is not among the nodes that are allowed'] } },
+    { byNode: { pve3: ['it is not an allowed target'] } },
   ],
   ['a release that lists no nodes says nothing against them', { local_disks: [], local_resources: [] }, 'live-migration', {}],
   ['an empty list stands for an empty object', { allowed_nodes: ['pve2', 'pve3'], not_allowed_nodes: [] }, 'live-migration', {}],
@@ -105,7 +105,7 @@ const spoken: readonly (readonly [obligation: string, answer: object, way: Evacu
       not_allowed_nodes: { pve3: { 'blocking-ha-resources': [{ sid: 'vm:103', cause: 'resource-affinity' }] } },
     },
     'live-migration',
-    { byNode: { pve3: ['the HA rules keep it from there because of vm:103'] } },
+    { byNode: { pve3: ['HA rules forbid this target because of vm:103'] } },
   ],
   [
     'a reason of a later release is told in its own words',
@@ -129,7 +129,7 @@ const spoken: readonly (readonly [obligation: string, answer: object, way: Evacu
     'disks that are larger than what may be copied are refused',
     { local_disks: [{ volid: 'local:a', size: 101 * gib, cdrom: 0 }] },
     'disk-migration',
-    { everywhere: ['its local disks are 101 GiB together, and 100 GiB may be copied'] },
+    { everywhere: ['its local disks total 101 GiB, and the copy limit is 100 GiB'] },
   ],
   [
     'cloud-init and TPM state come along unasked',

@@ -5,7 +5,7 @@ import { ShellError, type ShellCommand, type Shell } from '../../../../src/ports
 
 const guard = { run: '20261122-0400-3fa9', node: 'pve1', afterS: 60, haMaintenance: true, noout: false };
 
-/** A node whose sudo knows only the guard of 0.2.0. */
+/** This fake node's sudo rules allow only the guard script of 0.2.0. */
 function oldSudo(): { readonly shell: Shell; readonly started: ShellCommand[] } {
   const started: ShellCommand[] = [];
   const run: Shell['run'] = ({ name }, command) => {

@@ -25,7 +25,7 @@ interface Told {
   readonly errors?: string;
 }
 
-/** As `zpool status` prints a pool: lines that go on begin with a tab. */
+/** Formats a pool as `zpool status` does, with a tab before continuation lines. */
 const pool = ({ name = 'rpool', state = 'ONLINE', status, action, scan, rows, errors = 'No known data errors' }: Told) =>
   [
     `  pool: ${name}`,

@@ -21,7 +21,7 @@ const state: ClusterState = snapshot({
   ]),
 });
 
-/** @param ages of the backups of VM 101 in hours, by storage. A storage that is not named fails. */
+/** @param ages The age in hours of VM 101's backups on each storage. Listing any other storage fails. */
 async function list(newest: string, ages: Readonly<Record<string, readonly number[]>>, now = state, previous?: ClusterState) {
   const asked: string[] = [];
   const run: Shell['run'] = (host, { argv }) => {

@@ -15,7 +15,7 @@ import { config, guest, node, snapshot, storage } from '../../../builders.ts';
 
 const noReserve = config({ limits: { memory_reserve_percent: 0 } });
 
-/** Nodes with so much memory, all of it available to guests. */
+/** Builds nodes with the given memory, all of which is available to guests. */
 function site(memoryGib: Readonly<Record<string, number>>, guests: readonly GuestFacts[]): ClusterState {
   const nodes = Object.entries(memoryGib).map(([name, size]) =>
     node(name, { facts: { memory: knownValue({ totalBytes: size * gib, availableBytes: size * gib }) } }),
@@ -114,7 +114,7 @@ test('a refusal names every node and every reason', () => {
     guests: [vm(101, 'pve1', 8)],
   });
   assert.deepEqual(chooseMigrationTarget(vm(101, 'pve1', 8), where, noReserve), {
-    refused: ['pve2: 2 GiB of memory are missing (8 GiB wanted, room for 6 GiB)', 'pve3: it is offline'],
+    refused: ['pve2: needs 2 GiB more memory (8 GiB required, 6 GiB available)', 'pve3: it is offline'],
   });
 });
 
@@ -141,7 +141,7 @@ test('places are listed with the possible ones first', () => {
 });
 
 test('guests that fit only in one way are placed in that way', () => {
-  // Sorted by size and dealt out by room alone, 6 and 6 would part and leave 4+4 no place.
+  // A greedy placement would separate 6 and 6 and leave no node for 4 and 4.
   const guests = [6, 6, 4, 4, 4].map((size, index) => vm(101 + index, 'pve1', size));
   const where = site({ pve1: 64, pve2: 12, pve3: 12 }, guests);
   assert.deepEqual(placeGuests(guests, where, noReserve).lackingMemory, []);
@@ -178,7 +178,7 @@ test('a guest that may go nowhere is homeless and takes no room from the others'
   assert.deepEqual(lackingMemory, []);
 });
 
-/** A small seeded generator (mulberry32), so that a failing case can be repeated by its seed. */
+/** This small seeded generator (mulberry32) lets a failing case be repeated from its seed. */
 function dice(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
@@ -252,13 +252,13 @@ test('where trying all ways finds a place for every guest, so do we (300 seeds)'
   }
 });
 
-/** Every assignment there is, one by one. */
+/** Tries every possible assignment. */
 function canPlaceAll(guests: readonly GuestFacts[], where: ClusterState): boolean {
   const room = new Map(where.nodes.map(({ name }) => [name, getMemoryCapacity(name, where, noReserve)]));
   const left = new Map([...room].map(([name, reading]) => [name, reading.known ? reading.value : -1]));
   const ways = guests.map((each) =>
     listMigrationTargets({ ...each, memoryBytes: knownValue(0) }, where, noReserve).filter((place) =>
-      place.obstacles.every((text) => /memory are missing/.test(text)),
+      place.obstacles.every((text) => /^needs .* more memory/.test(text)),
     ),
   );
   const next = (index: number): boolean => {

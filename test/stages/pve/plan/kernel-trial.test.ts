@@ -1,4 +1,4 @@
-/** Which kernel is tried, and what is planned for it. */
+/** Tests which kernel gets a trial and which steps are planned for it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HostFacts } from '../../../../src/model/cluster/node.ts';
@@ -27,7 +27,7 @@ const outlooks: readonly [obligation: string, facts: Partial<HostFacts>, set: ty
     'without the kernel that runs there is no way back',
     { ...due, kernel: kernel('6.14.8-2-pve', '6.17.2-1-pve', false, ['6.17.2-1-pve']) },
     emptySet,
-    /6\.14\.8-2-pve, which runs, is not installed any more/,
+    /running kernel 6\.14\.8-2-pve is no longer installed/,
   ],
 ];
 for (const [obligation, facts, set, says] of outlooks)
@@ -57,5 +57,5 @@ test('the plan shows the trial of a kernel that is not installed yet', () => {
   const planned = buildNodePlan('pve2', site({ bootOnce: once, pending: knownValue(coming) }), config({ new_kernel: 'try' }));
   const steps = planned.kind === 'track' ? planned.track.steps : [];
   const trial = steps.find((step) => step.kind === 'try-kernel');
-  assert.equal(trial?.why, '6.17.4-1-pve boots once, and a power cycle brings back 6.14.8-2-pve');
+  assert.equal(trial?.why, '6.17.4-1-pve is selected for one boot; a power cycle falls back to 6.14.8-2-pve');
 });

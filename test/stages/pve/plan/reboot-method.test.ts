@@ -1,4 +1,4 @@
-/** When a soft reboot is enough, and what makes a node boot instead. */
+/** Tests when a soft reboot or a quick boot is chosen, and when a normal reboot is required. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HostFacts, FastRestartFacts } from '../../../../src/model/cluster/node.ts';
@@ -115,7 +115,12 @@ const quickCases: readonly (readonly [obligation: string, now: ClusterState, com
     kernel,
     /apt install kexec-tools/,
   ],
-  ['a node earns it first', seen({ fastRestarts: { ...safe, quickBoots: 'not yet' } }), kernel, /^the first reboot is a normal one/],
+  [
+    'a node earns it first',
+    seen({ fastRestarts: { ...safe, quickBoots: 'not yet' } }),
+    kernel,
+    /^a node must first come back healthy from a normal reboot/,
+  ],
   ['a node can lose it', seen({ fastRestarts: { ...safe, quickBoots: 'lost' } }), kernel, /rm \/var\/lib\/proxroll\/quick-boots\/pve1/],
   ['Secure Boot locks the kernel down', seen({ fastRestarts: { ...safe, isLockedDown: knownValue(true) } }), kernel, /^Secure Boot/],
   ['kexec may be off', seen({ fastRestarts: { ...safe, isKexecOff: knownValue(true) } }), kernel, /^kexec is switched off/],
@@ -129,7 +134,7 @@ const quickCases: readonly (readonly [obligation: string, now: ClusterState, com
     'some drivers need the reset',
     seen({ fastRestarts: { ...safe, unreadyDrivers: knownValue(['nvidia']) } }),
     kernel,
-    /^devices of nvidia/,
+    /^devices that use the nvidia driver/,
   ],
   ['microcode that is installed with it needs a boot', seen({}), installs('intel-microcode'), /^intel-microcode only/],
   [
@@ -138,8 +143,13 @@ const quickCases: readonly (readonly [obligation: string, now: ClusterState, com
     kernel,
     /^pve-firmware only/,
   ],
-  ['a device that a guest has needs the reset', seen({}, ['hostpci0']), kernel, /^vm 101 \(tv\) has a device/],
-  ['a reboot that a person wants may be for new firmware', seen({}), emptyPackageSet, /^no package is the reason$/],
+  ['a device that a guest has needs the reset', seen({}, ['hostpci0']), kernel, /^vm 101 \(tv\) uses PCI passthrough/],
+  [
+    'a reboot that a person wants may be for new firmware',
+    seen({}),
+    emptyPackageSet,
+    /^no package requires this reboot, so it may be meant for new firmware$/,
+  ],
   ['a stick that a guest has does not', seen({}, ['usb0']), kernel, undefined],
   ['what is unknown speaks against it', seen({ fastRestarts: { ...safe, isLockedDown: unknownValue('cat hung') } }), kernel, /^cat hung$/],
 ];

@@ -1,4 +1,4 @@
-/** Which reasons to reboot needrestart can take away, and which it cannot. */
+/** Tests which reboot reasons needrestart can rule out. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NeedrestartFacts } from '../../../../src/model/cluster/node.ts';

@@ -51,11 +51,11 @@ test('a guest whose policy keeps it must be told so', () => {
 test('a node that is left out must be told why, and a node with nothing to do needs no lift', () => {
   const some = snapshot({ nodes: [node('pve1', { facts: { pending: knownValue(packageSet('libc6')) } }), node('pve2'), node('pve3')] });
   assert.deepEqual(asked('pve1', some, { excluded_nodes: ['pve1'] }), [
-    { subject: 'pve1', why: 'excluded by excluded_nodes', lift: 'take pve1 out of excluded_nodes' },
+    { subject: 'pve1', why: 'excluded by excluded_nodes', lift: 'remove pve1 from excluded_nodes' },
   ]);
   assert.deepEqual(asked('pve2', some), [{ subject: 'pve2', why: 'nothing pending, no reboot due', lift: '' }]);
   assert.deepEqual(asked('102', some), [
-    { subject: 'vm 102', why: 'it stays, because nothing is done to pve2: nothing pending, no reboot due', lift: '' },
+    { subject: 'vm 102', why: 'it stays, because pve2 is skipped: nothing pending, no reboot due', lift: '' },
   ]);
 });
 

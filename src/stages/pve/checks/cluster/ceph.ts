@@ -94,17 +94,17 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
   const isInError = ceph.health === 'HEALTH_ERR' && !hasOnlyErrorsClearedByPatching(ceph);
   if (isInError)
     addBlocker(
-      'Ceph is in error',
+      'Ceph reports an error',
       `${ceph.health}: ${formatList(ceph.checks)}`,
-      'ceph health detail; no host may leave before that is repaired',
+      'see ceph health detail, and fix the error before any node reboots',
     );
   else if (!['HEALTH_OK', 'HEALTH_WARN', 'HEALTH_ERR'].includes(ceph.health))
-    findings.push(unknownFinding('cluster', 'the health of Ceph is unknown', `it says ${ceph.health}, which this proxroll does not know`));
+    findings.push(unknownFinding('cluster', 'the health of Ceph is unknown', `unrecognised health status: ${ceph.health}`));
   if (ceph.osdsUp < ceph.osds)
     addBlocker(
       `${pluralize(ceph.osds - ceph.osdsUp, 'OSD')} of Ceph ${ceph.osds - ceph.osdsUp === 1 ? 'is' : 'are'} down`,
       `${ceph.osdsUp} of ${ceph.osds} are up`,
-      'ceph osd tree down; bring them back and wait until Ceph is clean',
+      'find them with ceph osd tree down, start them, and wait until Ceph is clean',
     );
   if (ceph.unsettledPgs > 0)
     addBlocker(
@@ -118,11 +118,11 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
   );
   if (codes.length > 0 && !isInError)
     addBlocker(
-      'Ceph warns of something that may matter',
+      'Ceph has a health warning that may make a reboot unsafe',
       `${ceph.health}: ${formatList(codes)}`,
       codes.includes('OSDMAP_FLAGS')
-        ? `ceph health detail; remove flags that were left behind, such as: ceph osd unset ${listBlockingFlags(ceph)[0] ?? 'noout'}`
-        : 'ceph health detail; repair it, or say that it is harmless: harmless_ceph_checks in the config, or ceph health mute CODE',
+        ? `see ceph health detail, and unset leftover flags, for example: ceph osd unset ${listBlockingFlags(ceph)[0] ?? 'noout'}`
+        : 'see ceph health detail and fix it; if it is harmless, add the code to harmless_ceph_checks or run ceph health mute CODE',
     );
   findings.push(
     ...[checkUnmatchedCrushHosts(ceph, context), checkDaemonRedundancy(ceph, context), checkOutdatedDaemons(ceph, context)].flat(),
@@ -132,8 +132,8 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
       severity: 'warning',
       subject: 'cluster',
       what: `${formatList(ceph.flags ?? [])} is set for all of Ceph`,
-      seen: 'proxroll did not set it, so it stays',
-      next: `if it was left behind: ${(ceph.flags ?? []).map((flag) => `ceph osd unset ${flag}`).join('; ')}`,
+      seen: 'proxroll did not set it and will not unset it',
+      next: `if it is no longer needed: ${(ceph.flags ?? []).map((flag) => `ceph osd unset ${flag}`).join('; ')}`,
     });
   const unexpectedNoout = ceph.nooutHosts.filter((host) => !context.ownedByRun.noout.includes(host));
   if (unexpectedNoout.length > 0)
@@ -141,8 +141,8 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
       severity: 'warning',
       subject: 'cluster',
       what: `noout is set for ${formatList(unexpectedNoout)}`,
-      seen: 'proxroll did not set it, so it stays',
-      next: `if it was left behind: ${unexpectedNoout.map((host) => `ceph osd unset-group noout ${host}`).join('; ')}`,
+      seen: 'proxroll did not set it and will not unset it',
+      next: `if it is no longer needed: ${unexpectedNoout.map((host) => `ceph osd unset-group noout ${host}`).join('; ')}`,
     });
   return findings;
 }
@@ -177,8 +177,8 @@ function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: CheckCon
       ? unmatchedHosts.filter((host) => host.startsWith(name) && /^[^A-Za-z0-9]/.test(host.slice(name.length)))
       : unmatchedHosts;
     if (candidates.length === 0) return [];
-    const seen = `the CRUSH tree has OSDs below ${formatList(candidates)}, which is no node of this cluster${hasOwnOsds ? '' : `, and none below ${name}`}`;
-    return unknownFinding(name, `it is unknown which OSDs live on ${name}`, seen, context.willEvacuate(name) ? 'unknown' : 'warning');
+    const seen = `the CRUSH tree has OSDs under ${formatList(candidates)}, which is not a node of this cluster${hasOwnOsds ? '' : `, and none under ${name}`}`;
+    return unknownFinding(name, `cannot tell which OSDs are on ${name}`, seen, context.willEvacuate(name) ? 'unknown' : 'warning');
   });
 }
 
@@ -197,7 +197,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
       ...(monitors?.inQuorum.includes(name) === true && monitors.inQuorum.length - 1 < needed
         ? [
             toFinding(
-              `Ceph would lose the quorum of its monitors without ${name}`,
+              `Ceph would lose monitor quorum without ${name}`,
               `${monitors.inQuorum.length} of ${monitors.configured} are in quorum, and ${needed} are needed`,
               'bring the others back (ceph mon stat), or add a monitor on another node',
             ),
@@ -228,8 +228,8 @@ function checkOutdatedDaemons(ceph: PresentCeph, context: CheckContext): CheckRe
   const notRestarted = hosts.filter((host) => !behind.includes(host) && host.restart === 'wanted');
   if (behind.length + notRestarted.length === 0 && hosts.some(({ restart }) => restart === 'comes')) return [];
   const seen = [
-    ...behind.map(({ node, version }) => `${node} stays at ${version}, and others have ${newest}`),
-    ...notRestarted.map(({ node }) => `${node} is not rebooted, so its daemons keep the version they run`),
+    ...behind.map(({ node, version }) => `${node} stays at ${version} while other nodes have ${newest}`),
+    ...notRestarted.map(({ node }) => `${node} will not reboot, so its daemons keep running the old version`),
   ];
   const next = [
     ...(behind.length === 0 ? [] : [`patch ${formatList(behind.map(({ node }) => node))} as well, from the same repositories`]),
@@ -238,9 +238,9 @@ function checkOutdatedDaemons(ceph: PresentCeph, context: CheckContext): CheckRe
   return {
     severity: 'info',
     subject: 'cluster',
-    what: 'Ceph warns of daemons that run an older version, and this run does not end that',
-    seen: seen.join('; ') || 'no node of this run has a newer version for them',
-    next: next.join('; ') || 'ceph health detail names them; ceph versions counts them',
+    what: 'Ceph reports outdated daemons, and this run will not update them all',
+    seen: seen.join('; ') || 'no node in this run has a newer Ceph version pending',
+    next: next.join('; ') || 'list them with ceph health detail or ceph versions',
   };
 }
 

@@ -58,7 +58,7 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
         `guests.by_vmid.${vmid}`,
         formatConfigKeyWithLocation(config, ['guests', 'by_vmid', vmid]),
         `guest ${vmid}`,
-        'no VM and no container has this vmid',
+        'no VM or container has this VMID',
       ),
       // The guest was deleted during the run.
       ...(scope.when === 'before-node' ? { severity: 'warning' as const } : {}),
@@ -86,8 +86,8 @@ function checkMemoryReserve(cluster: ClusterState, config: Config): CheckResult 
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `${formatConfigKeyWithLocation(config, ['limits', 'memory_reserve_percent'])} is impossible: with it no node could take a single guest`,
-    seen: `${reserve} % of the largest node leave ${formatBytes(maxCapacityBytes)}, and the smallest guest takes ${formatBytes(smallest)}`,
+    what: `${formatConfigKeyWithLocation(config, ['limits', 'memory_reserve_percent'])} is too high: no node could accept even one guest`,
+    seen: `a reserve of ${reserve} % leaves ${formatBytes(maxCapacityBytes)} on the largest node, and the smallest guest needs ${formatBytes(smallest)}`,
     next: 'lower limits.memory_reserve_percent in the config',
   };
 }

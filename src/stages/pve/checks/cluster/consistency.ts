@@ -17,7 +17,9 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
   );
   const unparsable = versions
     .filter(({ version }) => getMajorVersion(version) === undefined)
-    .map(({ node, version }) => unknownFinding(node, `the version of Proxmox VE on ${node} is unknown`, `it says ${version}`));
+    .map(({ node, version }) =>
+      unknownFinding(node, `the version of Proxmox VE on ${node} is unknown`, `unrecognised version: ${version}`),
+    );
   const unsupported = versions
     .filter(({ version }) => (getMajorVersion(version) ?? minSupportedMajor) < minSupportedMajor)
     .map(describeUnsupportedVersion);
@@ -41,7 +43,7 @@ export const checkPveVersions: PreflightCheck = ({ hosts, allHosts, scope }) => 
       ...unreadable,
       ...unparsable,
       ...unsupported,
-      { severity: 'info', subject: 'cluster', what: 'the nodes are patched differently', seen: versionList, next: '' },
+      { severity: 'info', subject: 'cluster', what: 'the nodes run different versions of Proxmox VE', seen: versionList, next: '' },
     ];
   return [...unreadable, ...unparsable, ...unsupported];
 };
@@ -60,7 +62,7 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
 export const checkClocks: PreflightCheck = (context) => {
   const { hosts, allHosts } = context;
   const unreadable = hosts.flatMap(({ node, facts }) =>
-    facts.clockOffsetMs.known ? [] : [unknownFinding(node, `the clock of ${node} could not be compared`, facts.clockOffsetMs.why)],
+    facts.clockOffsetMs.known ? [] : [unknownFinding(node, `cannot read the clock of ${node}`, facts.clockOffsetMs.why)],
   );
   const unsynchronised = allHosts.filter(({ facts }) => !facts.clockSynchronised.known || !facts.clockSynchronised.value);
   return [
@@ -71,8 +73,8 @@ export const checkClocks: PreflightCheck = (context) => {
       : {
           severity: 'warning' as const,
           subject: 'cluster',
-          what: `the time of ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
-          seen: 'timedatectl does not say NTPSynchronized=yes',
+          what: `the time on ${formatList(unsynchronised.map(({ node }) => node))} may not be synchronised`,
+          seen: 'timedatectl does not report NTPSynchronized=yes',
           next: 'on each of them: systemctl status chrony; chronyc tracking',
         },
   ].flat();
@@ -90,7 +92,7 @@ function checkClockOffset({ allHosts, config, cluster }: CheckContext): CheckRes
     subject: 'cluster',
     what: `the clocks of ${slowest.node} and ${fastest.node} are about ${formatDuration(roundToSeconds(fastest.ms - slowest.ms))} apart`,
     seen: `${offsets.map(({ node, ms }) => `${node} ${ms >= 0 ? '+' : ''}${ms} ms`).join(', ')}; the limit is ${config.limits.clock_offset_ms} ms`,
-    next: `on ${slowest.node} and ${fastest.node}: chronyc tracking; chronyc makestep sets a clock that is off`,
+    next: `on ${slowest.node} and ${fastest.node}: check the time with chronyc tracking, and correct it with chronyc makestep`,
   };
 }
 
@@ -112,7 +114,7 @@ export const checkCorosyncConfig: PreflightCheck = ({ cluster, allHosts }) => {
   const version = localNodeConfig?.known === true ? localNodeConfig.value.cluster?.version : undefined;
   return allHosts.flatMap(({ node, facts: { corosyncConfig: config } }) => {
     if (config === undefined) return [];
-    if (!config.known) return unknownFinding(node, `it is unknown which configuration corosync on ${node} starts from`, config.why);
+    if (!config.known) return unknownFinding(node, `cannot read the corosync configuration of ${node}`, config.why);
     return compareCorosyncConfigs(node, config.value, cluster.ownNode, version);
   });
 };
@@ -133,8 +135,8 @@ function compareCorosyncConfigs(node: string, config: CorosyncConfigFacts, ownNo
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} would not find the cluster after its next boot`,
+    what: `${node} would not rejoin the cluster after its next boot`,
     seen: `${localConfigPath} there ${localFile === undefined ? 'is missing' : `has config_version ${localFile.version}`}, and ${clusterConfigPath} has ${expectedVersion}`,
-    next: `${diffCommand}; when ${clusterConfigPath} is the right one: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
+    next: `${diffCommand}; if ${clusterConfigPath} is correct: cp ${clusterConfigPath} ${localConfigPath}, then corosync-cfgtool -R`,
   };
 }

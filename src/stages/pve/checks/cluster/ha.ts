@@ -35,7 +35,7 @@ function checkHaMaster(ha: ActiveHa): CheckResult {
       next,
     };
   if (ha.masterAgeS === undefined)
-    return unknownFinding('cluster', `it is unknown when the HA master ${ha.master} last reported`, 'its status has no time');
+    return unknownFinding('cluster', `cannot tell when the HA master ${ha.master} last reported`, 'its status has no timestamp');
   if (ha.masterAgeS <= staleAfterS) return [];
   return {
     severity: 'blocker',
@@ -61,18 +61,22 @@ function checkHaNode(
   ];
   if (node.maintenanceRequested || node.state === 'maintenance' || node.lrmMode === 'maintenance') {
     if (context.ownedByRun.maintenance.includes(name)) return [];
-    const next = `when its work is done: ha-manager crm-command node-maintenance disable ${name}`;
-    return toBlocker(`${name} is in HA maintenance, and not by this run`, `the manager says ${node.state}, its LRM ${node.lrmMode}`, next);
+    const next = `when the maintenance is finished: ha-manager crm-command node-maintenance disable ${name}`;
+    return toBlocker(
+      `${name} is in HA maintenance mode, which this run did not enable`,
+      `HA state: ${node.state}, LRM mode: ${node.lrmMode}`,
+      next,
+    );
   }
   if (!hasActiveServices) return [];
   if (node.state !== 'online')
     return toBlocker(
-      `the HA manager calls ${name} ${node.state}`,
-      `its LRM is ${node.lrmState}, last heard ${formatDuration(node.lrmAgeS * 1000)} ago`,
-      `wait until ha-manager status calls ${name} online`,
+      `the HA manager reports ${name} in state ${node.state}`,
+      `its LRM is ${node.lrmState}, last seen ${formatDuration(node.lrmAgeS * 1000)} ago`,
+      `wait until ha-manager status shows ${name} as online`,
     );
   if (node.lrmMode === 'disarm')
-    return toBlocker('HA is disarmed', `the LRM of ${name} is in mode disarm`, 'when that is over: ha-manager crm-command arm-ha');
+    return toBlocker('HA is disarmed', `the LRM of ${name} is in mode disarm`, 'to arm it again: ha-manager crm-command arm-ha');
   if (node.lrmMode !== 'active')
     return toBlocker(
       `the LRM of ${name} is not active`,
@@ -81,7 +85,7 @@ function checkHaNode(
     );
   if (node.lrmState === 'lost_agent_lock')
     return toBlocker(
-      `the LRM of ${name} has lost its lock, the node may be fenced`,
+      `the LRM of ${name} has lost its lock, so the node may be fenced`,
       `its state is ${node.lrmState}`,
       `on ${name}: journalctl -u pve-ha-lrm -u pve-cluster -u corosync`,
     );
@@ -113,7 +117,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckCon
   // The HA manager records the maintenance node even for a service that will not fail back.
   const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
   if (service.requested === 'ignored') return [];
-  const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, its target ${target}`}; requested is ${service.requested}`;
+  const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;
   const toBlocker = (what: string, next: string): readonly FindingDraft[] => [{ severity: 'blocker', subject: sid, what, seen, next }];
   if (state === 'error')
     return toBlocker(
@@ -121,15 +125,15 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckCon
       `find out why in the task list, then: ${formatClearHaErrorHint(sid)}`,
     );
   if (state === 'fence' || state === 'recovery')
-    return toBlocker(`${sid} has lost its node`, 'wait until the HA manager has recovered it; ha-manager status shows how far it is');
+    return toBlocker(`the node of ${sid} has failed`, 'wait until the HA manager has recovered it; ha-manager status shows the progress');
   if (transitionalStates.includes(state) || target !== undefined)
     return toBlocker(`${sid} is being moved, started or stopped`, 'wait until ha-manager status shows it as started or stopped');
   if (!stableStates.includes(state))
     return {
       severity: 'unknown',
       subject: sid,
-      what: `what the HA manager does with ${sid} is unknown`,
-      seen: `it says ${state}, which this proxroll does not know`,
+      what: `${sid} is in an unrecognised HA state`,
+      seen: `the HA manager reports ${state}`,
       next: 'ha-manager status; wait until it is started or stopped',
     };
   // A service stays on another node while its original node is in maintenance, and moves back right afterwards.

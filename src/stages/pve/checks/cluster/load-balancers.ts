@@ -15,38 +15,38 @@ function checkHaRebalancing({ cluster: { crs, ha }, config, scope }: CheckContex
   if (!config.deactivate_rebalance)
     return toFinding(
       'blocker',
-      'the HA manager rebalances by itself and would move guests at the same time',
-      `let it be switched off for the time of the run with deactivate_rebalance: true, or do it yourself: ${disableCommand}; afterwards: pvesh set /cluster/options --crs ${crs}`,
+      'automatic HA rebalancing is on and would move guests during the run',
+      `set deactivate_rebalance: true to disable it during the run, or disable it yourself: ${disableCommand}; afterwards: pvesh set /cluster/options --crs ${crs}`,
     );
   if (scope.when === 'before-node')
     return toFinding(
       'blocker',
-      'the HA manager rebalances by itself again, although this run had switched that off',
-      `find out who did it, then: ${disableCommand}`,
+      'automatic HA rebalancing is on again, although this run disabled it',
+      `find out who enabled it, then: ${disableCommand}`,
     );
-  return toFinding('info', 'rebalancing by the HA manager will be switched off for the time of the run', '');
+  return toFinding('info', 'automatic HA rebalancing will be disabled during the run', '');
 }
 
 const checkProxlbService: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { proxlb } }) => {
-    if (!proxlb.known) return unknownFinding(node, `it is unknown whether ProxLB runs on ${node}`, proxlb.why);
+    if (!proxlb.known) return unknownFinding(node, `cannot tell whether ProxLB is running on ${node}`, proxlb.why);
     if (!proxlb.value) return [];
     const seen = 'proxlb.service is active';
     if (!config.deactivate_proxlb)
       return {
         severity: 'blocker',
         subject: node,
-        what: `ProxLB runs on ${node} and would move guests at the same time`,
+        what: `ProxLB is running on ${node} and would move guests during the run`,
         seen,
-        next: 'let it be stopped for the time of the run with deactivate_proxlb: true, or stop it yourself',
+        next: 'set deactivate_proxlb: true to stop it during the run, or stop it yourself',
       };
     if (scope.when === 'before-node')
       return {
         severity: 'blocker',
         subject: node,
-        what: `ProxLB runs on ${node} again, although this run stopped it`,
+        what: `ProxLB is running on ${node} again, although this run stopped it`,
         seen,
         next: `find out who started it, then on ${node}: systemctl stop proxlb.service`,
       };
-    return { severity: 'info', subject: node, what: `ProxLB on ${node} will be stopped for the time of the run`, seen, next: '' };
+    return { severity: 'info', subject: node, what: `ProxLB on ${node} will be stopped during the run`, seen, next: '' };
   });

@@ -19,7 +19,7 @@ export const checkQuorum: PreflightCheck = (context) => {
   const { membership } = context.cluster;
   if (membership.kind === 'lone') return [];
   if (membership.unheard !== undefined) return describeIsolatedNode(membership.unheard, context);
-  if (!membership.quorum.known) return unknownFinding('cluster', 'it is unknown whether the cluster has quorum', membership.quorum.why);
+  if (!membership.quorum.known) return unknownFinding('cluster', 'cannot tell whether the cluster has quorum', membership.quorum.why);
   const quorum = membership.quorum.value;
   if (!quorum.quorate)
     return {
@@ -40,11 +40,11 @@ function describeIsolatedNode(seen: string, { cluster: { ownNode }, allHosts }: 
   const files = allHosts.find(({ node }) => node === ownNode)?.facts.corosyncConfig;
   // A node that was manually removed from its cluster keeps only its local copy of corosync.conf.
   const hasOnlyLocalCopy = files?.known === true && files.value.cluster === undefined;
-  const removalHint = hasOnlyLocalCopy ? '; when it was taken out of it for good: rm /etc/corosync/corosync.conf' : '';
+  const removalHint = hasOnlyLocalCopy ? '; if it was permanently removed from the cluster: rm /etc/corosync/corosync.conf' : '';
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `${ownNode} belongs to a cluster, but has not joined it`,
+    what: `${ownNode} is configured as a cluster member, but has not joined the cluster`,
     seen,
     next: `on ${ownNode}: journalctl -b -u corosync -u pve-cluster; bring it back into the cluster first${removalHint}`,
   };
@@ -54,7 +54,7 @@ function describeUnreliableQdevice(seen: string): FindingDraft {
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: 'the vote of the quorum device cannot be relied on',
+    what: 'the quorum device is not voting reliably',
     seen,
     next: 'get corosync-qdevice to connect and vote on every node (pvecm status shows A,V for each), or remove the device with: pvecm qdevice remove',
   };
@@ -79,14 +79,14 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
     return {
       severity: getEvacuationSeverity(node, context),
       subject: node,
-      what: `the cluster would lose quorum while ${node} is away: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with it`,
+      what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with it`,
       seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
-      next: `let it move (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside of the cluster`,
+      next: `let it move (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
     };
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
-  const what = `the cluster would lose quorum while ${node} is away`;
+  const what = `the cluster would lose quorum while ${node} is down`;
   const severity = getEvacuationSeverity(node, context);
-  if (!verdict.pair) return { severity, subject: node, what, seen, next: `bring all nodes and votes back before ${node} goes away` };
+  if (!verdict.pair) return { severity, subject: node, what, seen, next: `bring all nodes and votes back before ${node} reboots` };
   const consequence = 'meanwhile /etc/pve is read-only and no guest can be started or changed';
   if (!cluster.ha.known) return unknownFinding(node, `${what}, and it is unknown whether HA is in use`, cluster.ha.why);
   if (cluster.ha.value.kind === 'used')
@@ -95,7 +95,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
       subject: node,
       what: `${what}, and the HA manager would fence the other node`,
       seen: `${seen}; HA is in use`,
-      next: 'add a quorum device (pvecm qdevice setup); or take the HA resources out for the time and set accept_quorum_loss',
+      next: 'add a quorum device (pvecm qdevice setup); or temporarily remove the HA resources and set accept_quorum_loss',
     };
   if (config.accept_quorum_loss)
     return {
@@ -103,7 +103,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
       subject: node,
       what: `${what}, as accept_quorum_loss allows`,
       seen: `${seen}; ${consequence}`,
-      next: 'nothing; a quorum device would avoid it',
+      next: 'no action needed; a quorum device would avoid this',
     };
   const configLine = 'accept_quorum_loss: true';
   const fixes = [

@@ -14,7 +14,7 @@ function describeUnreachableNode(node: NodeFacts, isRequired: boolean, user: str
   const { code, why } = node.host;
   const { what, next, refused } = explainSshFailure(code, node, user);
   if (!isRequired)
-    return { severity: 'warning', subject: node.name, what: `${what}; it is not patched and takes no guests`, seen: why, next };
+    return { severity: 'warning', subject: node.name, what: `${what}; it will not be patched or receive guests`, seen: why, next };
   return { severity: refused ? 'blocker' : 'unknown', subject: node.name, what, seen: why, next };
 }
 
@@ -28,25 +28,25 @@ function explainSshFailure(
     case 'unreachable':
       return {
         what: `${name} cannot be reached over ssh`,
-        next: `see that sshd runs on ${name} and nothing blocks port 22 of ${target}`,
+        next: `check that sshd is running on ${name} and that port 22 of ${target} is not blocked`,
         refused: false,
       };
     case 'host-key':
       return {
-        what: `${name} shows a host key that the cluster does not know`,
-        next: `make sure that it is ${name} that answers at ${target}; if so, run on ${name}: pvecm updatecerts`,
+        what: `${name} presents an SSH host key that the cluster does not know`,
+        next: `make sure that ${target} really is ${name}; if so, run on ${name}: pvecm updatecerts`,
         refused: true,
       };
     case 'login':
       return {
         what: `${name} refuses the ssh login of ${user}`,
-        next: `make this work on this node: ssh -o HostKeyAlias=${name} ${user}@${target} true`,
+        next: `make sure that this command works on the local node: ssh -o HostKeyAlias=${name} ${user}@${target} true`,
         refused: true,
       };
     case 'no-answer':
       return {
         what: `${name} stopped answering over ssh`,
-        next: `look at the console of ${name}; a hanging storage or a full disk is a common cause`,
+        next: `check the console of ${name}; common causes are a hung storage or a full disk`,
         refused: false,
       };
     default:
@@ -64,5 +64,5 @@ export const checkNodesOnline: PreflightCheck = ({ cluster }) =>
       subject: node.name,
       what: `${node.name} is offline`,
       seen: 'corosync on this node does not see it as a member',
-      next: `start ${node.name} and wait until it is back; only when it is gone for good and never comes up again: pvecm delnode ${node.name}`,
+      next: `start ${node.name} and wait until it is back; only if it is permanently gone and will never boot again: pvecm delnode ${node.name}`,
     }));

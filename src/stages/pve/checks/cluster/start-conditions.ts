@@ -15,22 +15,22 @@ export const checkMaintenanceWindow: PreflightCheck = ({ cluster, config }) => {
     subject: 'cluster',
     what: 'no maintenance window is open',
     seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
-    next: 'wait for it, or change windows in the config',
+    next: 'wait for it, or change the windows setting in the config',
   };
 };
 
 /** Checks that no other run holds the cluster lock and that this run has not lost it. */
 export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun }) => {
   const { lock } = cluster;
-  if (!lock.known) return unknownFinding('cluster', 'it is unknown whether another run holds the lock of the cluster', lock.why);
+  if (!lock.known) return unknownFinding('cluster', 'cannot tell whether another run holds the cluster lock', lock.why);
   if (lock.value === 'free') {
     if (scope.when === 'start') return [];
     return {
       severity: 'blocker',
       subject: 'cluster',
-      what: 'this run has lost the lock of the cluster',
-      seen: `the lock is free, although run ${scope.run} is under way`,
-      next: 'see whether another proxroll took it; then: proxroll resume',
+      what: 'this run has lost the cluster lock',
+      seen: `the lock is free, although run ${scope.run} is in progress`,
+      next: 'check whether another proxroll process took it; then: proxroll resume',
     };
   }
   const { node, run, sinceMs } = lock.value;
@@ -40,23 +40,23 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
   return {
     severity: 'blocker',
     subject: 'cluster',
-    what: `another run is under way, from ${node}`,
-    seen: `run ${run} holds the lock of the cluster since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`,
-    next: `on ${node}: proxroll status; wait for its end, or there: proxroll cancel. When ${node} is gone for good: rm /etc/pve/priv/proxroll-holder.json, after a look at what that run may have left half done`,
+    what: `another run is in progress on ${node}`,
+    seen: `run ${run} has held the cluster lock since ${new Date(sinceMs).toISOString().slice(0, 16).replace('T', ' ')} UTC (${formatDuration(Math.max(0, cluster.takenAtMs - sinceMs))})`,
+    next: `wait for it to finish (on ${node}: proxroll status), or cancel it there with proxroll cancel. If ${node} is permanently gone, check what that run left unfinished, then: rm /etc/pve/priv/proxroll-holder.json`,
   };
 };
 
 export const checkLeftoverUnits: PreflightCheck = ({ allHosts, ownedByRun }) =>
   allHosts.flatMap(({ node, facts: { ourUnits } }) => {
-    if (!ourUnits.known) return unknownFinding(node, `it is unknown whether an earlier run still works on ${node}`, ourUnits.why);
+    if (!ourUnits.known) return unknownFinding(node, `cannot tell whether an earlier run is still active on ${node}`, ourUnits.why);
     const leftoverUnits = ourUnits.value.filter((unit) => ownedByRun.run === undefined || !belongsToRun(unit, ownedByRun.run));
     if (leftoverUnits.length === 0) return [];
     return {
       severity: 'blocker',
       subject: node,
-      what: `units of another run are on ${node}`,
+      what: `another run has left systemd units on ${node}`,
       seen: formatList(leftoverUnits),
-      next: `see whether they still work, on ${node}: systemctl status ${leftoverUnits.join(' ')}; when they have ended: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
+      next: `check whether they are still running, on ${node}: systemctl status ${leftoverUnits.join(' ')}; once they have finished: systemctl stop ${leftoverUnits.join(' ')}; systemctl reset-failed ${leftoverUnits.join(' ')}`,
     };
   });
 
@@ -69,12 +69,12 @@ function belongsToRun(unit: string, run: string): boolean {
 export const checkHolds: PreflightCheck = ({ allHosts, config, scope }) =>
   allHosts.flatMap(({ node, facts: { hold } }) => {
     if (config.excluded_nodes.includes(node) || (scope.when === 'before-node' && scope.node !== node)) return [];
-    if (!hold.known) return unknownFinding(node, `it is unknown whether ${node} is on hold`, hold.why);
+    if (!hold.known) return unknownFinding(node, `cannot tell whether ${node} is on hold`, hold.why);
     if (hold.value === 'none') return [];
     return {
       severity: 'warning',
       subject: node,
-      what: `${node} is on hold: it is not patched and takes no guests`,
+      what: `${node} is on hold: it will not be patched or receive guests`,
       seen: describeHoldFile(hold.value),
       next: formatUnholdHint(node, hold.value.path),
     };
@@ -86,7 +86,7 @@ export function buildClusterHoldFinding(hold: ClusterHold): Finding {
     check: 'hold',
     severity: 'warning',
     subject: 'cluster',
-    what: 'the cluster is on hold: the timer starts nothing',
+    what: 'the cluster is on hold: scheduled runs will not start',
     seen: describeHoldFile(hold),
     next: formatUnholdHint(undefined, hold.path),
   };
@@ -94,5 +94,5 @@ export function buildClusterHoldFinding(hold: ClusterHold): Finding {
 
 function describeHoldFile({ path, text }: HoldFacts): string {
   const summary = formatHoldSummary(text);
-  return `${path}${summary === '' ? ' is there' : ` says: ${summary}`}`;
+  return `${path}${summary === '' ? ' exists' : ` says: ${summary}`}`;
 }

@@ -16,7 +16,7 @@ export const checkStorageServers: PreflightCheck = (context) => {
   const unlocated = (leaving.length === 0 ? [] : (cluster.serverLocations ?? [])).flatMap(({ server, unknownBecause }) =>
     unknownBecause === undefined
       ? []
-      : [unknownFinding('cluster', `it is unknown whether storage server ${server} is a node or a guest`, unknownBecause)],
+      : [unknownFinding('cluster', `cannot tell whether storage server ${server} is a node or a guest`, unknownBecause)],
   );
   const outages = leaving.flatMap((node) =>
     forecastStorageOutages(node, cluster, config).flatMap((outage) => describeOutage(outage, node.name, context)),
@@ -42,14 +42,14 @@ function describeOutage(outage: StorageOutage, node: string, context: CheckConte
   const stopped = withFate('stopped').filter((guest) => guest.node !== node);
   const fixes = stalled.length === 0 ? [] : proposeFixes(outage, stalled, node, context);
   const findings: readonly (FindingDraft | false)[] = [
-    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would stand still'), next: formatFixes(fixes), fixes },
+    stalled.length > 0 && { ...describe(stalled, 'blocker', 'would hang'), next: formatFixes(fixes), fixes },
     accepted.length > 0 && {
-      ...describe(accepted, 'warning', 'will stand still'),
-      next: 'the policy leave allows that; with the policy shutdown they are shut down first and started afterwards',
+      ...describe(accepted, 'warning', 'will hang'),
+      next: 'their leave policy allows this; use the shutdown policy to stop them first and start them afterwards',
     },
     stopped.length > 0 && {
       ...describe(stopped, 'warning', 'will be shut down'),
-      next: 'nothing; they start again when the storage is back',
+      next: 'no action needed; they are started again when the storage is back',
     },
   ];
   return findings.filter((finding) => finding !== false);
@@ -73,7 +73,9 @@ function proposeFixes(
       ? [buildPolicyFix(`let proxroll shut down ${names} while ${node} reboots`, 'shutdown', toStop, context)]
       : []),
     { how: 'stop those guests before the run, or move their disks to another storage' },
-    ...(hasHaGuest ? [] : [buildPolicyFix('accept that they stand still, and go down with their own node', 'leave', stalled, context)]),
+    ...(hasHaGuest
+      ? []
+      : [buildPolicyFix('accept that they hang, and that they go down when their own node reboots', 'leave', stalled, context)]),
   ];
 }
 

@@ -59,7 +59,7 @@ function warnAboutBackups(withoutBackup: readonly GuestWithoutBackup[], context:
   const missing = filterByKind('missing', withoutBackup);
   const hasNoLogs = nodes.every(({ host }) => host.answered && host.facts.backups?.known === true && host.facts.backups.value.length === 0);
   if (hasNoLogs && missing.length > 0)
-    return [{ severity: 'info', subject: 'cluster', what: 'Proxmox VE has not made a backup of any guest', seen: '', next: '' }];
+    return [{ severity: 'info', subject: 'cluster', what: 'Proxmox VE has never backed up any guest', seen: '', next: '' }];
   // Unreachable nodes are reported by another check.
   const unknown = nodes.every(({ host }) => host.answered) ? filterByKind('unknown', withoutBackup) : [];
   return [...describeMissingBackups(missing, 'cluster', 'warning', context), ...describeUnknownBackups(unknown, 'cluster', false)];
@@ -86,7 +86,7 @@ function describeMissingBackups(
     {
       severity,
       subject,
-      what: `${subjectPhrase} no backup of the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
+      what: `${subjectPhrase} no backup from the last ${formatDuration(getMaxBackupAgeOrDefaultMs(config))}`,
       seen: [...reasons.slice(0, 10), ...(reasons.length > 10 ? [`${reasons.length - 10} more`] : [])].join('; '),
       next: formatBackupCommands(withoutBackup, cluster),
       ...(titles.length === 1 ? {} : { guests: titles }),
@@ -97,7 +97,7 @@ function describeMissingBackups(
 function describeUnknownBackups(unverified: readonly GuestWithoutBackup[], subject: string, isRequired: boolean): readonly FindingDraft[] {
   const [first] = unverified;
   if (first === undefined) return [];
-  const what = `whether ${unverified.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unverified.length, 'guest')} have`} a backup is not known`;
+  const what = `cannot tell whether ${unverified.length === 1 ? `${formatGuestTitle(first.guest)} has` : `${pluralize(unverified.length, 'guest')} have`} a backup`;
   return [unknownFinding(subject, what, first.why, isRequired ? 'unknown' : 'warning')];
 }
 

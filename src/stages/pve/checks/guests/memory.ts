@@ -42,22 +42,25 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
       seen: `${targetObstacles.join('; ')}; the manager does not check that`,
-      next: `fix that on ${sentTo}, let an HA rule keep it away from there, or let it be stopped and started (policy shutdown)`,
+      next: `fix that on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
     };
   if (sentTo !== undefined)
     return {
       severity: getEvacuationSeverity(node, context),
       subject: node,
-      what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it has no room`,
-      seen: `${formatBytes(missingBytes)} of memory are missing on ${sentTo}; ${isBasicHaScheduler(context.cluster.crs) ? 'the manager goes by the number of services, not by memory' : "the manager takes ZFS's cache for memory in use"}`,
-      next: `free ${formatBytes(missingBytes)} on ${sentTo}, let the manager count memory (crs: ha=static in datacenter.cfg), or let guests of ${node} be stopped and started (policy shutdown)`,
+      what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, which has too little memory for it`,
+      seen: `${sentTo} needs ${formatBytes(missingBytes)} more memory; ${isBasicHaScheduler(context.cluster.crs) ? 'the HA manager picks nodes by their number of services, not by memory' : 'the HA manager counts the ZFS cache as used memory'}`,
+      next: `free ${formatBytes(missingBytes)} on ${sentTo}, make the HA manager consider memory (crs: ha=static in datacenter.cfg), or give guests on ${node} the shutdown policy`,
     };
   return {
     severity: getEvacuationSeverity(node, context),
     subject: node,
-    what: kind === 'impossible' ? `${node} cannot be emptied: the other nodes have too little memory` : `no way was found to empty ${node}`,
-    seen: `${formatBytes(missingBytes)} of memory are missing on the other nodes${guests.length === 0 ? '' : `; no place for ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
-    next: `free ${formatBytes(missingBytes)} there, allow guests of ${node} to be stopped and started (policy shutdown), or lower limits.memory_reserve_percent (${context.config.limits.memory_reserve_percent})`,
+    what:
+      kind === 'impossible'
+        ? `${node} cannot be drained: the other nodes have too little memory`
+        : `could not find a node for every guest on ${node}`,
+    seen: `the other nodes need ${formatBytes(missingBytes)} more memory${guests.length === 0 ? '' : `; cannot place ${formatTruncatedList(guests.slice(0, maxListed), guests.length)}`}`,
+    next: `free ${formatBytes(missingBytes)} there, give guests on ${node} the shutdown policy, or lower limits.memory_reserve_percent (${context.config.limits.memory_reserve_percent})`,
   };
 }
 
@@ -84,7 +87,7 @@ function describeMemoryShortage(
     .slice(0, maxListed)
     .map(
       ({ node: name, capacityBytes }) =>
-        `${name} has room for ${capacityBytes.known ? formatBytes(Math.max(0, capacityBytes.value)) : 'an unknown amount'}`,
+        `${name} can accept ${capacityBytes.known ? formatBytes(Math.max(0, capacityBytes.value)) : 'an unknown amount'}`,
     );
   const unplacedGuests = lackingMemory.map(({ guest, bytes }) => `${formatGuestTitle(guest)} (${formatBytes(bytes)})`);
   const smallestShortage = [...first.missing].sort((a, b) => a.bytes - b.bytes)[0];
@@ -93,9 +96,9 @@ function describeMemoryShortage(
     subject: node,
     what: `the guests of ${node} do not fit into the memory of the other nodes`,
     seen:
-      `${formatBytes(requiredBytes)} must move; ${formatTruncatedList(capacityTexts, others.length)}; no place for ${formatTruncatedList(unplacedGuests.slice(0, maxListed), unplacedGuests.length)}` +
-      `${smallestShortage === undefined ? '' : `: ${formatBytes(smallestShortage.bytes)} are missing on ${smallestShortage.node}`}`,
-    next: `stop or shrink guests, allow some of ${node} to be stopped and started (policy shutdown), or lower limits.memory_reserve_percent (${context.config.limits.memory_reserve_percent})`,
+      `${formatBytes(requiredBytes)} must move; ${formatTruncatedList(capacityTexts, others.length)}; cannot place ${formatTruncatedList(unplacedGuests.slice(0, maxListed), unplacedGuests.length)}` +
+      `${smallestShortage === undefined ? '' : `: ${smallestShortage.node} needs ${formatBytes(smallestShortage.bytes)} more`}`,
+    next: `stop or shrink guests, give some guests on ${node} the shutdown policy, or lower limits.memory_reserve_percent (${context.config.limits.memory_reserve_percent})`,
   };
 }
 

@@ -116,7 +116,7 @@ function diagnoseUnmovableGuest(
   // The guest's own obstacles apply to every target, so they are listed only once.
   const seen = `${ownReasons.length > 0 ? ownReasons.join('; ') : refused.join('. ')}${policy === 'migrate' ? '' : `; its policy is ${policy}`}`;
   if (ownReasons.length === 0 && lacksDiskSpace === true)
-    return { guest, seen, manualFix: 'make room on that storage, or move its disks to shared storage' };
+    return { guest, seen, manualFix: 'free up space on that storage, or move its disks to shared storage' };
   return { guest, seen, ...findManualFix(guest, context) };
 }
 
@@ -136,7 +136,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
     const disksText = copied.map(({ key, storage }) => `${key} on ${storage ?? ''}`).join(', ');
     const manualFix =
       lacking.length > 0
-        ? `keep a fresh replica of it on ${formatList(targets)} (on ${node}: pvesr status)${suggestHaPreference(guest, context)}`
+        ? `keep a recent replica of it on ${formatList(targets)} (on ${node}: pvesr status)${suggestHaPreference(guest, context)}`
         : 'move its disks to shared storage';
     const fixes = [...suggestPolicyFixes(['shutdown', 'migrate-with-disks'], [guest], context), { how: manualFix }];
     return {
@@ -144,7 +144,7 @@ function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context:
       subject: title,
       what:
         lacking.length > 0
-          ? `the HA manager may send ${title} from ${node} to ${targets.join(' or ')}, where it has no fresh replica`
+          ? `the HA manager may send ${title} from ${node} to ${targets.join(' or ')}, where it has no recent replica`
           : `the HA manager would copy the local disks of ${title} off ${node}`,
       seen: [
         ...(lacking.length > 0 ? lacking.map(({ target, why }) => `${target}: ${why.join('; ')}`) : [disksText]),
@@ -176,15 +176,15 @@ function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cl
   return {
     severity: 'warning',
     subject: node,
-    what: `${pluralize(risky.length, 'VM')} of ${node} can only go to nodes with an older QEMU, which may refuse`,
+    what: `${pluralize(risky.length, 'VM')} on ${node} can only migrate to nodes with an older QEMU, which may fail`,
     seen: formatList(risky.map(formatGuestTitle)),
-    next: `nothing, if they were started before ${node} got its QEMU; else patch the other nodes first`,
+    next: `patch the other nodes first, unless the VMs were started before QEMU was upgraded on ${node}`,
   };
 }
 
 /** Derives from a guest's configuration how the administrator can make it migratable. */
 function findManualFix(guest: GuestFacts, { cluster, config }: CheckContext): Pick<UnmovableGuest, 'cause' | 'manualFix'> {
-  if (!guest.config.known) return { manualFix: 'see why its config cannot be read' };
+  if (!guest.config.known) return { manualFix: 'find out why its config cannot be read' };
   if (cluster.nodes.some(({ name }) => findHaRuleObstacles(guest, name, cluster).length > 0))
     return { manualFix: 'let its HA rules allow another node' };
   const { pinnedBy, volumes, mapped = [], snapshots } = guest.config.value;
@@ -193,22 +193,22 @@ function findManualFix(guest: GuestFacts, { cluster, config }: CheckContext): Pi
   if (unmappedDevices.length > 0)
     return {
       cause: 'use devices of their node',
-      manualFix: 'replace the devices by resource mappings that every node has',
+      manualFix: 'replace the devices with resource mappings that exist on every node',
     };
   // A guest with mapped devices can migrate while it is stopped.
   if (pinnedBy.length > 0 && method !== 'restart-elsewhere') return {};
   const requirementFix = findFixForRequirements(guest, cluster, method);
   if (requirementFix !== undefined) return { manualFix: requirementFix };
   const iso = volumes.find((volume) => volume.use === 'iso');
-  if (iso !== undefined) return { manualFix: `take the image out of ${iso.key}` };
+  if (iso !== undefined) return { manualFix: `eject the ISO image from ${iso.key}` };
   const disks = listLocalDisks(guest, cluster);
   const mayBeCopied = findDiskCopyObstacles(guest, disks, cluster, config.limits).length === 0;
-  if (disks.length === 0 || (method === 'disk-migration' && mayBeCopied)) return { manualFix: 'change that on one of the other nodes' };
+  if (disks.length === 0 || (method === 'disk-migration' && mayBeCopied)) return { manualFix: 'fix that on one of the other nodes' };
   const keys = formatList(disks.map(({ key }) => key));
   if (method === 'disk-migration')
     return { manualFix: `${snapshots === undefined ? '' : 'remove its snapshots, or '}move ${keys} to shared storage` };
   if (isFullyReplicated(guest, cluster))
-    return { manualFix: `see why no other node has a fresh replica of it (on ${guest.node}: pvesr status)` };
+    return { manualFix: `find out why no other node has a recent replica of it (on ${guest.node}: pvesr status)` };
   const unused = disks.flatMap(({ key }) => (key.startsWith('unused') ? [key] : []));
   if (unused.length > 0) return { manualFix: `remove ${formatList(unused)} if its data is no longer needed, or move it to shared storage` };
   return { cause: 'have local disks', manualFix: 'move the disks to shared storage' };
@@ -226,13 +226,13 @@ function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { clu
   const [first] = affected;
   if (first === undefined) return [];
   const paths = [...new Set(affected.flatMap(({ missing }) => missing))].sort();
-  const configPhrase = affected.length === 1 ? 'its config calls' : 'their configs call';
+  const configPhrase = affected.length === 1 ? 'its config marks' : 'their configs mark';
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(affected.length, 'container')} of ${node} may have to do without ${formatList(paths)} on another node`,
-    seen: `${formatList(affected.map(({ guest }) => formatGuestTitle(guest)))}; ${configPhrase} that optional, and not every node has it`,
-    next: `nothing, if that is right; else a container can wait for its node: guests.by_vmid.${first.guest.vmid}: shutdown`,
+    what: `${pluralize(affected.length, 'container')} on ${node} may start without ${formatList(paths)} on another node`,
+    seen: `${formatList(affected.map(({ guest }) => formatGuestTitle(guest)))}; ${configPhrase} the device as optional, and not every node has it`,
+    next: `if a container needs the device, keep it on its node: guests.by_vmid.${first.guest.vmid}: shutdown`,
   };
 }
 
@@ -248,7 +248,7 @@ function checkFilesNeededAtStart(guests: readonly GuestFacts[], node: string, { 
   return stuck.map(({ guest, missing }) => ({
     severity: config.return_guests ? 'info' : 'warning',
     subject: formatGuestTitle(guest),
-    what: `${formatGuestTitle(guest)} can leave ${node} while it runs, but could not be started on the other node`,
+    what: `${formatGuestTitle(guest)} can be live-migrated off ${node}, but could not be restarted on the target node`,
     seen: missing.join('. '),
     next: 'copy that file to the other nodes, or put it on shared storage',
   }));
@@ -263,20 +263,22 @@ function findFixForRequirements(guest: GuestFacts, cluster: ClusterState, method
   if (!guest.config.known) return undefined;
   const { volumes, needs = [], processors = 1 } = guest.config.value;
   const bindMount = volumes.find((volume) => volume.use === 'bind-mount' && !volume.declaredShared);
-  if (bindMount !== undefined) return `if every node has the same under ${bindMount.volume}, add shared=1 to ${bindMount.key}`;
+  if (bindMount !== undefined) return `if every node has the same data under ${bindMount.volume}, add shared=1 to ${bindMount.key}`;
   const data = needs.find(({ kind }) => kind === 'data');
   if (data !== undefined && findNodeLocalMounts(guest, cluster).length > 0)
-    return `if every node has the same under ${data.path}, give it to the container as a mount point with shared=1 instead of ${data.key}`;
+    return `if every node has the same data under ${data.path}, give it to the container as a mount point with shared=1 instead of ${data.key}`;
   const clone = volumes.find((volume) => volume.cloneOf !== undefined && !isOnSharedStorage(volume, guest.node, cluster.storages));
   if (clone !== undefined) return `move ${clone.key} to another storage, which makes it a full copy`;
   const others = cluster.nodes.filter(({ name }) => name !== guest.node);
   const maxProcessors = Math.max(...others.map((node) => node.processors ?? Number.POSITIVE_INFINITY));
-  if (processors > maxProcessors) return `give it ${maxProcessors} virtual processors at most`;
+  if (processors > maxProcessors) return `reduce it to ${maxProcessors} vCPUs or fewer`;
   const [missing] = findPathsOnNoOtherNode(guest, cluster, method);
   if (missing === undefined) return undefined;
   const { key, path, file, kind, isThere } = missing;
   if (kind === 'script' && isThere) return `make ${file} executable on the other nodes`;
   if (kind === 'script' || kind === 'file')
     return `copy ${file} to the other nodes${getStorageIdFromPath(path) === undefined ? '' : ', or put it on shared storage'}`;
-  return kind === 'declared' ? `mount ${path} on the other nodes too` : `take ${key} out of its config, or give another node such a device`;
+  return kind === 'declared'
+    ? `mount ${path} on the other nodes too`
+    : `remove ${key} from its config, or add such a device to another node`;
 }

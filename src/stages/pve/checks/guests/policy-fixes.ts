@@ -11,12 +11,9 @@ import type { CheckContext } from '../check-context.ts';
 
 const policyAdvice: Readonly<Record<Exclude<GuestPolicy, 'block'>, readonly [one: string, several: string]>> = {
   shutdown: ['let proxroll shut it down while its node reboots', 'let proxroll shut them down while their node reboots'],
-  'migrate-with-disks': [
-    'let its disks be copied to another node, which takes longer',
-    'let their disks be copied to another node, which takes longer',
-  ],
-  restart: ['let it be shut down, moved and started on another node', 'let them be shut down, moved and started on another node'],
-  migrate: ['let it be migrated', 'let them be migrated'],
+  'migrate-with-disks': ['migrate it with its local disks, which takes longer', 'migrate them with their local disks, which takes longer'],
+  restart: ['let proxroll shut it down and restart it on another node', 'let proxroll shut them down and restart them on another node'],
+  migrate: ['let proxroll migrate it', 'let proxroll migrate them'],
   leave: ['let it go down with its node', 'let them go down with their node'],
 };
 

@@ -38,10 +38,10 @@ export const checkGuestPolicy: PreflightCheck = (context) => {
         return toFinding(`keeps ${node.name} from rebooting`, `its policy is block${formatPolicySource(guest, config)}`, [
           { how: 'stop it' },
           ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'restart', 'shutdown'], [guest], context),
-          { how: `leave ${node.name} out with excluded_nodes` },
+          { how: `add ${node.name} to excluded_nodes` },
         ]);
       if (policy === 'leave' && isHaManagedGuest(guest, cluster))
-        return toFinding(`on ${node.name} is an HA resource, and the HA manager does not leave it there`, 'its policy is leave', [
+        return toFinding(`on ${node.name} is an HA resource, so the HA manager would move it despite its policy`, 'its policy is leave', [
           { how: 'remove it from HA' },
           ...suggestPolicyFixes(['migrate', 'migrate-with-disks', 'shutdown'], [guest], context),
         ]);
@@ -72,7 +72,7 @@ function checkStandaloneNode({ config, cluster, hosts }: CheckContext): readonly
     return {
       severity: 'warning',
       subject: node,
-      what: `the reboot of ${node} would be left to you`,
+      what: `you would have to reboot ${node} yourself`,
       seen: `there is no other node for ${formatList(titles)}`,
       next: formatFixes(fixes),
       fixes,

@@ -28,22 +28,22 @@ export const checkGuestLocks: PreflightCheck = (context) => {
         severity: getEvacuationSeverity(guest.node, context),
         subject: title,
         what: `${title} on ${guest.node} is locked (${guest.lock})`,
-        seen: `task ${task.type} works on it; ${task.upid}`,
-        next: `wait until it has ended, or stop it on ${guest.node}`,
+        seen: `task ${task.type} holds the lock; ${task.upid}`,
+        next: `wait for the task to finish, or stop it on ${guest.node}`,
       };
     return {
       severity: needsEvacuation(guest) ? getEvacuationSeverity(guest.node, context) : 'warning',
       subject: title,
-      what: `${title} on ${guest.node} is locked (${guest.lock}), and no running task has locked it`,
+      what: `${title} on ${guest.node} is locked (${guest.lock}), but no running task holds the lock`,
       seen: cluster.tasks.known ? 'the lock may be left over from an interrupted task' : 'the running tasks are unknown',
-      next: `make sure that nothing works on it, then on ${guest.node}: ${tool} unlock ${guest.vmid}`,
+      next: `make sure that no task is using it, then on ${guest.node}: ${tool} unlock ${guest.vmid}`,
     };
   });
 };
 
 export const checkGuestState: PreflightCheck = (context) => {
   const { guests } = context.cluster;
-  if (!guests.known) return unknownFinding('cluster', 'it is unknown which guests there are', guests.why);
+  if (!guests.known) return unknownFinding('cluster', 'cannot read the list of guests', guests.why);
   return guests.value.filter((guest) => !guest.template && isOnCheckedNode(guest, context)).flatMap((guest) => checkGuest(guest, context));
 };
 
@@ -56,9 +56,9 @@ function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
     subject: title,
     what,
     seen: why,
-    next: `look at it on ${guest.node}: ${getGuestCliTool(guest.kind)} status ${guest.vmid}; then: proxroll check`,
+    next: `check it on ${guest.node}: ${getGuestCliTool(guest.kind)} status ${guest.vmid}; then: proxroll check`,
   });
-  if (!guest.status.known) return toUnknown(`it is unknown whether ${title} runs on ${guest.node}`, guest.status.why);
+  if (!guest.status.known) return toUnknown(`cannot tell whether ${title} is running on ${guest.node}`, guest.status.why);
   const status = guest.status.value;
   if (status.kind === 'odd')
     return {
@@ -76,8 +76,8 @@ function checkGuest(guest: GuestFacts, context: CheckContext): CheckResult {
   return [
     ...(guest.config.known
       ? []
-      : [toUnknown(`the config of ${title} on ${guest.node} is unknown, so it is not known whether it can move`, guest.config.why)]),
-    ...(guest.memoryBytes.known ? [] : [toUnknown(`it is unknown how much memory ${title} on ${guest.node} takes`, guest.memoryBytes.why)]),
+      : [toUnknown(`cannot read the config of ${title} on ${guest.node} to see whether it can migrate`, guest.config.why)]),
+    ...(guest.memoryBytes.known ? [] : [toUnknown(`cannot tell how much memory ${title} on ${guest.node} needs`, guest.memoryBytes.why)]),
   ];
 }
 

@@ -10,11 +10,11 @@ export const checkBootFacts: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts }) => [
     ...(facts.bootId.known
       ? []
-      : [unknownFinding(node, `the boot id of ${node} is unknown, so a reboot could not be noticed`, facts.bootId.why)]),
+      : [unknownFinding(node, `cannot read the boot ID of ${node}, so a reboot could not be verified`, facts.bootId.why)]),
     ...(facts.kernel.known
       ? []
-      : [unknownFinding(node, `it is unknown which kernel ${node} runs and which it would boot`, facts.kernel.why)]),
-    ...(facts.rebootRequired.known ? [] : [unknownFinding(node, `it is unknown whether ${node} needs a reboot`, facts.rebootRequired.why)]),
+      : [unknownFinding(node, `cannot tell which kernel ${node} runs and which one it would boot`, facts.kernel.why)]),
+    ...(facts.rebootRequired.known ? [] : [unknownFinding(node, `cannot tell whether ${node} needs a reboot`, facts.rebootRequired.why)]),
   ]);
 
 export const checkBootLoader: PreflightCheck = (context) => listBootFindings(context).filter(({ check }) => check === 'boot-loader');
@@ -47,7 +47,7 @@ export const checkRebootDue: PreflightCheck = ({ hosts }) =>
     const predicted = facts.pending.known ? predictRebootReasons(facts, facts.pending.value).filter((reason) => !due.includes(reason)) : [];
     const toInfo = (what: string, reasons: readonly string[]) =>
       reasons.length === 0 ? [] : [{ severity: 'info' as const, subject: node, what, seen: reasons.join('; '), next: '' }];
-    return [...toInfo(`a reboot of ${node} is due`, due), ...toInfo(`a reboot of ${node} will be due after its upgrade`, predicted)];
+    return [...toInfo(`${node} needs a reboot`, due), ...toInfo(`${node} will need a reboot after its upgrade`, predicted)];
   });
 
 /** Reports whether a power cycle would restore the previous kernel if the new one fails to boot. */
@@ -62,13 +62,25 @@ const loaderNames = { 'systemd-boot': 'systemd-boot', grub: 'GRUB' } as const;
 function describeKernelOutlook(node: string, forecast: KernelTrialForecast, setting: 'boot' | 'try' | 'try-or-block'): FindingDraft {
   if (forecast.kind === 'trial') {
     const { by, kernel, before } = forecast.trial;
-    const seen = `${loaderNames[by]} boots a new kernel once only`;
+    const seen = `${loaderNames[by]} can select a kernel for a single boot`;
     return setting === 'boot'
-      ? { severity: 'info', subject: node, what: `${node} could try kernel ${kernel} once (new_kernel: try)`, seen, next: '' }
-      : { severity: 'info', subject: node, what: `${node} tries kernel ${kernel} once; a power cycle boots ${before}`, seen, next: '' };
+      ? {
+          severity: 'info',
+          subject: node,
+          what: `${node} could test kernel ${kernel} with automatic fallback (new_kernel: try)`,
+          seen,
+          next: '',
+        }
+      : {
+          severity: 'info',
+          subject: node,
+          what: `${node} will test kernel ${kernel}; if it hangs, a power cycle boots ${before}`,
+          seen,
+          next: '',
+        };
   }
   const { kernel, why, pinned, lacks } = forecast;
-  const what = `if kernel ${kernel} does not boot on ${node}, the old one must be chosen at its console`;
+  const what = `if kernel ${kernel} does not boot on ${node}, you must select the old one at its console`;
   const menuHint = 'in the boot menu, under "Advanced options"';
   if (setting === 'boot' || pinned)
     return { severity: 'info', subject: node, what, seen: `${menuHint}; there is no automatic fallback: ${why}`, next: '' };
@@ -78,9 +90,15 @@ function describeKernelOutlook(node: string, forecast: KernelTrialForecast, sett
       subject: node,
       what,
       seen: why,
-      next: `on ${node}: apt-get install ${lacks}; or new_kernel: boot, with its console at hand`,
+      next: `on ${node}: apt-get install ${lacks}; or set new_kernel: boot and keep console access ready`,
     };
   return setting === 'try'
-    ? { severity: 'warning', subject: node, what, seen: why, next: `have the console of ${node} at hand; the old kernel is ${menuHint}` }
-    : { severity: 'blocker', subject: node, what, seen: why, next: 'new_kernel: try boots it as usual, with its console at hand' };
+    ? { severity: 'warning', subject: node, what, seen: why, next: `keep console access to ${node} ready; the old kernel is ${menuHint}` }
+    : {
+        severity: 'blocker',
+        subject: node,
+        what,
+        seen: why,
+        next: 'set new_kernel: try to boot it without a fallback, and keep console access ready',
+      };
 }

@@ -36,7 +36,7 @@ function mayInstallPackages({ facts }: ReachableNode, scope: CheckScope): boolea
 function checkRootUsage({ node, facts }: ReachableNode, limit: number): CheckResult {
   if (!facts.fileSystems.known) return unknownFinding(node, `free space on ${node} is unknown`, facts.fileSystems.why);
   const root = facts.fileSystems.value.find((row) => row.mountPoint === '/');
-  if (root === undefined || root.totalBytes <= 0) return unknownFinding(node, `free space on ${node} is unknown`, 'df says nothing of /');
+  if (root === undefined || root.totalBytes <= 0) return unknownFinding(node, `free space on ${node} is unknown`, 'df does not list /');
   const used = ((root.totalBytes - root.freeBytes) / root.totalBytes) * 100;
   if (used <= limit) return [];
   return {
@@ -59,8 +59,8 @@ function checkKernelSpace({ node, facts }: ReachableNode, path: string, required
   return {
     severity: 'blocker',
     subject: node,
-    what: `${path} of ${node} has too little room for another kernel`,
-    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(requiredBytes)} are wanted`,
+    what: `${path} on ${node} has too little space for another kernel`,
+    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free${row.mountPoint === path ? '' : ` on ${row.mountPoint}`}; ${formatBytes(requiredBytes)} required`,
     next: `remove old kernels on ${node} (apt autoremove; proxmox-boot-tool kernel list), or lower limits.boot_free_mib`,
   };
 }
@@ -72,13 +72,12 @@ function checkDownloadSpace({ node, facts }: ReachableNode): CheckResult {
   if (downloadBytes === 0) return [];
   const requiredBytes = downloadBytes === undefined ? estimatedDownloadBytes : downloadBytes + downloadMarginBytes;
   if (row === undefined || row.freeBytes >= requiredBytes) return [];
-  const requirement =
-    downloadBytes === undefined ? `${formatBytes(requiredBytes)} are wanted` : `${formatBytes(downloadBytes)} are to be fetched`;
+  const requirement = downloadBytes === undefined ? `${formatBytes(requiredBytes)} required` : `${formatBytes(downloadBytes)} to download`;
   return {
     severity: 'blocker',
     subject: node,
-    what: `${node} has too little room to download packages`,
-    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, where ${aptCachePath} lies; ${requirement}`,
+    what: `${node} has too little disk space to download packages`,
+    seen: `${formatBytes(row.freeBytes)} of ${formatBytes(row.totalBytes)} free on ${row.mountPoint}, which holds ${aptCachePath}; ${requirement}`,
     next: `free space on ${node} (downloaded packages: apt-get clean)`,
   };
 }

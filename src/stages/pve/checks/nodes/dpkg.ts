@@ -6,7 +6,7 @@ import { unknownFinding, type PreflightCheck, type CheckScope, type FindingDraft
 /** Checks that no package on the node is half configured. */
 export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
   hosts.flatMap(({ node, facts: { dpkgAudit } }) => {
-    if (!dpkgAudit.known) return unknownFinding(node, `it is unknown whether the packages of ${node} are fully installed`, dpkgAudit.why);
+    if (!dpkgAudit.known) return unknownFinding(node, `cannot tell whether all packages on ${node} are fully installed`, dpkgAudit.why);
     if (wasDpkgBusyDuringAudit(dpkgAudit.value)) return describeBusyDpkg(node, dpkgAudit.value, scope);
     const lines = dpkgAudit.value.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim()]));
     if (lines.length === 0) return [];
@@ -33,8 +33,8 @@ function describeBusyDpkg(node: string, audit: string, scope: CheckScope): Findi
     severity: isBlocking ? 'blocker' : 'warning',
     subject: node,
     what: `another program is changing packages on ${node}`,
-    seen: `dpkg's database is locked, and these are not finished yet: ${formatList(listAuditedPackages(audit)) || 'unnamed packages'}`,
-    next: `wait until that is over; on ${node} look for apt-get, dpkg or unattended-upgrade among its processes`,
+    seen: `the dpkg database is locked; still being installed: ${formatList(listAuditedPackages(audit)) || 'unnamed packages'}`,
+    next: `wait until it has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
     // Before a node's turn the run waits only briefly, because the other program may be changing what was planned.
     ...(scope.when === 'start' ? { passes: true } : {}),
   };
@@ -44,7 +44,7 @@ const proxmoxPackagePattern = /^(pve-|proxmox-|libpve-|ceph|corosync|qemu-server
 
 export const checkAptHolds: PreflightCheck = ({ hosts }) =>
   hosts.flatMap(({ node, facts: { aptHolds } }) => {
-    if (!aptHolds.known) return unknownFinding(node, `the packages on hold on ${node} are unknown`, aptHolds.why, 'warning');
+    if (!aptHolds.known) return unknownFinding(node, `cannot read the held packages on ${node}`, aptHolds.why, 'warning');
     const held = aptHolds.value.filter((name) => proxmoxPackagePattern.test(name));
     if (held.length === 0) return [];
     return {
@@ -52,7 +52,7 @@ export const checkAptHolds: PreflightCheck = ({ hosts }) =>
       subject: node,
       what: `${pluralize(held.length, 'package')} of Proxmox VE ${held.length === 1 ? 'is' : 'are'} on hold on ${node}`,
       seen: formatList(held),
-      next: `if that is not meant to be, on ${node}: apt-mark unhold ${held.join(' ')}`,
+      next: `if that is not intended, on ${node}: apt-mark unhold ${held.join(' ')}`,
     };
   });
 
@@ -63,7 +63,7 @@ export const checkUnattendedUpgrades: PreflightCheck = ({ hosts, config }) =>
     const what = unattended.known
       ? config.unattended_upgrades === 'remove'
         ? `unattended-upgrades will be removed from ${node} when it is patched`
-        : `unattended-upgrades installs packages on ${node}, too`
-      : `whether unattended-upgrades installs packages on ${node} is not known`;
+        : `unattended-upgrades also installs packages on ${node}`
+      : `cannot tell whether unattended-upgrades is active on ${node}`;
     return { severity: 'info', subject: node, what, seen: unattended.known ? '' : unattended.why, next: '' };
   });

@@ -12,7 +12,7 @@ export const checkPendingPackages: PreflightCheck = ({ hosts, scope, config }) =
 
 function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): CheckResult {
   const { node, facts } = host;
-  if (!facts.pending.known) return unknownFinding(node, `what apt would install on ${node} is unknown`, facts.pending.why);
+  if (!facts.pending.known) return unknownFinding(node, `cannot tell what apt would install on ${node}`, facts.pending.why);
   return [...checkRemovals(host, allowed), ...checkReleaseUpgrades(host), ...checkDowngrades(host)];
 }
 
@@ -37,7 +37,7 @@ function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
     subject: 'cluster',
     what: `the nodes would get different versions of ${pluralize(mismatched.length, 'package')}`,
     seen: texts.slice(0, 5).join('; '),
-    next: 'a repository has moved, or the nodes use different ones: run apt-get update on all of them and compare their repositories',
+    next: 'a repository changed between refreshes, or the nodes use different ones: run apt-get update on all of them and compare their repositories',
   };
 }
 
@@ -97,8 +97,8 @@ function checkReleaseUpgrades({ node, facts }: ReachableNode): readonly FindingD
   return findReleaseUpgrades(facts.pending.value).map(({ product, name, from, to }) => ({
     severity: 'blocker',
     subject: node,
-    what: `apt on ${node} would cross to another release of ${product}`,
+    what: `apt on ${node} would upgrade to another release of ${product}`,
     seen: `${name} ${from} to ${to}`,
-    next: `a new release is no patch: set the repositories of ${node} back to its own release, or upgrade the cluster by hand first`,
+    next: `proxroll does not do release upgrades: set the repositories of ${node} back to its current release, or upgrade the cluster manually first`,
   }));
 }

@@ -25,11 +25,7 @@ export const checkSubscription: PreflightCheck = ({ hosts }) =>
     const enterprise = facts.repositories.known ? facts.repositories.value.filter(isEnterprise) : [];
     if (enterprise.length === 0 || (facts.subscribed.known && facts.subscribed.value)) return [];
     if (!facts.subscribed.known)
-      return unknownFinding(
-        node,
-        `it is unknown whether ${node} has the subscription that its enterprise repository wants`,
-        facts.subscribed.why,
-      );
+      return unknownFinding(node, `cannot tell whether ${node} has a subscription for its enterprise repository`, facts.subscribed.why);
     return {
       severity: 'blocker',
       subject: node,
@@ -56,7 +52,7 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
     subject: node,
     what: `${node} would get packages of another Debian release`,
     seen: `${node} runs ${nodeRelease}; configured: ${formatList(rowsText)}`,
-    next: `change these entries below /etc/apt on ${node} to ${nodeRelease}; a new release is an upgrade of its own, not a patch`,
+    next: `change these entries under /etc/apt on ${node} to ${nodeRelease}; proxroll does not do release upgrades`,
   };
 }
 
@@ -88,7 +84,7 @@ function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts
     subject: node,
     what: `${node} accepts packages without a valid signature`,
     seen: `no valid signature: ${formatList([...new Set(untrusted.map((row) => `${row.uri} ${row.suite}`))])}`,
-    next: `on ${node}: install the key of that repository (Signed-By) and take allow-insecure away, or disable it`,
+    next: `on ${node}: install that repository's key (Signed-By) and remove allow-insecure, or disable the repository`,
   };
 }
 
@@ -110,9 +106,9 @@ function compareWithReferenceNode(
     return {
       severity: 'blocker',
       subject: node,
-      what: `the suites of ${node} differ from those of ${other.node}`,
+      what: `the apt suites of ${node} differ from those of ${other.node}`,
       seen: formatDifference(suites, node, other.node),
-      next: `make the entries below /etc/apt on ${node} and ${other.node} alike, so that both get the same packages`,
+      next: `use the same entries under /etc/apt on ${node} and ${other.node}, so that both get the same packages`,
     };
   const components = diffSets(listComponents(rows), listComponents(otherRows));
   if (components === undefined) return [];
@@ -121,7 +117,7 @@ function compareWithReferenceNode(
     subject: node,
     what: `the repositories of ${node} differ from those of ${other.node}`,
     seen: formatDifference(components, node, other.node),
-    next: `see whether ${node} and ${other.node} are meant to get different packages`,
+    next: `check whether ${node} and ${other.node} are meant to get different packages`,
   };
 }
 
@@ -135,7 +131,7 @@ function checkProxmoxRepository({ node }: ReachableNode, rows: readonly Reposito
     subject: node,
     what: `${node} has no Proxmox VE repository`,
     seen: rows.length === 0 ? 'no repository is configured' : `it has ${formatList([...new Set(rows.map((row) => row.component))])}`,
-    next: `add the pve-no-subscription or the pve-enterprise repository on ${node}, else it gets no updates of Proxmox VE`,
+    next: `add the pve-no-subscription or the pve-enterprise repository on ${node}, or it will get no Proxmox VE updates`,
   };
 }
 

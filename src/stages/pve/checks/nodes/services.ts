@@ -16,7 +16,7 @@ export const checkServices: PreflightCheck = ({ hosts, cluster }) =>
     return Object.entries(services.value).flatMap(([name, state]): CheckResult => {
       const shortName = name.replace(/\.service$/, '');
       if (state === 'active' || (isStandalone && shortName === 'corosync')) return [];
-      const what = `${name} does not run on ${node}`;
+      const what = `${name} is not running on ${node}`;
       // Many administrators disable these services when they have no HA resources, so this is not a failure.
       if (haServices.includes(shortName) && haUnused && state === 'inactive')
         return { severity: 'info', subject: node, what, seen: `it is ${state}, and HA is not in use`, next: '' };
@@ -38,7 +38,7 @@ export const checkFailedUnits: PreflightCheck = ({ hosts }) =>
           {
             severity: 'info',
             subject: node,
-            what: `${pluralize(failedUnits.value.length, 'unit')} on ${node} ${failedUnits.value.length === 1 ? 'has' : 'have'} failed already`,
+            what: `${pluralize(failedUnits.value.length, 'unit')} on ${node} ${failedUnits.value.length === 1 ? 'has' : 'have'} already failed`,
             seen: formatList(failedUnits.value),
             next: '',
           },
@@ -69,7 +69,7 @@ function describeOutdatedVms(node: string, vms: readonly string[], isStandalone:
     severity: 'info',
     subject: node,
     what: `${pluralize(vms.length, 'VM')} on ${node} ${vms.length === 1 ? 'runs' : 'run'} an older QEMU than is installed`,
-    seen: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${isStandalone ? 'it gets the new one when it is stopped and started' : 'a migration to another node is enough'}`,
+    seen: `${vms.length === 1 ? 'vm' : 'vms'} ${formatList(vms)}; ${isStandalone ? 'stop and start a VM to use the new version' : 'migrate a VM to use the new version'}`,
     next: '',
   };
 }
@@ -83,8 +83,8 @@ function describeOutdatedDaemons(node: string, names: readonly string[]): CheckR
   return {
     severity: 'info',
     subject: node,
-    what: `${pluralize(names.length, 'process', 'processes')} on ${node} ${names.length === 1 ? 'runs' : 'run'} from programs that were replaced`,
-    seen: `${formatList(counts)}; a restart of each, or a reboot, brings the new ones`,
+    what: `${pluralize(names.length, 'process', 'processes')} on ${node} ${names.length === 1 ? 'runs' : 'run'} from binaries that an upgrade has replaced`,
+    seen: `${formatList(counts)}; restart them or reboot the node to use the new versions`,
     next: '',
   };
 }

@@ -7,7 +7,7 @@ import { describeZfsPoolProblem, type ZfsPoolFacts } from '../../../../model/clu
 /** Checks that every storage is available on all nodes where it is enabled, because guests that need it could not start otherwise. */
 export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
   if (cluster.membership.kind === 'lone') return [];
-  if (!cluster.storages.known) return unknownFinding('cluster', 'it is unknown which storages work', cluster.storages.why);
+  if (!cluster.storages.known) return unknownFinding('cluster', 'cannot read the status of the storages', cluster.storages.why);
   const online = cluster.nodes.filter((node) => node.online).map((node) => node.name);
   const rows = cluster.storages.value;
   const stopped = (scope.loans ?? []).flatMap((change) =>
@@ -22,9 +22,9 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
         severity: isBlocking ? 'blocker' : 'warning',
         subject: row.node,
         what: `storage ${row.storage} is not available on ${row.node}`,
-        seen: `${row.node} reports no status of it; type ${row.plugin}, for ${row.content.length === 0 ? 'nothing' : row.content.join(', ')}`,
+        seen: `${row.node} reports no status for it; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
         next: isServerStopped
-          ? 'nothing, if a guest that this run has stopped serves it'
+          ? 'no action needed if it is served by a guest that this run has stopped'
           : `on ${row.node}: pvesm status --storage ${row.storage}; bring it back, or disable it there`,
       };
     });
@@ -49,19 +49,19 @@ export const checkZfs: PreflightCheck = ({ hosts }) =>
         .trim()
         .replace(/\s+/g, (whitespace) => (whitespace.includes('\n') ? ' / ' : whitespace))
         .slice(0, 300),
-      next: `on ${node}: zpool status -v, and do what it advises`,
+      next: `on ${node}: zpool status -v, and follow its advice`,
     };
   });
 
 function describePool(node: string, pool: ZfsPoolFacts): FindingDraft {
   const { name, condition, status, action, seen } = pool;
-  const advice = action === '' ? 'do what it advises' : `by its advice: ${action}`;
+  const advice = action === '' ? 'follow its advice' : `ZFS advises: ${action}`;
   switch (condition) {
     case 'whole':
       return {
         severity: 'info',
         subject: node,
-        what: `pool ${name} of ${node} is healthy, and ZFS has a remark`,
+        what: `pool ${name} on ${node} is healthy, but zpool status shows a notice`,
         seen: [seen, status].filter((part) => part !== '').join('; '),
         next: getPoolAdvice(pool),
       };
@@ -71,7 +71,7 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingDraft {
         subject: node,
         what: describeZfsPoolProblem(node, pool),
         seen,
-        next: `wait until that has ended; on ${node}: zpool status ${name}`,
+        next: `wait for the resilver to finish; on ${node}: zpool status ${name}`,
         passes: true,
       };
     case 'sick':
@@ -93,7 +93,5 @@ function describePool(node: string, pool: ZfsPoolFacts): FindingDraft {
  */
 function getPoolAdvice({ status, action }: ZfsPoolFacts): string {
   const hasHostidMismatch = /^Mismatch between pool hostid and system hostid/.test(status);
-  return hasHostidMismatch
-    ? `${action} For the pool that the node runs from: zgenhostid -f "$(hostid)", update-initramfs -u -k all, and a reboot`
-    : action;
+  return hasHostidMismatch ? `${action} For the root pool: zgenhostid -f "$(hostid)", update-initramfs -u -k all, and a reboot` : action;
 }

@@ -10,7 +10,7 @@ export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
 
 /** Checks that no task is running on the checked nodes. A reboot aborts a backup, and package triggers can kill a task. */
 export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope }) => {
-  if (!cluster.tasks.known) return unknownFinding('cluster', 'it is unknown which tasks run', cluster.tasks.why);
+  if (!cluster.tasks.known) return unknownFinding('cluster', 'cannot read the running tasks', cluster.tasks.why);
   return cluster.tasks.value.map((task) => {
     const isBlocking = checkedNodes.some((node) => node.name === task.node);
     const possibleTarget =
@@ -23,17 +23,19 @@ export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope
       return {
         severity: 'blocker',
         subject: possibleTarget,
-        what: `guest ${task.id} leaves ${task.node}, perhaps for ${possibleTarget}, which is about to go down`,
+        what: `guest ${task.id} is migrating from ${task.node}, possibly to ${possibleTarget}, which is about to reboot`,
         seen,
-        next: 'wait until that migration has ended',
+        next: 'wait for that migration to finish',
         passes: true,
       };
     return {
       severity: isBlocking ? 'blocker' : 'warning',
       subject: task.node,
-      what: `${task.type === 'vzdump' ? 'a backup' : `task ${task.type}`}${task.id === '' ? '' : ` of ${task.id}`} runs on ${task.node}`,
+      what: `${task.type === 'vzdump' ? 'a backup' : `task ${task.type}`}${task.id === '' ? '' : ` of ${task.id}`} is running on ${task.node}`,
       seen,
-      next: isBlocking ? `wait until it has ended, or stop it on ${task.node}` : `nothing; ${task.node} is not touched meanwhile`,
+      next: isBlocking
+        ? `wait for the task to finish, or stop it on ${task.node}`
+        : `no action needed; ${task.node} is not being patched now`,
       ...(isBlocking ? { passes: true } : {}),
     };
   });
@@ -56,12 +58,7 @@ export const checkBackupServer: PreflightCheck = (context) =>
     listBackupServers({ node, facts }, context).flatMap(({ name, on, tasks }) => {
       const severity = getEvacuationSeverity(node, context);
       if (!tasks.known) {
-        const finding = unknownFinding(
-          on,
-          `it is unknown what ${name} works on`,
-          tasks.why,
-          severity === 'blocker' ? 'unknown' : 'warning',
-        );
+        const finding = unknownFinding(on, `cannot read the tasks of ${name}`, tasks.why, severity === 'blocker' ? 'unknown' : 'warning');
         return { ...finding, subject: node };
       }
       if (tasks.value.length === 0) return [];
@@ -73,12 +70,12 @@ export const checkBackupServer: PreflightCheck = (context) =>
       return {
         severity,
         subject: node,
-        what: `${name} works on ${pluralize(seen.length, 'task')}`,
+        what: `${name} is running ${pluralize(seen.length, 'task')}`,
         seen: [...seen.slice(0, 3), ...more].join('; '),
         next:
           severity === 'blocker'
-            ? `wait until it has ended; on ${on}: proxmox-backup-manager task list`
-            : `nothing; ${node} is neither emptied nor rebooted`,
+            ? `wait until it is idle; on ${on}: proxmox-backup-manager task list`
+            : `no action needed; ${node} will not be drained or rebooted`,
         ...(severity === 'blocker' ? { passes: true } : {}),
       };
     }),

@@ -95,16 +95,17 @@ export function assessBootOnceSupport({
   if (!loader.known) return loader;
   if (!knowsOneShot.known) return knowsOneShot;
   if (knowsOneShot.value) {
-    if (loader.value.kind === 'grub') return unsupported('it boots by a systemd-boot that proxmox-boot-tool does not keep');
+    if (loader.value.kind === 'grub') return unsupported('its systemd-boot is not managed by proxmox-boot-tool');
     if (!ownDefault.known) return ownDefault;
-    if (ownDefault.value) return unsupported("a default was chosen in systemd-boot's own menu or with bootctl, and goes before any pin");
+    if (ownDefault.value) return unsupported('a default entry set in the systemd-boot menu or with bootctl overrides any kernel pin');
     if (!installed.known) return installed;
     const lacks = findMissingBootctlPackage(installed.value);
-    if (lacks !== undefined) return knownValue({ can: false, why: `it has no bootctl, which tells systemd-boot what to take once`, lacks });
+    if (lacks !== undefined)
+      return knownValue({ can: false, why: `bootctl is not installed, and it is needed to select a kernel for one boot`, lacks });
     return knownValue({ can: true, by: 'systemd-boot' });
   }
   if (loader.value.kind === 'managed')
-    return unsupported('GRUB boots it from EFI partitions, each with a list of its own, and which of them is taken is not known');
+    return unsupported('it boots with GRUB from EFI partitions that each have their own menu, and any of them may be used');
   if (!grubFolder.known) return grubFolder;
   return assessGrubMount(grubFolder.value);
 }
@@ -113,13 +114,13 @@ export function assessBootOnceSupport({
 const plainPartition = /^\/dev\/(?:(?:sd|vd|xvd|hd)[a-z]+\d+|nvme\d+n\d+p\d+|mmcblk\d+p\d+)$/;
 
 function assessGrubMount(mount: MountFacts | 'none'): QueryResult<BootOnceSupport> {
-  if (mount === 'none') return unsupported('/boot/grub is not there');
+  if (mount === 'none') return unsupported('/boot/grub does not exist');
   const { type, source, options } = mount;
-  if (!/^(?:ext[234]|vfat)$/.test(type))
-    return unsupported(`/boot/grub lies on ${type}, where GRUB cannot note that it has taken an entry`);
+  if (!/^(?:ext[234]|vfat)$/.test(type)) return unsupported(`/boot/grub is on ${type}, where GRUB cannot clear a one-time boot entry`);
   if (!plainPartition.test(source))
-    return unsupported(`/boot/grub lies on ${source}, no plain partition: GRUB cannot note that it has taken an entry`);
-  if (options.split(',').includes('data=journal')) return unsupported('/boot/grub has its data in a journal, which GRUB does not write');
+    return unsupported(`/boot/grub is on ${source}, which is not a plain partition, so GRUB cannot clear a one-time boot entry`);
+  if (options.split(',').includes('data=journal'))
+    return unsupported('/boot/grub is mounted with data=journal, so GRUB cannot write to it');
   return knownValue({ can: true, by: 'grub' });
 }
 

@@ -119,7 +119,7 @@ testCheck('corosync-config', [
   [
     'a node with an older copy of its own stops the run and is named, whichever node is to be patched',
     { snapshot: configured(knownValue({ cluster: corosync(7), local: corosync(6) })), scope: onlyPve2 },
-    ['blocker', /pve3 would not find the cluster after its next boot/, /config_version 6, .* has 7/],
+    ['blocker', /pve3 would not rejoin the cluster after its next boot/, /config_version 6, .* has 7/],
   ],
   [
     'a node with a newer copy does too',
@@ -163,7 +163,12 @@ testCheck('quorum', [
     {
       snapshot: snapshot({ membership: { kind: 'cluster', name: 'prod', quorum: unknownValue('x'), unheard: 'corosync.conf names pve2' } }),
     },
-    ['blocker', /pve1 belongs to a cluster, but has not joined it/, /corosync\.conf names pve2/, /back into the cluster first$/],
+    [
+      'blocker',
+      /pve1 is configured as a cluster member, but has not joined the cluster/,
+      /corosync\.conf names pve2/,
+      /back into the cluster first$/,
+    ],
   ],
   [
     'what is left of a cluster that the own node was taken out of may be removed',
@@ -193,7 +198,7 @@ testCheck('quorum', [
   [
     'two nodes without anything to break the tie are refused',
     { snapshot: twoNodes(), scope: onlyPve2 },
-    ['blocker', /lose quorum while pve2 is away/, /1 of 2 votes would be left, 2 are needed/, /accept_quorum_loss/],
+    ['blocker', /lose quorum while pve2 is down/, /1 of 2 votes would be left, 2 are needed/, /accept_quorum_loss/],
   ],
   [
     'two nodes are let through by accept_quorum_loss, and it is said what stands still',
@@ -259,7 +264,7 @@ testCheck('ssh', [
   [
     'an unreachable node is unknown',
     { snapshot: silentWith('unreachable') },
-    ['unknown', /cannot be reached/, /as ssh said/, /sshd runs on pve2/],
+    ['unknown', /cannot be reached/, /as ssh said/, /sshd is running on pve2/],
   ],
   ['an unknown host key stops the run', { snapshot: silentWith('host-key') }, ['blocker', /host key/, /pvecm updatecerts/]],
   [
@@ -271,7 +276,7 @@ testCheck('ssh', [
   [
     'an excluded node that is silent is a warning',
     { snapshot: silentWith('unreachable'), config: config({ excluded_nodes: ['pve2'] }) },
-    ['warning', /takes no guests/],
+    ['warning', /will not be patched or receive guests/],
   ],
   [
     'a node that is offline is not named twice',
@@ -289,7 +294,7 @@ testCheck('lock', [
   [
     'the lock of another run stops ours, naming node, run and time',
     { snapshot: snapshot({ lock: ourLock }) },
-    ['blocker', /from pve1/, /run r1/, /2025-09-22 09:00 UTC/, /1 h/],
+    ['blocker', /in progress on pve1/, /run r1/, /2025-09-22 09:00 UTC/, /1 h/],
   ],
   ['our own lock is not held against us', { snapshot: snapshot({ lock: ourLock }), scope: { when: 'start', run: 'r1' } }, 'nothing'],
   [
@@ -297,7 +302,11 @@ testCheck('lock', [
     { snapshot: snapshot({ lock: ourLock }), scope: beforeNodeScope('pve2') },
     'nothing',
   ],
-  ['a lock that was lost stops the next node', { snapshot: snapshot(), scope: beforeNodeScope('pve2') }, ['blocker', /lost the lock/]],
+  [
+    'a lock that was lost stops the next node',
+    { snapshot: snapshot(), scope: beforeNodeScope('pve2') },
+    ['blocker', /lost the cluster lock/],
+  ],
   ['an unknown lock stops the run', { snapshot: snapshot({ lock: unknownValue('EIO') }) }, ['unknown', /EIO/]],
 ]);
 
@@ -362,7 +371,11 @@ testCheck('ha', [
     ['blocker', /lost its lock/],
   ],
   ['a node without a status is unknown', { snapshot: inUse([vm], { pve1: {}, pve2: {} }) }, ['unknown', /has no status of pve3/]],
-  ['a node that is fenced stops the run', { snapshot: inUse([vm], all('pve3', { state: 'fence' })) }, ['blocker', /calls pve3 fence/]],
+  [
+    'a node that is fenced stops the run',
+    { snapshot: inUse([vm], all('pve3', { state: 'fence' })) },
+    ['blocker', /reports pve3 in state fence/],
+  ],
   ['disarmed HA stops the run', { snapshot: inUse([vm], all('pve3', { lrmMode: 'disarm' })) }, ['blocker', /disarmed/]],
   [
     'maintenance that is not ours stops the run',
@@ -405,14 +418,18 @@ testCheck('ha', [
   ),
   ...['fence', 'recovery'].map(
     (state) =>
-      [`a service in state ${state} stops the run`, { snapshot: inUse([{ ...vm, state }]) }, ['blocker', /lost its node/]] as const,
+      [
+        `a service in state ${state} stops the run`,
+        { snapshot: inUse([{ ...vm, state }]) },
+        ['blocker', /the node of vm:101 has failed/],
+      ] as const,
   ),
   [
     'a service in error stops the run and the way out is named',
     { snapshot: inUse([{ ...vm, state: 'error' }]) },
     ['blocker', /ha-manager set vm:101 --state disabled/],
   ],
-  ['a service with a target is on its way', { snapshot: inUse([{ ...vm, target: 'pve2' }]) }, ['blocker', /its target pve2/]],
+  ['a service with a target is on its way', { snapshot: inUse([{ ...vm, target: 'pve2' }]) }, ['blocker', /moving to pve2/]],
   ['a service about to go home stops the run', { snapshot: inUse([{ ...vm, maintenanceNode: 'pve2' }]) }, ['blocker', /go back to pve2/]],
   [
     'a service kept away by our maintenance does not',
@@ -448,7 +465,7 @@ const ceph = (differs: Partial<CephFacts & { kind: 'present' }> = {}) =>
 const noout = { kind: 'noout', node: 'pve2' } as const;
 
 const newCeph = knownValue({ 'ceph-common': '19.2.3-pve1' });
-/** What brings the new Ceph, and a kernel, so that its daemons start anew. */
+/** These updates include a new Ceph and a kernel, so the node reboots and its daemons restart. */
 const cephUpdate: PackageSet = {
   ...emptySet,
   changes: [
@@ -458,7 +475,7 @@ const cephUpdate: PackageSet = {
 };
 const oldDaemon: Partial<HostFacts> = { versions: newCeph, staleProcesses: knownValue([{ pid: 1203, program: '/usr/bin/ceph-osd' }]) };
 
-/** Ceph warns of older daemons: pve1 has the new version, the others the one before unless something else is said of them. */
+/** Builds a cluster with outdated Ceph daemons. By default, pve1 has the new version and the other nodes have the previous one. */
 const oldCeph = (health: string, facts: Readonly<Record<string, Partial<HostFacts>>>) => ({
   ...ceph({ health, checks: ['DAEMON_OLD_VERSION'], ...(health === 'HEALTH_ERR' ? { errors: ['DAEMON_OLD_VERSION'] } : {}) }),
   nodes: ['pve1', 'pve2', 'pve3'].map((name) =>
@@ -479,7 +496,7 @@ testCheck('ceph', [
   [
     'a monitor that its quorum needs is told of a node that need not leave',
     { snapshot: ceph({ monitors: { inQuorum: ['pve1', 'other'], configured: 3 } }) },
-    ['warning', /lose the quorum of its monitors without pve1/, /2 of 3 are in quorum, and 2 are needed/],
+    ['warning', /lose monitor quorum without pve1/, /2 of 3 are in quorum, and 2 are needed/],
   ],
   [
     'the only manager is told of a node that need not leave',
@@ -489,17 +506,17 @@ testCheck('ceph', [
   [
     'a node without OSDs of its name stays up while there are OSDs below a host that is no node: they may be its own',
     { snapshot: { ...ceph({ osdsByHost: { 'pve1-nvme': [0, 1], pve2: [2, 3], pve3: [4, 5] } }), nodes: buildThreeNodes() } },
-    ['unknown', /which OSDs live on pve1/, /pve1-nvme/],
+    ['unknown', /which OSDs are on pve1/, /pve1-nvme/],
   ],
   [
     'OSDs below a host that is no node are told of a node that need not leave',
     { snapshot: ceph({ osdsByHost: { 'pve1-nvme': [0, 1], pve2: [2, 3], pve3: [4, 5] } }) },
-    ['warning', /which OSDs live on pve1/, /pve1-nvme/],
+    ['warning', /which OSDs are on pve1/, /pve1-nvme/],
   ],
   [
     'a node stays up while OSDs below a host that goes by its name and more may be its own',
     { snapshot: { ...ceph({ osdsByHost: { pve1: [0], 'pve1-ssd': [1], pve2: [2, 3], pve3: [4, 5] } }), nodes: buildThreeNodes() } },
-    ['unknown', /which OSDs live on pve1/, /pve1-ssd/],
+    ['unknown', /which OSDs are on pve1/, /pve1-ssd/],
   ],
   [
     'OSDs of other machines are nothing to a node that has its own',
@@ -556,7 +573,7 @@ testCheck('ceph', [
         errors: ['MGR_MODULE_ERROR', 'OSD_FULL'],
       }),
     },
-    ['blocker', /Ceph is in error/, /OSD_FULL/],
+    ['blocker', /Ceph reports an error/, /OSD_FULL/],
   ],
   [
     'beside an error that a run ends, a warning that may matter stops it',
@@ -567,7 +584,7 @@ testCheck('ceph', [
         errors: ['MGR_MODULE_ERROR'],
       }),
     },
-    ['blocker', /may matter/, /OSD_NEARFULL/],
+    ['blocker', /may make a reboot unsafe/, /OSD_NEARFULL/],
   ],
   ...(['HEALTH_WARN', 'HEALTH_ERR'] as const).map(
     (health) =>
@@ -580,7 +597,7 @@ testCheck('ceph', [
   [
     'a node that stays behind with its Ceph is told, and stops no run',
     { snapshot: oldCeph('HEALTH_WARN', { pve2: { pending: knownValue(cephUpdate) } }) },
-    ['info', /this run does not end that/, /pve3 stays at 19\.2\.2-pve1, and others have 19\.2\.3-pve1/, /patch pve3 as well/],
+    ['info', /this run will not update them all/, /pve3 stays at 19\.2\.2-pve1 while other nodes have 19\.2\.3-pve1/, /patch pve3 as well/],
   ],
   [
     'a node that is not among those of the run stays behind',
@@ -595,7 +612,7 @@ testCheck('ceph', [
     { snapshot: oldCeph('HEALTH_WARN', { pve2: oldDaemon, pve3: { versions: newCeph } }) },
     [
       'info',
-      /pve2 is not rebooted, so its daemons keep the version they run/,
+      /pve2 will not reboot, so its daemons keep running the old version/,
       /on pve2, when Ceph is healthy: systemctl restart ceph\.target/,
     ],
   ],
@@ -607,7 +624,7 @@ testCheck('ceph', [
   [
     'older daemons that no node can account for are told',
     { snapshot: oldCeph('HEALTH_WARN', { pve2: { versions: newCeph }, pve3: { versions: newCeph } }) },
-    ['info', /no node of this run has a newer version/, /ceph versions/],
+    ['info', /no node in this run has a newer Ceph version/, /ceph versions/],
   ],
   [
     'once the run goes on, the nodes differ because of it',
@@ -680,7 +697,7 @@ testCheck('storages', [
   [
     'a storage that no node sees while the run has a guest stopped, which may serve it, does not stop the turn of its node',
     { snapshot: { ...nowhere, lock: ourLock }, scope: beforeNodeScope('pve2', stoppedNas) },
-    ['warning', /storage nfs is not available on pve2/, /if a guest that this run has stopped serves it/],
+    ['warning', /storage nfs is not available on pve2/, /if it is served by a guest that this run has stopped/],
   ],
   [
     'a storage that other nodes see is not served by a guest that the run has stopped',
@@ -709,7 +726,11 @@ const running = (...tasks: readonly TaskFacts[]) => snapshot({ tasks: knownValue
 
 testCheck('tasks', [
   ['nobody at work is fine', { snapshot: snapshot() }, 'nothing'],
-  ['a backup stops the run', { snapshot: running(task()) }, ['blocker', /a backup of 102 runs on pve2/, /1 min 30 s ago by root@pam/]],
+  [
+    'a backup stops the run',
+    { snapshot: running(task()) },
+    ['blocker', /a backup of 102 is running on pve2/, /1 min 30 s ago by root@pam/],
+  ],
   ['any other task stops the run', { snapshot: running(task({ type: 'qmclone' })) }, ['blocker', /task qmclone/]],
   [
     'a task on an excluded node is a warning',
@@ -737,7 +758,7 @@ testCheck('proxlb', [
       snapshot: { ...snapshot({ ha: knownValue(ha([service('vm:101', 'pve1')])) }), crs: 'ha=dynamic,ha-auto-rebalance=1' },
       config: config({ deactivate_rebalance: true }),
     },
-    ['info', /will be switched off/, /crs is ha=dynamic,ha-auto-rebalance=1/],
+    ['info', /will be disabled/, /crs is ha=dynamic,ha-auto-rebalance=1/],
   ],
   [
     'a balancer of the HA manager that is on again stops the turn of a node',
@@ -746,7 +767,7 @@ testCheck('proxlb', [
       config: config({ deactivate_rebalance: true }),
       scope: beforeNodeScope('pve3'),
     },
-    ['blocker', /again, although this run had switched that off/],
+    ['blocker', /again, although this run disabled it/],
   ],
   ['a balancer that is off, or has nobody to move, stops nothing', { snapshot: { ...snapshot(), crs: 'ha-auto-rebalance=1' } }, 'nothing'],
   [
@@ -795,13 +816,13 @@ test('all blockers of all nodes are told at once', () => {
   assert.equal(runCheck('dpkg', { snapshot: bad }).length, 3);
 });
 
-/** The last look before a reboot: the node is patched, so nothing is pending, and no reboot need be due that a reading could show. */
+/** This is the last check before a reboot. The node is already patched, so its facts may show neither updates nor a reason to reboot. */
 const patched = snapshot({ nodes: [node('pve1'), node('pve2')], guests: [], lock: ourLock });
 testCheck('quorum', [
   [
     'a node that is patched already is taken to leave when it is its turn',
     { snapshot: patched, scope: beforeNodeScope('pve2') },
-    ['blocker', /lose quorum while pve2 is away/],
+    ['blocker', /lose quorum while pve2 is down/],
   ],
 ]);
 
@@ -860,7 +881,7 @@ testCheck('storage-servers', [
   [
     'a stall that the policy leave accepts is still named',
     { ...exported('192.0.2.12', onExport(101, 'pve1')), config: config({ guests: { default: 'leave' } }) },
-    ['warning', /a guest with disks on it will stand still/, /vm 101 on pve1/, /policy shutdown/],
+    ['warning', /a guest with disks on it will hang/, /vm 101 on pve1/, /shutdown policy/],
   ],
   [
     'a server that could not be located stops the run',

@@ -7,7 +7,7 @@ import { node, quorum } from '../../../../builders.ts';
 const device = (votes: number, trusted = true): QdeviceFacts => ({ kind: 'configured', votes, trusted, seen: 'flags A,V on every node' });
 const nodes = (count: number) => Array.from({ length: count }, (_, index) => node(`pve${index + 1}`));
 
-/** Row by row: expected votes, threshold, and what happens when one node goes down. */
+/** Each row gives the expected votes, the threshold, and the result when one node goes down. */
 const table: readonly [
   cluster: string,
   count: number,

@@ -15,7 +15,7 @@ const failed = (hours: number, vmid?: number): BackupAttempt => ({
   made: false,
 });
 
-/** pve2 has VM 101 and container 102, and each node its own logs. */
+/** pve2 runs VM 101 and container 102. Each node has its own backup logs. */
 function site(backups: Readonly<Record<string, readonly BackupAttempt[]>>, wanted = 'any'): CheckInput {
   const nodes = ['pve1', 'pve2', 'pve3'].map((name): NodeFacts =>
     node(name, { facts: { pending: kernelPending, backups: knownValue(backups[name] ?? []) } }),
@@ -30,9 +30,9 @@ testCheck('backups', [
   [
     'all without one are named in one line',
     site({ pve1: [made(103, 20)] }),
-    ['warning', /^2 guests have no backup of the last 8 d/, /on pve2: vzdump 101 102/],
+    ['warning', /^2 guests have no backup from the last 8 d/, /on pve2: vzdump 101 102/],
   ],
-  ['a home without backups is told so, and nothing more', site({}), ['info', /has not made a backup of any guest \| {2}\| $/]],
+  ['a home without backups is told so, and nothing more', site({}), ['info', /has never backed up any guest \| {2}\| $/]],
   [
     'a last backup that failed is none',
     site({ pve2: [made(101, 20), failed(20, 102)] }),
@@ -56,7 +56,7 @@ testCheck('backups', [
   [
     'what cannot be read is neither there nor missing',
     { snapshot: { ...site({}).snapshot, nodes: [...(first === undefined ? [] : [first]), unread('pve2')] } },
-    ['warning', /^whether 2 guests have a backup is not known/, /Input/],
+    ['warning', /^cannot tell whether 2 guests have a backup/, /Input/],
   ],
 ]);
 
@@ -79,13 +79,13 @@ function required(backupListings: readonly BackupListing[], pending = kernelPend
 
 testCheck('backups', [
   ['accepts a recent backup beside an offline storage', required([offline, stored(20)]), 'nothing'],
-  ['blocks a node that reboots', required([stored(50)]), ['blocker', /^vm 101 \(web\) has no backup of the last 2 d/, /2 d 2 h old/]],
+  ['blocks a node that reboots', required([stored(50)]), ['blocker', /^vm 101 \(web\) has no backup from the last 2 d/, /2 d 2 h old/]],
   ['blocks a node that is patched without a reboot', required([stored(50)], knownValue(packageSet('curl'))), ['blocker']],
   ['only warns about a node with nothing to do', required([stored(50)], knownValue(packageSet())), ['warning']],
   [
     'blocks when the state of a backup is unknown',
     required([offline, stored(50)]),
-    ['unknown', /^whether vm 101 \(web\) has a backup is not known/, /usb is not available/, /on pve2: vzdump 101/],
+    ['unknown', /^cannot tell whether vm 101 \(web\) has a backup/, /usb is not available/, /on pve2: vzdump 101/],
   ],
   ['blocks a node without a reboot when the state is unknown', required([offline], knownValue(packageSet('curl'))), ['unknown']],
   ['only warns about an unknown state on a node with nothing to do', required([offline], knownValue(packageSet())), ['warning']],

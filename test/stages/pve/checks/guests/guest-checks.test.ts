@@ -9,15 +9,15 @@ import { knownValue, unknownValue, type QueryResult } from '../../../../../src/m
 import { config, guest, ha, loneSnapshot, node, service, snapshot, storage, takenAtMs, volume } from '../../../../builders.ts';
 import { kernelPending, ourLock, runCheck, testCheck, buildThreeNodes, beforeNodeScope, type CheckInput } from '../check-table.ts';
 
-/** Guests on a cluster whose nodes will all reboot. */
+/** Places the guests on a cluster whose nodes will all reboot. */
 const where = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: snapshot({ nodes: buildThreeNodes(), guests }) });
-/** The same on a cluster with nothing to do. */
+/** Places the guests on a cluster that has no updates pending. */
 const atRest = (...guests: readonly GuestFacts[]): CheckInput => ({ snapshot: snapshot({ guests }) });
 const policy = (asked: CheckInput, default_: GuestPolicy, more: object = {}): CheckInput => ({
   ...asked,
   config: config({ guests: { default: default_, ...more } }),
 });
-/** A single node that needs a reboot. */
+/** Builds a standalone node that needs a reboot. */
 const lone = (differs: Parameters<typeof loneSnapshot>[0] = {}): CheckInput => ({
   snapshot: loneSnapshot({ nodes: [node('pve1', { nodeId: 0, facts: { pending: kernelPending } })], ...differs }),
 });
@@ -37,7 +37,7 @@ testCheck('guest-state', [
   [
     'a guest of unknown state stops the run',
     where(guest(101, { status: unknownValue('silent') })),
-    ['unknown', /vm 101 runs on pve1/, /qm status 101/],
+    ['unknown', /vm 101 is running on pve1/, /qm status 101/],
   ],
   [
     'a guest in an odd state stops the run',
@@ -90,12 +90,12 @@ testCheck('guest-locks', [
   [
     'a lock with its task says who works',
     { snapshot: snapshot({ nodes: buildThreeNodes(), guests: [guest(101, { lock: 'backup' })], tasks: backup }) },
-    ['blocker', /locked \(backup\)/, /task vzdump works on it/],
+    ['blocker', /locked \(backup\)/, /task vzdump holds the lock/],
   ],
   [
     'a lock without a task stops the run and the way out is named',
     where(guest(101, { lock: 'migrate' })),
-    ['blocker', /no running task has locked it/, /qm unlock 101/],
+    ['blocker', /no running task holds the lock/, /qm unlock 101/],
   ],
   ['a container is unlocked with its own tool', where(guest(200, { kind: 'lxc', lock: 'snapshot' })), ['blocker', /pct unlock 200/]],
   ['a VM that is hibernated to disk stays where it is', where(guest(101, { ...stopped, lock: 'suspended' })), 'nothing'],
@@ -131,7 +131,7 @@ testCheck('guest-policy', [
   [
     'an HA guest cannot be left to go down with its node',
     policy(withHa(guest(101, haGuest)), 'leave'),
-    ['blocker', /does not leave it there/],
+    ['blocker', /would move it despite its policy/],
   ],
   ['a guest that may go down with its node keeps nothing up', policy(where(guest(101)), 'leave'), 'nothing'],
   [
@@ -153,7 +153,7 @@ testCheck('guest-policy', [
   [
     'a lone node whose guests may not be stopped does not reboot',
     lone(),
-    ['warning', /the reboot of pve1 would be left to you/, /vm 101/, /guests\.by_vmid\.101: shutdown/],
+    ['warning', /you would have to reboot pve1 yourself/, /vm 101/, /guests\.by_vmid\.101: shutdown/],
   ],
   ['a lone node whose guests may be stopped is fine', policy(lone(), 'shutdown'), 'nothing'],
   ['a lone node without running guests is fine', lone({ guests: [guest(101, stopped)] }), 'nothing'],
@@ -196,8 +196,8 @@ testCheck('memory', [
       'blocker',
       /guests of pve1 do not fit/,
       /60 GiB must move/,
-      /pve2 has room for 42 GiB/,
-      /no place for vm 101 \(60 GiB\): 18 GiB are missing on pve[23]/,
+      /pve2 can accept 42 GiB/,
+      /cannot place vm 101 \(60 GiB\): pve[23] needs 18 GiB more/,
     ],
   ],
   ['HA guests count', withHa(guest(101, { ...haGuest, ...large })), ['blocker', /do not fit/]],
@@ -226,7 +226,7 @@ const onTank = (key = 'scsi0', differs = {}) => volume(key, 'local-lvm', { bytes
 const localDisk = { configFacts: { volumes: [onTank()] } };
 const shared = volume('scsi0', 'nfs');
 const withEfi = { configFacts: { volumes: [shared, onTank('efidisk0', { bytes: 4 * 1024 ** 2 })] } };
-// Proxmox VE writes no size there.
+// Proxmox VE does not record a size for this kind of disk.
 const leftDisk = { configFacts: { volumes: [shared, volume('unused0', 'local-lvm')] } };
 const replica = (target: string, ageS = 600): ReplicaFacts => ({ target, lastSyncS: knownValue(takenAtMs / 1000 - ageS) });
 const affinity = (differs: object): HaRule => ({
@@ -237,7 +237,7 @@ const affinity = (differs: object): HaRule => ({
   strict: false,
   ...differs,
 });
-/** A guest of the HA manager on pve1 with one local disk and these replicas of it. */
+/** Builds an HA guest on pve1 with one local disk and the given replicas. */
 function replicated(
   replicas: readonly ReplicaFacts[] | QueryResult<readonly ReplicaFacts[]>,
   differs: Parameters<typeof guest>[1] = {},
@@ -299,14 +299,19 @@ testCheck('guest-moves', [
   [
     'a node without a replica that the HA manager may choose stops the run',
     replicated([replica('pve3')]),
-    ['blocker', /may send vm 101 from pve1 to pve2, where it has no fresh replica/, /it has no replica there/, /rule or group prefer pve3/],
+    [
+      'blocker',
+      /may send vm 101 from pve1 to pve2, where it has no recent replica/,
+      /it has no replica there/,
+      /rule or group prefer pve3/,
+    ],
   ],
   ['a rule that leaves the nodes with a replica only is enough', replicated([replica('pve3')], {}, affinity({ strict: true })), 'nothing'],
   ['so is one that prefers them', replicated([replica('pve3')], {}, affinity({ priorities: { pve1: 1, pve3: 1 } })), 'nothing'],
   [
     'a rule that prefers the other node is none',
     replicated([replica('pve3')], {}, affinity({ nodes: ['pve2', 'pve3'], priorities: { pve2: 2, pve3: 1 } })),
-    ['blocker', /to pve2, where it has no fresh replica/],
+    ['blocker', /to pve2, where it has no recent replica/],
   ],
   [
     'an old replica is none to rely on',
@@ -347,7 +352,7 @@ testCheck('guest-moves', [
   [
     'a guest that can only go to an older QEMU is said',
     { snapshot: newerHere },
-    ['warning', /1 VM of pve1 can only go to nodes with an older QEMU/],
+    ['warning', /1 VM on pve1 can only migrate to nodes with an older QEMU/],
   ],
 ]);
 

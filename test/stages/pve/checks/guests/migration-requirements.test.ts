@@ -1,4 +1,4 @@
-/** What is said of guests that name something in their configs which not every node has. */
+/** Tests the findings for guests that need a file or device that not every node has. */
 import type { GuestConfig, GuestFacts, RequiredHostPath } from '../../../../../src/model/guests/guest.ts';
 import type { PathFacts } from '../../../../../src/model/cluster/node.ts';
 import { knownValue } from '../../../../../src/model/query-result.ts';
@@ -8,7 +8,7 @@ import { kernelPending, testCheck, type CheckInput } from '../check-table.ts';
 const missing = { kind: 'missing', executable: false } as const;
 const script = { kind: 'file', executable: true } as const;
 
-/** pve1 has it, and the others have `there`. */
+/** The path exists on pve1, and `there` gives its state on the other nodes. */
 function only(name: string, path: string, there: PathFacts, ...guests: readonly GuestFacts[]): CheckInput {
   const files = (file: PathFacts) => ({ pending: kernelPending, files: { [name]: knownValue({ path, ...file }) } });
   return {
@@ -47,19 +47,19 @@ testCheck('guest-moves', [
   [
     'no container is told to use a resource mapping',
     only(stick.path, stick.path, missing, ct(stick)),
-    ['blocker', /take lxc\.mount\.entry out of its config, or give another node such a device, or let proxroll shut it down/],
+    ['blocker', /remove lxc\.mount\.entry from its config, or add such a device to another node, or let proxroll shut it down/],
   ],
   [
     'a container that would start without a stick is worth a remark',
     only(stick.path, stick.path, missing, ct({ ...stick, optional: true })),
-    ['info', /1 container of pve1 may have to do without \/dev\/ttyUSB0/, /ct 200 \(dns\); its config calls that optional/],
+    ['info', /1 container on pve1 may start without \/dev\/ttyUSB0/, /ct 200 \(dns\); its config marks the device as optional/],
   ],
   [
     'a VM that could not be started on the other node elsewhere is worth a remark',
     only(custom.path, '/var/lib/vz/snippets/u.yml', missing, guest(101, { configFacts: { needs: [custom] } })),
     [
       'info',
-      /vm 101 can leave pve1 while it runs, but could not be started/,
+      /vm 101 can be live-migrated off pve1, but could not be restarted/,
       /pve2: \/var\/lib\/vz\/snippets\/u\.yml \(cicustom\) is not there/,
     ],
   ],
@@ -69,18 +69,18 @@ testCheck('guest-moves', [
       ...only(custom.path, '/var/lib/vz/snippets/u.yml', missing, guest(101, { configFacts: { needs: [custom] } })),
       config: config({ return_guests: false }),
     },
-    ['warning', /could not be started on the other node/],
+    ['warning', /could not be restarted on the target node/],
   ],
   ['and not where every node has one', only(stick.path, stick.path, script, ct({ ...stick, optional: true })), 'nothing'],
   [
     'a bind mount may be declared shared',
     withConfig('lxc', { volumes: [{ key: 'mp0', volume: '/srv', use: 'bind-mount', declaredShared: false }] }),
-    ['blocker', /if every node has the same under \/srv, add shared=1 to mp0/],
+    ['blocker', /if every node has the same data under \/srv, add shared=1 to mp0/],
   ],
   [
     'a raw mount of data may become a mount point',
     withConfig('lxc', { needs: [{ key: 'lxc.mount.entry', path: '/srv', kind: 'data' }] }),
-    ['blocker', /same under \/srv, give it to the container as a mount point with shared=1/],
+    ['blocker', /same data under \/srv, give it to the container as a mount point with shared=1/],
   ],
   [
     'a linked clone becomes whole on another storage',
@@ -90,6 +90,6 @@ testCheck('guest-moves', [
   [
     'a VM with more processors than any other node is told how many it may have',
     withConfig('qemu', { processors: 12 }),
-    ['blocker', /give it 8 virtual processors at most/],
+    ['blocker', /reduce it to 8 vCPUs or fewer/],
   ],
 ]);

@@ -1,4 +1,4 @@
-/** Every situation that apt was recorded in, from its own words over the finding to the decision. */
+/** Tests each recorded apt situation from apt's output through the finding to the decision. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { classifyAptFailure } from '../../../../../src/clients/apt/apt-get.ts';
@@ -14,7 +14,7 @@ import { source } from '../../../../clients/command-results.ts';
 import { config, node, packageSet, snapshot } from '../../../../builders.ts';
 import { runCheck } from '../check-table.ts';
 
-/** What apt would do, by a file of what it printed. The real excerpts that leave lines out are made whole by their own summary. */
+/** Parses a recorded apt simulation. A recording that omits lines is completed from its summary line. */
 const simulated = (name: string, fix: (text: string) => string = (text) => text) => {
   const text = fix(name.includes('\n') ? name : recordedText('debian-12', name).replace(/^# .*\n/gm, ''));
   return parseAptSimulation(text.includes('---- stdout') ? text.slice(text.indexOf('\n', text.indexOf('---- stdout')) + 1) : text, source);
@@ -134,7 +134,7 @@ The following packages have been triggered, but the trigger processing
 has not yet been done.  Trigger processing can be requested using
 dselect or dpkg --configure --pending (or dpkg --triggers-only):
  man-db               tools for reading manual pages`;
-/** Of a first version; one that was there before has only the first of the two paragraphs. The words are those of dpkg 1.21. */
+/** This is the audit of dpkg 1.21 for a newly installed package. For an upgraded package, it prints only the first paragraph. */
 const inMess = `The following packages are in a mess due to serious problems during
 installation.  They must be reinstalled for them (and any packages
 that depend on them) to function properly:

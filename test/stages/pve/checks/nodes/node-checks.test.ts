@@ -36,7 +36,7 @@ testCheck('root-space', [
     ['blocker', /pve2/],
   ],
   ['unknown space stops the run', clusterWithNodeFacts({ fileSystems: unknownValue('df failed') }), ['unknown', /df failed/]],
-  ['df without a root is unknown', disks(['/boot', gib, gib]), ['unknown', /nothing of \//]],
+  ['df without a root is unknown', disks(['/boot', gib, gib]), ['unknown', /does not list \//]],
 ]);
 
 testCheck('boot-space', [
@@ -44,12 +44,12 @@ testCheck('boot-space', [
   [
     'a full /boot stops the run',
     disks(['/', 45 * gib, 30 * gib], ['/boot', gib, 120 * mib]),
-    ['blocker', /\/boot of pve2/, /120 MiB of 1 GiB free; 200 MiB are wanted/],
+    ['blocker', /\/boot on pve2/, /120 MiB of 1 GiB free; 200 MiB required/],
   ],
   [
     'a full EFI partition stops the run',
     disks(['/', 45 * gib, 30 * gib], ['/boot/efi', gib, 12 * mib]),
-    ['blocker', /\/boot\/efi of pve2/],
+    ['blocker', /\/boot\/efi on pve2/],
   ],
   [
     'a small EFI partition that holds nothing but GRUB is fine',
@@ -85,7 +85,7 @@ testCheck('archive-space', [
   [
     'too little room where the archives lie stops the run',
     disks(['/', 45 * gib, 30 * gib], ['/var', 10 * gib, 300 * mib]),
-    ['blocker', /too little room to download/, /300 MiB of 10 GiB free on \/var/, /apt-get clean/],
+    ['blocker', /too little disk space to download/, /300 MiB of 10 GiB free on \/var/, /apt-get clean/],
   ],
   [
     'what apt says it will fetch decides, where it is known',
@@ -95,7 +95,7 @@ testCheck('archive-space', [
   [
     'an archive that cannot hold what is to be fetched stops the run, with both figures',
     fetching(1500 * mib, ['/', 45 * gib, 30 * gib], ['/var', 10 * gib, 1200 * mib]),
-    ['blocker', /1\.2 GiB of 10 GiB free on \/var.*1\.5 GiB are to be fetched/],
+    ['blocker', /1\.2 GiB of 10 GiB free on \/var.*1\.5 GiB to download/],
   ],
   ['with all of it fetched already no room is wanted', fetching(0, ['/', 45 * gib, 30 * gib], ['/var', 10 * gib, 0]), 'nothing'],
   ['another file system with a name like it does not count', disks(['/', 45 * gib, 30 * gib], ['/var/cache/ap', gib, 0]), 'nothing'],
@@ -120,12 +120,12 @@ testCheck('zfs', [
     clusterWithNodeFacts({
       zfs: pools({ condition: 'whole', status: 'Mismatch between pool hostid and system hostid on imported pool.', action: 'Export it.' }),
     }),
-    ['info', /pool rpool of pve2 is healthy/, /Export it\. .*update-initramfs/],
+    ['info', /pool rpool on pve2 is healthy/, /Export it\. .*update-initramfs/],
   ],
   [
     'a pool that lost a disk stops the run with the disk and the advice of ZFS',
     clusterWithNodeFacts({ zfs: pools({ state: 'DEGRADED', seen: 'sdb3 UNAVAIL', action: "Replace the device using 'zpool replace'." }) }),
-    ['blocker', /pool rpool of pve2 is DEGRADED/, /sdb3 UNAVAIL/, /zpool status -v rpool; by its advice: Replace/],
+    ['blocker', /pool rpool of pve2 is DEGRADED/, /sdb3 UNAVAIL/, /zpool status -v rpool; ZFS advises: Replace/],
   ],
   [
     'a pool whose disk has errors is not called degraded',
@@ -161,9 +161,13 @@ testCheck('dpkg', [
 ]);
 
 testCheck('unattended-upgrades', [
-  ['one that works beside us is named', clusterWithNodeFacts({ unattended: knownValue(true) }), ['info', /installs packages on pve2, too/]],
+  ['one that works beside us is named', clusterWithNodeFacts({ unattended: knownValue(true) }), ['info', /also installs packages on pve2/]],
   ['one that is switched off is nobody', clusterWithNodeFacts({ unattended: knownValue(false) }), 'nothing'],
-  ['what cannot be seen is not known', clusterWithNodeFacts({ unattended: unknownValue('no answer') }), ['info', /not known/, /no answer/]],
+  [
+    'what cannot be seen is not known',
+    clusterWithNodeFacts({ unattended: unknownValue('no answer') }),
+    ['info', /cannot tell/, /no answer/],
+  ],
 ]);
 
 testCheck('apt-holds', [
@@ -177,7 +181,7 @@ testCheck('apt-holds', [
         ['warning', /1 package of Proxmox VE is on hold on pve2/, new RegExp(`apt-mark unhold ${name}$`)],
       ] as const,
   ),
-  ['unknown holds are said', clusterWithNodeFacts({ aptHolds: unknownValue('x') }), ['warning', /unknown/]],
+  ['unknown holds are said', clusterWithNodeFacts({ aptHolds: unknownValue('x') }), ['warning', /cannot read the held packages/]],
 ]);
 
 const debian = (...suites: readonly string[]) => suites.map((suite) => ({ uri: 'http://deb.debian.org/debian', suite, component: 'main' }));
@@ -190,7 +194,7 @@ const usual = [...debian('trixie', 'trixie-updates', 'trixie-security'), pve()];
 const withRepositories = (repositories: readonly RepositoryFacts[], differs: Partial<HostFacts> = {}) =>
   clusterWithNodeFacts({ repositories: knownValue(repositories), ...differs });
 
-/** A node without others, with these repositories besides the usual ones. */
+/** Builds a standalone node with these repositories in addition to the default ones. */
 const alone = (...rows: readonly RepositoryFacts[]) => ({
   snapshot: loneSnapshot({ nodes: [node('pve1', { facts: { repositories: knownValue([...usual, ...rows]) } })] }),
 });
@@ -207,7 +211,7 @@ testCheck('repositories', [
       usual.map((row) => ({ ...row, suite: row.suite.replace('trixie', 'bookworm') })),
       { codename: knownValue('bookworm') },
     ),
-    ['blocker', /the suites of pve2 differ from those of pve1/, /only on pve2: bookworm/],
+    ['blocker', /the apt suites of pve2 differ from those of pve1/, /only on pve2: bookworm/],
   ],
   [
     'a missing suite stops the run',
@@ -465,8 +469,8 @@ testCheck('clocks', [
     ['blocker', /pve3 and pve2 are about 3 s apart/],
   ],
   ['the limit can be raised', { ...offset(2600), config: config({ limits: { clock_offset_ms: 5000 } }) }, 'nothing'],
-  ['an unsynchronised clock is a warning', clusterWithNodeFacts({ clockSynchronised: knownValue(false) }), ['warning', /time of pve2/]],
-  ['an unknown synchronisation is a warning', clusterWithNodeFacts({ clockSynchronised: unknownValue('x') }), ['warning', /time of pve2/]],
+  ['an unsynchronised clock is a warning', clusterWithNodeFacts({ clockSynchronised: knownValue(false) }), ['warning', /time on pve2/]],
+  ['an unknown synchronisation is a warning', clusterWithNodeFacts({ clockSynchronised: unknownValue('x') }), ['warning', /time on pve2/]],
   ['an unknown offset stops the run', clusterWithNodeFacts({ clockOffsetMs: unknownValue('x') }), ['unknown', /clock of pve2/]],
 ]);
 
@@ -481,7 +485,7 @@ testCheck('hold', [
   [
     'a hold without a text names its file',
     clusterWithNodeFacts({ hold: knownValue({ path: '/srv/hold', text: '' }) }),
-    ['warning', /\/srv\/hold is there/],
+    ['warning', /\/srv\/hold exists/],
   ],
   ['a hold on an excluded node needs no words', excluded(clusterWithNodeFacts({ hold: held })), 'nothing'],
   ['an unknown hold stops the run', clusterWithNodeFacts({ hold: unknownValue('x') }), ['unknown', /on hold/]],
@@ -503,7 +507,7 @@ testCheck('services', [
       [
         `${name} that does not run stops the run, where HA is in use`,
         { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { services: withService(name, 'failed') }), ha: knownValue(ha([])) }) },
-        ['blocker', new RegExp(`${name} does not run on pve2`), /it is failed/],
+        ['blocker', new RegExp(`${name} is not running on pve2`), /it is failed/],
       ] as const,
   ),
   [
@@ -519,7 +523,7 @@ testCheck('services', [
   [
     'pve-ha-crm that was switched off is a remark, where HA is not in use',
     clusterWithNodeFacts({ services: withService('pve-ha-crm', 'inactive') }),
-    ['info', /pve-ha-crm does not run on pve2/, /HA is not in use/],
+    ['info', /pve-ha-crm is not running on pve2/, /HA is not in use/],
   ],
   [
     'pve-ha-crm that has failed is a warning, where HA is not in use',
@@ -544,14 +548,14 @@ testCheck('failed-units', [
   [
     'failed units are a remark',
     clusterWithNodeFacts({ failedUnits: knownValue(['logrotate.service']) }),
-    ['info', /1 unit on pve2 has failed already/, /logrotate/],
+    ['info', /1 unit on pve2 has already failed/, /logrotate/],
   ],
   ['unknown failed units stop nobody', clusterWithNodeFacts({ failedUnits: unknownValue('x') }), 'nothing'],
 ]);
 
 testCheck('boot-facts', [
   ['known facts are fine', { snapshot: snapshot() }, 'nothing'],
-  ['an unknown boot id stops the run', clusterWithNodeFacts({ bootId: unknownValue('x') }), ['unknown', /boot id of pve2/]],
+  ['an unknown boot id stops the run', clusterWithNodeFacts({ bootId: unknownValue('x') }), ['unknown', /boot ID of pve2/]],
   ['unknown kernels stop the run', clusterWithNodeFacts({ kernel: unknownValue('x') }), ['unknown', /kernel pve2/]],
   [
     'an unknown wish for a reboot stops the run',
@@ -585,7 +589,7 @@ testCheck('new-kernel', [
   [
     'a loader that forgets in time is a way back',
     clusterWithNodeFacts({ bootOnce: once }),
-    ['info', /pve2 could try kernel 6\.14\.11-1-pve once \(new_kernel: try\)/, /systemd-boot/],
+    ['info', /pve2 could test kernel 6\.14\.11-1-pve with automatic fallback \(new_kernel: try\)/, /systemd-boot/],
   ],
   [
     'a loader that cannot write boots the same again',
@@ -595,7 +599,7 @@ testCheck('new-kernel', [
   [
     'a loader that nobody knows is no way back',
     clusterWithNodeFacts({ bootOnce: unknownValue('od failed') }),
-    ['info', /the old one must be chosen at its console/, /od failed/],
+    ['info', /you must select the old one at its console/, /od failed/],
   ],
   [
     'a kernel that is pinned is booted as pinned',
@@ -614,12 +618,12 @@ testCheck('new-kernel', [
   [
     'what will be tried is said',
     { ...clusterWithNodeFacts({ bootOnce: once }), config: config({ new_kernel: 'try' }) },
-    ['info', /pve2 tries kernel 6\.14\.11-1-pve once; a power cycle boots 6\.14\.8-2-pve/],
+    ['info', /pve2 will test kernel 6\.14\.11-1-pve; if it hangs, a power cycle boots 6\.14\.8-2-pve/],
   ],
   [
     'whoever wants a trial is warned of a node without a way back',
     { ...clusterWithNodeFacts({ bootOnce: cannot }), config: config({ new_kernel: 'try' }) },
-    ['warning', /pve-root/, /have the console of pve2 at hand/],
+    ['warning', /pve-root/, /keep console access to pve2 ready/],
   ],
   [
     'whoever wants no node without a way back is stopped',
@@ -645,28 +649,28 @@ testCheck('backup-server', [
   [
     'one that works stops the run',
     clusterWithNodeFacts({ serverTasks: knownValue([gc]) }),
-    ['blocker', /backup server on pve2 works on 1 task/, /garbage_collection of tank/, /proxmox-backup-manager task list/],
+    ['blocker', /backup server on pve2 is running 1 task/, /garbage_collection of tank/, /proxmox-backup-manager task list/],
   ],
   [
     'many tasks are counted, and only the first are named',
     clusterWithNodeFacts({ serverTasks: knownValue([gc, gc, gc, gc, gc]) }),
-    ['blocker', /works on 5 tasks/, /; 2 more/],
+    ['blocker', /is running 5 tasks/, /; 2 more/],
   ],
   [
     'one that does not answer stops the run',
     clusterWithNodeFacts({ serverTasks: unknownValue('refused') }),
-    ['unknown', /unknown what .* pve2/, /refused/],
+    ['unknown', /cannot read the tasks of .* pve2/, /refused/],
   ],
   [
     'on a node that stays up it is a warning',
     { snapshot: snapshot({ nodes: buildThreeNodes('pve2', { pending: knownValue(packageSet('vim')), serverTasks: knownValue([gc]) }) }) },
-    ['warning', /neither emptied nor rebooted/],
+    ['warning', /will not be drained or rebooted/],
   ],
   ['on an excluded node it is not judged', excluded(clusterWithNodeFacts({ serverTasks: knownValue([gc]) })), 'nothing'],
   [
     'one in a guest of the node stops the run too',
     inGuest('pve2', knownValue([gc])),
-    ['blocker', /backup server in vm 110 \(pbs\) works on 1 task/, /on vm 110 \(pbs\): proxmox-backup-manager task list/],
+    ['blocker', /backup server in vm 110 \(pbs\) is running 1 task/, /on vm 110 \(pbs\): proxmox-backup-manager task list/],
   ],
   [
     'one in a guest that does not answer is named',

@@ -1,4 +1,4 @@
-/** Which loaders forget an entry for one boot before they start it, from what their nodes say. */
+/** Tests which boot loader setups are recognised as supporting one-shot boot entries. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -35,24 +35,28 @@ function facts(differs: {
 
 const rows: readonly [obligation: string, seen: Parameters<typeof facts>[0], can: 'systemd-boot' | 'grub' | RegExp][] = [
   ['systemd-boot on managed partitions takes an entry once', { loader: managed, oneShot: true }, 'systemd-boot'],
-  ['a default of its own goes before a pin', { loader: managed, oneShot: true, ownDefault: true }, /goes before any pin/],
-  ['a systemd-boot that somebody else keeps is left alone', { oneShot: true }, /does not keep/],
-  ['GRUB on managed partitions has several lists', { loader: managed }, /which of them is taken is not known/],
+  ['a default of its own goes before a pin', { loader: managed, oneShot: true, ownDefault: true }, /overrides any kernel pin/],
+  ['a systemd-boot that somebody else keeps is left alone', { oneShot: true }, /not managed by proxmox-boot-tool/],
+  ['GRUB on managed partitions has several lists', { loader: managed }, /any of them may be used/],
   ['GRUB on a plain partition of ext4 takes an entry once', {}, 'grub'],
   ['GRUB on an NVMe partition too', { folder: { ...plain, source: '/dev/nvme0n1p2' } }, 'grub'],
   ['and on FAT', { folder: { ...plain, type: 'vfat' } }, 'grub'],
   [
     'GRUB does not write to a logical volume',
     { folder: { ...plain, source: '/dev/mapper/pve-root' } },
-    /\/dev\/mapper\/pve-root, no plain/,
+    /\/dev\/mapper\/pve-root, which is not a plain/,
   ],
   ['nor to RAID', { folder: { ...plain, source: '/dev/md0' } }, /\/dev\/md0/],
-  ['nor to part of a file system that is more than it seems', { folder: { ...plain, source: '/dev/sda2[/@boot]' } }, /no plain partition/],
-  ['nor to ZFS', { folder: { ...plain, type: 'zfs', source: 'rpool/ROOT/pve-1' } }, /lies on zfs/],
-  ['nor to btrfs', { folder: { ...plain, type: 'btrfs' } }, /lies on btrfs/],
-  ['nor to xfs, as far as is known', { folder: { ...plain, type: 'xfs' } }, /lies on xfs/],
-  ['a journal with data in it would undo what GRUB wrote', { folder: { ...plain, options: 'rw,data=journal' } }, /in a journal/],
-  ['a node without GRUB and without systemd-boot is not tried', { folder: 'none' }, /is not there/],
+  [
+    'nor to part of a file system that is more than it seems',
+    { folder: { ...plain, source: '/dev/sda2[/@boot]' } },
+    /not a plain partition/,
+  ],
+  ['nor to ZFS', { folder: { ...plain, type: 'zfs', source: 'rpool/ROOT/pve-1' } }, /is on zfs/],
+  ['nor to btrfs', { folder: { ...plain, type: 'btrfs' } }, /is on btrfs/],
+  ['nor to xfs, as far as is known', { folder: { ...plain, type: 'xfs' } }, /is on xfs/],
+  ['a journal with data in it would undo what GRUB wrote', { folder: { ...plain, options: 'rw,data=journal' } }, /data=journal/],
+  ['a node without GRUB and without systemd-boot is not tried', { folder: 'none' }, /does not exist/],
 ];
 for (const [obligation, seen, can] of rows)
   test(obligation, () => {

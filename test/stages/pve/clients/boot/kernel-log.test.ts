@@ -46,6 +46,6 @@ for (const [what, one, other] of different) test(`${what} is another message`, (
 
 test('a message that was shortened already stays as it is, also one that an older release has shortened', () => {
   for (const line of same.flatMap(([, one, other]) => [one, other])) assert.equal(maskNumbers(maskNumbers(line)), maskNumbers(line));
-  // 0.1.0 left the parts of an address that have no digit.
+  // Release 0.1.0 did not mask the parts of an address that contain no digit.
   assert.equal(maskNumbers('ccp #:af:#.#: tee: ring init command failed'), maskNumbers('ccp 0000:af:00.5: tee: ring init command failed'));
 });

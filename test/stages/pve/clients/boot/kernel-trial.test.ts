@@ -1,4 +1,4 @@
-/** What the boot loaders keep for one boot, and which commands set it. */
+/** Tests how one-shot boot entries are read and set. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -75,7 +75,7 @@ test("GRUB's entry for one boot is a variable among others", () => {
   assert.equal(answer(grubNextEntryQuery, '', 1, 'grub-editenv: error: invalid environment block.\n').known, false);
 });
 
-/** A host that says where something was set, and notes what changes it. */
+/** This fake host reports the given boot entries and records the commands that change them. */
 function host(says: Readonly<Record<string, string>>): { shell: Shell; changed: Argv[] } {
   const changed: Argv[] = [];
   const answerTo = (argv: Argv): CommandResult => ({ exitCode: 0, stdout: says[argv[0]] ?? '', stderr: '', tookMs: 0 });

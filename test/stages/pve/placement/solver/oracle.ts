@@ -1,4 +1,4 @@
-/** Whether a plan exists at all, by going through everything that could be done: for clusters of a few guests. It knows nothing of costs. */
+/** Decides by brute force whether a problem with a few guests has any solution. It ignores costs. */
 import type { PlacementProblem } from '../../../../../src/stages/pve/placement/solver/problem.ts';
 
 export function planExists(problem: PlacementProblem): boolean {

@@ -1,4 +1,4 @@
-/** Goes through planned moves one by one and says what is wrong with them: written apart from the search, so that both would have to err alike. */
+/** Replays planned moves and reports invalid ones. It shares no logic with the solver, so the two are unlikely to have the same bug. */
 import type {
   PlacementMove,
   PlacementProblem,
@@ -6,7 +6,7 @@ import type {
   PlacementTurn,
 } from '../../../../../src/stages/pve/placement/solver/problem.ts';
 
-/** @returns every promise that these turns break; empty when all are kept */
+/** Returns every constraint that these turns violate. */
 export function brokenPromises(problem: PlacementProblem, turns: readonly PlacementTurn[]): readonly string[] {
   const { nodes, guests } = problem;
   const at = guests.map((guest) => guest.node);
@@ -40,7 +40,7 @@ export function brokenPromises(problem: PlacementProblem, turns: readonly Placem
   return broken;
 }
 
-/** A rule that held before a node was emptied holds when it is empty. */
+/** A rule that was satisfied before a drain must still be satisfied after it. */
 function brokenRules({ rules = [], guests }: PlacementProblem, before: readonly number[], after: readonly number[]): readonly string[] {
   const holds = (rule: PlacementRule, at: readonly number[]) =>
     new Set(rule.guests.map((guest) => at[guest])).size === (rule.kind === 'together' ? 1 : rule.guests.length);

@@ -9,7 +9,7 @@ import { SeededRandom, type RandomStream } from '../../../../../sim/runtime/rand
 import { planExists } from './oracle.ts';
 import { brokenPromises } from './replay.ts';
 
-/** Nodes with these capacities, and by node the sizes of its guests; all are to be emptied. */
+/** Builds a problem from each node's capacity and guest sizes. All nodes are drained. */
 function problem(
   capacities: readonly number[],
   sizes: readonly (readonly number[])[],
@@ -61,14 +61,14 @@ test('nodes without a turn must take guests first, since nobody moves off them a
 
 test('where two holes are too small for one guest, another one must make room for it, and go home where guests return', () => {
   for (const returns of [false, true]) {
-    // Whoever leaves pve1 finds 4 and 4 free, and wants 6.
+    // The guest on pve1 needs 6, and each of the other nodes has only 4 free.
     const tight = problem([10, 10, 10], [[6], [4, 2], [3, 3]], { turns: [0], returns });
     assert.equal(planned(tight).movedBytes, returns ? 6 + 6 + 2 * 2 : 6 + 2);
   }
 });
 
 test('two guests that must change places must do so by way of a third node', () => {
-  // Only 5 for 4 makes the hole on pve2 large enough, and neither fits to the other while both are there.
+  // Only swapping 5 for 4 frees enough on pve2, and neither guest fits on the other's node until one has left.
   const tight = problem([12, 12, 12], [[6], [5, 2], [4, 4]], { turns: [0] });
   const plan = planned(tight);
   assert.ok(plan.movedBytes >= 6);
@@ -82,7 +82,7 @@ test('a guest must never be planned where it may not run, whatever that costs', 
 
 test('guests of the HA manager must be home again after the turn of their node', () => {
   const plan = planned(only(problem([20, 20, 20], [[5], [5], [5]]), 102, { mover: 'manager' }));
-  // Its node goes first: nobody has to leave it for good.
+  // Its node is drained first, so no guest has to leave that node permanently.
   assert.equal(plan.movedBytes, 15 + 5);
 });
 
@@ -210,7 +210,7 @@ test('nobody can do with less than the bound, and moving without a plan needs mo
   assert.ok(!triesAll || worse > 20, `only ${worse}`);
 });
 
-/** Few guests, little room, half of them tied to some nodes. */
+/** Generates a few guests with little spare memory, half of them restricted to some nodes. */
 function smallTightCluster(draw: RandomStream): PlacementProblem {
   const nodes = 3 + draw.int(2);
   const count = 3 + draw.int(nodes === 3 ? 4 : 3);
@@ -254,7 +254,7 @@ test('a plan must be found wherever trying everything finds one, and nowhere els
   assert.ok(!triesAll || (counts.planned > 50 && counts.impossible > 50), JSON.stringify(counts));
 });
 
-/** Clusters of any size with everything in it that a plan must heed. */
+/** Generates clusters of any size with every kind of constraint. */
 function anyCluster(draw: RandomStream): PlacementProblem {
   const base = randomCluster(3 + draw.int(8), 0.4 + draw.next() * 0.4, draw);
   const tie = draw.chance(0.5);
@@ -274,7 +274,7 @@ function anyCluster(draw: RandomStream): PlacementProblem {
   };
 }
 
-/** Between guests of the HA manager: some of one node belong together, some of different nodes are kept apart. */
+/** Adds affinity rules for HA guests: positive ones within a node and negative ones across nodes. */
 function anyRules(guests: readonly PlacementGuest[], draw: RandomStream): readonly PlacementRule[] {
   const managed = guests.flatMap(({ mover }, index) => (mover === 'manager' ? [index] : []));
   return managed.flatMap((first): readonly PlacementRule[] => {
