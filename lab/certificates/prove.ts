@@ -105,7 +105,7 @@ ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${file
     ),
     verdict('the server that does not reload has its old certificate back, and that is said', [
       ...(after['deaf.home.arpa'] === before['deaf.home.arpa'] ? [] : ['it shows another one']),
-      ...(/certificate deaf is not shown to clients .*the one before is in use again/.test(said) ? [] : ['it is not said']),
+      ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(said) ? [] : ['it is not said']),
       ...lines(await cluster.ssh.run(web.address, 'nginx -t 2>&1 | grep -v "is ok\\|is successful" || true')),
     ]),
     verdict(

@@ -118,7 +118,7 @@ ${named.join('\n')}
       : [
           verdict(
             'the switch that carries both links of corosync is refused, with what would let it go',
-            missing(crowded, /core .*cluster its quorum/),
+            missing(crowded, /core .*cluster would lose quorum/),
           ),
         ]),
     verdict('what opens the devices is in no log', log.includes(devicePassword) ? ['it is in the journal'] : []),

@@ -104,7 +104,7 @@ prometheus: http://${addressOf('monitor')}:9090
   const verdicts = [
     verdict(
       'a port that another program has is named before anything is installed',
-      /node exporter on monitor \S+:9100 is taken by node on/.test(planned) && untouched.exitCode !== 0 ? [] : [planned],
+      /node exporter on monitor \S+:9100 is already in use by node on/.test(planned) && untouched.exitCode !== 0 ? [] : [planned],
     ),
     verdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
     verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),

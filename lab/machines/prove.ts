@@ -123,7 +123,7 @@ machines:
       ? verdict('a guest with its disk on the NAS is shut down for it', missingIn(refused, /nas .*stopped meanwhile: vm 140 \(shop\)/))
       : verdict(
           'a NAS with the disk of a guest is refused, and the guest named',
-          missingIn(refused, /nas .*disks .*vm 140 \(shop\)|nas .*vm 140 \(shop\).* disks/),
+          missingIn(refused, /nas .*stores the disks of vm 140 \(shop\)/),
         ),
     verdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
     verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),

@@ -49,7 +49,7 @@ export const cases: Readonly<Record<number, Case>> = {
     mended: `rm ${failingFile}`,
     first: { release: 'v1', boots: 2 },
     second: { release: 'v2', boots: 3 },
-    told: /mail.*shop.*it is back at its snapshot/,
+    told: /mail.*shop.*it was rolled back to its snapshot/,
     short: true,
   },
   140: {
@@ -58,7 +58,7 @@ export const cases: Readonly<Record<number, Case>> = {
     mended: `rm ${staysDownFile}`,
     first: { release: 'v1', boots: 2 },
     second: { release: 'v2', boots: 2 },
-    told: /till.*shop\.service is missing.*it is back at its snapshot/,
+    told: /till.*shop\.service is not running.*it was rolled back to its snapshot/,
   },
   150: {
     spec: ct('pve1', 'full'),
@@ -68,7 +68,7 @@ export const cases: Readonly<Record<number, Case>> = {
     mended: 'rm /var/ballast',
     first: { release: 'v1', boots: 1 },
     second: { release: 'v2', boots: 1 },
-    told: /full.*its root file system is \d+ % full/,
+    told: /full.*the root file system is \d+ % full/,
   },
   160: { spec: vm('pve3', 'roams'), before: `touch ${slowFile}`, first: once, second: once },
   180: { spec: vm('pve1', 'wiki'), first: once, second: once },

@@ -29,14 +29,11 @@ export async function resolveCertificateHost(reference: MachineReference, lookup
   const vmid = typeof reference === 'number' ? reference : machine?.vmid;
   if (vmid === undefined) {
     if (machine === undefined)
-      throw new CertificateTargetError(
-        `there is no node or machine with the name ${reference}`,
-        'name it under machines, or correct the name',
-      );
+      throw new CertificateTargetError(`there is no node or machine named ${reference}`, 'add it under machines, or correct the name');
     return { name: `${reference}`, own: false, ...getMachineSshTarget(config, { node: `${reference}` }) };
   }
   const guest = (await runQuery(getOwnNodeShell(lookup), guestLocationsQuery)).find((location) => location.vmid === vmid);
-  if (guest === undefined) throw new CertificateTargetError(`no guest of this cluster has the vmid ${vmid}`, 'correct the vmid');
+  if (guest === undefined) throw new CertificateTargetError(`no guest in this cluster has VMID ${vmid}`, 'correct the VMID');
   const { kind, node } = guest;
   const name = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid}`;
   return {

@@ -24,7 +24,7 @@ export async function openCertificateTarget(
   if (files !== undefined) return openFileCertificateTarget(settings, files, lookup);
   const login = logins?.[`certificates.${name}`];
   if (npm === undefined || login === undefined || !('user' in login))
-    throw new CertificateTargetError('what opens Nginx Proxy Manager cannot be read', 'proxroll config check');
+    throw new CertificateTargetError('the credentials for Nginx Proxy Manager cannot be read', 'proxroll config check');
   try {
     return await openProxyManagerTarget(name, settings.names, npm, login, lookup);
   } catch (error) {
@@ -44,7 +44,7 @@ export async function fetchServedCertificates(
       try {
         const [certificate] =
           parseCertificateChain(await net.fetchCertificateChain(getProbeHostname(name), server, handshakeTimeoutMs)) ?? [];
-        return certificate === undefined ? { name, why: 'what is shown there is no certificate' } : { name, certificate };
+        return certificate === undefined ? { name, why: 'the server did not send a valid certificate' } : { name, certificate };
       } catch (error) {
         if (!(error instanceof NetworkProbeError)) throw error;
         return { name, why: error.message };
@@ -71,6 +71,6 @@ export function listServedCertificateMismatches(served: readonly ServedCertifica
     const { certificate } = entry;
     if (certificate.fingerprint === fingerprint) return [];
     const until = new Date(certificate.validUntilMs).toISOString().slice(0, 10);
-    return [`${entry.name} shows another one (of ${certificate.issuer}, valid until ${until})`];
+    return [`${entry.name} serves a different certificate (issued by ${certificate.issuer}, valid until ${until})`];
   });
 }

@@ -87,8 +87,8 @@ function planCertificate(
 ): PlannedMachine | SkipReason {
   if (target.unconfiguredNames.length > 0)
     return {
-      why: `${target.unconfiguredNames.join(', ')} would not be in the new one, and is served with this one`,
-      lift: `name all that it is for: certificates.${certificate}.names`,
+      why: `the current certificate is also used for ${target.unconfiguredNames.join(', ')}, which the new one would not cover`,
+      lift: `list all of its names in certificates.${certificate}.names`,
     };
   const installed = getInstalledCertificate(target);
   const nowMs = runtime.ports.clock.now();
@@ -96,22 +96,22 @@ function planCertificate(
   const [root] = roots ?? [];
   if (root !== undefined && roots?.every(({ validUntilMs: untilMs }) => untilMs <= nowMs) === true)
     return {
-      why: `its authority ${root.subject} has expired on ${formatIsoDay(root.validUntilMs)}, so clients accept nothing that it signs`,
-      lift: 'make a new authority, and have clients trust it',
+      why: `the CA ${root.subject} expired on ${formatIsoDay(root.validUntilMs)}, so clients reject every certificate it signs`,
+      lift: 'create a new CA and install it on your clients',
     };
   const earliestIssuer = [...(issuers ?? [])].sort((a, b) => a.validUntilMs - b.validUntilMs)[0];
   const renewalReason =
     getRenewalReason(installed, settings.names, nowMs) ??
     (earliestIssuer !== undefined && earliestIssuer.validUntilMs <= nowMs
-      ? `${earliestIssuer.subject}, which has signed it, has expired`
+      ? `its issuer ${earliestIssuer.subject} has expired`
       : undefined) ??
     (installed !== undefined && roots !== undefined && issuers === undefined
-      ? `${installed.issuer} has signed it, and another authority is named now`
+      ? `it was issued by ${installed.issuer}, but a different CA is configured now`
       : undefined) ??
     (target.needsCaCertificate === true && installed !== undefined && servesNewerCertificate(served, installed)
-      ? 'clients get a newer one than its web interface shows'
+      ? 'clients receive a newer certificate than the one stored in Nginx Proxy Manager'
       : undefined) ??
-    (runtime.renew === true ? 'it was asked for' : undefined);
+    (runtime.renew === true ? 'renewal requested with --renew' : undefined);
   const step = (stepWord: keyof typeof steps, why: string): MachineStep => buildStep(certificate, stepWord, why);
   const node = formatCertificateTitle(certificate);
   if (renewalReason !== undefined)
@@ -121,7 +121,7 @@ function planCertificate(
       steps: [
         step('issue', renewalReason),
         step('deploy', 'installing the new certificate'),
-        step('prove', 'checking which certificate clients get'),
+        step('prove', 'checking which certificate clients receive'),
         step('tidy', 'deleting old keys'),
       ],
       gets: [`a new certificate (${renewalReason})`],
@@ -131,8 +131,8 @@ function planCertificate(
   const unwanted = findUnconfiguredNames(installed?.names ?? [], settings.names);
   if (unwanted.length > 0)
     return {
-      why: `it is also valid for ${unwanted.join(', ')}, which the configuration does not name`,
-      lift: `name them: certificates.${certificate}.names; or replace it now: proxroll run --stage certificates --renew`,
+      why: `the certificate also covers ${unwanted.join(', ')}, which the configuration does not list`,
+      lift: `add the names to certificates.${certificate}.names, or replace the certificate now: proxroll run --stage certificates --renew`,
     };
   if (
     mismatches.length === 0 &&
@@ -140,15 +140,15 @@ function planCertificate(
     earliestIssuer.validUntilMs < Math.min(installed?.validUntilMs ?? 0, nowMs + caExpiryWarningMs)
   )
     return {
-      why: `its authority ${earliestIssuer.subject} ends on ${formatIsoDay(earliestIssuer.validUntilMs)}, and this certificate with it`,
-      lift: 'make a new authority before that, and have clients trust it',
+      why: `the CA ${earliestIssuer.subject} expires on ${formatIsoDay(earliestIssuer.validUntilMs)}, and this certificate stops working then`,
+      lift: 'create a new CA before that date and install it on your clients',
     };
   if (mismatches.length === 0) return certificateNotDueReason;
   return {
     stage: name,
     node,
-    steps: [step('prove', `its server has not loaded it: ${mismatches.join('; ')}`)],
-    gets: ['its server reloads it'],
+    steps: [step('prove', `the server has not loaded the certificate: ${mismatches.join('; ')}`)],
+    gets: ['a server reload to load the certificate'],
   };
 }
 
@@ -210,10 +210,10 @@ export const certificatesStage: MachineStage = {
     const next = reason.next;
     if (deployed === undefined && context.state().steps.get(buildMachineStepId(name, step.node, 'issue')) === undefined) return undefined;
     if (deployed === undefined || deployed.before === '')
-      return { steps: [deleteKeys], undone: `what clients are shown was not changed; next: ${next}` };
+      return { steps: [deleteKeys], undone: `clients still receive the same certificate; next: ${next}` };
     return {
       steps: [buildStep(certificate, 'back', 'the new certificate does not work'), deleteKeys],
-      undone: `the one before is in use again; next: ${next}`,
+      undone: `the previous certificate was restored; next: ${next}`,
     };
   },
 };

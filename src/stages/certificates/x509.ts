@@ -89,9 +89,9 @@ export function findSigningRequestProblems(
 ): readonly string[] {
   const unwanted = findUnconfiguredNames(names, wanted);
   return [
-    ...(subject === buildCertificateSubject(wanted) ? [] : [`its subject is ${subject === '' ? 'missing' : subject}`]),
-    ...(unwanted.length === 0 ? [] : [`it asks for ${unwanted.join(', ')}, which the configuration does not name`]),
-    ...others.map((extension) => `it asks for more than names: ${extension}`),
+    ...(subject === buildCertificateSubject(wanted) ? [] : [`the request's subject is ${subject === '' ? 'missing' : subject}`]),
+    ...(unwanted.length === 0 ? [] : [`the request includes ${unwanted.join(', ')}, which the configuration does not list`]),
+    ...others.map((extension) => `the request includes an unexpected extension: ${extension}`),
   ];
 }
 
@@ -129,7 +129,7 @@ export function findCertificateProblems(
 ): readonly string[] {
   const chain = parseCertificateChain(certificate);
   const [leaf] = chain ?? [];
-  if (leaf === undefined) return ['there is no complete certificate in it'];
+  if (leaf === undefined) return ['it contains no complete PEM certificate'];
   const roots = parseCertificateChain(root);
   const x509 = new X509Certificate(leaf.pem);
   const missing = names.filter((name) => !isCertificateValidForName(leaf, name));
@@ -137,18 +137,18 @@ export function findCertificateProblems(
   const issuers = roots === undefined ? undefined : findIssuerChain(certificate, roots);
   const expired = issuers?.find(({ validUntilMs: untilMs }) => untilMs <= nowMs);
   return [
-    ...(certificateHasPublicKey(leaf, publicKey) ? [] : ['it belongs to another key']),
-    ...(missing.length === 0 ? [] : [`it is not valid for ${missing.join(', ')}`]),
-    ...(unwanted.length === 0 ? [] : [`it is also valid for ${unwanted.join(', ')}, which the configuration does not name`]),
-    ...(x509.ca ? ['it is one of an authority, not of a server'] : []),
-    ...(leaf.validUntilMs <= nowMs ? [`it has expired on ${formatIsoDay(leaf.validUntilMs)}`] : []),
-    ...(leaf.validFromMs > nowMs + clockSkewMs ? [`it is only valid from ${formatIsoDay(leaf.validFromMs)} on`] : []),
+    ...(certificateHasPublicKey(leaf, publicKey) ? [] : ['the certificate does not match the key']),
+    ...(missing.length === 0 ? [] : [`the certificate is not valid for ${missing.join(', ')}`]),
+    ...(unwanted.length === 0 ? [] : [`the certificate also covers ${unwanted.join(', ')}, which the configuration does not list`]),
+    ...(x509.ca ? ['it is a CA certificate, not a server certificate'] : []),
+    ...(leaf.validUntilMs <= nowMs ? [`the certificate expired on ${formatIsoDay(leaf.validUntilMs)}`] : []),
+    ...(leaf.validFromMs > nowMs + clockSkewMs ? [`the certificate is not valid before ${formatIsoDay(leaf.validFromMs)}`] : []),
     ...(roots === undefined
-      ? ['the certificate of the authority is damaged or missing']
+      ? ['the CA certificate is damaged or missing']
       : issuers !== undefined
         ? []
-        : [`${leaf.issuer} has signed it, which is not the authority that was named`]),
-    ...(expired === undefined ? [] : [`${expired.subject}, which has signed it, has expired on ${formatIsoDay(expired.validUntilMs)}`]),
+        : [`it was issued by ${leaf.issuer}, which is not the configured CA`]),
+    ...(expired === undefined ? [] : [`its issuer ${expired.subject} expired on ${formatIsoDay(expired.validUntilMs)}`]),
   ];
 }
 
@@ -193,12 +193,12 @@ export function isSelfSignedCertificate({ pem }: Certificate): boolean {
 
 /** Returns why a server could not start with this key and certificate, or `undefined` if it could. */
 export function findKeyPairProblem(key: string, certificate: string): string | undefined {
-  if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/.test(key)) return 'the key has a passphrase';
+  if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: 4,ENCRYPTED/.test(key)) return 'the key is protected by a passphrase';
   const [leaf] = parseCertificateChain(certificate) ?? [];
-  if (leaf === undefined) return 'there is no complete certificate beside the key';
+  if (leaf === undefined) return 'there is no complete certificate for the key';
   try {
     const { publicKey } = new X509Certificate(leaf.pem);
-    return publicKey.equals(createPublicKey(createPrivateKey(key))) ? undefined : 'key and certificate do not belong together';
+    return publicKey.equals(createPublicKey(createPrivateKey(key))) ? undefined : 'the key and the certificate do not match';
   } catch {
     // OpenSSL's own message is dropped, because it may contain part of the key.
     return 'the key is damaged';
@@ -208,11 +208,11 @@ export function findKeyPairProblem(key: string, certificate: string): string | u
 const dayMs = 86_400_000;
 
 export function getRenewalReason(installed: Certificate | undefined, names: readonly string[], nowMs: number): string | undefined {
-  if (installed === undefined) return 'there is none yet';
+  if (installed === undefined) return 'none is installed yet';
   const missing = names.filter((name) => !isCertificateValidForName(installed, name));
-  if (missing.length > 0) return `it is not valid for ${missing.join(', ')}`;
+  if (missing.length > 0) return `the certificate is not valid for ${missing.join(', ')}`;
   const remainingMs = installed.validUntilMs - nowMs;
-  if (remainingMs <= 0) return `it has expired on ${formatIsoDay(installed.validUntilMs)}`;
+  if (remainingMs <= 0) return `the certificate expired on ${formatIsoDay(installed.validUntilMs)}`;
   return remainingMs * 3 <= installed.validUntilMs - installed.validFromMs
     ? `the current one expires in ${formatRemainingValidity(remainingMs)}`
     : undefined;

@@ -73,20 +73,24 @@ function resolveNode(
   { excluded_nodes, hold_paths }: Config,
   { ownNode }: ClusterInventory,
 ): ExporterHostOrSkipReason {
-  if (excluded_nodes.includes(name)) return { title: name, why: 'it is in excluded_nodes', lift: 'take it out of one of the two' };
+  if (excluded_nodes.includes(name))
+    return { title: name, why: 'the node is listed in excluded_nodes', lift: 'remove it from either excluded_nodes or exporters' };
   if (!host.answered) return { title: name, why: `cannot connect: ${host.why}` };
   return { title: name, name, host: buildNodeHost({ name, address }, ownNode), holdPaths: hold_paths };
 }
 
 function explainUnknownHost(reference: string, config: Config, { nodes }: ClusterInventory): SkipReason {
   if (listUnifiControllers(config).some(([name]) => name === reference))
-    return { why: 'it is a controller of network devices', lift: 'take it out of exporters' };
+    return { why: 'this is a network controller, which cannot run an exporter', lift: 'remove it from exporters' };
   if (/^\d+$/.test(reference))
-    return { why: 'no guest with that vmid is patched', lift: `name it first: guests.patch: { ${reference}: NAME }` };
+    return {
+      why: 'no guest with this VMID is configured for patching',
+      lift: `add it to the configuration first: guests.patch: { ${reference}: NAME }`,
+    };
   const names = [...nodes.map(({ name }) => name), ...listConfiguredMachines(config).map(([name]) => name)];
   const suggestion = findClosestMatch(reference, names);
   return {
     why: 'there is no node or machine with this name',
-    lift: suggestion === undefined ? `those are ${names.join(', ')}` : `did you mean ${suggestion}?`,
+    lift: suggestion === undefined ? `use one of these names: ${names.join(', ')}` : `did you mean ${suggestion}?`,
   };
 }

@@ -157,21 +157,21 @@ export function findExporterProblem({ kind, flags }: Pick<ExporterRef, 'kind' | 
   const { service, listeners, answer, defaults = '' } = state;
   const wanted = getExporterListenAddress(kind, flags, state);
   const where = formatExporterListenAddress(kind, flags, state);
-  if (service.is === 'failed') return 'its service has failed';
-  if (service.is === 'trying') return 'its service ends again and again';
-  if (service.is === 'down') return 'its service does not run';
+  if (service.is === 'failed') return 'the exporter service has failed';
+  if (service.is === 'trying') return 'the exporter service keeps crashing';
+  if (service.is === 'down') return 'the exporter service is not running';
   const ownSockets = listeners
     .filter(({ program }) => isExporterProgram(kind, program))
     .flatMap(({ place }) => parseSocketAddress(place) ?? []);
   // A hostname cannot be compared with an address here, because only the machine itself can resolve it.
   const isName = wanted.address !== '' && isIP(wanted.address) === 0;
   if (!ownSockets.some(({ address, port }) => port === wanted.port && (isName || address === wanted.address)))
-    return `it does not listen on ${where}`;
+    return `the exporter is not listening on ${where}`;
   // An exporter with its own authentication or TLS rejects our plain request, which still shows that it is running.
   if (/web\.config/.test(getArgsFromDefaultsFile(defaults)) && /^40[01]$/.test(`${answer.status}`)) return undefined;
-  if (answer.status === 0) return `there is no answer on ${where}`;
-  if (answer.status !== 200) return `it answers ${answer.status} on ${where}`;
-  return answer.isExpectedExporter ? undefined : `what answers on ${where} is no exporter of this kind`;
+  if (answer.status === 0) return `the exporter does not respond on ${where}`;
+  if (answer.status !== 200) return `the exporter returns HTTP ${answer.status} on ${where}`;
+  return answer.isExpectedExporter ? undefined : `the program that responds on ${where} is not this exporter`;
 }
 
 /** Debian's node exporter reads this folder by default, as observed on an installed package. */
@@ -211,10 +211,11 @@ function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: re
         : [];
   if (address !== undefined) return formatSocketAddress(address, port);
   const where = `exporters.${kind}.listen`;
-  const addressList = ownAddresses.length === 0 ? 'none that others reach' : ownAddresses.join(', ');
-  if (isIP(at) === 0) return { why: `it has no address in ${at}, which ${where} names, but ${addressList}`, lift: `correct ${where}` };
+  const addressList = ownAddresses.length === 0 ? 'none except loopback' : ownAddresses.join(', ');
+  if (isIP(at) === 0)
+    return { why: `the machine has no address in ${at}, which ${where} requires; its addresses: ${addressList}`, lift: `correct ${where}` };
   return {
-    why: `${at}, which ${where} names, is not its address; it has ${addressList}`,
-    lift: `write the network instead, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
+    why: `${at} from ${where} is not an address of this machine; its addresses: ${addressList}`,
+    lift: `use a network instead, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
   };
 }

@@ -66,14 +66,15 @@ export function findScrapeProblem(endpoint: ExporterEndpoint, targets: readonly 
   const socket = formatSocketAddress(addresses[0] ?? endpoint.name, port);
   if (first === undefined)
     return {
-      why: `Prometheus does not ask it: it has no target ${socket}`,
-      lift: `add to scrape_configs of Prometheus, and reload it: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
+      why: `Prometheus has no scrape target for ${socket}`,
+      lift: `add this to scrape_configs and reload Prometheus: - { job_name: ${kind}, static_configs: [{ targets: ['${socket}'] }] }`,
     };
-  if (first.health === 'unknown') return { why: 'Prometheus has not asked it yet', lift: 'look again in some minutes: proxroll plan' };
-  const lastError = first.lastError === '' ? 'it does not say why' : first.lastError;
+  if (first.health === 'unknown')
+    return { why: 'Prometheus has not scraped the exporter yet', lift: 'check again in a few minutes: proxroll plan' };
+  const lastError = first.lastError === '' ? 'no error was reported' : first.lastError;
   return {
-    why: `Prometheus does not get its metrics: ${lastError}`,
-    lift: `see whether a firewall is between them, and on its machine: systemctl status ${getExporterPackageName(kind)}`,
+    why: `Prometheus cannot scrape the exporter: ${lastError}`,
+    lift: `check for a firewall between them, and on the exporter's machine run: systemctl status ${getExporterPackageName(kind)}`,
   };
 }
 
@@ -87,11 +88,11 @@ export async function readPrometheusTargets({ config, logins, ports }: Runtime):
   const settings = getPrometheusConfig(config);
   const login = logins?.['prometheus'];
   if (settings === undefined || login === undefined || 'key' in login || 'user' in login)
-    return { why: 'the login of Prometheus cannot be read', lift: 'proxroll config check' };
+    return { why: 'the credentials for Prometheus cannot be read', lift: 'proxroll config check' };
   try {
     return { server: settings.server, all: await fetchPrometheusTargets({ server: settings.server, ...login }, ports.http) };
   } catch (error) {
     if (!(error instanceof WebServiceError)) throw error;
-    return { why: `it is not known whether Prometheus gets its metrics: ${error.message}`, lift: error.next };
+    return { why: `cannot check whether Prometheus scrapes the exporter: ${error.message}`, lift: error.next };
   }
 }

@@ -86,15 +86,19 @@ async function discoverExporter(
       hold: holdFilesQuery(exporterHost.holdPaths),
       ...exporterSetupQueries(kind),
     });
-    if (!system.known) return { why: `which system it runs is not known: ${system.why}` };
+    if (!system.known) return { why: `cannot identify the operating system: ${system.why}` };
     const { family, name: called } = system.value;
     if (!family.includes('debian'))
-      return { why: `it runs ${called}, and only packages of Debian are installed`, lift: 'install it by hand' };
+      return {
+        why: `it runs ${called}, and exporters can only be installed on Debian-based systems`,
+        lift: 'install the exporter by hand',
+      };
     const appliance = detectAppliance(system.value, marks.known ? marks.value : []);
-    if (appliance === 'TrueNAS') return { why: `it is ${appliance}, which has its own way of updating`, lift: 'see what it offers itself' };
+    if (appliance === 'TrueNAS')
+      return { why: `it runs ${appliance}, which manages its own packages`, lift: 'use its built-in monitoring instead' };
     if (!hold.known) return { why: hold.why };
     const held = findActiveHold(hold.value, ports.clock.now());
-    if (held !== 'none') return { why: `held by ${held.path} on it`, lift: 'remove that file' };
+    if (held !== 'none') return { why: `the machine is on hold because ${held.path} exists`, lift: 'remove that file to release the hold' };
     const setup = toExporterSetup(rest);
     if (!setup.known) return { why: setup.why };
     const flags = getDesiredExporterFlags(kind, exporterHost.host.own, config, setup.value);
@@ -116,11 +120,11 @@ function isReason(found: SkipReason | ExporterRef['flags']): found is SkipReason
 function findBlocker(id: ExporterRef, state: ExporterState): SkipReason | undefined {
   const { kind, on } = id;
   if (state.service.starts === 'masked')
-    return { why: 'its service is masked', lift: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
+    return { why: 'the exporter service is masked', lift: `on ${on}: systemctl unmask ${getExporterPackageName(kind)}` };
   const conflict = findExporterPortConflict(id, state);
   return conflict === undefined
     ? undefined
-    : { why: `${formatExporterListenAddress(kind, id.flags, state)} is taken by ${conflict}`, lift: formatPortConflictFix(kind) };
+    : { why: `${formatExporterListenAddress(kind, id.flags, state)} is already in use by ${conflict}`, lift: formatPortConflictFix(kind) };
 }
 
 /** Returns an empty list if the exporter needs no change. */
@@ -134,8 +138,8 @@ function listPlannedChanges(id: ExporterRef, state: ExporterState): readonly str
     state.service.starts !== 'yes';
   const folder = flags[textfileDirectoryFlag];
   const problem = findExporterProblem(id, state);
-  if (needsConfiguring) return [`settings: ${where}${folder === undefined ? '' : `, with the metrics in ${folder}`}`];
-  return problem === undefined ? [] : [`start, because ${problem}`];
+  if (needsConfiguring) return [`new settings: listen ${where}${folder === undefined ? '' : `, read metrics from ${folder}`}`];
+  return problem === undefined ? [] : [`a service restart, because ${problem}`];
 }
 
 function planExporter(
@@ -155,10 +159,10 @@ function planExporter(
     // Each kind of exporter has its own wave, so that a machine never runs two installations at once.
     wave,
     steps: [
-      ...(isNew ? [step('refresh', 'to see which packages there are'), step('install', 'it is not there yet')] : []),
-      step('settings', `it must listen on ${formatExporterListenAddress(id.kind, id.flags, state)}`),
-      step('prove', 'checking that the exporter answers'),
-      ...(hasPrometheus ? [step('scrape', 'checking that Prometheus gets its metrics')] : []),
+      ...(isNew ? [step('refresh', 'refreshing the package lists'), step('install', 'the exporter is not installed yet')] : []),
+      step('settings', `configuring it to listen on ${formatExporterListenAddress(id.kind, id.flags, state)}`),
+      step('prove', 'checking that the exporter responds'),
+      ...(hasPrometheus ? [step('scrape', 'checking that Prometheus scrapes the exporter')] : []),
     ],
     gets: listPlannedChanges(id, state),
   };
@@ -218,7 +222,7 @@ export const exportersStage: MachineStage = {
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
     const hasFailed = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);
-    return hasFailed ? `${on ?? ''} failed; next: fix it, then: proxroll run --stage ${name}` : undefined;
+    return hasFailed ? `${on ?? ''} failed earlier in this run; next: fix it, then: proxroll run --stage ${name}` : undefined;
   },
   undo: (step, failure, context) => planExporterUndo(step, failure, context, steps),
 };

@@ -21,7 +21,7 @@ export function selectGuestsToPatch(
   const formatSubject = (vmid: string) => `guest ${vmid} (${findGuestConfigByVmid({ guests: wanted }, Number(vmid))?.name ?? ''})`;
   if (!cluster.guests.known) {
     const subjects = [...Object.keys(wanted.patch).map(formatSubject), ...wanted.patch_tags.map((tag) => `guests with tag ${tag}`)];
-    const why = `it is not known where it is: ${cluster.guests.why}`;
+    const why = `cannot list the guests of the cluster: ${cluster.guests.why}`;
     return { machines: [], left: subjects.map((subject) => ({ subject, why, lift: fixAndCheck })) };
   }
   const all = cluster.guests.value;
@@ -38,7 +38,7 @@ export function selectGuestsToPatch(
   }
   for (const vmid of Object.keys(wanted.patch))
     if (!all.some((guest) => guest.vmid === Number(vmid)))
-      skipped.push({ subject: formatSubject(vmid), why: 'no guest of this cluster has that vmid', lift: 'correct guests.patch' });
+      skipped.push({ subject: formatSubject(vmid), why: 'no guest in this cluster has that VMID', lift: 'correct guests.patch' });
   const getStartOrder = ({ config }: GuestFacts) => (config.known ? config.value.startOrder : undefined) ?? Number.POSITIVE_INFINITY;
   return {
     machines: guests
@@ -59,10 +59,13 @@ export function getGuestSkipReason(
 ): SkipReason | undefined {
   const { vmid, tags } = guest;
   if (guest.name !== name)
-    return { why: `${configKey} calls it ${name}; a vmid may have been used again`, lift: `if it is meant: ${vmid}: ${guest.name}` };
+    return {
+      why: `${configKey} expects the name ${name}, so the VMID may now belong to a different guest`,
+      lift: `if this is the right guest, change the entry to ${vmid}: ${guest.name}`,
+    };
   const tag = tags.find((candidate) => neverPatchTags.includes(candidate));
-  if (tag !== undefined) return { why: `its tag ${tag} is in guests.never_patch_tags`, lift: 'remove that tag' };
-  if (guest.template) return { why: 'it is a template', lift: `take it out of ${configKey}` };
+  if (tag !== undefined) return { why: `its tag ${tag} is listed in guests.never_patch_tags`, lift: 'remove that tag' };
+  if (guest.template) return { why: 'the guest is a template', lift: `remove it from ${configKey}` };
   return getNotRunningSkipReason(guest);
 }
 
@@ -70,12 +73,17 @@ export function getGuestSkipReason(
 export function getNodeHoldSkipReason({ node: name }: GuestFacts, { nodes }: Pick<ClusterState, 'nodes'>): SkipReason | undefined {
   const host = nodes.find((node) => node.name === name)?.host;
   const hold = host?.answered === true && host.facts.hold.known ? host.facts.hold.value : 'none';
-  return hold === 'none' ? undefined : { why: `${name} is held by ${hold.path}`, lift: formatUnholdHint(name, hold.path) };
+  return hold === 'none'
+    ? undefined
+    : { why: `its node ${name} is on hold because ${hold.path} exists`, lift: formatUnholdHint(name, hold.path) };
 }
 
 /** Returns `undefined` if the guest is running. */
 export function getNotRunningSkipReason({ status }: Pick<GuestFacts, 'status'>): SkipReason | undefined {
-  if (!status.known) return { why: `whether it runs is not known: ${status.why}`, lift: fixAndCheck };
+  if (!status.known) return { why: `cannot tell whether the guest is running: ${status.why}`, lift: fixAndCheck };
   if (status.value.kind === 'running') return undefined;
-  return { why: `it is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and stays so`, lift: 'start it' };
+  return {
+    why: `the guest is ${status.value.kind === 'odd' ? status.value.word : status.value.kind}, and only running guests are patched`,
+    lift: 'start the guest',
+  };
 }

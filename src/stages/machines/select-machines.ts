@@ -24,22 +24,22 @@ export function selectMachinesToPatch(
       else
         skipped.push({
           subject: name,
-          why: `${node} is a node of this cluster, and nodes have their own turn`,
-          lift: `take ${configKey} out`,
+          why: `${node} is a node of this cluster, so it is already patched with the nodes`,
+          lift: `remove ${configKey} from the configuration`,
         });
       continue;
     }
     if (!cluster.guests.known) {
       skipped.push({
         subject: name,
-        why: `it is not known where guest ${vmid} is: ${cluster.guests.why}`,
+        why: `cannot locate guest ${vmid}: ${cluster.guests.why}`,
         lift: 'fix that, then: proxroll check',
       });
       continue;
     }
     const guest = cluster.guests.value.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      skipped.push({ subject: name, why: `no guest of this cluster has the vmid ${vmid}`, lift: `correct ${configKey}` });
+      skipped.push({ subject: name, why: `no guest in this cluster has VMID ${vmid}`, lift: `correct ${configKey}` });
       continue;
     }
     const machine = guestToMachine(guest, config);

@@ -58,7 +58,7 @@ export async function readGuestBackupActivity(step: MachineStep, context: RunCon
       .filter(({ type }) => type === 'vzdump')
       .map(
         ({ node, id, startedAtS }) =>
-          `backup of ${id === '' ? 'guests' : `guest ${id}`} on ${node}, for ${formatDuration(Math.max(0, nowMs - startedAtS * 1000))}`,
+          `backup of ${id === '' ? 'guests' : `guest ${id}`} on ${node}, running for ${formatDuration(Math.max(0, nowMs - startedAtS * 1000))}`,
       ),
     next: valueOrDefault(jobs, [])
       .filter(({ storage }) => served.includes(storage))

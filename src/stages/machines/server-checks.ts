@@ -31,10 +31,10 @@ export const serverBaselineChecks: ExtraBaselineChecks = {
     };
   },
   missing: {
-    stores: (name) => `datastore ${name} cannot be used`,
-    fingerprint: (text) => `its certificate has changed, and other machines trust the one with fingerprint ${text}`,
+    stores: (name) => `datastore ${name} is unavailable`,
+    fingerprint: (text) => `the TLS certificate has changed, but clients still expect the fingerprint ${text}`,
     storages: (name) => `storage ${name} is not active`,
-    disks: (name) => `${name}: no longer so`,
+    disks: (name) => `this disk check no longer passes: ${name}`,
   },
 };
 
@@ -50,7 +50,7 @@ async function readBackupServerHealth(hostShell: HostShell): Promise<MachineBase
     daemon: pbsDaemonVersionQuery,
   });
   const troubles = mapQueryResult(daemon, ({ installed, running }) =>
-    installed === running ? [] : [`its daemon still runs ${running}, and ${installed} is installed`],
+    installed === running ? [] : [`the backup daemon is still running version ${running}, although ${installed} is installed`],
   );
   return keepKnownLists({ stores, fingerprint: mapQueryResult(fingerprint, (text) => [text]), troubles });
 }

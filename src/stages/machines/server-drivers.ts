@@ -63,12 +63,12 @@ const backupServerDriver: ServerDriver = {
     const results = await runQueries(hostShell, { tasks: backupServerTasksQuery, stores: pbsDatastoresQuery });
     const tasks = unwrapOrThrow(results.tasks).map(({ type, id, user, startedAtS }) => {
       const age = formatDuration(Math.max(0, nowMs - startedAtS * 1000));
-      return `${id === '' ? type : `${type} of ${id}`} by ${user}, for ${age}`;
+      return `${id === '' ? type : `${type} of ${id}`} by ${user}, running for ${age}`;
     });
     const names = unwrapOrThrow(results.stores).map(({ name }) => name);
     const clients = (await runQueryList(hostShell, names.map(datastoreOperationsQuery))).flatMap((active, index) => {
       const count = unwrapOrThrow(active);
-      return count === 0 ? [] : [`${pluralize(count, 'client')} in datastore ${names[index] ?? ''}`];
+      return count === 0 ? [] : [`${pluralize(count, 'client')} using datastore ${names[index] ?? ''}`];
     });
     // Tasks also count as active operations, so clients are listed only if there is no task.
     return { activities: (tasks.length > 0 ? tasks : clients).map((text) => ({ text })) };
@@ -108,13 +108,13 @@ const fileServerDriver: ServerDriver = {
     return {
       activities: [
         ...writers.map(({ client, file, address }) => ({
-          text: `${client} writes ${file}`,
+          text: `${client} is writing to ${file}`,
           ...(address === undefined ? {} : { from: address }),
         })),
         ...arrays.flatMap(({ name, work }) => (work === undefined ? [] : [{ text: `${work} of array ${name}` }])),
         ...scrubs.flatMap((isRunning, index) => (unwrapOrThrow(isRunning) ? [{ text: `scrub of ${mounts[index] ?? ''}` }] : [])),
         // A userspace NFS server has no write counter, so any connected client may be writing.
-        ...(written === undefined && clients.length > 0 ? [{ text: `${clients.join(', ')} may write over NFS` }] : []),
+        ...(written === undefined && clients.length > 0 ? [{ text: `${clients.join(', ')} may be writing over NFS` }] : []),
       ],
       ...(written === undefined ? {} : { written, clients }),
     };

@@ -47,8 +47,8 @@ function withInterfaceNameCheck(restart: MachineStepHandler): MachineStepHandler
       const lost = before.filter((interfaceName) => !stable.includes(interfaceName));
       if (lost.length > 0)
         throw new PauseError('reboot.refused', {
-          what: `${step.node} was not restarted, because it might not be reached again`,
-          seen: `udev would give ${lost.join(', ')} another name`,
+          what: `${step.node} was not restarted, because it might be unreachable afterwards`,
+          seen: `udev would rename the network interface ${lost.join(', ')}`,
           next: 'fix its network configuration, and restart it by hand',
         });
       await restart.run(step, memo, context);
@@ -76,21 +76,33 @@ function planServerSteps(
   if (!hasClients) return {};
   return {
     before: [
-      { word: 'quiet', why: 'waiting until nobody uses it', handler: waitUntilIdleHandler, ...forGuests },
+      { word: 'quiet', why: 'waiting until the server is idle', handler: waitUntilIdleHandler, ...forGuests },
       ...(dependants.length === 0
         ? []
-        : [{ word: 'shut-guests', why: 'their disks are on it', handler: shutDownDependentGuestsHandler, dependants }]),
-      { word: 'close', why: 'so that nothing new starts meanwhile', handler: takeServerOfflineHandler },
+        : [
+            {
+              word: 'shut-guests',
+              why: 'shutting down the guests whose disks are on this machine',
+              handler: shutDownDependentGuestsHandler,
+              dependants,
+            },
+          ]),
+      { word: 'close', why: 'taking the server offline so that no new jobs start', handler: takeServerOfflineHandler },
     ],
     afterUpgrade:
-      kind === 'omv'
-        ? [{ word: 'settings', why: 'what the upgrade has changed there is not in use yet', handler: applyOmvSettingsHandler }]
-        : [],
-    afterRestart: [{ word: 'open', why: `${machine.name} can be used again`, handler: bringServerOnlineHandler }],
+      kind === 'omv' ? [{ word: 'settings', why: 'applying the settings that the upgrade changed', handler: applyOmvSettingsHandler }] : [],
+    afterRestart: [{ word: 'open', why: `bringing ${machine.name} back online`, handler: bringServerOnlineHandler }],
     afterVerification:
       dependants.length === 0
         ? []
-        : [{ word: 'start-guests', why: 'their disks are available again', handler: startDependentGuestsHandler, dependants }],
+        : [
+            {
+              word: 'start-guests',
+              why: 'starting the guests whose disks are on this machine',
+              handler: startDependentGuestsHandler,
+              dependants,
+            },
+          ],
   };
 }
 
@@ -109,7 +121,7 @@ export const machinesStage: MachineStage = {
     const startIndex = undo?.steps.findIndex(({ kind }) => kind === `${name}:start`) ?? -1;
     if (undo === undefined || startIndex === -1) return undo;
     const bringOnline = {
-      ...createMachineStep(name, step.node, 'open', bringServerOnlineHandler, 'it was offline when its snapshot was made'),
+      ...createMachineStep(name, step.node, 'open', bringServerOnlineHandler, 'the server was offline when its snapshot was taken'),
       ...(step.guest === undefined ? {} : { guest: step.guest }),
     };
     return { ...undo, steps: [...undo.steps.slice(0, startIndex + 1), bringOnline, ...undo.steps.slice(startIndex + 1)] };

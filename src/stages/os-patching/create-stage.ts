@@ -87,7 +87,7 @@ export function createOsPatchingStage(
           const stepWord = inspection.tool === 'apt' ? 'refresh' : (`${inspection.tool}-refresh` as const);
           const refresh = nonAptSystems.find(({ tool }) => tool === inspection.tool)?.refreshArgv ?? aptUpdateArgv();
           const step = {
-            ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'to see what is pending'),
+            ...createMachineStep(name, machine.title, stepWord, steps[stepWord], 'checking for updates'),
             ...getMachineId(machine),
           };
           return [{ on: getMachineHost(machine, cluster, runtime.config), refresh, step }];
@@ -128,8 +128,8 @@ function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: C
     if (verdict.kind === 'ok') return [];
     const why =
       verdict.kind === 'unknown'
-        ? `whether it has a backup is not known: ${verdict.why}`
-        : `it has no backup of the last ${formatDuration(maxAgeMs)}: ${verdict.why}`;
+        ? `cannot tell whether the guest has a recent backup: ${verdict.why}`
+        : `the guest has no backup from the last ${formatDuration(maxAgeMs)}: ${verdict.why}`;
     return [{ subject, why, lift: `on ${guest.node}: vzdump ${guest.vmid}` }];
   });
   return {
@@ -179,7 +179,7 @@ async function planStage(
       runtime.config,
     );
     const isVoting = providesQuorumVote(identity, cluster);
-    const sharedServices = [...others, ...(isVoting ? ['the quorum device runs on it'] : [])];
+    const sharedServices = [...others, ...(isVoting ? ['it hosts the quorum device'] : [])];
     const specifics = getSpecifics(machine, inspection, guestsWithDisks, runtime.config);
     const snapshot = machine.settings.snapshot !== false;
     const cleanUp = getGuestCleanUpMode(runtime.config);
@@ -228,15 +228,15 @@ async function planStage(
  */
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {
-    why: `disks of ${formatGuestList(guests)} lie at ${address}, and ${by} says that it has this address too`,
-    lift: `name the machine that serves them by that address: machines.NAME.host: ${address}`,
+    why: `the disks of ${formatGuestList(guests)} are stored at ${address}, but ${by} also claims that address`,
+    lift: `set the address on the machine that serves those disks: machines.NAME.host: ${address}`,
   };
 }
 
 function explainHostedDisks(guests: readonly string[]): SkipReason {
   return {
-    why: `disks of ${formatGuestList(guests)} are on it`,
-    lift: 'let them be shut down for it: guests.by_vmid: { VMID: shutdown }; or patch it by hand',
+    why: `it stores the disks of ${formatGuestList(guests)}, which must keep running`,
+    lift: 'allow those guests to be shut down with guests.by_vmid: { VMID: shutdown }, or patch the machine by hand',
   };
 }
 

@@ -59,8 +59,8 @@ export function findMachineDependents(
 ): MachineDependents {
   return {
     sharedServices: [
-      ...(machine.isDnsServer ? ['it runs DNS'] : []),
-      ...listServedStorages(machine, cluster).map((storage) => `storage ${storage} is on it`),
+      ...(machine.isDnsServer ? ['it is a DNS server'] : []),
+      ...listServedStorages(machine, cluster).map((storage) => `it serves storage ${storage}`),
       ...(proxies.some((url) => hostRefersToMachine(getUrlHostname(url), machine)) ? ['it is the apt proxy of other machines'] : []),
       ...(Object.values(receivers).some((receiver) => hostRefersToMachine(getReceiverHost(receiver), machine))
         ? ['notifications are sent through it']

@@ -22,8 +22,8 @@ export function findFullFileSystem(
     const used = ((totalBytes - freeBytes) / Math.max(1, totalBytes)) * 100;
     const isRoot = mountPoint === '/';
     if (isBootMount(mountPoint) || used <= root_used_percent || (!isRoot && freeBytes >= ampleFreeBytes)) continue;
-    const what = isRoot ? 'its root file system' : `its file system ${mountPoint}`;
-    return { why: `${what} is ${Math.ceil(used)} % full, ${formatBytes(freeBytes)} are free`, lift: 'free space in it' };
+    const what = isRoot ? 'the root file system' : `the file system ${mountPoint}`;
+    return { why: `${what} is ${Math.ceil(used)} % full (${formatBytes(freeBytes)} free)`, lift: 'free up disk space on the machine' };
   }
   return undefined;
 }
@@ -46,8 +46,8 @@ export function findFullBootPartition(
     const wantedBytes = Math.min(boot_free_mib * mib, (totalBytes - freeBytes) / 2);
     if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;
     return {
-      why: `its ${mountPoint} has too little room for another kernel: ${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} are free`,
-      lift: 'remove old kernels in it',
+      why: `${mountPoint} has too little space for another kernel (${formatBytes(freeBytes)} of ${formatBytes(totalBytes)} free)`,
+      lift: 'remove old kernels from the machine',
     };
   }
   return undefined;

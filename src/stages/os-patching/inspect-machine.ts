@@ -107,8 +107,7 @@ export async function inspectMachine(
   stop?: AbortSignal,
 ): Promise<MachineInspection> {
   const { guest } = machine;
-  if (guest?.config.known === true && guest.config.value.isWindows === true)
-    return skipMachine('it runs Windows', 'leave it to Windows Update');
+  if (guest?.config.known === true && guest.config.value.isWindows === true) return skipMachine('it runs Windows', 'use Windows Update');
   const host = getMachineHost(machine, cluster, config);
   for (let tries = 1; ; tries++) {
     const beganMs = ports.clock.elapsed();
@@ -141,7 +140,7 @@ async function inspectReachableMachine(
   { ports, config }: Pick<Runtime, 'ports' | 'config'>,
 ): Promise<MachineInspection> {
   const results = await queryMachine(host, { ports, config });
-  if (!results.system.known) return skipMachine(`which system it runs is not known: ${stripHostPrefix(results.system.why, host)}`);
+  if (!results.system.known) return skipMachine(`cannot identify the operating system: ${stripHostPrefix(results.system.why, host)}`);
   const system = results.system.value;
   const { guest, product } = machine;
   const mismatch = findApplianceMismatch(product, detectAppliance(system, valueOrDefault(results.marks, [])));
@@ -149,7 +148,11 @@ async function inspectReachableMachine(
   const nonApt = nonAptSystems.find((candidate) => system.family.includes(candidate.family));
   if (nonApt === undefined && !system.family.includes('debian')) return inspectUnsupportedSystem(system, { shell: ports.shell, host });
   if (config.upgrade === 'security' && nonApt?.marksSecurityUpdates === false)
-    return skipMachine(`${nonApt.tool} does not say which packages are for security`, 'patch it by hand, or set upgrade: full', system);
+    return skipMachine(
+      `upgrade: security is not possible, because ${nonApt.tool} does not mark security updates`,
+      'patch it by hand, or set upgrade: full',
+      system,
+    );
   const { listeners, addresses, settings, available, runsSystemd, marks: _, ...required } = results;
   if (nonApt?.needsSystemd !== false && !valueOrDefault(runsSystemd, true))
     return skipMachine('it does not run systemd, which proxroll needs to upgrade it', noSystemdFix, system);
@@ -161,9 +164,9 @@ async function inspectReachableMachine(
   // If another process is installing packages, the machine's turn waits for it. Until it finishes, apt may report conflicts.
   const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(results.audit, ''));
   if (!facts.known && isBusy)
-    return skipMachine(describeRunningInstall(valueOrDefault(results.audit, '')), 'wait until that is over, then: proxroll run', system);
+    return skipMachine(describeRunningInstall(valueOrDefault(results.audit, '')), 'wait for that to finish, then: proxroll run', system);
   if (!facts.known && nonApt?.tool === 'dnf' && isBlockedBySelinux(host, facts.why))
-    return skipMachine('SELinux does not let its guest agent run dnf', useSshFix, system);
+    return skipMachine('SELinux prevents the guest agent from running dnf', useSshFix, system);
   if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
   const { pending, kernels } = facts.value;
   const restart = listDueRestartReasons(facts.value, guest?.kind);
@@ -219,25 +222,31 @@ function findSkipReason(
   const held = findActiveHold(hold, nowMs);
   if (held !== 'none') {
     const words = formatHoldSummary(held.text);
-    return { why: `held by ${held.path} in it${words === '' ? '' : `: ${words}`}`, lift: 'remove that file' };
+    return {
+      why: `the machine is on hold because ${held.path} exists${words === '' ? '' : `: ${words}`}`,
+      lift: 'remove that file to release the hold',
+    };
   }
   if (audit !== '')
-    return { why: `its packages are not fully installed: ${formatDpkgAudit(audit)}`, lift: `in it: ${formatDpkgRepairCommands(audit)}` };
+    return {
+      why: `some packages are only partly installed: ${formatDpkgAudit(audit)}`,
+      lift: `on the machine: ${formatDpkgRepairCommands(audit)}`,
+    };
   const [release] = findReleaseUpgrades({ changes: offered });
   if (release !== undefined)
     return {
-      why: `its upgrade would cross to another release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
-      lift: 'set its repositories back to its own release, or upgrade it by hand',
+      why: `the upgrade would switch to a different release of ${release.product}: ${release.name} ${release.from} to ${release.to}`,
+      lift: 'point its repositories back to its current release, or upgrade it by hand',
     };
   const removed = findUnexpectedRemovals(pending, undefined, allow_removals);
   if (removed.length > 0)
-    return { why: `its upgrade would remove ${removed.join(', ')}`, lift: 'upgrade it by hand, or name them in allow_removals' };
+    return { why: `the upgrade would remove ${removed.join(', ')}`, lift: 'upgrade it by hand, or add those packages to allow_removals' };
   return findFullBootPartition(fileSystems, pending, kernels, limits);
 }
 
 function describeRunningInstall(audit: string): string {
   const names = listAuditedPackages(audit);
-  return `its packages are being changed just now${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
+  return `another process is installing packages${names.length === 0 ? '' : `: ${names.join(', ')}`}`;
 }
 
 /** Returns a skip reason if the machine is a different appliance than the configuration says. */
@@ -245,20 +254,23 @@ function findApplianceMismatch(wanted: Appliance | undefined, detected: string |
   if (wanted?.name === detected) return undefined;
   if (wanted !== undefined)
     return {
-      why: `it is ${detected ?? 'a plain system'}, and the configuration calls it ${wanted.name}`,
+      why: `it is ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
       lift: 'correct its kind under machines',
     };
   const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === detected) ?? [];
-  const lift = kind === undefined ? 'take it out of the configuration' : `name it under machines, with kind: ${kind}`;
-  return { why: `it is ${detected ?? ''}, which has its own way of updating`, lift };
+  const lift = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;
+  return { why: `it runs ${detected ?? ''}, which needs its own update procedure`, lift };
 }
 
 async function inspectUnsupportedSystem(system: OsRelease, hostShell: HostShell): Promise<MachineInspection> {
-  const unsupported = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it by its own means', system);
+  const unsupported = skipMachine(`it runs ${system.name}, which proxroll cannot patch`, 'patch it with its own tools', system);
   const counted = countOnlySystems.find(({ family }) => system.family.includes(family));
   if (counted === undefined) return unsupported;
   const { waiting } = await runQueries(hostShell, { waiting: counted.query });
-  const reason = { why: `it runs ${system.name}, whose packages are only counted`, lift: `in it: ${counted.upgrade}` };
+  const reason = {
+    why: `it runs ${system.name}, for which proxroll can count updates but not install them`,
+    lift: `on the machine: ${counted.upgrade}`,
+  };
   return { kind: 'skipped', system, reason, ...(waiting.known ? { due: { packages: waiting.value } } : {}) };
 }
 
@@ -328,16 +340,16 @@ export function suggestGuestAccessFix(
   if (guest === undefined) return undefined;
   const { vmid, node } = guest;
   if (/No QEMU guest agent configured/.test(message))
-    return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in it; then shut it down and start it`;
-  if (/guest agent is not running/.test(message)) return 'in it: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
+    return `on ${node}: qm set ${vmid} --agent 1; install qemu-guest-agent in the VM; then shut it down and start it`;
+  if (/guest agent is not running/.test(message)) return 'in the VM: apt install qemu-guest-agent; systemctl start qemu-guest-agent';
   // Fedora and its relatives disable guest-exec by default. Source: qga/main.c and qapi in QEMU.
-  if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; to allow guest-exec is not enough where SELinux is enforcing`;
+  if (/guest-exec has been disabled/.test(message)) return `${useSshFix}; enabling guest-exec is not enough if SELinux is enforcing`;
   return undefined;
 }
 
-const noSystemdFix = 'replace an application container with one from a newer image; patch any other system by hand';
+const noSystemdFix = 'if it is an application container, recreate it from a newer image; otherwise patch it by hand';
 
-const useSshFix = 'name its ssh in the configuration: ssh: USER@ADDRESS';
+const useSshFix = 'add an SSH login for it to the configuration: ssh: USER@ADDRESS';
 
 /** SELinux lets the guest agent run neither dnf nor rpm. Source: the domain `virt_qemu_ga_t` in virt.te of fedora-selinux. */
 function isBlockedBySelinux({ through, ssh }: Host, why: string): boolean {

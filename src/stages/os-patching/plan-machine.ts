@@ -54,8 +54,8 @@ export function listDueRestartReasons(
 ): readonly string[] {
   const since = filterPackagesNeedingRestart(changed, kind, kernels).filter((name) => !rebootRequiredBy.includes(name));
   return [
-    ...(rebootRequiredBy.length === 0 ? [] : [`asked for by ${rebootRequiredBy.join(', ')}`]),
-    ...(since.length === 0 ? [] : [`${since.join(', ')} installed since its last start`]),
+    ...(rebootRequiredBy.length === 0 ? [] : [`required by ${rebootRequiredBy.join(', ')}`]),
+    ...(since.length === 0 ? [] : [`${since.join(', ')} installed since the last boot`]),
   ];
 }
 
@@ -162,10 +162,10 @@ export function planMachineTurn(
   const removesUnattended = isUnattended && unattended === 'remove';
   const cleansUp = tool === 'apt' && (cleanUp === 'kernels' ? mayHaveOldKernels(pending, kernels) : cleanUp !== 'none');
   const notes = [
-    ...(needed.length === 0 ? [] : [`alone, because ${needed.join(', ')}`]),
-    ...(getsAgent ? ['it gets the guest agent with its restart'] : []),
+    ...(needed.length === 0 ? [] : [`patched on its own, because ${needed.join(', ')}`]),
+    ...(getsAgent ? ['the guest agent will be installed'] : []),
     ...(isUnattended
-      ? [removesUnattended ? 'unattended-upgrades is removed from it' : 'unattended-upgrades installs packages in it, too']
+      ? [removesUnattended ? 'unattended-upgrades will be removed' : 'unattended-upgrades also installs updates on this machine']
       : []),
   ];
   const extraStep = ({ word, why, handler, dependants }: ExtraMachineStep): MachineStep => {
@@ -191,13 +191,15 @@ export function planMachineTurn(
     ...(needed.length === 0 ? {} : { alone: true }),
     ...(notes.length === 0 ? {} : { note: notes.join('; ') }),
     ...(mayRollBack ? { mayRollBack } : {}),
-    ...(mayRestart && reasons.length === 0 ? { lateRestart: restartStep('its upgrade asks for it') } : {}),
-    precheck: step('precheck', 'checking it before it waits for the restart by its node'),
+    ...(mayRestart && reasons.length === 0 ? { lateRestart: restartStep('required by the upgrade') } : {}),
+    precheck: step('precheck', "checking the guest, whose restart will wait for its node's reboot"),
     steps: [
-      step('look', 'recording what runs in it'),
-      ...(tool === 'apt' && !isEmptyPackageSet(pending) ? [step('fetch', 'before anything is changed in it', { set: pending })] : []),
+      step('look', 'recording the running services'),
+      ...(tool === 'apt' && !isEmptyPackageSet(pending)
+        ? [step('fetch', 'downloading packages before making any change', { set: pending })]
+        : []),
       ...before.map(extraStep),
-      ...(snapshot && !isEmptyPackageSet(pending) ? [step('snapshot', 'to go back if something breaks')] : []),
+      ...(snapshot && !isEmptyPackageSet(pending) ? [step('snapshot', 'taking a snapshot in case the upgrade breaks something')] : []),
       ...(isEmptyPackageSet(pending)
         ? []
         : [
@@ -206,19 +208,21 @@ export function planMachineTurn(
             }),
           ]),
       ...(isEmptyPackageSet(pending) ? [] : afterUpgrade.map(extraStep)),
-      ...(getsAgent ? [step('agent', 'it has none'), step('agent-device', 'it comes with the restart')] : []),
+      ...(getsAgent
+        ? [step('agent', 'installing the guest agent'), step('agent-device', "enabling the guest agent in the VM's options")]
+        : []),
       ...(reasons.length === 0 ? [] : [restartStep(reasons.join('; '))]),
       ...afterRestart.map(extraStep),
       ...(cleansUp || removesUnattended ? [step('clean-up', cleansUp ? `clean_up: ${cleanUp}` : 'unattended_upgrades: remove')] : []),
-      step('prove', 'checking that everything runs as before'),
+      step('prove', 'checking that all services are back'),
       ...afterProof.map(extraStep),
-      ...(snapshot ? [step('drop-snapshot', 'it runs as before')] : []),
+      ...(snapshot ? [step('drop-snapshot', 'deleting the snapshot after a successful check')] : []),
     ],
     gets: [
       ...(isEmptyPackageSet(pending) ? [] : [packages]),
       ...(reasons.length === 0 ? [] : [`restart (${reasons.join('; ')})`]),
       ...(skipsRestart && due.length > 0
-        ? [`no restart, though one is due (${due.join('; ')}): ${isLeftToHa ? 'the HA manager has it in hand' : 'reboot is set to never'}`]
+        ? [`no restart, although one is due (${due.join('; ')}): ${isLeftToHa ? 'HA manages this container' : 'reboot is set to never'}`]
         : []),
     ],
     ...(isLeftToHa ? { getsWithNode: [...(isEmptyPackageSet(pending) ? [] : [packages]), `restart (${due.join('; ')})`] } : {}),

@@ -24,7 +24,7 @@ export function getDeviceSshHost(controller: string, device: NetworkDevice, { co
 
 /** Returns the advice for a device that must be restarted by hand because no SSH login is configured. */
 export function formatManualRestartFix(controller: string): string {
-  return `switch it off and on, or let proxroll restart it over ssh (machines.${controller}.ssh)`;
+  return `power-cycle it, or let proxroll restart it over SSH (machines.${controller}.ssh)`;
 }
 
 /** Returns the boot time in seconds since the epoch. */

@@ -34,7 +34,7 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
   if (!nodes.known)
     return {
       nodes: [],
-      blocker: { why: `it is not known which nodes are connected to it: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
+      blocker: { why: `cannot tell which nodes are connected to the device: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
     };
   /** Machines in the same partition can still reach each other during the restart. */
   const getPartition: GetPartition = (mac) => {
@@ -70,8 +70,8 @@ function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkT
   const unlisted = nodes.filter(({ links }) => links.some((mac) => mac !== undefined && !wired.some((client) => client.mac === mac)));
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
-    why: `the cluster might lose its quorum: the controller does not list where a link of ${names} is plugged in`,
-    lift: 'look for it among the client devices there, then: proxroll run --stage unifi; or restart the device by hand',
+    why: `the cluster might lose quorum: the controller does not show where a corosync link of ${names} is plugged in`,
+    lift: 'check that the controller lists those nodes as clients, then: proxroll run --stage unifi; or restart the device by hand',
   };
 }
 
@@ -82,7 +82,7 @@ function losesNetwork({ interfaces }: NodeCabling, getPartition: GetPartition): 
 }
 
 const secondLinkFix =
-  'give corosync a second link that goes over another switch, and see that it is connected (corosync-cfgtool -s); or restart it by hand';
+  'add a second corosync link over a different switch and check that it is connected (corosync-cfgtool -s), or restart the device by hand';
 
 function findQuorumRisk(
   nodes: readonly NodeCabling[],
@@ -103,11 +103,15 @@ function findQuorumRisk(
   if (groups.length < 2) return undefined;
   const needed = membership.quorum.known ? membership.quorum.value.threshold : Number.POSITIVE_INFINITY;
   const quorate = groups.find((group) => group.reduce((sum, { votes }) => sum + votes, 0) >= needed);
-  if (quorate === undefined) return { why: 'the nodes would lose each other, and the cluster its quorum', lift: secondLinkFix };
+  if (quorate === undefined)
+    return { why: 'a restart would cut the nodes off from each other, and the cluster would lose quorum', lift: secondLinkFix };
   const cut = nodes.filter((node) => !quorate.includes(node)).map(({ name }) => name);
   const fenced = ha.known && ha.value.kind === 'unused' ? [] : cut.filter((name) => !ha.known || hasActiveWatchdog(name, ha.value));
   if (fenced.length === 0) return undefined;
-  return { why: `${fenced.join(', ')} would lose the cluster and be fenced, with the guests that run there`, lift: secondLinkFix };
+  return {
+    why: `a restart would cut ${fenced.join(', ')} off from the cluster, and HA fencing would take down the guests there`,
+    lift: secondLinkFix,
+  };
 }
 
 /** A node's watchdog is armed while its HA resource manager (LRM) is active, which lasts for minutes after its last HA guest has left. */
@@ -123,7 +127,7 @@ function findStorageRisk(
   { wired, cephNetworks }: NetworkTopology,
   { guests, storages, storageServers = {} }: ClusterFacts,
 ): SkipReason | undefined {
-  if (!guests.known) return { why: `it is not known which guests would lose their disks: ${guests.why}`, lift: 'fix that first' };
+  if (!guests.known) return { why: `cannot tell which guests would lose access to their disks: ${guests.why}`, lift: 'fix that first' };
   const cephStorages = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
   const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => getPartition(findMacInNetwork(network, node)))).size > 1);
   const losesServer = (node: NodeCabling, server: string): boolean => {
@@ -145,7 +149,7 @@ function findStorageRisk(
   const affected = guests.value.filter((guest) => isKnownToBeRunning(guest) && loses(guest)).map(formatGuestTitle);
   if (affected.length === 0) return undefined;
   const named = affected.length > 5 ? `${affected.slice(0, 5).join(', ')} and ${affected.length - 5} more` : affected.join(', ');
-  return { why: `${named} would lose their disks meanwhile`, lift: 'shut them down and restart it by hand' };
+  return { why: `${named} would lose disk access during the restart`, lift: 'shut those guests down, then restart the device by hand' };
 }
 
 function findMacInNetwork(network: string, { interfaces }: NodeCabling): string | undefined {

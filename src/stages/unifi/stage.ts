@@ -31,7 +31,7 @@ export async function discoverUnifiNetwork(
   runtime: Runtime,
 ): Promise<NetworkTopology | SkipReason> {
   const session = getControllerSession(controller, runtime);
-  if (session === undefined) return { why: 'what opens it cannot be read', lift: 'proxroll config check' };
+  if (session === undefined) return { why: 'the credentials for the controller cannot be read', lift: 'proxroll config check' };
   try {
     await assertUnifiSiteWritable(session);
     return await readNetworkTopology(session, cluster, runtime);
@@ -77,18 +77,25 @@ async function getDeviceSkipReason(
   runtime: Runtime,
 ): Promise<SkipReason | undefined> {
   if (cluster.nodes.some((node) => node.name === title))
-    return { why: 'a node of the cluster has that name', lift: 'call the device otherwise' };
-  if (device === undefined) return { why: 'its controller has no such device', lift: 'see what there is: proxroll devices' };
+    return { why: 'a node of the cluster has the same name', lift: 'give the device a different name in the configuration' };
+  if (device === undefined)
+    return { why: 'the controller has no device with this MAC address', lift: 'list the available devices: proxroll devices' };
   if (device.kind === 'power outlet')
-    return { why: 'it powers other devices', lift: 'restart it by hand, or take it out of the configuration' };
+    return {
+      why: 'it is a power outlet, so a restart could cut power to other devices',
+      lift: 'restart it by hand, or remove it from the configuration',
+    };
   if (device.condition.is === 'away') {
     const blocker = await findSshRestartBlocker(controller, device, device.condition.what, runtime);
     if (blocker !== undefined) return blocker;
   } else if (device.condition.is === 'out')
-    return { why: device.condition.what, lift: 'check the device, or take it out of the configuration' };
+    return { why: device.condition.what, lift: 'check the device, or remove it from the configuration' };
   else if (getFirmwareToInstall(device, settings) === undefined && settings.action === 'upgrade')
     return device.kind === 'console' && device.newer !== undefined
-      ? { why: `${device.newer} waits for it, and its own firmware is for a person`, lift: 'install it in the settings of the console' }
+      ? {
+          why: `firmware ${device.newer} is available, but proxroll does not update consoles`,
+          lift: "install it in the console's settings",
+        }
       : nothingPendingReason;
   const { blocker: against } = assessDeviceOutage(device.mac, network, cluster);
   return against;
@@ -106,12 +113,12 @@ async function findSshRestartBlocker(
 ): Promise<SkipReason | undefined> {
   const host = getDeviceSshHost(controller, device, runtime);
   if (device.kind !== 'access point')
-    return { why, lift: 'check it; if you restart it by hand, whatever is plugged into it loses its network meanwhile' };
+    return { why, lift: 'check the device; restarting it by hand disconnects everything that is plugged into it' };
   if (host === undefined) return { why, lift: formatManualRestartFix(controller) };
   const started = await readDeviceBootTimeS(host, runtime);
   return started.known
     ? undefined
-    : { why: `${why}, and ssh does not get in: ${started.why}`, lift: 'switch it off and on, or take it out of the configuration' };
+    : { why: `${why}, and the SSH login failed: ${started.why}`, lift: 'power-cycle it, or remove it from the configuration' };
 }
 
 /** proxroll never installs a console's firmware, because that also updates every application running on it. */
@@ -141,23 +148,25 @@ function planDevice(
   };
   const isAway = condition.is === 'away';
   const gets = isAway
-    ? 'restart over ssh'
+    ? 'restart over SSH'
     : version === undefined
       ? 'restart'
-      : `firmware ${version} instead of ${currentVersion}, with a restart`;
-  const why = condition.is === 'away' ? condition.what : version === undefined ? 'the configuration asks for a restart in every run' : gets;
+      : `firmware update from ${currentVersion} to ${version}, with a restart`;
+  const why = condition.is === 'away' ? condition.what : version === undefined ? 'the configuration requests a restart in every run' : gets;
   const { nodes } = assessDeviceOutage(mac, network, cluster);
-  const disconnected = nodes.map((node) => (node === cluster.ownNode ? `${node} (proxroll itself)` : node));
+  const disconnected = nodes.map((node) => (node === cluster.ownNode ? `${node} (which runs proxroll)` : node));
   return {
     stage: name,
     node: device.name,
     steps: [
-      ...(version === undefined && kind !== 'console' ? [] : [step('backup', backUpControllerHandler, 'its settings must not be lost')]),
-      step('calm', waitForIdleNetworkHandler, 'waiting for the network'),
+      ...(version === undefined && kind !== 'console'
+        ? []
+        : [step('backup', backUpControllerHandler, "backing up the controller's settings")]),
+      step('calm', waitForIdleNetworkHandler, 'waiting for the network to be idle'),
       step('restart', restartDeviceHandler, why),
     ],
     gets: [gets],
-    ...(disconnected.length === 0 ? {} : { note: `without a network meanwhile: ${disconnected.join(', ')}` }),
+    ...(disconnected.length === 0 ? {} : { note: `disconnected during the restart: ${disconnected.join(', ')}` }),
   };
 }
 
@@ -223,5 +232,5 @@ function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: Run
   const failed = nodesDone.find((done) => done.node !== node && done.failed === true && getModel(done.node) === first?.device?.model);
   return failed === undefined
     ? undefined
-    : `${failed.node} is of the same model and failed; next: check it, then: proxroll run --stage ${name}`;
+    : `${failed.node}, a device of the same model, failed; next: check it, then: proxroll run --stage ${name}`;
 }

@@ -27,14 +27,14 @@ test('a certificate that can be served must have no fault, with or without the r
 });
 
 const faulty: readonly (readonly [what: string, given: Parameters<typeof findCertificateProblems>, said: readonly string[]])[] = [
-  ['of another key', [{ certificate, publicKey: derivePublicKey(foreign) }, expected], ['it belongs to another key']],
+  ['of another key', [{ certificate, publicKey: derivePublicKey(foreign) }, expected], ['the certificate does not match the key']],
   [
     'without some names',
     [
       { certificate, publicKey },
       { ...expected, names: [...names, 'home.arpa', 'a.b.home.arpa'] },
     ],
-    ['it is not valid for home.arpa, a.b.home.arpa'],
+    ['the certificate is not valid for home.arpa, a.b.home.arpa'],
   ],
   [
     'with names that nobody wanted',
@@ -42,7 +42,7 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
       { certificate, publicKey },
       { ...expected, names: ['npm.home.arpa'] },
     ],
-    ['it is also valid for *.home.arpa, 192.0.2.10, which the configuration does not name'],
+    ['the certificate also covers *.home.arpa, 192.0.2.10, which the configuration does not list'],
   ],
   [
     'that has expired',
@@ -50,7 +50,7 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
       { certificate, publicKey },
       { ...expected, nowMs: life.untilMs },
     ],
-    ['it has expired on 2028-01-09'],
+    ['the certificate expired on 2028-01-09'],
   ],
   [
     'of tomorrow',
@@ -58,7 +58,7 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
       { certificate, publicKey },
       { ...expected, nowMs: life.fromMs - day },
     ],
-    ['it is only valid from 2026-12-08 on'],
+    ['the certificate is not valid before 2026-12-08'],
   ],
   [
     'of another authority',
@@ -66,7 +66,7 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
       { certificate, publicKey },
       { ...expected, root: other.certificate },
     ],
-    ['CN=Home CA has signed it, which is not the authority that was named'],
+    ['it was issued by CN=Home CA, which is not the configured CA'],
   ],
   [
     'of an authority that has expired',
@@ -77,7 +77,7 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
         root: createCertificateAuthority('Home CA', 'a1'.repeat(32), { fromMs: nowMs - 900 * day, untilMs: nowMs - day }).certificate,
       },
     ],
-    ['CN=Home CA, which has signed it, has expired on 2026-12-17'],
+    ['its issuer CN=Home CA expired on 2026-12-17'],
   ],
   [
     'of an authority',
@@ -85,21 +85,21 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
       { certificate: home.certificate, publicKey: derivePublicKey(home.key) },
       { ...expected, names: [] },
     ],
-    ['it is one of an authority, not of a server'],
+    ['it is a CA certificate, not a server certificate'],
   ],
   [
     'that is damaged',
     [{ certificate: certificate.replace('MII', 'MXX'), publicKey }, expected],
-    ['there is no complete certificate in it'],
+    ['it contains no complete PEM certificate'],
   ],
-  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['there is no complete certificate in it']],
+  ['that is none', [{ certificate: 'sign-csr: not allowed\n', publicKey }, expected], ['it contains no complete PEM certificate']],
   [
     'whose authority is damaged',
     [
       { certificate, publicKey },
       { ...expected, root: '' },
     ],
-    ['the certificate of the authority is damaged or missing'],
+    ['the CA certificate is damaged or missing'],
   ],
 ];
 for (const [what, given, said] of faulty)
@@ -107,13 +107,13 @@ for (const [what, given, said] of faulty)
 
 test('a key that its server could not use must be named, without a word of it', () => {
   assert.equal(findKeyPairProblem(key, certificate), undefined);
-  assert.equal(findKeyPairProblem(foreign, certificate), 'key and certificate do not belong together');
+  assert.equal(findKeyPairProblem(foreign, certificate), 'the key and the certificate do not match');
   assert.equal(
     findKeyPairProblem('-----BEGIN ENCRYPTED PRIVATE KEY-----\nMIG\n-----END ENCRYPTED PRIVATE KEY-----\n', certificate),
-    'the key has a passphrase',
+    'the key is protected by a passphrase',
   );
   assert.equal(findKeyPairProblem(key.replace('MC4', 'XXX'), certificate), 'the key is damaged');
-  assert.equal(findKeyPairProblem(key, ''), 'there is no complete certificate beside the key');
+  assert.equal(findKeyPairProblem(key, ''), 'there is no complete certificate for the key');
 });
 
 test('a certificate must be renewed when a third of its life is left, and not before', () => {
@@ -121,9 +121,9 @@ test('a certificate must be renewed when a third of its life is left, and not be
   const lifeMs = life.untilMs - life.fromMs;
   assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3 - 1000), undefined);
   assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3), 'the current one expires in 132 days');
-  assert.equal(getRenewalReason(own, names, life.untilMs), 'it has expired on 2028-01-09');
-  assert.equal(getRenewalReason(own, ['web.example.org'], nowMs), 'it is not valid for web.example.org');
-  assert.equal(getRenewalReason(undefined, names, nowMs), 'there is none yet');
+  assert.equal(getRenewalReason(own, names, life.untilMs), 'the certificate expired on 2028-01-09');
+  assert.equal(getRenewalReason(own, ['web.example.org'], nowMs), 'the certificate is not valid for web.example.org');
+  assert.equal(getRenewalReason(undefined, names, nowMs), 'none is installed yet');
 });
 
 test('only an authority at the end of its chain must be called a root', () => {

@@ -133,7 +133,7 @@ test('the targets of a real Prometheus must be read, and each be told as it is',
   assert.equal(findScrapeProblem({ ...reached, port: 9100 }, targets), undefined);
   assert.match(findScrapeProblem({ ...reached, port: 9101 }, targets)?.lift ?? '', /scrape_configs.*targets: \['127\.0\.0\.1:9101'\]/);
   // Its localhost is another machine.
-  assert.match(findScrapeProblem({ ...reached, port: 9100, isOnPrometheusHost: false }, targets)?.why ?? '', /has no target/);
+  assert.match(findScrapeProblem({ ...reached, port: 9100, isOnPrometheusHost: false }, targets)?.why ?? '', /has no scrape target/);
 });
 
 test('what is no list of targets must never be an empty one', async () => {

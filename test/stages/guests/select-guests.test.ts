@@ -18,9 +18,9 @@ test('only the very guest that is named must be patched: 101 is not 1010, and a 
 });
 
 const strangers: readonly (readonly [what: string, differs: Partial<GuestFacts>, why: RegExp])[] = [
-  ['another name', { name: 'old' }, /calls it web/],
+  ['another name', { name: 'old' }, /expects the name web/],
   ['a template', { template: true }, /template/],
-  ['stopped', { status: knownValue({ kind: 'stopped' }) }, /it is stopped, and stays so/],
+  ['stopped', { status: knownValue({ kind: 'stopped' }) }, /the guest is stopped, and only running guests are patched/],
   ['not known to run', { status: unknownValue('pve2 is silent') }, /pve2 is silent/],
 ];
 for (const [what, differs, why] of strangers)
@@ -31,7 +31,7 @@ for (const [what, differs, why] of strangers)
   });
 
 test('a vmid that nobody has must be named', () => {
-  assert.match(named({ 999: 'gone' }).left[0]?.why ?? '', /no guest of this cluster/);
+  assert.match(named({ 999: 'gone' }).left[0]?.why ?? '', /no guest in this cluster/);
 });
 
 test('guests that start first must come first', () => {
@@ -62,8 +62,8 @@ test('a tag must let guests in, whatever their names, and another must keep them
   assert.deepEqual(
     found.left.map(({ subject, why }) => [subject, why]),
     [
-      ['vm 102 (db)', 'its tag by-hand is in guests.never_patch_tags'],
-      ['vm 103 (mail)', 'its tag by-hand is in guests.never_patch_tags'],
+      ['vm 102 (db)', 'its tag by-hand is listed in guests.never_patch_tags'],
+      ['vm 103 (mail)', 'its tag by-hand is listed in guests.never_patch_tags'],
     ],
   );
 });

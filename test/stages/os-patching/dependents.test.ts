@@ -11,7 +11,7 @@ const { receivers } = configSchema.parse({});
 
 test('who needs a guest must be read from how the machines are set up', () => {
   assert.deepEqual(findMachineDependents(place, nobody, [''], { receivers }).sharedServices, []);
-  assert.deepEqual(findMachineDependents({ ...place, isDnsServer: true }, nobody, [], { receivers }).sharedServices, ['it runs DNS']);
+  assert.deepEqual(findMachineDependents({ ...place, isDnsServer: true }, nobody, [], { receivers }).sharedServices, ['it is a DNS server']);
   assert.deepEqual(findMachineDependents(place, nobody, ['', 'http://192.0.2.5:3142'], { receivers }).sharedServices, [
     'it is the apt proxy of other machines',
   ]);
@@ -31,7 +31,7 @@ test('guests whose disks lie on it must be named, and none that only has an imag
     ]),
   };
   assert.deepEqual(findMachineDependents(place, seen, [], { receivers }), {
-    sharedServices: ['storage nfs is on it'],
+    sharedServices: ['it serves storage nfs'],
     guestsWithDisks: [shop],
   });
 });

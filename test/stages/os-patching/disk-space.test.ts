@@ -11,7 +11,7 @@ const root = at('/', 40 * gib, 25 * gib);
 
 const disks: readonly (readonly [title: string, row: ReturnType<typeof at>, says: RegExp | undefined])[] = [
   ['a full root', at('/', 40 * gib, 3 * gib), /root file system is 93 % full/],
-  ['a full /var', at('/var', 4 * gib, 100 * mib), /file system \/var is 98 % full, 100 MiB are free/],
+  ['a full /var', at('/var', 4 * gib, 100 * mib), /file system \/var is 98 % full \(100 MiB free\)/],
   ['a full /opt', at('/opt', 4 * gib, 0), /\/opt is 100 % full/],
   ['a large /var with plenty of room', at('/var', 1000 * gib, 60 * gib), undefined],
   ['a full /boot before any kernel comes', at('/boot', 512 * mib, 1 * mib), undefined],

@@ -11,7 +11,7 @@ test('a container must not restart for a kernel, and nobody for a package that n
   assert.equal(listMachineRestartReasons(set, [], 'lxc').length, 0);
   assert.equal(listMachineRestartReasons(set, [], 'qemu').length, 1);
   assert.equal(listMachineRestartReasons(packageSet('nginx'), [], 'qemu').length, 0);
-  assert.match(listMachineRestartReasons(packageSet('nginx'), ['asked for by dbus'], 'lxc').join(), /^asked for by dbus$/);
+  assert.match(listMachineRestartReasons(packageSet('nginx'), ['required by dbus'], 'lxc').join(), /^required by dbus$/);
 });
 
 test('what was there and is not must be worse, what is new must not, and what cannot be seen any more must not count as fine', () => {
@@ -21,12 +21,12 @@ test('what was there and is not must be worse, what is new must not, and what ca
   const lasting = ['failed b.service'];
   assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service'], failed: ['old.service', 'b.service'], lasting }), {
     ...nothing,
-    regressions: ['service b.service is missing', 'b.service has failed'],
+    regressions: ['service b.service is not running', 'b.service has failed'],
   });
-  assert.deepEqual(diffBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is missing']);
+  assert.deepEqual(diffBaselines(before, { ...before, ports: [] }).regressions, ['port 0.0.0.0:80 is no longer open']);
   assert.deepEqual(diffBaselines(before, { services: before.services, failed: before.failed }), {
     ...nothing,
-    beyondRollback: ['ports cannot be seen'],
+    beyondRollback: ['the list of ports can no longer be read'],
   });
 });
 
@@ -40,17 +40,13 @@ test('what a machine does not bring back by itself must be told and never count 
     lasting: [],
   };
   const now = { ports: [], mounts: [], containers: [], disks: [], failed: ['fwupd-refresh.service'], lasting: [] };
-  const {
-    regressions,
-    beyondRollback,
-    notAutostarted,
-  } = diffBaselines(before, now, { disks: (name) => `not so: ${name}` });
+  const { regressions, beyondRollback, notAutostarted } = diffBaselines(before, now, { disks: (name) => `not so: ${name}` });
   assert.deepEqual(regressions, []);
   assert.deepEqual(beyondRollback, ['not so: sda calls itself healthy']);
   assert.deepEqual(notAutostarted, [
-    'port 0.0.0.0:8080 is missing',
-    'mount /mnt/usb is missing',
-    'container job is missing',
+    'port 0.0.0.0:8080 is no longer open',
+    '/mnt/usb is no longer mounted',
+    'container job is not running',
     'fwupd-refresh.service has failed',
   ]);
   const { lasting: _, ...ofEarlierRelease } = before;
@@ -69,7 +65,7 @@ test('what was installed and never came into use must make a restart due, a kern
 const closed: readonly (readonly [said: string, lift: RegExp])[] = [
   ['No QEMU guest agent configured', /^on pve2: qm set 120 --agent 1;/],
   ['QEMU guest agent is not running', /systemctl start qemu-guest-agent/],
-  ['Agent error: Command guest-exec has been disabled', /^name its ssh in the configuration: ssh: USER@ADDRESS;/],
+  ['Agent error: Command guest-exec has been disabled', /^add an SSH login for it to the configuration: ssh: USER@ADDRESS;/],
 ];
 for (const [said, lift] of closed)
   test(`where nobody gets in, what would let us in must be said: ${said}`, () => {
@@ -81,6 +77,6 @@ test('what else happens to a machine must be in its plan, and the guest agent on
   const machine = { title: 'vm 120 (web)', name: 'web', settings: { snapshot: false as const, checks: [] } };
   const noteOf = (name: string) =>
     planMachineTurn('guests', machine, { ...found, pending: packageSet(name), restart: [] }, createOsPatchingHandlers())?.note;
-  assert.equal(noteOf('nginx'), 'unattended-upgrades installs packages in it, too');
-  assert.equal(noteOf('libc6'), 'it gets the guest agent with its restart; unattended-upgrades installs packages in it, too');
+  assert.equal(noteOf('nginx'), 'unattended-upgrades also installs updates on this machine');
+  assert.equal(noteOf('libc6'), 'the guest agent will be installed; unattended-upgrades also installs updates on this machine');
 });

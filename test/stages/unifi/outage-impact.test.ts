@@ -63,7 +63,7 @@ const table: readonly (readonly [
   more?: Partial<Seen>,
 ])[] = [
   ['an access point that carries nobody', 'attic', { a: ['core'], b: ['core'], c: ['core'] }, ''],
-  ['the switch of all nodes', 'core', { a: ['core'], b: ['core'], c: ['core'] }, 'a b c', /lose each other/],
+  ['the switch of all nodes', 'core', { a: ['core'], b: ['core'], c: ['core'] }, 'a b c', /cut the nodes off from each other/],
   ['the gateway, which only lets them out', 'gateway', { a: ['core'], b: ['core'], c: ['rack'] }, 'a b c'],
   ['the switch of a minority', 'rack', { a: ['core'], b: ['core'], c: ['rack'] }, 'c'],
   [
@@ -71,7 +71,7 @@ const table: readonly (readonly [
     'rack',
     { a: ['core'], b: ['core'], c: ['rack'] },
     'c',
-    /^c would lose the cluster and be fenced/,
+    /^a restart would cut c off from the cluster, and HA fencing/,
     { ha: ha('c') },
   ],
   ['the same where HA guests run elsewhere', 'rack', { a: ['core'], b: ['core'], c: ['rack'] }, 'c', undefined, { ha: ha('a') }],
@@ -83,9 +83,9 @@ const table: readonly (readonly [
     'core',
     { a: ['core', '-'], b: ['core', '-'], c: ['core', '-'] },
     'a b c',
-    /does not list where a link of a, b, c is plugged in/,
+    /does not show where a corosync link of a, b, c is plugged in/,
   ],
-  ['both links on one switch', 'core', { a: ['core', 'core'], b: ['core', 'core'] }, 'a b', /lose each other/],
+  ['both links on one switch', 'core', { a: ['core', 'core'], b: ['core', 'core'] }, 'a b', /cut the nodes off from each other/],
   ['nodes that hang on other switches', 'core', { a: ['-'], b: ['-'] }, ''],
   ['a lone node', 'core', { a: ['core'] }, 'a'],
 ];

@@ -85,8 +85,8 @@ const noiseLinePattern = /^[0-9A-F]{8,}:error:|^\u2714 |^Re-run with /;
 /** These errors of `step` name command-line flags that the administrator never typed, so they are reworded. */
 const stepErrorTranslations: readonly (readonly [said: RegExp, means: string])[] = [
   // The name of the flag differs between releases.
-  [/^invalid value '(.*)' for flag '--(?:issuer|provisioner)'$/, 'it has no provisioner $1'],
-  [/^flag '--ca-url' is required .*/, 'step ca bootstrap has not been run for its user'],
+  [/^invalid value '(.*)' for flag '--(?:issuer|provisioner)'$/, 'the CA has no provisioner named $1'],
+  [/^flag '--ca-url' is required .*/, 'step ca bootstrap has not been run for the CA user'],
 ];
 
 /** Picks the line of stderr that says what to fix. Colour codes are removed, because `step` prints them even without a terminal. */

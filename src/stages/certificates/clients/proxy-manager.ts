@@ -78,8 +78,8 @@ class PermissionDeniedError extends WebServiceError {
   constructor(user: string) {
     super(
       'refused',
-      `${user} may not do that there`,
-      'give that account the right to manage hosts and certificates, and to see those of all',
+      `the account ${user} lacks permission for this request`,
+      'allow that account to manage hosts and certificates, and to see all items',
     );
   }
 }
@@ -190,7 +190,11 @@ export class ProxyManagerClient {
     // The API accepts the ID of a certificate that no longer exists, which leaves the host without TLS.
     const { certificate: shown } = this.#parse(z.object({ certificate: z.unknown() }), response);
     if (certificate !== 0 && (shown === null || shown === undefined))
-      throw new WebServiceError('refused', `it has no certificate ${certificate} any more`, 'see which one its hosts should have');
+      throw new WebServiceError(
+        'refused',
+        `certificate ${certificate} no longer exists in Nginx Proxy Manager`,
+        'check which certificate its proxy hosts should use',
+      );
   }
 
   /** Returns an empty list if this account may not see hosts of this kind. */
@@ -209,7 +213,7 @@ export class ProxyManagerClient {
   /** The version can be read without logging in. */
   async #readVersion(): Promise<string> {
     const response = await this.#send({ method: 'GET', path: '/', effect: 'reads' }, {});
-    if (response.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${response.status})`, '');
+    if (response.status >= 500) throw new WebServiceError('silent', `the API is still starting (HTTP ${response.status})`, '');
     const { major, minor, revision } = this.#parse(versionSchema, response).version;
     return `${major}.${minor}.${revision}`;
   }
@@ -233,20 +237,20 @@ export class ProxyManagerClient {
   async #logIn(): Promise<string> {
     const { user: identity, password: secret } = this.account;
     const response = await this.#send({ method: 'POST', path: '/tokens', body: { identity, secret }, effect: 'reads' }, {});
-    if (response.status >= 500) throw new WebServiceError('silent', `it starts (it answers ${response.status})`, '');
+    if (response.status >= 500) throw new WebServiceError('silent', `the API is still starting (HTTP ${response.status})`, '');
     const reason = getErrorMessage(response);
     if (response.status >= 400 && /password|user found/i.test(reason))
-      throw new WebServiceError('refused', `it does not let ${identity} in`, 'see whether user and password in npm.login are right');
+      throw new WebServiceError('refused', `login failed for ${identity}`, 'check the user and password in npm.login');
     if (response.status >= 400) throw this.#toError(response, reason, { method: 'POST', path: '/tokens', effect: 'reads' });
     const login = parseJsonResponse(response, z.object({ token: z.string().optional(), requires_2fa: z.boolean().optional() }));
     if (login?.requires_2fa === true)
       throw new WebServiceError(
         'refused',
-        `${identity} needs a second factor`,
-        'make an account without one for proxroll, which may manage hosts and certificates',
+        `the account ${identity} requires two-factor authentication`,
+        'create an account for proxroll without two-factor authentication that can manage hosts and certificates',
       );
     if (login?.token === undefined)
-      throw new WebServiceError('refused', 'what answers there is no Nginx Proxy Manager', 'see whether host and port are right');
+      throw new WebServiceError('refused', 'the server at this address is not Nginx Proxy Manager', 'check npm.host and npm.port');
     tokens.set(this.account, login.token);
     return login.token;
   }
@@ -274,8 +278,8 @@ export class ProxyManagerClient {
       (detail) =>
         new WebServiceError(
           'refused',
-          `its own certificate is not trusted here: ${detail}`,
-          'name the certificate of its CA, a file on this node: npm.ca_file',
+          `the TLS certificate of its API is not trusted: ${detail}`,
+          'set npm.ca_file to a file on this node that contains its CA certificate',
         ),
     );
   }
@@ -283,14 +287,14 @@ export class ProxyManagerClient {
   #toError({ status }: HttpResponse, message: string, { method, effect }: ApiRequest): WebServiceError {
     // The nginx in front of the API returns these codes while the API is starting.
     if (status === 502 || status === 504)
-      return new WebServiceError(effect === 'changes' ? 'lost' : 'silent', `it starts (it answers ${status})`, '');
+      return new WebServiceError(effect === 'changes' ? 'lost' : 'silent', `the API is still starting (HTTP ${status})`, '');
     if (status === 404) return new PermissionDeniedError(this.account.user);
     if (method === 'PUT' && status === 500)
-      return new WebServiceError('refused', 'nginx does not accept its configuration', 'see why, in its container: nginx -t');
+      return new WebServiceError('refused', 'the nginx configuration test failed', 'run nginx -t in its container to see why');
     return new WebServiceError(
       'refused',
-      message === '' ? `it answers ${status}` : truncateWithEllipsis(message, 200),
-      'see what its own pages say',
+      message === '' ? `the request failed with HTTP ${status}` : truncateWithEllipsis(message, 200),
+      'check its web interface',
     );
   }
 
@@ -298,7 +302,11 @@ export class ProxyManagerClient {
   #parse<T>(schema: z.ZodType<T>, response: HttpResponse): T {
     const parsed = parseJsonResponse(response, schema);
     if (parsed === undefined)
-      throw new WebServiceError('refused', 'its answer makes no sense', 'see whether host and port are those of Nginx Proxy Manager');
+      throw new WebServiceError(
+        'refused',
+        'the API sent an unexpected response',
+        'check that npm.host and npm.port point to Nginx Proxy Manager',
+      );
     return parsed;
   }
 }

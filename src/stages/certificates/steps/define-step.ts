@@ -40,7 +40,7 @@ export function defineCertificateStep<R extends StepMemo>(
     const name = step.certificate ?? '';
     const settings = context.runtime.config.certificates[name];
     if (settings === undefined)
-      throw createFailure(step, 'the configuration does not name it any more', `name it again: certificates.${name}`);
+      throw createFailure(step, 'the certificate is no longer in the configuration', `add certificates.${name} to the configuration again`);
     try {
       return await action({
         step,

@@ -31,7 +31,7 @@ export function getCertificateDeployment(step: MachineStep, context: RunContext)
 }
 
 export const deployCertificateHandler = defineCertificateStep<CertificateDeployment>(
-  { deadlineKeys: ['maintenance'], awaited: 'its server to have the new certificate', usuallyS: 5 },
+  { deadlineKeys: ['maintenance'], awaited: 'the new certificate to be installed', usuallyS: 5 },
   'was not replaced',
   {
     remember: async ({ context, target }) => {
@@ -58,14 +58,14 @@ export const deployCertificateHandler = defineCertificateStep<CertificateDeploym
       Promise.resolve(
         getInstalledCertificate(target)?.fingerprint === fingerprint
           ? { yes: true }
-          : { yes: false, seen: 'it has the one before', again: true },
+          : { yes: false, seen: 'the previous certificate is still installed', again: true },
       ),
   },
 );
 
 export const restoreCertificateHandler = defineCertificateStep(
-  { deadlineKeys: ['maintenance'], awaited: 'the certificate before to be shown again', usuallyS: 5, restoresNode: true },
-  'is not as it was before',
+  { deadlineKeys: ['maintenance'], awaited: 'the previous certificate to be served again', usuallyS: 5, restoresNode: true },
+  'could not be restored',
   {
     run: async ({ context, target, step }) => {
       if (getInstalledCertificate(target)?.fingerprint !== getCertificateDeployment(step, context)?.before) await target.restorePrevious();
@@ -74,26 +74,28 @@ export const restoreCertificateHandler = defineCertificateStep(
     satisfied: async ({ context, target, step }) => {
       const { before = '', names = [], shown = [] } = getCertificateDeployment(step, context) ?? {};
       if (getInstalledCertificate(target)?.fingerprint !== before)
-        return { yes: false, seen: 'its server still has the new one', again: true };
+        return { yes: false, seen: 'the new certificate is still installed', again: true };
       const served = await fetchServedCertificates(target, context.runtime.ports.net);
       const changedNames = names.filter((name, index) => {
         const entry = served.find((candidate) => candidate.name === name);
         const fingerprint = entry !== undefined && 'certificate' in entry ? entry.certificate.fingerprint : '';
         return shown[index] !== '' && fingerprint !== shown[index];
       });
-      return changedNames.length === 0 ? { yes: true } : { yes: false, seen: `${changedNames.join(', ')} shows another one than before` };
+      return changedNames.length === 0
+        ? { yes: true }
+        : { yes: false, seen: `${changedNames.join(', ')} serves a different certificate than before` };
     },
   },
 );
 
 export const deleteUnusedKeysHandler = defineCertificateStep(
-  { deadlineKeys: ['maintenance'], awaited: 'keys that are not in use to be gone', usuallyS: 1, restoresNode: true },
+  { deadlineKeys: ['maintenance'], awaited: 'unused keys to be deleted', usuallyS: 1, restoresNode: true },
   'has left a key behind',
   {
     run: ({ target: { hostShell, files } }) => deleteUnusedKeyFiles(hostShell, files),
     satisfied: async ({ target: { hostShell, files } }) => {
       const remaining = await runQuery(hostShell, unusedKeyFilesQuery(files));
-      return remaining.length === 0 ? { yes: true } : { yes: false, seen: `${remaining.join(', ')} still there`, again: true };
+      return remaining.length === 0 ? { yes: true } : { yes: false, seen: `not deleted: ${remaining.join(', ')}`, again: true };
     },
   },
 );
@@ -106,8 +108,8 @@ const handoverMs = 15_000;
 export type CertificateToVerify = { readonly fingerprint: string; readonly first: boolean };
 
 export const verifyCertificateHandler = defineCertificateStep<CertificateToVerify>(
-  { deadlineKeys: ['maintenance'], awaited: 'every name to show it', usuallyS: 5, restoresNode: true },
-  'is not shown to clients',
+  { deadlineKeys: ['maintenance'], awaited: 'the server to serve the certificate', usuallyS: 5, restoresNode: true },
+  'is not served to clients',
   {
     remember: ({ context, target, step }) =>
       Promise.resolve({
@@ -131,11 +133,11 @@ export const verifyCertificateHandler = defineCertificateStep<CertificateToVerif
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: 'it is there, and no server shows it yet',
+        what: 'the certificate is installed, but no server uses it yet',
         next:
           target.needsCaCertificate === true
-            ? 'choose it for its hosts in Nginx Proxy Manager'
-            : `have your server use ${target.files.certificate}`,
+            ? 'select it for your proxy hosts in Nginx Proxy Manager'
+            : `configure your server to use ${target.files.certificate}`,
       });
       return { yes: true, detail: 'not in use yet' };
     },

@@ -30,7 +30,7 @@ import { defineCertificateStep } from './define-step.ts';
 const minLifetimeMs = 21 * 86_400_000;
 
 export const issueCertificateHandler = defineCertificateStep(
-  { deadlineKeys: ['maintenance'], awaited: 'its authority to sign it', usuallyS: 5 },
+  { deadlineKeys: ['maintenance'], awaited: 'the CA to sign the certificate', usuallyS: 5 },
   'was not renewed',
   {
     run: async ({ step, context, settings, target: { hostShell, files, needsCaCertificate: wantsRoot } }) => {
@@ -42,17 +42,17 @@ export const issueCertificateHandler = defineCertificateStep(
         getOwnNodeShell(lookup),
         await createKeyAndSigningRequest(hostShell, files, settings.names),
       );
-      const requestProblems = request === undefined ? ['it is damaged'] : findSigningRequestProblems(request, settings.names);
+      const requestProblems = request === undefined ? ['the request is malformed'] : findSigningRequestProblems(request, settings.names);
       if (request === undefined || requestProblems.length > 0)
         throw new CertificateTargetError(
-          `the request that ${hostShell.host.name} has made is not signed: ${requestProblems.join('; ')}`,
-          'see what its openssl adds to requests, in openssl.cnf there',
+          `the signing request from ${hostShell.host.name} was rejected: ${requestProblems.join('; ')}`,
+          'check what openssl.cnf on that machine adds to requests',
         );
       const { certificate, root } = await signWithConfiguredCa(settings.ca, request.request, lookup).catch((error: unknown) => {
         if (!(error instanceof CommandFailedError)) throw error;
         throw new CertificateTargetError(
-          `its authority does not sign: ${explainSigningFailure(error)}`,
-          `check it on ${error.host}, and certificates.${step.certificate ?? ''}.ca`,
+          `the CA failed to sign the request: ${explainSigningFailure(error)}`,
+          `check the CA on ${error.host} and the settings in certificates.${step.certificate ?? ''}.ca`,
         );
       });
       const publicKey = (await runQuery(hostShell, nextPublicKeyQuery(files))) ?? '';
@@ -60,12 +60,12 @@ export const issueCertificateHandler = defineCertificateStep(
       const problems = findCertificateProblems({ certificate, publicKey }, { names: settings.names, root, nowMs });
       if (problems.length > 0)
         throw new CertificateTargetError(
-          `what its authority has issued cannot be served: ${problems.join('; ')}`,
-          'have it sign what it is asked for, no less and no more; for openssl: -copy_extensions copy',
+          `the certificate that the CA issued is unusable: ${problems.join('; ')}`,
+          'make the CA sign exactly the requested names; for openssl, use -copy_extensions copy',
         );
       const [leaf, ...intermediates] = parseCertificateChain(certificate) ?? [];
       const [authority] = parseCertificateChain(root) ?? [];
-      if (leaf === undefined || authority === undefined) throw new Error('a certificate without faults is one');
+      if (leaf === undefined || authority === undefined) throw new Error('a validated certificate could not be parsed');
       // Clients have the root certificate but not an intermediate one, so the server has to send that.
       const chain = intermediates.length === 0 && (wantsRoot === true || !isSelfSignedCertificate(authority)) ? [authority] : intermediates;
       await saveNextCertificate(hostShell, files, [leaf, ...chain].map(({ pem }) => pem).join(''));
@@ -76,15 +76,15 @@ export const issueCertificateHandler = defineCertificateStep(
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `${expiringIssuer.subject}, which has signed it, ends on ${formatIsoDay(expiringIssuer.validUntilMs)} and this certificate with it`,
-          next: 'make a new authority before that, and have clients trust it',
+          what: `the issuer ${expiringIssuer.subject} expires on ${formatIsoDay(expiringIssuer.validUntilMs)}, and this certificate stops working then`,
+          next: 'create a new CA before that date and install it on your clients',
         });
       if (leaf.validUntilMs - nowMs < minLifetimeMs)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `its authority lets it live for ${formatRemainingValidity(leaf.validUntilMs - nowMs)} only`,
-          next: 'allow it more time there (step-ca: maxTLSCertDuration), or run proxroll more often',
+          what: `the CA issued a certificate that is valid for only ${formatRemainingValidity(leaf.validUntilMs - nowMs)}`,
+          next: "raise the CA's maximum lifetime (step-ca: maxTLSCertDuration), or run proxroll more often",
         });
     },
     satisfied: async ({ context, settings, target: { hostShell, files } }) => {

@@ -22,7 +22,7 @@ export async function openFileCertificateTarget(
   const hostShell = { shell: lookup.ports.shell, host: await resolveCertificateHost(settings.on, lookup) };
   const unwritable = hostShell.host.own ? (explainUnwritablePath(settings.certificate) ?? explainUnwritablePath(settings.key)) : undefined;
   if (unwritable !== undefined)
-    throw new CertificateTargetError(unwritable, 'keep it in a folder below /etc, and have its server read it there');
+    throw new CertificateTargetError(unwritable, 'store the certificate in a folder under /etc, and point the server to it');
   const address = await resolveHostAddress(hostShell);
   const files = {
     certificate: settings.certificate,
@@ -35,7 +35,7 @@ export async function openFileCertificateTarget(
     const line = command.argv.join(' ');
     throw new CertificateTargetError(
       `${line} failed on ${hostShell.host.name}: ${summarizeCommandOutput(result)}`,
-      `fix that there, then try it by hand: ${line}`,
+      `fix the error on that machine, then test by hand: ${line}`,
     );
   };
   const test = settings.test as Argv | undefined;
@@ -60,6 +60,6 @@ export async function openFileCertificateTarget(
 export async function resolveHostAddress(hostShell: HostShell): Promise<string> {
   const { address, ssh, name } = hostShell.host;
   const resolved = address ?? ssh?.address ?? (await runQuery(hostShell, globalIpAddressesQuery))[0];
-  if (resolved === undefined) throw new CertificateTargetError(`${name} has no address`, 'check its network');
+  if (resolved === undefined) throw new CertificateTargetError(`${name} has no IP address`, 'check its network configuration');
   return resolved;
 }

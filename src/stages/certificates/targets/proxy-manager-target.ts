@@ -37,8 +37,8 @@ export async function openProxyManagerTarget(
   const entry = findProxyManagerCertificate(all, name, names, settings.certificate);
   if (entry === undefined && !(await manager.canSeeAllItems()))
     throw new CertificateTargetError(
-      `${account.user} sees only its own items, so it is not known whether there is a certificate already`,
-      'let that account see the items of all: Users, Edit Permissions, Item Visibility',
+      `the account ${account.user} sees only its own items, so proxroll cannot tell whether the certificate already exists`,
+      'let that account see all items: Users > Edit Permissions > Item Visibility',
     );
   const files: KeyFiles = { certificate: `${stagingFolder}/${name}/certificate.pem`, key: `${stagingFolder}/${name}/key.pem` };
   const hostShell = getOwnNodeShell(lookup);
@@ -56,8 +56,8 @@ export async function openProxyManagerTarget(
     }
     if (guestShell === undefined || settings.container === undefined)
       throw new CertificateTargetError(
-        'only 404 hosts use it, and saving those takes their certificate away',
-        'say where nginx runs: npm.container',
+        'nginx cannot be reloaded through the API: only 404 hosts use the certificate, and saving one would remove it',
+        'set npm.container to the container that runs nginx',
       );
     await reloadNginxInContainer(guestShell, settings.container);
   };
@@ -65,7 +65,7 @@ export async function openProxyManagerTarget(
     // With a mismatched key nginx would not start again, which would take all of its sites down.
     const problem = findKeyPairProblem(pair.key, pair.certificate);
     if (problem !== undefined)
-      throw new CertificateTargetError(problem, 'proxroll run --stage certificates --renew, which makes a new one');
+      throw new CertificateTargetError(problem, 'create a new key and certificate: proxroll run --stage certificates --renew');
     await manager.uploadCertificate(id, pair);
   };
   return {
@@ -81,7 +81,8 @@ export async function openProxyManagerTarget(
         await runQuery(hostShell, certificateFileQuery(files, 'next')),
         await runQuery(hostShell, privateKeyQuery(files, 'next')),
       ];
-      if (key === undefined) throw new CertificateTargetError('the new key is gone', 'proxroll run --stage certificates');
+      if (key === undefined)
+        throw new CertificateTargetError('the newly generated key file is missing', 'proxroll run --stage certificates');
       const id = entry?.id ?? (await manager.createCertificate(name));
       const before = await manager.getKeyPair(id);
       if (before !== undefined && !isSameCertificate(before.certificate, certificate)) await savePreviousKeyPair(hostShell, files, before);
@@ -124,14 +125,17 @@ export function findProxyManagerCertificate(
   const [one, another] = candidates.length > 1 ? candidates.filter((candidate) => candidate.name === name) : candidates;
   if (candidates.length > 1 && (one === undefined || another !== undefined)) {
     const listed = candidates.map((candidate) => `${candidate.id} (${candidate.name})`).join(', ');
-    throw new CertificateTargetError(`it has several certificates that may be meant: ${listed}`, 'say which one: npm.certificate: NUMBER');
+    throw new CertificateTargetError(
+      `several certificates in Nginx Proxy Manager match: ${listed}`,
+      'set npm.certificate to the ID of the right one',
+    );
   }
   if (configured !== undefined && one === undefined)
-    throw new CertificateTargetError(`it has no certificate ${configured}`, 'correct npm.certificate');
+    throw new CertificateTargetError(`Nginx Proxy Manager has no certificate ${configured}`, 'correct npm.certificate');
   if (one !== undefined && one.provider !== 'other')
     throw new CertificateTargetError(
-      `${one.name} is one of ${one.provider}, which it renews itself`,
-      'take it out of the configuration, or choose another one for its hosts',
+      `the certificate ${one.name} comes from ${one.provider}, and Nginx Proxy Manager renews it itself`,
+      'remove it from the configuration, or select a different certificate for its proxy hosts',
     );
   return one;
 }
@@ -149,15 +153,18 @@ async function reloadNginxInContainer(hostShell: HostShell, wanted: string): Pro
   );
   if (tested.exitCode !== 0)
     throw new CertificateTargetError(
-      `nginx does not accept its configuration: ${summarizeCommandOutput(tested)}`,
-      `fix it, then: docker exec ${container} nginx -t`,
+      `the nginx configuration test failed: ${summarizeCommandOutput(tested)}`,
+      `fix the configuration, then test it: docker exec ${container} nginx -t`,
     );
   const reloaded = await hostShell.shell.run(
     hostShell.host,
     mutatingCommand(commandTimeoutsMs.systemd, 'docker', 'exec', container, 'nginx', '-s', 'reload'),
   );
   if (reloaded.exitCode !== 0)
-    throw new CertificateTargetError(`nginx does not reload: ${summarizeCommandOutput(reloaded)}`, `see its log: docker logs ${container}`);
+    throw new CertificateTargetError(
+      `nginx failed to reload: ${summarizeCommandOutput(reloaded)}`,
+      `check its log: docker logs ${container}`,
+    );
 }
 
 /** @throws CertificateTargetError unless exactly one running container matches. */
@@ -167,7 +174,7 @@ export function findContainerByName(running: readonly string[], wanted: string):
   const [only] = matches;
   if (only !== undefined && matches.length === 1) return only;
   throw new CertificateTargetError(
-    only === undefined ? `no container is called ${wanted}` : `${wanted} may be any of ${matches.join(', ')}`,
-    `write its full name: npm.container${only === undefined && running.length > 0 ? `; there are ${running.join(', ')}` : ''}`,
+    only === undefined ? `no running container is named ${wanted}` : `${wanted} matches several containers: ${matches.join(', ')}`,
+    `set npm.container to the full name${only === undefined && running.length > 0 ? `; running containers: ${running.join(', ')}` : ''}`,
   );
 }

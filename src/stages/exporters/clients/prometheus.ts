@@ -59,7 +59,11 @@ export async function fetchPrometheusTargets(
   const parsed = parseJsonResponse(response, targetsSchema);
   if (parsed !== undefined) return parsed.data.activeTargets.flatMap(toTarget);
   const isTransient = response.status >= 500 || response.status === 429;
-  throw new WebServiceError(isTransient ? 'silent' : 'refused', `it answers ${response.status} and no list of targets`, suggestedFix);
+  throw new WebServiceError(
+    isTransient ? 'silent' : 'refused',
+    `Prometheus returned HTTP ${response.status} instead of a list of targets`,
+    suggestedFix,
+  );
 }
 
 function toTarget({

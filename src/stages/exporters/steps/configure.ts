@@ -29,7 +29,7 @@ export interface PreviousExporterSettings extends StepMemo {
 }
 
 export const configureExporterHandler: MachineStepHandler = {
-  traits: { ...exporterConfigStepTraits, awaited: 'its service to run with its settings' },
+  traits: { ...exporterConfigStepTraits, awaited: 'the exporter to run with its new settings' },
   pollMs: 2000,
   remember: async (step, context): Promise<PreviousExporterSettings> => {
     const { state } = await assertExporterPortFree(step, context);
@@ -50,19 +50,19 @@ export const configureExporterHandler: MachineStepHandler = {
   probe: async (step, _memo, context) => {
     const { id, state } = await observeExporter(step, context);
     if (Object.keys(getExporterFilesToWrite(id, state)).length > 0)
-      return { yes: false, seen: 'its settings are not written', again: true };
-    if (state.service.starts !== 'yes') return { yes: false, seen: 'it would not start with its machine', again: true };
+      return { yes: false, seen: 'the settings have not been written yet', again: true };
+    if (state.service.starts !== 'yes') return { yes: false, seen: 'the exporter service is not enabled at boot', again: true };
     // A crashing service is left to the verification step, which reports why it fails.
     if (state.service.is !== 'running')
-      return state.service.is === 'down' ? { yes: false, seen: 'it does not run', again: true } : { yes: true };
+      return state.service.is === 'down' ? { yes: false, seen: 'the exporter service is not running', again: true } : { yes: true };
     return runsWithConfiguredFlags(state.defaults ?? '', state.commandLine)
       ? { yes: true }
-      : { yes: false, seen: 'it runs with its old settings', again: true };
+      : { yes: false, seen: 'the exporter is still running with its old settings', again: true };
   },
   onTimeout: pauseOnTimeout(
     'rejoin.deadline',
-    (node) => `${node} has not got its settings`,
-    'see its service there, then: proxroll run --stage exporters',
+    (node) => `${node} could not be configured in time`,
+    'check the service on that machine, then: proxroll run --stage exporters',
   ),
 };
 

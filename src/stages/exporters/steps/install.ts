@@ -46,7 +46,7 @@ export const refreshExporterListsHandler: MachineStepHandler = {
 };
 
 export const installExporterHandler: MachineStepHandler = {
-  traits: { ...traitsByStepKind.upgrade, awaited: 'apt-get install to end', usuallyS: 20 },
+  traits: { ...traitsByStepKind.upgrade, awaited: 'apt-get install to finish', usuallyS: 20 },
   remember: async (step, context) => {
     const { hostShell, id } = await assertExporterPortFree(step, context);
     const { audit, hold } = await runQueries(hostShell, { audit: dpkgAuditQuery, hold: holdFilesQuery(context.runtime.config.hold_paths) });
@@ -86,16 +86,16 @@ export const installExporterHandler: MachineStepHandler = {
     if (packageState.is === 'whole') return { yes: true, ...(packageState.version === undefined ? {} : { detail: packageState.version }) };
     if (state.kind !== 'failed') {
       const audit = await runQuery(hostShell, dpkgAuditQuery);
-      if (wasDpkgBusyDuringAudit(audit)) return waitingForPackageLock('dpkg', id.on, 'somebody else');
+      if (wasDpkgBusyDuringAudit(audit)) return waitingForPackageLock('dpkg', id.on, 'another process');
       return {
         yes: false,
-        seen: packageState.is === 'half' ? 'its package is half installed' : 'its package is not installed',
+        seen: packageState.is === 'half' ? 'the package is only partly installed' : 'the package is not installed',
         again: true,
       };
     }
     if (state.failure.kind === 'locked') return retryAfterPackageLock('dpkg', id.on, state.failure.by);
     if (state.killed || state.failure.kind === 'interrupted')
-      return { yes: false, seen: `apt-get was cut short: ${state.cause}`, again: true };
+      return { yes: false, seen: `apt-get was interrupted: ${state.cause}`, again: true };
     throw new PauseError('upgrade.failed', {
       what: `${getExporterPackageName(id.kind)} could not be installed on ${id.on}`,
       seen: state.cause,
@@ -105,7 +105,7 @@ export const installExporterHandler: MachineStepHandler = {
   onTimeout: pauseOnTimeout(
     'upgrade.deadline',
     (node) => `${node} was not installed in time`,
-    'see what apt does there, then: proxroll run --stage exporters',
+    'check what apt is doing on that machine, then: proxroll run --stage exporters',
   ),
 };
 
@@ -123,7 +123,7 @@ function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasDpkgClean:
 
 function createUnfinishedPackagesPause({ on }: LocatedExporter['id'], audit: string): PauseError {
   return new PauseError('upgrade.failed', {
-    what: `dpkg on ${on} has unfinished packages, so nothing more is installed there`,
+    what: `the exporter was not installed, because dpkg on ${on} has unfinished packages`,
     seen: formatDpkgAudit(audit),
     next: `on ${on}: ${formatDpkgRepairCommands(audit)}; then: proxroll run --stage exporters`,
   });
@@ -135,12 +135,12 @@ export async function assertExporterPortFree(step: MachineStep, context: RunCont
   const conflict = findExporterPortConflict(exporter.id, exporter.state);
   if (conflict === undefined) return exporter;
   throw new PauseError('check.blocked', {
-    what: `${step.node} would get no port`,
-    seen: `${conflict} has it`,
+    what: `the port for ${step.node} is already in use`,
+    seen: `it is used by ${conflict}`,
     next: formatPortConflictFix(exporter.id.kind),
   });
 }
 
 export function formatPortConflictFix(kind: LocatedExporter['id']['kind']): string {
-  return `end that program, or choose another port with exporters.${kind}.listen, such as 192.0.2.0/24:9200`;
+  return `stop that program, or choose another port with exporters.${kind}.listen, such as 192.0.2.0/24:9200`;
 }

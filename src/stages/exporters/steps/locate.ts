@@ -14,7 +14,7 @@ export interface LocatedExporter {
 /** A guest is looked up again on every call, because it may have migrated. */
 export async function locateExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter> {
   const { exporter: id } = step;
-  if (id === undefined) throw new Error(`${step.id} is about no exporter`);
+  if (id === undefined) throw new Error(`step ${step.id} has no exporter`);
   const isNode = context.getClusterState().nodes.some(({ name }) => name === id.on);
   if (!isNode) await locateMachine({ ...step, node: id.on }, context);
   return { hostShell: getHostShell(context, id.on), id };

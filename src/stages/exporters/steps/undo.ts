@@ -33,7 +33,7 @@ export function planExporterUndo(
   // A new exporter that Prometheus cannot reach still works, so it stays enabled.
   if (isNew && step.kind.endsWith(':scrape')) return undefined;
   const stepWord = isNew ? 'switch-off' : 'put-back';
-  const why = isNew ? 'its service fails again and again' : 'it does not work with its new settings';
+  const why = isNew ? 'the exporter service keeps crashing' : 'the exporter does not work with its new settings';
   return {
     steps: [
       {
@@ -43,8 +43,8 @@ export function planExporterUndo(
       },
     ],
     undone: isNew
-      ? `it stays installed, and is switched off; next: ${reason.next}`
-      : `its settings are those from before; next: ${reason.next}`,
+      ? `the exporter stays installed but was disabled; next: ${reason.next}`
+      : `the previous settings were restored; next: ${reason.next}`,
   };
 }
 
@@ -53,7 +53,7 @@ function getPreviousSettings(step: Pick<MachineStep, 'kind' | 'node'>, context: 
 }
 
 export const restoreExporterSettingsHandler: MachineStepHandler = {
-  traits: { ...exporterConfigStepTraits, awaited: 'its settings from before', restoresNode: true },
+  traits: { ...exporterConfigStepTraits, awaited: 'the previous settings to be restored', restoresNode: true },
   pollMs: 2000,
   remember: (step, context) => Promise.resolve(getPreviousSettings(step, context) ?? {}),
   run: async (step, memo, context) => {
@@ -77,16 +77,16 @@ export const restoreExporterSettingsHandler: MachineStepHandler = {
   },
   onTimeout: (step, seen) => {
     const { code, reason } = describeExporterTimeout(step, seen);
-    return { code, reason: { ...reason, what: `${step.node} has not got back its settings from before` } };
+    return { code, reason: { ...reason, what: `the previous settings of ${step.node} could not be restored` } };
   },
 };
 
 function findUnrestoredSetting(before: PreviousExporterSettings, state: ExporterState): string | undefined {
-  if ((state.defaults ?? '') !== before.defaults) return 'its settings are not those from before';
-  if (state.patience !== undefined && !before.hadPatience) return 'a file of ours is still there';
-  if (!before.ran) return state.service.is === 'down' ? undefined : 'its service is not switched off';
-  if (state.service.is !== 'running') return 'its service does not run';
-  return runsWithConfiguredFlags(before.defaults, state.commandLine) ? undefined : 'it runs with other settings than before';
+  if ((state.defaults ?? '') !== before.defaults) return 'the settings file has not been restored';
+  if (state.patience !== undefined && !before.hadPatience) return "proxroll's systemd drop-in has not been removed";
+  if (!before.ran) return state.service.is === 'down' ? undefined : 'the exporter service has not stopped';
+  if (state.service.is !== 'running') return 'the exporter service is not running';
+  return runsWithConfiguredFlags(before.defaults, state.commandLine) ? undefined : 'the exporter is not running with its previous settings';
 }
 
 async function stopExporter(hostShell: LocatedExporter['hostShell'], { kind }: LocatedExporter['id']): Promise<void> {
@@ -96,7 +96,7 @@ async function stopExporter(hostShell: LocatedExporter['hostShell'], { kind }: L
 }
 
 export const disableExporterHandler: MachineStepHandler = {
-  traits: { ...exporterConfigStepTraits, awaited: 'its service to be off', restoresNode: true },
+  traits: { ...exporterConfigStepTraits, awaited: 'the exporter service to stop', restoresNode: true },
   pollMs: 2000,
   run: async (step, _memo, context) => {
     const { hostShell, id } = await observeExporter(step, context);
@@ -105,7 +105,9 @@ export const disableExporterHandler: MachineStepHandler = {
   },
   probe: async (step, _memo, context) => {
     const { service } = (await observeExporter(step, context)).state;
-    return service.is === 'down' && service.starts !== 'yes' ? { yes: true } : { yes: false, seen: 'its service is not off', again: true };
+    return service.is === 'down' && service.starts !== 'yes'
+      ? { yes: true }
+      : { yes: false, seen: 'the exporter service is still running or enabled', again: true };
   },
   onTimeout: restoreExporterSettingsHandler.onTimeout,
 };

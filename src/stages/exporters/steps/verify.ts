@@ -37,18 +37,19 @@ function measureUnchangedMs({ id }: MachineStep, what: string, context: RunConte
 }
 
 export const verifyExporterHandler: MachineStepHandler = {
-  traits: { ...about, awaited: 'it to answer', usuallyS: 10 },
+  traits: { ...about, awaited: 'the exporter to respond', usuallyS: 10 },
   pollMs: 2000,
   run: () => Promise.resolve(),
   probe: async (step, _memo, context) => {
     const { hostShell, id, state } = await observeExporter(step, context);
     const problem = findExporterProblem(id, state);
     const unchangedMs = measureUnchangedMs(step, problem ?? '', context);
-    if (problem === undefined) return unchangedMs >= stableForMs ? { yes: true } : { yes: false, seen: 'it answers, for a moment' };
+    if (problem === undefined)
+      return unchangedMs >= stableForMs ? { yes: true } : { yes: false, seen: 'the exporter responds; checking that it stays up' };
     // systemd does not restart a service in the `failed` state, so there is no point in waiting for one.
     if (state.service.is !== 'failed' && unchangedMs < giveUpAfterMs) return { yes: false, seen: problem };
     throw new PauseError('rejoin.deadline', {
-      what: `${step.node} does not work`,
+      what: `${step.node} is not working`,
       seen: `${problem}${await readLastLogLine(hostShell, id, state)}`,
       next: `on ${id.on}: journalctl -u ${getExporterPackageName(id.kind)}`,
     });
@@ -57,8 +58,9 @@ export const verifyExporterHandler: MachineStepHandler = {
 };
 
 export function describeExporterTimeout({ node, exporter }: MachineStep, seen: string): ReturnType<MachineStepHandler['onTimeout']> {
-  const next = exporter === undefined ? 'see its service' : `on ${exporter.on}: systemctl status ${getExporterPackageName(exporter.kind)}`;
-  return { code: 'rejoin.deadline', reason: { what: `${node} does not work`, seen, next } };
+  const next =
+    exporter === undefined ? 'check the exporter service' : `on ${exporter.on}: systemctl status ${getExporterPackageName(exporter.kind)}`;
+  return { code: 'rejoin.deadline', reason: { what: `${node} is not working`, seen, next } };
 }
 
 /** Matches systemd's own log lines, which never say why the program failed. */
@@ -80,7 +82,7 @@ async function readLastLogLine(
 }
 
 export const verifyScrapeHandler: MachineStepHandler = {
-  traits: { ...about, awaited: 'Prometheus to ask it', usuallyS: 60 },
+  traits: { ...about, awaited: 'Prometheus to scrape the exporter', usuallyS: 60 },
   pollMs: 5000,
   remember: async (step, context) => {
     const { id, state } = await observeExporter(step, context);
@@ -97,7 +99,7 @@ export const verifyScrapeHandler: MachineStepHandler = {
     const targets = await readPrometheusTargets(context.runtime);
     if ('why' in targets) {
       if (measureUnchangedMs(step, 'silent', context) < giveUpAfterMs) return { yes: false, seen: targets.why };
-      return succeedWithWarning(step, targets.why, 'check whether Prometheus runs, then: proxroll plan --stage exporters', context);
+      return succeedWithWarning(step, targets.why, 'check that Prometheus is running, then: proxroll plan --stage exporters', context);
     }
     const endpoint = getEndpoint(id, state, context);
     const ownTargets = findTargetsOfExporter(endpoint, targets.all);
@@ -106,17 +108,17 @@ export const verifyScrapeHandler: MachineStepHandler = {
     const problem = findScrapeProblem(endpoint, ownTargets.length === 0 ? ownTargets : scrapedSince);
     if (problem === undefined) return { yes: true, detail: 'up in Prometheus' };
     if (ownTargets.length === 0) return succeedWithWarning(step, problem.why, problem.lift ?? '', context);
-    if (scrapedSince.length === 0) return { yes: false, seen: 'Prometheus has not asked it since' };
+    if (scrapedSince.length === 0) return { yes: false, seen: 'Prometheus has not scraped the exporter since the change' };
     if (measureUnchangedMs(step, 'down', context) < giveUpAfterMs) return { yes: false, seen: problem.why };
     throw new PauseError('rejoin.deadline', {
-      what: `${step.node} does not reach Prometheus`,
+      what: `${step.node} is not reachable from Prometheus`,
       seen: problem.why,
       next: problem.lift ?? '',
     });
   },
   onTimeout: (step, seen) => {
     const { reason } = describeExporterTimeout(step, seen);
-    return { code: 'host.silent', reason: { ...reason, what: `whether Prometheus reaches ${step.node} is not known` } };
+    return { code: 'host.silent', reason: { ...reason, what: `could not confirm that Prometheus scrapes ${step.node}` } };
   },
 };
 
@@ -127,5 +129,5 @@ function getEndpoint(id: LocatedExporter['id'], state: ExporterState, { runtime,
 /** A problem on the Prometheus side is only a warning, because the exporter itself works. */
 async function succeedWithWarning({ node }: MachineStep, what: string, next: string, context: RunContext): Promise<StepProbeResult> {
   await context.record({ type: 'warned', subject: node, what, next });
-  return { yes: true, detail: 'Prometheus does not have it yet' };
+  return { yes: true, detail: 'not scraped by Prometheus yet' };
 }

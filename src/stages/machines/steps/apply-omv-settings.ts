@@ -37,7 +37,7 @@ export const applyOmvSettingsHandler = defineMachineStep(
   {
     deadlineKeys: ['upgrade'],
     attempts: 'other',
-    awaited: 'its settings to be applied',
+    awaited: 'the OpenMediaVault settings to be applied',
     usuallyS: 60,
     work: 'installing packages',
     restoresNode: true,
@@ -61,27 +61,27 @@ export const applyOmvSettingsHandler = defineMachineStep(
           seen: job.cause,
           next: `on ${step.node}: omv-salt deploy run ${ours.join(' ')}; then: proxroll run`,
         });
-      if (ours.length > 0) return { yes: false, seen: `settings of ${ours.join(', ')} are not applied`, again: true };
+      if (ours.length > 0) return { yes: false, seen: `the settings of ${ours.join(', ')} have not been applied yet`, again: true };
       if (theirs.length > 0)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `settings of ${theirs.join(', ')} were changed by somebody before the upgrade, and were left as they are`,
-          next: 'see what was changed, then apply it in its web interface',
+          what: `the settings of ${theirs.join(', ')} had pending changes before the upgrade, so they were not applied`,
+          next: 'review and apply the pending changes in the OpenMediaVault web interface',
         });
       if (network.length > 0)
         await context.record({
           type: 'warned',
           subject: step.node,
-          what: `OpenMediaVault wants to write the network settings of this machine anew (${network.join(', ')}), which could cut it off; they were left as they are`,
-          next: 'check that Network > Interfaces in its web interface has every interface with its address, and apply the pending changes there while you have access to its console',
+          what: `OpenMediaVault has pending network changes (${network.join(', ')}); they were not applied, because they could make the machine unreachable`,
+          next: 'check that Network > Interfaces in its web interface lists every interface with its address, then apply the pending changes while you have console access',
         });
       return { yes: true };
     },
     onTimeout: pauseOnTimeout(
       'upgrade.deadline',
       (node) => `the settings of ${node} were not applied in time`,
-      'check what is stuck there; then: proxroll run',
+      'check the machine for a stuck omv-salt job; then: proxroll run',
     ),
   },
 );

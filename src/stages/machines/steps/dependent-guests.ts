@@ -40,7 +40,13 @@ function listStoppedGuests({ node }: MachineStep, context: RunContext): readonly
 const maxShutdownWaitMs = 10 * 60_000;
 
 export const shutDownDependentGuestsHandler = defineMachineStep(
-  { deadlineKeys: ['guest'], attempts: 'other', awaited: 'guests with disks there to shut down', usuallyS: 30, work: 'moving guests away' },
+  {
+    deadlineKeys: ['guest'],
+    attempts: 'other',
+    awaited: 'the guests with disks on this machine to shut down',
+    usuallyS: 30,
+    work: 'moving guests away',
+  },
   {
     run: async (step, _memo, context) => {
       const { run } = context.state();
@@ -65,7 +71,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       for (const { vmid, title, node, isDown } of guests) {
         const [hostShell, unit] = [getHostShell(context, node), guestUnitName(vmid, context.state().run, 0)];
         const job = await readSystemdJobState(hostShell, unit);
-        if (job.kind === 'working') return { yes: false, seen: `${title} shuts down` };
+        if (job.kind === 'working') return { yes: false, seen: `${title} is shutting down` };
         const neverAsked = job.kind === 'failed' && failedBeforeReachingGuest(job.log);
         // `qm` or `pct` has stopped waiting, but the guest may still be shutting down.
         if (job.kind === 'failed' && !isDown && !neverAsked && getStepElapsedMs(step, context) < maxShutdownWaitMs) {
@@ -76,9 +82,10 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
         hasEnded ||= job.kind === 'succeeded';
         if (job.kind !== 'failed' || isDown) continue;
         const change = listStoppedGuests(step, context).find((other) => other.vmid === vmid);
-        if (neverAsked && change !== undefined) await context.record({ type: 'loan.returned', loan: change, detail: 'it runs on' });
+        if (neverAsked && change !== undefined)
+          await context.record({ type: 'loan.returned', loan: change, detail: 'it is still running' });
         throw new PauseError('check.blocked', {
-          what: `${title} does not shut down, so ${step.node} was left as it is`,
+          what: `${title} did not shut down, so ${step.node} was not patched`,
           seen: job.cause,
           next: `shut it down by hand on ${node}; then: proxroll run`,
         });
@@ -86,7 +93,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
       const up = guests.filter(({ isDown }) => !isDown).map(({ title }) => title);
       return up.length === 0
         ? { yes: true }
-        : { yes: false, seen: `${up.join(', ')} still runs`, ...(hasEnded || isLate ? {} : { again: true }) };
+        : { yes: false, seen: `still running: ${up.join(', ')}`, ...(hasEnded || isLate ? {} : { again: true }) };
     },
     onTimeout: pauseOnTimeout(
       'check.blocked',
@@ -101,7 +108,7 @@ export const startDependentGuestsHandler = defineMachineStep(
   {
     deadlineKeys: ['guest'],
     attempts: 'other',
-    awaited: 'guests with disks there to start',
+    awaited: 'the guests with disks on this machine to start',
     usuallyS: 30,
     work: 'moving guests back',
     restoresNode: true,
@@ -118,7 +125,7 @@ export const startDependentGuestsHandler = defineMachineStep(
     onTimeout: pauseOnTimeout(
       'rejoin.deadline',
       (node) => `guests with disks on ${node} have not started`,
-      'start them by hand; proxroll loans names them',
+      'start them by hand; proxroll loans lists them',
     ),
   },
 );

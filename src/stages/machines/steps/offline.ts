@@ -25,7 +25,7 @@ async function readServices(step: MachineStep, context: RunContext) {
 const stepTraits = { attempts: 'other', usuallyS: 5, work: 'settings of the cluster' } as const;
 
 export const bringServerOnlineHandler = defineMachineStep(
-  { ...stepTraits, deadlineKeys: ['maintenance'], awaited: 'it to be online again', restoresNode: true },
+  { ...stepTraits, deadlineKeys: ['maintenance'], awaited: 'the server to come back online', restoresNode: true },
   {
     run: async (step, _memo, context) => {
       const server = getServerDriver(step, context);
@@ -39,7 +39,11 @@ export const bringServerOnlineHandler = defineMachineStep(
       if (change !== undefined) await context.record({ type: 'loan.returned', loan: change });
       return { yes: true };
     },
-    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} is still offline`, 'bring it online by hand; proxroll loans says how'),
+    onTimeout: pauseOnTimeout(
+      'rejoin.deadline',
+      (node) => `${node} is still offline`,
+      'bring it online by hand; proxroll loans shows the commands',
+    ),
   },
 );
 

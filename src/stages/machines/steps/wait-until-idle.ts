@@ -9,7 +9,7 @@ import { readGuestBackupActivity, type GuestBackupActivity } from '../served-sto
 import { getServerDriver, type ServerUsage } from '../server-drivers.ts';
 
 const idleIntervalMs = 60_000;
-const idleOnceMessage = 'nobody uses it now; this is checked again after a minute';
+const idleOnceMessage = 'the server is idle; checking again in a minute';
 
 /** Maps a step ID to the first check in which its server was idle. */
 const firstIdleObservations = createPerRunState(() => new Map<string, ServerUsage & { readonly atMs: number }>());
@@ -52,8 +52,8 @@ export function formatServerActivities(activities: readonly string[]): string {
 
 export const pauseOnBusyServer = pauseOnTimeout(
   'check.blocked',
-  (node) => `${node} was in use all the time, so nothing was changed`,
-  'check whether that is stuck; then: proxroll run',
+  (node) => `${node} never became idle, so it was not patched`,
+  'check whether that job or client is stuck; then: proxroll run',
 );
 
 export const waitUntilIdleHandler = defineMachineStep(
@@ -73,7 +73,7 @@ export const waitUntilIdleHandler = defineMachineStep(
       if (first === undefined) return { yes: false, seen: idleOnceMessage, afterMs: idleIntervalMs };
       if (first.written !== usage.written) {
         const clients = new Set([...(first.clients ?? []), ...(usage.clients ?? [])]);
-        return { yes: false, seen: `${[...clients].join(', ') || 'a client'} writes over NFS`, afterMs: idleIntervalMs };
+        return { yes: false, seen: `${[...clients].join(', ') || 'a client'} is writing over NFS`, afterMs: idleIntervalMs };
       }
       observations.set(step.id, first);
       const idleMs = clock.elapsed() - first.atMs;
@@ -82,7 +82,7 @@ export const waitUntilIdleHandler = defineMachineStep(
       const next = [...(await getServerDriver(step, context).listScheduledJobs(getHostShell(context, step.node))), ...usage.next]
         .map((job) => ({ ...job, inMs: job.atMs - clock.now() }))
         .find(({ inMs }) => inMs > 0 && inMs < turnMs);
-      return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} begins in ${formatDuration(next.inMs)}` };
+      return next === undefined ? { yes: true } : { yes: false, seen: `${next.what} starts in ${formatDuration(next.inMs)}` };
     },
     pollMs: 5000,
     onTimeout: pauseOnBusyServer,

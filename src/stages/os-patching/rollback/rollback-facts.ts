@@ -32,12 +32,12 @@ export function consultRollbackGate(
 }
 
 const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
-  'not-enabled': 'its setting is not snapshot: true',
-  'ha-managed': 'the HA manager controls it',
+  'not-enabled': 'snapshot: true is not set for this guest',
+  'ha-managed': 'the guest is managed by HA',
   'foreign-snapshot': 'its snapshot is from an earlier run',
   'other-cause': 'the upgrade did not cause the failure',
   'age-unknown': 'the age of its snapshot is unknown',
-  'too-old': `more than ${formatDuration(rollbackWindowMs)} of its data would be lost`,
+  'too-old': `a rollback would discard more than ${formatDuration(rollbackWindowMs)} of data`,
 };
 
 /**
@@ -50,9 +50,9 @@ export function assertRollbackAllowed(step: MachineStep, context: RunContext): v
   const decision = consultRollbackGate(step, context, { isCausedByUpgrade: true });
   if (decision.allowed) return;
   throw new PauseError('check.blocked', {
-    what: `${step.node} is not rolled back automatically`,
+    what: `${step.node} was not rolled back automatically`,
     seen: refusalTexts[decision.reason],
-    next: 'repair it, or roll it back yourself',
+    next: 'repair the guest, or roll it back by hand',
   });
 }
 
@@ -68,8 +68,8 @@ export function describeKeptSnapshot(step: MachineStep, context: RunContext): re
   const ha = (state: string) => (isGuestUnderHa(step, context) ? [`ha-manager set ${getHaServiceId(guest)} --state ${state}`] : []);
   const back = `on ${hostShell.host.name}: ${[...ha('ignored'), ...commands, ...ha('started')].join('; ')}`;
   return [
-    `its snapshot ${name} is kept (${describeAge(step, name, context)}); back to it, without what was written since: ${back}`,
-    `to delete it: ${formatDeleteSnapshotCommand(guest, name)}`,
+    `snapshot ${name} was kept (${describeAge(step, name, context)}); to roll back and discard everything written since, run ${back}`,
+    `to delete the snapshot: ${formatDeleteSnapshotCommand(guest, name)}`,
   ];
 }
 

@@ -49,22 +49,22 @@ export function planGuestRollback(
     ...createMachineStep(getStepStageName(step), node, stepWord, handlers[stepWord], why),
     guest,
   });
-  const drop = buildStep('drop-snapshot', 'it is not needed any more');
+  const drop = buildStep('drop-snapshot', 'the snapshot is no longer needed');
   if (upgradeWords.includes(getShortStepKind(step.kind)) && untouchedPauseCodes.includes(code))
-    return { steps: [drop], undone: `nothing was changed in it; next: ${reason.next}` };
+    return { steps: [drop], undone: `the guest was not changed; next: ${reason.next}` };
   const getStatus = (word: string) => context.state().steps.get(getSiblingStepId(step, word))?.status ?? 'waiting';
   const hasUpgradeStarted = upgradeWords.some((word) => getStatus(word) !== 'waiting');
   const failure = { code, hasUpgradeStarted, isVerified: getStatus('prove') === 'done' };
   if (!consultRollbackGate(step, context, { isCausedByUpgrade: isCausedByUpgrade(failure) }).allowed) return undefined;
   return {
     steps: [
-      buildStep('shut-down', 'it goes back to its snapshot'),
-      buildStep('roll-back', 'it does not run as before'),
-      buildStep('start', 'it ran before'),
-      buildStep('prove', 'checking that everything runs as before'),
+      buildStep('shut-down', 'shutting down for the rollback'),
+      buildStep('roll-back', 'the upgrade broke the guest'),
+      buildStep('start', 'starting the guest after the rollback'),
+      buildStep('prove', 'checking that all services are back'),
       drop,
     ],
-    undone: `it is back at its snapshot from before, and runs as it did then; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
+    undone: `it was rolled back to its snapshot and works again; next: see ${buildMachineLogFileName('journal', node)} in the run's folder`,
   };
 }
 
@@ -84,7 +84,7 @@ async function saveGuestJournal({ node }: MachineStep, context: RunContext): Pro
 }
 
 export const shutDownForRollbackHandler = defineGuestJobStep(
-  { ...stepTraits, awaited: 'its shutdown' },
+  { ...stepTraits, awaited: 'the guest to shut down' },
   {
     run: async (step, { hostShell, guest, unit }, context) => {
       await saveGuestJournal(step, context);
@@ -98,10 +98,10 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
       // The request never reached the guest, for example because a backup holds its lock, so it is retried.
       if (job.kind === 'failed' && failedBeforeReachingGuest(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
       // A guest with a hung kernel cannot shut down. That is acceptable, because the rollback stops it and discards its state anyway.
-      if (job.kind === 'failed') return { yes: true, detail: `it does not: ${job.cause}` };
-      return { yes: false, seen: 'it runs', again: true };
+      if (job.kind === 'failed') return { yes: true, detail: `the shutdown failed: ${job.cause}` };
+      return { yes: false, seen: 'the guest is still running', again: true };
     },
-    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} does not shut down`, 'look at its console'),
+    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} did not shut down`, 'check its console'),
   },
 );
 
@@ -112,7 +112,7 @@ async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJob
 }
 
 export const rollBackGuestHandler = defineGuestJobStep(
-  { ...stepTraits, awaited: 'its disks to be as before' },
+  { ...stepTraits, awaited: 'the rollback to finish' },
   {
     run: async (step, { hostShell, unit, guest }, context) => {
       assertRollbackAllowed(step, context);
@@ -124,35 +124,43 @@ export const rollBackGuestHandler = defineGuestJobStep(
     },
     satisfied: async (step, tool, context) => {
       assertGuestJobNotFailed(tool, 'rejoin.deadline', {
-        what: `${step.node} could not be taken back to its snapshot`,
-        next: 'see its tasks in Proxmox VE',
+        what: `${step.node} could not be rolled back to its snapshot`,
+        next: 'check its task log in Proxmox VE',
       });
       const name = getTurnSnapshotName(step, context) ?? '';
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
       // A second rollback would discard what the guest has written since it started. If the first one never happened, the verification
       // notices.
-      if (await hasStartedSince(step, tool, context)) return { yes: true, detail: 'it has started since' };
+      if (await hasStartedSince(step, tool, context)) return { yes: true, detail: 'the guest has already been started again' };
       return (
-        (await repairInterruptedSnapshot(step, tool, name, 'roll-back', context)) ?? { yes: false, seen: 'it has not begun', again: true }
+        (await repairInterruptedSnapshot(step, tool, name, 'roll-back', context)) ?? {
+          yes: false,
+          seen: 'the rollback has not started',
+          again: true,
+        }
       );
     },
-    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} was not back at its snapshot in time`, 'see its tasks in Proxmox VE'),
+    onTimeout: pauseOnTimeout(
+      'rejoin.deadline',
+      (node) => `the rollback of ${node} did not finish in time`,
+      'check its task log in Proxmox VE',
+    ),
   },
 );
 
 export const startAfterRollbackHandler = defineGuestJobStep(
-  { ...stepTraits, awaited: 'its start' },
+  { ...stepTraits, awaited: 'the guest to start' },
   {
     run: async (_step, { hostShell, guest, unit }) => {
       if (await isGuestStopped(hostShell, guest)) await requestGuestStart(hostShell, unit, guest);
     },
     satisfied: async (step, tool, context) => {
       const { hostShell, guest } = tool;
-      assertGuestJobNotFailed(tool, 'rejoin.deadline', { what: `${step.node} does not start`, next: 'see its tasks in Proxmox VE' });
-      if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'it is down', again: true };
+      assertGuestJobNotFailed(tool, 'rejoin.deadline', { what: `${step.node} failed to start`, next: 'check its task log in Proxmox VE' });
+      if (await isGuestStopped(hostShell, guest)) return { yes: false, seen: 'the guest is stopped', again: true };
       await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name) });
       return { yes: true, detail: `on ${hostShell.host.name}` };
     },
-    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} has not started`, 'look at its console'),
+    onTimeout: pauseOnTimeout('rejoin.deadline', (node) => `${node} did not start in time`, 'check its console'),
   },
 );

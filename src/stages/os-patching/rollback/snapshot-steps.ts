@@ -32,7 +32,7 @@ export function formatDeleteSnapshotCommand({ kind, vmid }: GuestJobOnNode['gues
 const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the cluster' } as const;
 
 export const takeSnapshotHandler = defineGuestJobStep(
-  { ...stepTraits, deadlineKeys: ['drain'], awaited: 'its snapshot' },
+  { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the snapshot to be taken' },
   {
     // HA is queried again, because the cached cluster state may date from when the node's turn had taken the guest out of HA.
     remember: async ({ guest }, context) => {
@@ -49,19 +49,23 @@ export const takeSnapshotHandler = defineGuestJobStep(
       const name = getRunSnapshotName(context.state().run);
       const exists = (await listProxrollSnapshots(tool)).includes(name);
       assertGuestJobNotFailed(tool, 'protect.failed', {
-        what: `there is no snapshot of ${step.node}, so nothing is changed in it`,
-        next: 'put its disks where snapshots can be made, or take snapshot: true out of the configuration',
+        what: `the snapshot of ${step.node} failed, so the guest was not patched`,
+        next: 'move its disks to a storage that supports snapshots, or remove snapshot: true from the configuration',
       });
       const repair = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
       if (repair !== undefined) return repair;
-      return exists ? { yes: true, detail: name } : { yes: false, seen: 'there is none yet', again: true };
+      return exists ? { yes: true, detail: name } : { yes: false, seen: 'the snapshot does not exist yet', again: true };
     },
-    onTimeout: pauseOnTimeout('protect.failed', (node) => `the snapshot of ${node} was not made in time`, 'see its tasks in Proxmox VE'),
+    onTimeout: pauseOnTimeout(
+      'protect.failed',
+      (node) => `the snapshot of ${node} did not finish in time`,
+      'check its task log in Proxmox VE',
+    ),
   },
 );
 
 export const deleteSnapshotHandler = defineGuestJobStep(
-  { ...stepTraits, deadlineKeys: ['rejoin'], awaited: 'its snapshot to be removed' },
+  { ...stepTraits, deadlineKeys: ['rejoin'], awaited: 'the snapshot to be deleted' },
   {
     run: async (_step, tool, context) => {
       const name = getRunSnapshotName(context.state().run);
@@ -78,20 +82,20 @@ export const deleteSnapshotHandler = defineGuestJobStep(
       }
       const repair = await repairInterruptedSnapshot(step, tool, name, 'remove-and-start', context);
       if (repair !== undefined) return repair;
-      if (job.kind !== 'failed') return { yes: false, seen: `${name} is still there`, again: true };
+      if (job.kind !== 'failed') return { yes: false, seen: `snapshot ${name} still exists`, again: true };
       // A leftover snapshot is only a warning, because the guest itself is fine.
       await context.record({
         type: 'warned',
         subject: step.node,
-        what: `its snapshot ${name} could not be removed: ${job.cause}`,
-        next: `remove it: on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+        what: `snapshot ${name} could not be deleted: ${job.cause}`,
+        next: `delete it on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
       });
-      return { yes: true, detail: 'it is still there' };
+      return { yes: true, detail: 'the snapshot still exists' };
     },
     onTimeout: pauseOnTimeout(
       'clean-up.failed',
-      (node) => `the snapshot of ${node} was not removed in time`,
-      'see its tasks in Proxmox VE',
+      (node) => `the snapshot of ${node} was not deleted in time`,
+      'check its task log in Proxmox VE',
     ),
   },
 );
@@ -107,8 +111,8 @@ async function warnOfEarlierSnapshots(
     await context.record({
       type: 'warned',
       subject: step.node,
-      what: `its snapshot ${name} from an earlier run is still there`,
-      next: `when you no longer need it: on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
+      what: `snapshot ${name} from an earlier run still exists`,
+      next: `when you no longer need it, delete it on ${hostShell.host.name}: ${formatDeleteSnapshotCommand(guest, name)}`,
     });
 }
 

@@ -27,9 +27,9 @@ export async function classifyGuestStartFailure(
     areStoragesActive: wereStoragesActive && (await areStoragesActive(step, context)),
   });
   return new PauseError(isDamaged ? 'reboot.deadline' : 'reboot.refused', {
-    what: `${step.node} was shut down for its restart and does not start`,
+    what: `${step.node} was shut down for its restart and failed to start again`,
     seen: cause,
-    next: `see its tasks in Proxmox VE, and start it by hand on ${hostShell.host.name}`,
+    next: `check its task log in Proxmox VE, and start it by hand on ${hostShell.host.name}`,
   });
 }
 

@@ -30,7 +30,7 @@ export const refreshMachineListsHandler = defineMachineStep(traitsByStepKind.ref
 
 /** Downloads the packages before anything changes. Failures are retried, because a mirror may be down for a moment. */
 export const downloadMachinePackagesHandler = defineMachineStep(
-  { ...traitsByStepKind.fetch, awaited: 'its packages' },
+  { ...traitsByStepKind.fetch, awaited: 'the packages to download' },
   {
     run: ({ node, set }, _memo, context) =>
       startSystemdJob(getHostShell(context, node), downloadUnitName(context.state().run), distUpgradeArgv('download-only', set?.chosen)),
@@ -42,8 +42,11 @@ export const downloadMachinePackagesHandler = defineMachineStep(
         // Waiting for another process, such as unattended-upgrades, does not count as a failed attempt.
         const audit = await runQuery(hostShell, dpkgAuditQuery);
         if (wasDpkgBusyDuringAudit(audit))
-          return { ...waitingForPackageLock('dpkg', node, `somebody who is at ${listAuditedPackages(audit).join(', ')}`), afterMs: 60_000 };
-        return { yes: false, seen: `${unit} does not run in ${node}`, again: true };
+          return {
+            ...waitingForPackageLock('dpkg', node, `another process that is installing ${listAuditedPackages(audit).join(', ')}`),
+            afterMs: 60_000,
+          };
+        return { yes: false, seen: `${unit} is not running on ${node}`, again: true };
       }
       await removeSystemdJob(hostShell, unit, job.kind);
       if (job.kind === 'succeeded') return { yes: true };
@@ -52,8 +55,8 @@ export const downloadMachinePackagesHandler = defineMachineStep(
     },
     onTimeout: pauseOnTimeout(
       'fetch.failed',
-      (node) => `the packages for ${node} could not be downloaded, and nothing was changed in it`,
-      `in it: apt-get --download-only dist-upgrade, and fix what it reports; then: proxroll run`,
+      (node) => `the packages for ${node} could not be downloaded, so nothing was changed`,
+      'on the machine: apt-get --download-only dist-upgrade, and fix what it reports; then: proxroll run',
     ),
   },
 );

@@ -20,15 +20,16 @@ export async function locateMachine(step: MachineStep, context: RunContext): Pro
   const access = getMachineSshTarget(context.runtime.config, step);
   if (guest === undefined) {
     if (access.ssh !== undefined) return context.hosts.registerMachine(title, access);
-    throw createMachineGonePause(title, 'the configuration does not name it any more', 'name it again under machines');
+    throw createMachineGonePause(title, 'the machine is no longer in the configuration', 'add it under machines again');
   }
   const location = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === guest.vmid);
-  if (location === undefined) throw createMachineGonePause(title, 'no node has its config any more', 'take it out of the configuration');
+  if (location === undefined)
+    throw createMachineGonePause(title, 'no node has a configuration for this guest', 'remove it from the configuration');
   context.hosts.registerMachine(title, { through: { node: context.hosts.get(location.node), ...guest }, ...access });
 }
 
 function createMachineGonePause(title: string, seen: string, next: string): PauseError {
-  return new PauseError('guest.lost', { what: `${title} is gone`, seen, next });
+  return new PauseError('guest.lost', { what: `${title} can no longer be found`, seen, next });
 }
 
 /** Call this only after `locateMachine`, which every step made by `defineMachineStep` runs first. */
@@ -37,7 +38,7 @@ export function getGuestNodeShell(
   context: RunContext,
 ): { readonly hostShell: HostShell; readonly guest: Omit<GuestAccess, 'node'> } {
   const { through } = context.hosts.get(title);
-  if (through === undefined) throw new Error(`nobody has looked where ${title} is`);
+  if (through === undefined) throw new Error(`${title} has not been located yet`);
   const { node: host, ...guest } = through;
   return { hostShell: { shell: context.runtime.ports.shell, host }, guest };
 }

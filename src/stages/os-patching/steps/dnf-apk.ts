@@ -29,13 +29,13 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSy
       probe: async ({ node }, _memo, context) => {
         const [hostShell, unit] = [getHostShell(context, node), refreshUnitName(context.state().run)];
         const job = await jobs.state(hostShell, unit);
-        if (job.kind === 'absent') return { yes: false, seen: `${tool} does not run in ${node}`, again: true };
+        if (job.kind === 'absent') return { yes: false, seen: `${tool} is not running on ${node}`, again: true };
         if (job.kind === 'working') return jobStillRunningResult(unit, node);
         await jobs.drop(hostShell, unit, job.kind);
         if (job.kind === 'succeeded') return { yes: true };
         if (databaseLockedPattern.test(job.log)) return { yes: false, seen: job.cause, again: true, afterMs: 60_000 };
         throw new PauseError('refresh.failed', {
-          what: `${refreshArgv.join(' ')} failed in ${node}`,
+          what: `${refreshArgv.join(' ')} failed on ${node}`,
           seen: job.cause,
           next: 'fix its repositories; then: proxroll run',
         });
@@ -43,7 +43,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSy
       onTimeout: pauseOnTimeout(
         'refresh.failed',
         (node) => `the package lists of ${node} could not be refreshed`,
-        `in it: ${refreshArgv.join(' ')}`,
+        `on the machine: ${refreshArgv.join(' ')}`,
       ),
     },
   );
@@ -55,7 +55,7 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
     return unwrapOrThrow((await system.readPackages(getHostShell(context, node))).pending);
   };
   return defineMachineStep(
-    { ...traitsByStepKind.upgrade, awaited: `${tool} upgrade to end` },
+    { ...traitsByStepKind.upgrade, awaited: `${tool} upgrade to finish` },
     {
       remember: async ({ node }, context) => {
         const { hold } = await runQueries(getHostShell(context, node), { hold: holdFilesQuery(context.runtime.config.hold_paths) });
@@ -70,9 +70,9 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
         // If the plan selects only some packages, others are expected to remain pending.
         if (set.chosen === undefined && !isPackageSubset(pending, set))
           throw new PauseError('plan.moved', {
-            what: `${node} would now get other packages than planned`,
+            what: `the pending updates of ${node} have changed since the plan was made`,
             seen: `new: ${diffPackageSets(set, pending).added}`,
-            next: 'proxroll run makes a new plan',
+            next: 'start proxroll run again to make a new plan',
           });
         await jobs.start(hostShell, unit, system.upgradeArgv(set));
       },
@@ -91,7 +91,7 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
             await context.record({
               type: 'warned',
               subject: node,
-              what: `all is installed, and ${tool} complains: ${job.cause}`,
+              what: `all packages were installed, but ${tool} reported an error: ${job.cause}`,
               next: `see ${buildMachineLogFileName('upgrade', node)} in the run's folder`,
             });
           return { yes: true, detail: pluralize(set.changes.length, 'package') };
@@ -102,15 +102,15 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
         // If nothing was installed, for example because of a mirror, a lock or a full disk, there is nothing to roll back.
         const isUntouched = remaining.length === set.changes.length;
         throw new PauseError(isUntouched ? 'check.blocked' : job.kind === 'failed' ? 'upgrade.failed' : 'upgrade.incomplete', {
-          what: `${tool} has not installed ${remaining.join(', ')} in ${node}`,
-          seen: job.kind === 'failed' ? job.cause : 'it says nothing of them',
-          next: `in it: ${tool} upgrade`,
+          what: `${tool} did not install ${remaining.join(', ')} on ${node}`,
+          seen: job.kind === 'failed' ? job.cause : 'no error was reported',
+          next: `on the machine: ${tool} upgrade`,
         });
       },
       onTimeout: pauseOnTimeout(
         'upgrade.deadline',
-        (node) => `the upgrade of ${node} has not ended in time`,
-        'it goes on by itself; then: proxroll run',
+        (node) => `the upgrade of ${node} did not finish in time`,
+        'wait for the upgrade, which is still running; then: proxroll run',
       ),
     },
   );

@@ -29,11 +29,11 @@ import {
 import { getGuestNodeShell, defineMachineStep } from './define-step.ts';
 
 async function continueWithoutAgent({ node }: MachineStep, why: string, next: string, context: RunContext) {
-  await context.record({ type: 'warned', subject: node, what: `it gets no guest agent: ${why}`, next });
+  await context.record({ type: 'warned', subject: node, what: `the guest agent could not be set up: ${why}`, next });
   return { yes: true, detail: 'none' } as const;
 }
 
-const stepTraits = { ...traitsByStepKind.upgrade, awaited: 'its guest agent', usuallyS: 20 };
+const stepTraits = { ...traitsByStepKind.upgrade, awaited: 'the guest agent to be set up', usuallyS: 20 };
 
 export const installGuestAgentHandler = defineMachineStep(stepTraits, {
   run: async ({ node }, _memo, context) => {
@@ -49,12 +49,12 @@ export const installGuestAgentHandler = defineMachineStep(stepTraits, {
     if (await runQuery(hostShell, guestAgentInstalledQuery)) return { yes: true };
     if (job.kind !== 'failed') return { yes: false, seen: `${guestAgentPackage} is not installed`, again: true };
     if (job.failure.kind === 'locked') return retryAfterPackageLock('dpkg', step.node, job.failure.by);
-    return continueWithoutAgent(step, job.cause, `in it: apt install ${guestAgentPackage}`, context);
+    return continueWithoutAgent(step, job.cause, `in the VM: apt install ${guestAgentPackage}`, context);
   },
   onTimeout: pauseOnTimeout(
     'upgrade.deadline',
     (node) => `${guestAgentPackage} was not installed in ${node} in time`,
-    'see what apt does in it',
+    'check what apt is doing in the VM',
   ),
 });
 
@@ -82,6 +82,10 @@ export const enableGuestAgentHandler = defineMachineStep(
       const option = await runQuery(hostShell, guestAgentSettingQuery(guest.vmid));
       return { yes: true, detail: isGuestAgentEnabled(option) ? `agent: ${option ?? ''}` : 'none' };
     },
-    onTimeout: pauseOnTimeout('upgrade.deadline', (node) => `the settings of ${node} could not be read in time`, 'look at its node'),
+    onTimeout: pauseOnTimeout(
+      'upgrade.deadline',
+      (node) => `the VM configuration of ${node} could not be read in time`,
+      'check the node that runs it',
+    ),
   },
 );

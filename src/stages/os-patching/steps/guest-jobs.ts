@@ -51,7 +51,9 @@ export function defineGuestJobStep(traits: StepTraits, { run, satisfied, ...othe
     run: async (step, _memo, context) => run(step, await readGuestJob(step, context), context),
     probe: async (step, _memo, context) => {
       const tool = await readGuestJob(step, context);
-      return tool.job.kind === 'working' ? { yes: false, seen: `${tool.hostShell.host.name} works on it` } : satisfied(step, tool, context);
+      return tool.job.kind === 'working'
+        ? { yes: false, seen: `${tool.hostShell.host.name} is still running a task for this guest` }
+        : satisfied(step, tool, context);
     },
   });
 }
@@ -99,11 +101,11 @@ export async function repairInterruptedSnapshot(
   // A node without quorum cannot change a guest's configuration.
   if (!(await runQuery(hostShell, quorumQuery)).quorate) return { yes: false, seen: `${host} has no quorum yet` };
   const task = filterRunningTasks(await runQuery(getLocalShell(context), clusterTasksQuery)).find(({ id }) => id === `${guest.vmid}`);
-  if (task !== undefined) return { yes: false, seen: `somebody else works on ${node} (${task.type} on ${task.node})` };
-  const why = `${host} lost power while it worked on its snapshot, and left the guest locked (${current.lock ?? ''})`;
-  await context.record({ type: 'warned', subject: node, what: `${why}; no task works on it, so the lock is removed`, next: '' });
+  if (task !== undefined) return { yes: false, seen: `another task is running for ${node} (${task.type} on ${task.node})` };
+  const why = `${host} lost power during a snapshot operation and left the guest locked (${current.lock ?? ''})`;
+  await context.record({ type: 'warned', subject: node, what: `${why}; removing the stale lock`, next: '' });
   await startSystemdJob(hostShell, unit, repairSnapshotArgv(guest, name, repair));
-  return { yes: false, seen: `${host} repairs the snapshot` };
+  return { yes: false, seen: `${host} is repairing the snapshot` };
 }
 
 export const guestShutdownTimeoutS = 180;
@@ -116,7 +118,7 @@ export const guestShutdownTimeoutS = 180;
 export async function readGuestUptimeS(hostShell: HostShell, guest: GuestRef): Promise<number | undefined> {
   const current = await runQuery(hostShell, guestStatusQuery(guest));
   if (current.kind === 'not-here')
-    throw new UnreadableStateError(`${guest.kind === 'qemu' ? 'vm' : 'ct'} ${guest.vmid} is on its way to another node`);
+    throw new UnreadableStateError(`${guest.kind === 'qemu' ? 'vm' : 'ct'} ${guest.vmid} is migrating to another node`);
   return current.status.kind === 'stopped' ? undefined : (current.uptimeS ?? 0);
 }
 

@@ -55,7 +55,7 @@ async function readGuestBootId(step: MachineStep, context: RunContext): Promise<
 }
 
 function describeNotBack(machine: string, seen: string): PauseReason {
-  return { what: `${machine} has not come back from its restart`, seen, next: 'look at its console' };
+  return { what: `${machine} has not come back from its restart`, seen, next: 'check its console' };
 }
 
 /**
@@ -69,7 +69,7 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
     timer: unitStateQuery(`${unit}.timer`),
     service: unitStateQuery(unit),
   });
-  if (unwrapOrThrow(now) !== start) return { yes: true, detail: 'by itself' };
+  if (unwrapOrThrow(now) !== start) return { yes: true, detail: 'rebooted' };
   const isScheduled =
     !stopping.known || stopping.value || Object.values(order).some((state) => !state.known || state.value.kind !== 'absent');
   return { yes: false, seen: notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
@@ -77,8 +77,8 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
 
 /** This numbers the unit that starts a guest after a late shutdown. It is high because the guest's other units count up from 1. */
 const lateStartUnitNumber = 999;
-const stillRuns = 'it was asked to shut down and still runs';
-const notRestarted = 'it still runs from before';
+const stillRuns = 'the guest was asked to shut down but is still running';
+const notRestarted = 'the machine has not restarted yet';
 
 /**
  * Handles a restart in which `qm` or `pct` gave up waiting and so will not start the guest again. If the guest still shuts down, this
@@ -95,24 +95,24 @@ async function handleShutdownTimeout(
   const { hostShell, guest } = getGuestNodeShell(step, context);
   const unit = guestUnitName(guest.vmid, context.state().run, lateStartUnitNumber);
   const start = await readSystemdJobState(hostShell, unit);
-  if (start.kind === 'working') return { yes: false, seen: `${hostShell.host.name} starts it` };
+  if (start.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is starting the guest` };
   const upS = await readGuestUptimeS(hostShell, guest);
   if (upS === undefined) {
     if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     if (start.kind === 'failed') throw await classifyGuestStartFailure(step, start, context);
     await requestGuestStart(hostShell, unit, guest);
-    return { yes: false, seen: 'it went down late, and is started' };
+    return { yes: false, seen: 'the guest shut down late and is being started' };
   }
   if (upS * 1000 < getStepElapsedMs(step, context)) {
     if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     return undefined;
   }
   if (!failedBeforeReachingGuest(log) && !(await isIgnoringShutdown(step, context))) return { yes: false, seen: stillRuns };
-  await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name), detail: 'it runs on' });
+  await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name), detail: 'it is still running' });
   throw new PauseError('reboot.refused', {
-    what: `${step.node} was to be restarted and was not`,
+    what: `${step.node} could not be restarted`,
     seen: cause,
-    next: `see whether it runs, and restart it by hand on ${hostShell.host.name}`,
+    next: `check whether it is running, and restart it by hand on ${hostShell.host.name}`,
   });
 }
 
@@ -127,7 +127,7 @@ export const restartMachineHandler = defineMachineStep(
     deadlineKeys: ['reboot'],
     attempts: 'other',
     silent: true,
-    awaited: 'an answer from a new start',
+    awaited: 'the machine to come back from its restart',
     usuallyS: 60,
     work: 'reboots',
     restoresNode: true,
@@ -151,7 +151,7 @@ export const restartMachineHandler = defineMachineStep(
       if (step.guest === undefined) return probeSelfReboot(step, start, context);
       const { hostShell } = getGuestNodeShell(step, context);
       const job = await readSystemdJobState(hostShell, getRestartUnit(step, context));
-      if (job.kind === 'working') return { yes: false, seen: `${hostShell.host.name} restarts it` };
+      if (job.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is restarting the guest` };
       const late = job.kind === 'failed' ? await handleShutdownTimeout(step, job, context) : undefined;
       if (late !== undefined) return late;
       if ((await readGuestBootId(step, context)) === start)
@@ -159,7 +159,7 @@ export const restartMachineHandler = defineMachineStep(
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, getRestartUnit(step, context), job.kind);
       const change = buildGuestStoppedChange(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
-        return { yes: true, detail: 'in the turn of its node' };
+        return { yes: true, detail: 'already restarted with its node' };
       await context.record({ type: 'loan.returned', loan: change });
       return { yes: true, detail: `by ${hostShell.host.name}` };
     },

@@ -179,14 +179,20 @@ async function readGuestLock(step: MachineStep, context: RunContext): Promise<st
   if (step.guest === undefined) return undefined;
   const { hostShell, guest } = getGuestNodeShell(step, context);
   const status = await runQuery(hostShell, guestStatusQuery(guest));
-  if (status.kind === 'not-here') throw new UnreadableStateError(`${step.node} is on its way to another node`);
+  if (status.kind === 'not-here') throw new UnreadableStateError(`${step.node} is migrating to another node`);
   return status.lock;
 }
 
 /** The step also waits while another task holds a lock on the guest. */
 const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
   defineMachineStep(
-    { deadlineKeys: ['drain'], attempts: 'other', awaited: 'other work on it to end', usuallyS: 5, work: 'settings of the cluster' },
+    {
+      deadlineKeys: ['drain'],
+      attempts: 'other',
+      awaited: 'other tasks on the guest to finish',
+      usuallyS: 5,
+      work: 'settings of the cluster',
+    },
     {
       remember: (step, context) => readBaseline(step, context, extra, true),
       run: () => Promise.resolve(),
@@ -202,26 +208,26 @@ const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
           await context.record({
             type: 'warned',
             subject: step.node,
-            what: `${text} does not answer before anything is changed`,
-            next: 'see why',
+            what: `the check ${text} was already failing before the upgrade`,
+            next: 'check the service, or correct the check in the configuration',
           });
         const also = containers.length === 0 ? '' : `, ${pluralize(containers.length, 'container')}`;
         return { yes: true, detail: `${pluralize(services.length, 'service')}, ${pluralize(ports.length, 'port')}${also}` };
       },
       pollMs: 2000,
-      onTimeout: pauseOnTimeout('check.blocked', (node) => `${node} cannot be patched now`, 'when that is over: proxroll run'),
+      onTimeout: pauseOnTimeout('check.blocked', (node) => `${node} cannot be patched now`, 'once that is resolved: proxroll run'),
     },
   );
 
 const missingItemMessages: Readonly<Record<string, (name: string, before: MachineBaseline) => string>> = {
-  services: (name) => `service ${name} is missing`,
+  services: (name) => `service ${name} is not running`,
   ports: (name, { ports = [], programs = [] }) => {
     const program = programs[ports.indexOf(name)] ?? '';
-    return `port ${name}${program === '' ? '' : ` (${program})`} is missing`;
+    return `port ${name}${program === '' ? '' : ` (${program})`} is no longer open`;
   },
-  mounts: (name) => `mount ${name} is missing`,
-  containers: (name) => `container ${name} is missing`,
-  answers: (name) => `${name} does not answer`,
+  mounts: (name) => `${name} is no longer mounted`,
+  containers: (name) => `container ${name} is not running`,
+  answers: (name) => `${name} does not respond`,
 };
 
 export interface BaselineDifference {
@@ -260,7 +266,7 @@ export function diffBaselines(
     return { counts: current['lasting']?.includes(buildAutostartKey('failed', name)) === true, text: `${name} has failed` };
   });
   const unreadable = Object.keys(messages).flatMap((what) =>
-    before[what] !== undefined && current[what] === undefined ? [`${what} cannot be seen`] : [],
+    before[what] !== undefined && current[what] === undefined ? [`the list of ${what} can no longer be read`] : [],
   );
   const all = [...lost, ...failed, ...since('troubles').map((text) => ({ counts: true, text }))];
   return {
@@ -290,7 +296,7 @@ const failTurn: OnDifference = (step, difference) => {
 /** The pending restart may repair the guest, so it is restarted now instead of together with its node. */
 const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });
-  return { yes: true, detail: `${describeDamage(difference)}, so it does not wait for its node` };
+  return { yes: true, detail: `${describeDamage(difference)}, so it is restarted now instead of with its node` };
 };
 
 function describeDamage({ regressions: worse, beyondRollback: notUndone }: BaselineDifference): string {
@@ -302,7 +308,7 @@ const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDiffere
     {
       deadlineKeys: ['rejoin'],
       attempts: 'other',
-      awaited: 'everything to run as before',
+      awaited: 'all services to come back',
       usuallyS: 15,
       work: 'waiting for healthy nodes',
     },
@@ -322,8 +328,7 @@ const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDiffere
         const key = `${step.id} ${begun?.status === 'in-flight' ? begun.startedAtMs : 0}`;
         if (observations.get(key)?.worse !== damage) observations.set(key, { worse: damage, sinceMs: clock.elapsed() });
         const unchangedMs = clock.elapsed() - (observations.get(key)?.sinceMs ?? 0);
-        if (damage === '' && unchangedMs < stableForMs)
-          return { yes: false, seen: 'everything runs again; this is checked once more in a moment' };
+        if (damage === '' && unchangedMs < stableForMs) return { yes: false, seen: 'all services are back; checking that they stay up' };
         if (damage === '') {
           await warnOfNotAutostarted(step, difference.notAutostarted, context);
           return { yes: true };
@@ -338,10 +343,14 @@ const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDiffere
 
 async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
   if (gone.length === 0) return;
-  const what = `not running again, because it does not start by itself: ${gone.join('; ')}`;
-  await context.record({ type: 'warned', subject: node, what, next: 'start it by hand where it is needed' });
+  const what = `some things do not start automatically and did not come back: ${gone.join('; ')}`;
+  await context.record({ type: 'warned', subject: node, what, next: 'start them by hand if you need them' });
 }
 
 function describeRegression({ node }: MachineStep, seen: string): PauseReason {
-  return { what: `${node} is patched, but does not run as before`, seen, next: 'see why in it: journalctl -b -p err' };
+  return {
+    what: `${node} was patched, but is not working as it did before`,
+    seen,
+    next: 'check the log on the machine: journalctl -b -p err',
+  };
 }

@@ -77,8 +77,8 @@ export class UnifiController {
     const response = await this.#request({ path: '/api/system/reboot', body: {}, effect: 'changes' }, '');
     if (response.status >= 400 && 'key' in this.login)
       throw this.#permanentError(
-        `it does not restart for an API key (it answers ${response.status})`,
-        `name a local account in its place: machines.${this.address.name}.login`,
+        `the console refuses a restart requested with an API key (HTTP ${response.status})`,
+        `use a local account instead: machines.${this.address.name}.login`,
       );
     if (response.status >= 300) throw this.#toError(response);
   }
@@ -100,7 +100,8 @@ export class UnifiController {
       );
       this.#csrfToken = response.headers['x-updated-csrf-token'] ?? response.headers['x-csrf-token'] ?? this.#csrfToken;
       // A proxy in front of the controller returns 5xx when it does not know the outcome, so the command may have been executed.
-      if (response.status >= 500 && request.effect === 'changes') throw new WebServiceError('lost', `it answers ${response.status}`, '');
+      if (response.status >= 500 && request.effect === 'changes')
+        throw new WebServiceError('lost', `the controller returned HTTP ${response.status}`, '');
       if (response.status !== 401 || isLast || 'key' in this.login) return response;
       this.#cookies = undefined;
     }
@@ -119,9 +120,10 @@ export class UnifiController {
   }
 
   async #logIn({ user: username, password }: Exclude<ApiKeyCredentials | PasswordCredentials, { readonly key: string }>): Promise<void> {
-    if (this.clock.elapsed() < this.#nextLoginMs) throw this.#transientError('it takes no more logins for a moment');
+    if (this.clock.elapsed() < this.#nextLoginMs)
+      throw this.#transientError('waiting before the next login, because the controller limits login attempts');
     const front = await this.#send({ path: '/', effect: 'reads' }, {});
-    if (front.status >= 500) throw this.#transientError(`it starts (it answers ${front.status})`);
+    if (front.status >= 500) throw this.#transientError(`the controller is still starting (HTTP ${front.status})`);
     this.#isClassic = front.status !== 200;
     this.#failedLogins++;
     this.#nextLoginMs = this.clock.elapsed() + loginBackoffMs * Math.min(this.#failedLogins, 10);
@@ -132,16 +134,14 @@ export class UnifiController {
     const parsed = parseJsonResponse(response, responseSchema.partial())?.meta;
     if (response.status === 499 || parsed?.msg === 'api.err.Ubic2faTokenRequired')
       throw this.#permanentError(
-        `the account ${username} wants a second factor`,
-        `make a local account without one for proxroll, or an API key, and name it in machines.${this.address.name}`,
+        `the account ${username} requires two-factor authentication`,
+        `create an API key or a local account without two-factor authentication, and set it in machines.${this.address.name}`,
       );
     if (response.status >= 400 && response.status < 500 && response.status !== 429)
-      throw this.#permanentError(
-        `it does not let ${username} in`,
-        `see whether user and password in machines.${this.address.name}.login are right`,
-      );
+      throw this.#permanentError(`login failed for ${username}`, `check the user and password in machines.${this.address.name}.login`);
     const cookies = extractSessionCookies(response);
-    if (response.status !== 200 || cookies === '') throw this.#transientError(`it takes no logins now (it answers ${response.status})`);
+    if (response.status !== 200 || cookies === '')
+      throw this.#transientError(`the controller is not accepting logins right now (HTTP ${response.status})`);
     this.#cookies = cookies;
     this.#failedLogins = 0;
     this.#nextLoginMs = Number.NEGATIVE_INFINITY;
@@ -166,21 +166,24 @@ export class UnifiController {
     const { name, site } = this.address;
     const parsed = parseJsonResponse(response, errorSchema);
     if (response.status >= 500 || response.status === 429 || (parsed === undefined && response.status !== 404))
-      return this.#transientError(`it starts or has too much to do (it answers ${response.status})`);
+      return this.#transientError(`the controller is starting or overloaded (HTTP ${response.status})`);
     if (code === 'api.err.DeviceBusy') return this.#transientError('the device is busy');
     if (code === 'api.err.NoSiteContext' || response.status === 404)
       return this.#permanentError(
-        `it has no site ${site}`,
-        `write the short name of the site, as in the address of its pages: machines.${name}.site`,
+        `the controller has no site named ${site}`,
+        `set machines.${name}.site to the site's short name, as it appears in the URL of the web interface`,
       );
     if (response.status === 401 || code === 'api.err.LoginRequired')
       return 'key' in this.login
-        ? this.#permanentError('it does not know this API key', `see whether machines.${name}.key is the one that it has made`)
-        : this.#transientError('the session has ended');
+        ? this.#permanentError('the controller rejected the API key', `check that machines.${name}.key is a key created on this controller`)
+        : this.#transientError('the controller session has expired');
     if (response.status === 403 || code === 'api.err.NoPermission')
-      return this.#permanentError('this account may not do that', `give it a role that may restart and update devices`);
-    const text = code ?? parsed?.message ?? parsed?.error?.message ?? `answer ${response.status}`;
-    return this.#permanentError(truncateWithEllipsis(this.#redact(text), 200), 'see what its own pages say');
+      return this.#permanentError(
+        'the account lacks permission for this request',
+        'give the account a role that can restart and update devices',
+      );
+    const text = code ?? parsed?.message ?? parsed?.error?.message ?? `HTTP ${response.status}`;
+    return this.#permanentError(truncateWithEllipsis(this.#redact(text), 200), "check the controller's web interface");
   }
 
   #transientError(what: string): WebServiceError {

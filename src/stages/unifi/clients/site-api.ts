@@ -46,16 +46,16 @@ type DeviceRow = z.infer<typeof deviceSchema>;
 const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = {
   0: { is: 'away', what: 'it is not connected' },
   1: { is: 'up' },
-  2: { is: 'out', what: 'it waits to be adopted' },
-  3: { is: 'out', what: 'its firmware does not fit its controller' },
-  4: { is: 'busy', what: 'it installs a firmware' },
-  5: { is: 'busy', what: 'it gets its settings' },
-  6: { is: 'away', what: 'nothing is heard of it' },
-  7: { is: 'busy', what: 'it is being adopted' },
-  8: { is: 'out', what: 'it is being removed' },
-  9: { is: 'out', what: 'it does not reach its controller' },
-  10: { is: 'out', what: 'it could not be adopted' },
-  11: { is: 'away', what: 'it has no way out' },
+  2: { is: 'out', what: 'the device is pending adoption' },
+  3: { is: 'out', what: "the device's firmware is incompatible with the controller" },
+  4: { is: 'busy', what: 'the device is installing firmware' },
+  5: { is: 'busy', what: 'the device is being provisioned' },
+  6: { is: 'away', what: 'the device has missed its heartbeat' },
+  7: { is: 'busy', what: 'the device is being adopted' },
+  8: { is: 'out', what: 'the device is being removed' },
+  9: { is: 'out', what: 'the device cannot reach its controller' },
+  10: { is: 'out', what: 'the device could not be adopted' },
+  11: { is: 'away', what: 'the device is isolated from its uplink' },
 };
 
 /**
@@ -74,11 +74,11 @@ export async function assertUnifiSiteWritable(controller: UnifiController): Prom
   if (configured === undefined)
     throw new WebServiceError(
       'refused',
-      `it has no site ${address.site}, but ${sites.map(({ name }) => name).join(', ') || 'none'}`,
-      `write the short name of the site: machines.${address.name}.site`,
+      `the controller has no site named ${address.site}; available sites: ${sites.map(({ name }) => name).join(', ') || 'none'}`,
+      `set machines.${address.name}.site to the site's short name`,
     );
   if (/read-?only/i.test(configured.role ?? ''))
-    throw new WebServiceError('refused', 'this account may only look', 'give it a role that may restart and update devices');
+    throw new WebServiceError('refused', 'the account has read-only access', 'give the account a role that can restart and update devices');
 }
 
 export async function fetchUnifiDevices(controller: UnifiController): Promise<readonly NetworkDevice[]> {
@@ -116,10 +116,10 @@ function getDeviceKind({ type = '', outlet_table: outlets = [] }: DeviceRow, isB
 }
 
 function getDeviceCondition({ adopted, disabled, state, rollupgrade }: DeviceRow): NetworkDevice['condition'] {
-  if (adopted !== true) return { is: 'out', what: 'it is not adopted' };
-  if (disabled === true) return { is: 'out', what: 'it is disabled there' };
-  if (rollupgrade === true) return { is: 'busy', what: 'its controller installs firmware by itself' };
-  return conditionsByState[state ?? -1] ?? { is: 'busy', what: `it is in an unknown state (${state ?? 'none'})` };
+  if (adopted !== true) return { is: 'out', what: 'the device is not adopted' };
+  if (disabled === true) return { is: 'out', what: 'the device is disabled in the controller' };
+  if (rollupgrade === true) return { is: 'busy', what: 'the controller is running its own rolling upgrade' };
+  return conditionsByState[state ?? -1] ?? { is: 'busy', what: `the device is in an unknown state (${state ?? 'none'})` };
 }
 
 const clientSchema = z.object({
@@ -166,7 +166,8 @@ export async function fetchLastControllerBackupMs(controller: UnifiController): 
 /** Backs up the settings without statistics. Only the response proves success, because the backup list shows just the scheduled ones. */
 export async function createControllerBackup(controller: UnifiController): Promise<void> {
   const made = parseRows(backupSchema, await controller.sendCommand('cmd/backup', { cmd: 'backup', days: 0 }));
-  if (made.every(({ url = '' }) => url === '')) throw new WebServiceError('refused', 'it has made no backup', 'make one in its settings');
+  if (made.every(({ url = '' }) => url === ''))
+    throw new WebServiceError('refused', 'the controller did not create a backup', "create a backup in the controller's settings");
 }
 
 /** @throws WebServiceError that names the first invalid field. */
@@ -175,6 +176,10 @@ function parseRows<T>(schema: z.ZodType<T>, rows: readonly unknown[]): readonly 
     const parsed = schema.safeParse(row);
     if (parsed.success) return parsed.data;
     const [issue] = parsed.error.issues;
-    throw new WebServiceError('silent', `its answer makes no sense: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`, '');
+    throw new WebServiceError(
+      'silent',
+      `the controller sent an unexpected response: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`,
+      '',
+    );
   });
 }

@@ -26,19 +26,19 @@ export const waitForIdleNetworkHandler: MachineStepHandler = {
     const { id } = getDeviceController(step, context);
     const { devices } = await assertDeviceRestartSafe(step, context);
     const device = devices.find(({ mac }) => mac === id.mac);
-    if (device === undefined) return { yes: false, seen: 'its controller does not know it' };
+    if (device === undefined) return { yes: false, seen: 'the controller does not list the device' };
     for (const { name, condition } of [device, ...devices])
       if (condition.is === 'busy') return { yes: false, seen: `${name}: ${condition.what}` };
     if (id.isAway === true) return { yes: true };
     if (device.condition.is !== 'up') return { yes: false, seen: device.condition.what };
     const newestS = Math.max(...devices.map(({ seenAtS = 0 }) => seenAtS));
     const isFresh = newestS - (device.seenAtS ?? 0) <= 2 * device.everyS + clockSkewS;
-    return isFresh ? { yes: true } : { yes: false, seen: 'nothing has been heard of it lately' };
+    return isFresh ? { yes: true } : { yes: false, seen: 'the device has not reported to its controller recently' };
   },
   onTimeout: pauseOnTimeout(
     'reboot.unsafe',
-    (node) => `${node} was left as it is`,
-    'see what its controller says, then: proxroll run --stage unifi',
+    (node) => `${node} was not restarted`,
+    'check its status in the controller, then: proxroll run --stage unifi',
   ),
 };
 
@@ -89,7 +89,7 @@ export const backUpControllerHandler: MachineStepHandler = {
   traits: {
     deadlineKeys: ['maintenance'],
     attempts: 'other',
-    awaited: 'a backup of its controller',
+    awaited: "a backup of the controller's settings",
     usuallyS: 10,
     work: 'settings of the cluster',
   },
@@ -102,13 +102,13 @@ export const backUpControllerHandler: MachineStepHandler = {
   probe: async (step, _memo, context) =>
     stepsWithBackup(context).has(step.id) || (await hasRecentBackup(step, context))
       ? { yes: true }
-      : { yes: false, seen: 'its newest backup is older than a day', again: true },
+      : { yes: false, seen: 'the newest backup is more than a day old', again: true },
   onTimeout: ({ node, device }, seen) => ({
     code: 'reboot.refused',
     reason: {
-      what: `${node} was left as it is`,
+      what: `${node} was not restarted`,
       seen: `${device?.controller ?? 'its controller'}: ${seen}`,
-      next: 'make a backup of its settings there',
+      next: 'create a settings backup in the controller',
     },
   }),
 };

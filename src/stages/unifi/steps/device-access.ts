@@ -23,8 +23,8 @@ export function getDeviceController(
   const controller = device === undefined ? undefined : getControllerSession(device.controller, runtime);
   if (device !== undefined && controller !== undefined) return { controller, id: device };
   throw new PauseError('reboot.refused', {
-    what: `the controller of ${node} cannot be asked`,
-    seen: `what opens ${device?.controller ?? 'its controller'} cannot be read`,
+    what: `cannot log in to the controller of ${node}`,
+    seen: `the credentials for ${device?.controller ?? 'its controller'} cannot be read`,
     next: 'proxroll config check',
   });
 }
@@ -33,7 +33,7 @@ export async function observeDevice(step: MachineStep, context: RunContext): Pro
   const { controller, id } = getDeviceController(step, context);
   const devices = await fetchUnifiDevices(controller);
   const device = devices.find(({ mac }) => mac === id.mac);
-  if (device === undefined) throw new UnreadableStateError(`${id.controller} does not know ${step.node} at the moment`);
+  if (device === undefined) throw new UnreadableStateError(`${id.controller} does not list ${step.node} at the moment`);
   return { controller, id, device, devices };
 }
 

@@ -55,7 +55,7 @@ export const restartDeviceHandler: MachineStepHandler = {
     const { device, devices } = await pauseIfControllerRefuses(step, observeDevice(step, context));
     const reportedAtS = device.condition.is === 'up' ? device.startedAtS : undefined;
     const startedAtS = step.device?.isAway === true ? (await connectOverSsh(step, device, context)).startedAtS : reportedAtS;
-    if (startedAtS === undefined) throw new UnreadableStateError('it does not say since when it runs');
+    if (startedAtS === undefined) throw new UnreadableStateError('the device does not report its uptime');
     const up = new Set(devices.filter(({ condition }) => condition.is === 'up').map(({ mac }) => mac));
     getSentCommands(context).begun.add(step.id);
     return { startedAtS, below: listDownstreamDevices(device.mac, devices).filter((mac) => up.has(mac)) };
@@ -81,9 +81,9 @@ export const restartDeviceHandler: MachineStepHandler = {
     if (hasRestarted(device, before)) return;
     if (id.version !== undefined && !isSameFirmwareVersion(device.newer ?? '', id.version))
       throw new PauseError('plan.moved', {
-        what: `${step.node} would get another firmware than planned`,
+        what: `the firmware available for ${step.node} has changed since the plan was made`,
         seen: `${device.newer ?? 'none'} instead of ${id.version}`,
-        next: 'proxroll run, which makes a new plan',
+        next: 'start proxroll run again to make a new plan',
       });
     // Pending notifications are sent first, because the internet connection is about to go down.
     if (id.isWayOut === true) await context.runtime.flushNotifications?.();
@@ -96,7 +96,7 @@ export const restartDeviceHandler: MachineStepHandler = {
     } catch (error) {
       if (!(error instanceof WebServiceError) || error.kind !== 'lost') throw error;
       if (await waitForCommandOutcome(step, before, seenAtS, context)) return;
-      throw new UnreadableStateError(`the order was lost (${error.message})`);
+      throw new UnreadableStateError(`the command did not reach the device (${error.message})`);
     }
     accepted.set(step.id, seenAtS);
   },
@@ -111,14 +111,14 @@ export const restartDeviceHandler: MachineStepHandler = {
         const hasSshLogin = getDeviceSshHost(id.controller, device, context.runtime) !== undefined;
         // A firmware update never falls back to SSH, because a device must not be interrupted while it writes its firmware.
         if (hasSshLogin && id.version === undefined && !tried.has(step.id))
-          return { yes: false, seen: `${id.controller} accepted the order, and it was not followed; now over ssh`, again: true };
+          return { yes: false, seen: `${id.controller} accepted the restart command, but the device ignored it; trying SSH`, again: true };
         throw new PauseError('reboot.refused', {
-          what: `${step.node} was told to ${id.version === undefined ? 'restart' : `install ${id.version}`} and did not`,
-          seen: `${id.controller} accepted it, and the device still runs from before`,
-          next: hasSshLogin || id.version !== undefined ? 'switch it off and on' : formatManualRestartFix(id.controller),
+          what: `${step.node} ignored the command to ${id.version === undefined ? 'restart' : `install ${id.version}`}`,
+          seen: `${id.controller} accepted the command, but the device has not restarted`,
+          next: hasSshLogin || id.version !== undefined ? 'power-cycle the device' : formatManualRestartFix(id.controller),
         });
       }
-      return { yes: false, seen: device.condition.is === 'up' ? 'it still runs from before' : device.condition.what };
+      return { yes: false, seen: device.condition.is === 'up' ? 'the device has not restarted yet' : device.condition.what };
     }
     const problem = findRecoveryProblem(first, before);
     if (problem !== undefined) return { yes: false, seen: problem };
@@ -127,16 +127,20 @@ export const restartDeviceHandler: MachineStepHandler = {
     const again = await retryLaterOnControllerError(observeDevice(step, context));
     const laterProblem = findRecoveryProblem(again, before);
     if (laterProblem !== undefined || (again.device.seenAtS ?? 0) <= (device.seenAtS ?? 0))
-      return { yes: false, seen: laterProblem ?? 'it was heard of once' };
+      return { yes: false, seen: laterProblem ?? 'the device has reported only once since its restart' };
     if (id.version !== undefined && !isSameFirmwareVersion(again.device.version ?? '', id.version))
       throw new PauseError('upgrade.incomplete', {
-        what: `${step.node} has restarted without its new firmware`,
+        what: `${step.node} restarted without installing the new firmware`,
         seen: `it runs ${again.device.version ?? 'an unknown version'} instead of ${id.version}`,
-        next: `see what ${id.controller} says about it`,
+        next: `check the device's status in ${id.controller}`,
       });
     return { yes: true, ...(id.version === undefined ? {} : { detail: `with ${id.version}` }) };
   },
-  onTimeout: pauseOnTimeout('reboot.deadline', (node) => `${node} is not back from its restart`, 'check its lights and its cable'),
+  onTimeout: pauseOnTimeout(
+    'reboot.deadline',
+    (node) => `${node} has not come back from its restart`,
+    'check its status lights and cabling',
+  ),
 };
 
 /** The boot time is checked first, because the device may have restarted in the meantime. */
@@ -164,10 +168,10 @@ async function connectOverSsh(
   { runtime }: RunContext,
 ): Promise<{ readonly host: Host; readonly startedAtS: number }> {
   const host = getDeviceSshHost(step.device?.controller ?? '', device, runtime);
-  const started = host === undefined ? unknownValue('its login cannot be read') : await readDeviceBootTimeS(host, runtime);
+  const started = host === undefined ? unknownValue('the SSH credentials cannot be read') : await readDeviceBootTimeS(host, runtime);
   if (host !== undefined && started.known) return { host, startedAtS: started.value };
-  const seen = `it does not listen to ${step.device?.controller ?? 'its controller'}, and ssh does not get in: ${started.known ? '' : started.why}`;
-  throw new PauseError('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'switch it off and on' });
+  const seen = `the device does not respond to ${step.device?.controller ?? 'its controller'}, and the SSH login failed: ${started.known ? '' : started.why}`;
+  throw new PauseError('reboot.refused', { what: `${step.node} was not restarted`, seen, next: 'power-cycle the device' });
 }
 
 function hasRestarted({ startedAtS }: NetworkDevice, before: StateBeforeRestart): boolean {
@@ -184,9 +188,11 @@ function findRecoveryProblem(
   before: StateBeforeRestart,
 ): string | undefined {
   if (device.condition.is !== 'up') return device.condition.what;
-  if ((device.seenAtS ?? 0) < (device.startedAtS ?? 0)) return 'nothing was heard of it since';
+  if ((device.seenAtS ?? 0) < (device.startedAtS ?? 0)) return 'the device has not reported since its restart';
   const lost = devices.find(({ mac, condition }) => before.below.includes(mac) && condition.is !== 'up');
-  return lost === undefined || lost.condition.is === 'up' ? undefined : `${lost.name}, which is connected to it: ${lost.condition.what}`;
+  return lost === undefined || lost.condition.is === 'up'
+    ? undefined
+    : `downstream device ${lost.name} is not back: ${lost.condition.what}`;
 }
 
 /**

@@ -36,8 +36,8 @@ const refusals: readonly (readonly [name: string, why: string])[] = [
     'The request was forbidden by the certificate authority: requested duration of 9528h1m0s is more than the authorized maximum certificate duration of 24h1m0s.',
   ],
   ['step-wrong-password', 'failed to decrypt JWE: invalid password'],
-  ['step-no-provisioner', 'it has no provisioner nobody'],
-  ['step-not-bootstrapped', 'step ca bootstrap has not been run for its user'],
+  ['step-no-provisioner', 'the CA has no provisioner named nobody'],
+  ['step-not-bootstrapped', 'step ca bootstrap has not been run for the CA user'],
   [
     'step-ca-down',
     'client GET https://127.0.0.1:18443/provisioners?limit=100 failed: dial tcp 127.0.0.1:18443: connect: connection refused',
@@ -52,5 +52,5 @@ test('a provisioner that is missing must be told whatever step calls the flag', 
   const said = answerOf(recording('appliances', 'step-no-provisioner'));
   const answer = { ...said, stderr: said.stderr.replace('--issuer', '--provisioner') };
   assert.notEqual(answer.stderr, said.stderr);
-  assert.equal(explainSigningFailure({ answer }), 'it has no provisioner nobody');
+  assert.equal(explainSigningFailure({ answer }), 'the CA has no provisioner named nobody');
 });

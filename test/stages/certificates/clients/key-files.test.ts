@@ -224,7 +224,7 @@ test('only a request for the wanted names must be found good, and then be handed
   const good = await createKeyAndSigningRequest(at, files, all);
   assert.deepEqual(await faults(good, all), []);
   assert.equal((await inspectSigningRequest(at, `${good}${await createKeyAndSigningRequest(at, files, ['b.home.arpa'])}`))?.request, good);
-  assert.deepEqual(await faults(good), ['it asks for fd00::10, which the configuration does not name']);
+  assert.deepEqual(await faults(good), ['the request includes fd00::10, which the configuration does not list']);
   const also = (...words: readonly string[]): string => {
     const kind = ['-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', join(folder, 'b.key')];
     return execFileSync('openssl', ['req', ...kind, ...words], { encoding: 'utf8', stdio: 'pipe' });
@@ -233,10 +233,10 @@ test('only a request for the wanted names must be found good, and then be handed
   assert.deepEqual(
     await faults(also('-subj', '/O=Home/CN=pve1.home.arpa', ...alternatives, '-addext', 'basicConstraints=critical,CA:TRUE')),
     [
-      'its subject is CN=pve1.home.arpa,O=Home',
-      'it asks for email:root@home.arpa, which the configuration does not name',
-      'it asks for more than names: X509v3 Basic Constraints: critical',
-      'it asks for more than names: CA:TRUE',
+      "the request's subject is CN=pve1.home.arpa,O=Home",
+      'the request includes email:root@home.arpa, which the configuration does not list',
+      'the request includes an unexpected extension: X509v3 Basic Constraints: critical',
+      'the request includes an unexpected extension: CA:TRUE',
     ],
   );
   const withNames = (...all: readonly string[]): string => {

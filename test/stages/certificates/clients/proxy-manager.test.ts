@@ -106,15 +106,15 @@ test('a pair must be sent as it was taken there, and a host be saved as it is', 
 });
 
 const refused: readonly (readonly [what: string, answers: readonly string[], said: string])[] = [
-  ['a wrong password', ['status-after-setup', 'login-wrong-password'], 'refused: it does not let admin@home.arpa in'],
-  ['a second factor', ['status-after-setup', 'login-2fa'], 'refused: admin@home.arpa needs a second factor'],
-  ['a backend that starts', ['status-backend-starting'], 'silent: it starts (it answers 502)'],
-  ['a backend that starts anew', ['status-after-setup', 'login-backend-starting'], 'silent: it starts (it answers 502)'],
+  ['a wrong password', ['status-after-setup', 'login-wrong-password'], 'refused: login failed for admin@home.arpa'],
+  ['a second factor', ['status-after-setup', 'login-2fa'], 'refused: the account admin@home.arpa requires two-factor authentication'],
+  ['a backend that starts', ['status-backend-starting'], 'silent: the API is still starting (HTTP 502)'],
+  ['a backend that starts anew', ['status-after-setup', 'login-backend-starting'], 'silent: the API is still starting (HTTP 502)'],
   ['a refusal for another reason', ['status-after-setup', 'token-expired'], 'refused: Token has expired'],
   [
     'an account without the right',
     ['status-after-setup', 'login', 'limited-cert-upload'],
-    'refused: admin@home.arpa may not do that there',
+    'refused: the account admin@home.arpa lacks permission for this request',
   ],
 ];
 for (const [what, answers, said] of refused)
@@ -130,9 +130,9 @@ test('a token that is too old or of another server must be got anew, once', asyn
 test('a host that cannot be saved, and one that has lost its certificate, must not count as saved', async () => {
   const host = { kind: 'proxy_hosts', id: 1 } as const;
   const broken = replay('login', 'proxy-host-update-while-broken', 'login', 'proxy-host-update-while-broken');
-  assert.equal(await refusal(managerOf(broken).saveHost(host, 1)), 'refused: nginx does not accept its configuration');
+  assert.equal(await refusal(managerOf(broken).saveHost(host, 1)), 'refused: the nginx configuration test failed');
   const lost = replay('login', 'proxy-host-set-unknown-certificate');
-  assert.equal(await refusal(managerOf(lost).saveHost(host, 99)), 'refused: it has no certificate 99 any more');
+  assert.equal(await refusal(managerOf(lost).saveHost(host, 99)), 'refused: certificate 99 no longer exists in Nginx Proxy Manager');
 });
 
 /** The simulated one tells no more than is read, and all of that in the same shape. */

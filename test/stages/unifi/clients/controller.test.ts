@@ -110,8 +110,8 @@ test('a site that there is not, and an account that may only look, must be named
     });
     return `${error?.message ?? ''}; ${error?.next ?? ''}`;
   };
-  assert.match(await said({ ...spec, site: 'home' }), /no site default, but home; .*machines\.network\.site/);
-  assert.match(await said({ ...spec, readOnly: true }), /may only look; give it a role/);
+  assert.match(await said({ ...spec, site: 'home' }), /no site named default; available sites: home; .*machines\.network\.site/);
+  assert.match(await said({ ...spec, readOnly: true }), /has read-only access; give the account a role/);
 });
 
 test('a certificate that nobody has accepted, or that has changed since, must be refused before anything is sent', async () => {
@@ -138,14 +138,14 @@ const refusals: readonly (readonly [
   said: RegExp,
   next: RegExp,
 ])[] = [
-  ['a wrong key', { key: 'x' }, {}, 'refused', /does not know this API key/, /machines\.network\.key/],
-  ['a wrong password', { user: 'proxroll', password: 'x' }, {}, 'refused', /does not let proxroll in/, /machines\.network\.login/],
+  ['a wrong key', { key: 'x' }, {}, 'refused', /rejected the API key/, /machines\.network\.key/],
+  ['a wrong password', { user: 'proxroll', password: 'x' }, {}, 'refused', /login failed for proxroll/, /machines\.network\.login/],
   [
     'an account with two factors',
     simulatedUnifiAccount,
     { special: { ...spec, secondFactor: true } },
     'refused',
-    /second factor/,
+    /two-factor authentication/,
     /API key/,
   ],
   [
@@ -153,10 +153,10 @@ const refusals: readonly (readonly [
     { key: simulatedUnifiKey },
     { special: { ...spec, site: 'home' } },
     'refused',
-    /has no site default/,
+    /has no site named default/,
     /machines\.network\.site/,
   ],
-  ['a console that starts', simulatedUnifiAccount, { answers: { '/': html } }, 'silent', /it starts/, /^$/],
+  ['a console that starts', simulatedUnifiAccount, { answers: { '/': html } }, 'silent', /is still starting/, /^$/],
   [
     'an application that starts',
     { key: simulatedUnifiKey },
@@ -186,7 +186,7 @@ test('an account that may only look must be told so when it restarts something',
   await session(
     { key: simulatedUnifiKey },
     async (controller) =>
-      assert.match((await refusal(requestDeviceRestart(controller, { mac, kind: 'switch' }))).message, /may not do that/),
+      assert.match((await refusal(requestDeviceRestart(controller, { mac, kind: 'switch' }))).message, /lacks permission/),
     { special: { ...spec, readOnly: true } },
   );
 });
@@ -264,7 +264,7 @@ test('whatever a device says of itself, it must be read or called senseless, and
       const [device] = await fetchUnifiDevices(answering(JSON.stringify({ meta: { rc: 'ok' }, data: [row] })));
       if (device?.condition.is === 'up') assert.ok(Number(row['state']) === 1 && row['adopted'] === true, JSON.stringify(row));
     } catch (error) {
-      assert.ok(error instanceof WebServiceError && /makes no sense/.test(error.message), `${String(error)}: ${JSON.stringify(row)}`);
+      assert.ok(error instanceof WebServiceError && /unexpected response/.test(error.message), `${String(error)}: ${JSON.stringify(row)}`);
     }
   }
 });
@@ -303,7 +303,7 @@ test('a MAC address or a version that is none is refused, and the field is named
   const own = { mac: '00:11:22:00:00:01', type: 'usw', adopted: true, state: 1, version: '7.0.1', upgradable: true };
   for (const odd of [{ mac: "x': {}" }, { version: '7\n8' }, { upgrade_to_firmware: '--x' }, { uplink: { uplink_mac: 'x' } }]) {
     const error = await refusal(fetchUnifiDevices(answering(JSON.stringify({ meta: { rc: 'ok' }, data: [{ ...own, ...odd }] }))));
-    assert.match(error.message, new RegExp(`its answer makes no sense: ${Object.keys(odd)[0] ?? ''}`));
+    assert.match(error.message, new RegExp(`the controller sent an unexpected response: ${Object.keys(odd)[0] ?? ''}`));
   }
   const silent = { ...own, uplink: { uplink_mac: '' }, upgrade_to_firmware: '' };
   assert.equal((await fetchUnifiDevices(answering(JSON.stringify({ meta: { rc: 'ok' }, data: [silent] })))).length, 1);
