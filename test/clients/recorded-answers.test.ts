@@ -117,7 +117,6 @@ for (const recording of recordings('pve-9.2-unread')) {
         () => query.parse(answerOf(recording), node),
         ({ message }: Error) =>
           message.startsWith(`${node}: `) &&
-          message.includes(`exit code ${exitCode}`) &&
-          message.endsWith((stderr.trim() === '' ? stdout : stderr).trim().split('\n').at(-1) ?? ''),
+          message.includes(`${(stderr.trim() === '' ? stdout : stderr).trim().split('\n').at(-1) ?? ''} (exit code ${exitCode} from `),
       ));
 }

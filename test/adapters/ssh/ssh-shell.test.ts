@@ -352,7 +352,7 @@ describe('over ssh', { skip: withoutSshd }, () => {
       );
       assert.match(
         (await failure('unreachable', own.shell({ connectTimeoutMs: 60_000 }).run(own.host, bounded(300, 'true')))).message,
-        /within the deadline/,
+        /the SSH connection timed out/,
       );
       own.signal('SIGCONT');
       assert.equal((await one.run(own.host, reads('true'))).exitCode, 0);

@@ -140,7 +140,7 @@ test('the services of a node are told one by one, whatever the exit code', () =>
 test('fewer words than services are refused, because nobody could tell which is missing', () =>
   assertUnparsable(() => parsed(nodeServicesQuery, 'active\nactive\n'), {
     command: nodeServicesQuery.command.argv.join(' '),
-    field: /^one word for each unit$/,
+    field: /^the unit states$/,
   }));
 
 test('of a unit that has repeated itself for ever the end must be told, in an answer of usual length', async () => {

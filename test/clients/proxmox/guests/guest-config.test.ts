@@ -189,7 +189,7 @@ test('a file that vanished while grep read does not spoil the others', () =>
 test('a line that is not of a config file is refused', () =>
   assertUnparsable(() => parsed(guestConfigsQuery, 'Welcome to pve1!\n'), {
     command: 'grep -rsH  /etc/pve/nodes --include=*.conf',
-    field: /^a line of grep$/,
+    field: /^a line$/,
   }));
 
 test('a file with a line that is not part of a config is unknown, by file and line', () => {
