@@ -61,11 +61,11 @@ test('a VM on an older QEMU is one finding, daemons on older programs another', 
   assert.deepEqual(
     found.map(({ severity, what, seen }) => [severity, what, seen]),
     [
-      ['info', '1 VM on pve2 runs an older QEMU than is installed', 'vm 101; a migration to another node is enough'],
+      ['info', '1 VM on pve2 runs an older QEMU than is installed', 'vm 101; migrate a VM to use the new version'],
       [
         'info',
-        '2 processes on pve2 run from programs that were replaced',
-        'ceph-osd (2); a restart of each, or a reboot, brings the new ones',
+        '2 processes on pve2 run from binaries that an upgrade has replaced',
+        'ceph-osd (2); restart them or reboot the node to use the new versions',
       ],
     ],
   );
@@ -75,7 +75,7 @@ test('where there is no other node, no VM must be told to move to one', () => {
   const facts = { staleProcesses: knownValue(parsed(staleProcessesQuery, stale)), vmProcesses: knownValue({ '101': 1234 }) };
   const lone = { kind: 'lone' } as const;
   const [qemu] = runCheck('replaced-programs', { snapshot: snapshot({ membership: lone, nodes: [node('pve1', { facts })] }) });
-  assert.equal(qemu?.seen, 'vm 101; it gets the new one when it is stopped and started');
+  assert.equal(qemu?.seen, 'vm 101; stop and start a VM to use the new version');
 });
 
 test('the times of installation are told without architecture', () => {
