@@ -68,7 +68,7 @@ export const createPackageCleanUpHandler = <S extends { readonly node: string; r
     const state = await readSystemdJobState(shell, unit);
     switch (state.kind) {
       case 'working':
-        return { yes: false, seen: `${unit} runs on ${node}` };
+        return { yes: false, seen: `${unit} is still running on ${node}` };
       case 'failed': {
         const isDone = await tolerateAptHookFailure(
           node,
@@ -124,7 +124,7 @@ async function cleanAptCache(node: string, context: RunContext): Promise<void> {
     await runOrThrow(getHostShell(context, node), aptAutocleanCommand());
   } catch (error) {
     if (!(error instanceof CommandFailedError)) throw error;
-    await context.record({ type: 'warned', subject: node, what: `earlier downloads were left where they are: ${error.message}`, next: '' });
+    await context.record({ type: 'warned', subject: node, what: `could not clean apt's download cache: ${error.message}`, next: '' });
   }
 }
 
@@ -141,7 +141,10 @@ async function verifyPackagesRemoved(
   const left = removes.filter((name) => installed.value[name.replace(/:.*/s, '')] !== undefined);
   if (left.length > 0) return { yes: false, seen: `still installed: ${left.join(', ')}`, again: true };
   if (removes.length > 0 && wasDpkgBusyDuringAudit(audit.value))
-    return { yes: false, seen: `dpkg on ${node} is locked by somebody who is at ${listAuditedPackages(audit.value).join(', ')}` };
+    return {
+      yes: false,
+      seen: `dpkg on ${node} is locked by another process that is working on ${listAuditedPackages(audit.value).join(', ')}`,
+    };
   if (removes.length > 0 && audit.value !== '') throw buildCleanUpPause(node, formatDpkgAudit(audit.value), hostKind);
   const kept = keeps.length === 0 ? [] : [`kept ${keeps.join(', ')}`];
   const detail = [
@@ -154,12 +157,12 @@ async function verifyPackagesRemoved(
 function buildCleanUpPause(node: string, seen: string, hostKind: CleanUpHostKind): PauseError {
   const byHand = 'dpkg --audit; apt-get autoremove';
   return new PauseError('clean-up.failed', {
-    what: `${node} is patched, but packages that it no longer needs could not be removed`,
+    what: `${node} is patched, but its unused packages could not be removed`,
     seen,
     next:
       hostKind === 'node'
         ? `on ${node}: ${byHand}; then: proxroll resume; or set clean_up: none`
-        : `in it: ${byHand}; or set guests: { clean_up: none }`,
+        : `on that machine: ${byHand}; or set guests: { clean_up: none }`,
   });
 }
 

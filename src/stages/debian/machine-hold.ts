@@ -17,8 +17,8 @@ export function assertMachineNotOnHold(node: string, files: QueryResult<readonly
   const { path } = hold;
   const words = formatHoldSummary(hold.text);
   throw new PauseError('check.blocked', {
-    what: `${node} was put on hold in the middle of its turn`,
-    seen: `${path}${words === '' ? ' is there' : ` says: ${words}`}`,
+    what: `${node} was put on hold while it was being patched`,
+    seen: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
     next: `${formatUnholdHint(node, path)}; then: proxroll resume`,
   });
 }

@@ -43,10 +43,10 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<FetchStep
       `the packages for ${step.node} could not be downloaded`,
       () => onEnd(step, context),
     ),
-  onTimeout: ({ node }, seen, next = `look at the line of ${node} to its repositories, then`) => ({
+  onTimeout: ({ node }, seen, next = `check the connection from ${node} to its repositories, then`) => ({
     code: 'fetch.failed',
     reason: {
-      what: `the packages for ${node} are not downloaded yet`,
+      what: `timed out while downloading the packages for ${node}`,
       seen,
       next: `${next}: proxroll resume`,
     },
@@ -66,9 +66,9 @@ async function checkRepeatableJob(
   const state = await pollSystemdJob(shell, unit, context);
   switch (state.kind) {
     case 'absent':
-      return { yes: false, seen: `${unit} does not run on ${node}`, again: true };
+      return { yes: false, seen: `${unit} is not running on ${node}`, again: true };
     case 'working':
-      return { yes: false, seen: `${unit} runs on ${node}` };
+      return { yes: false, seen: `${unit} is still running on ${node}` };
     case 'succeeded':
       onEnd();
       await removeSystemdJob(shell, unit, 'succeeded');
@@ -79,13 +79,13 @@ async function checkRepeatableJob(
       if (failure.kind === 'locked') return retryAfterPackageLock('apt', node, failure.by);
       const next =
         failure.kind === 'unauthorised'
-          ? `${failure.repository} wants a subscription that ${node} does not have: add the key, or disable that repository on ${node}`
+          ? `${failure.repository} requires a subscription that ${node} does not have: add a subscription key, or disable that repository on ${node}`
           : failure.kind === 'no-space'
             ? `free space on ${node} (apt-get clean)`
             : failure.kind === 'interrupted'
               ? `on ${node}: dpkg --configure -a`
               : failure.kind === 'renamed'
-                ? `if ${failure.repository} is still whose it was, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
+                ? `if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
                 : `on ${node}: journalctl -u ${unit}, and fix what it reports`;
       throw new PauseError(code, { what, seen: state.cause, next: `${next}; then: proxroll resume` });
     }

@@ -125,7 +125,7 @@ export function waitingForPackageLock(tool: 'apt' | 'dpkg', node: string, by: st
   return {
     yes: false,
     seen: `${tool} on ${node} is locked by ${by}`,
-    next: `look at that process on ${node}, and when it has ended`,
+    next: `check that process on ${node} and wait for it to finish; then`,
   };
 }
 
@@ -133,8 +133,8 @@ export function waitingForPackageLock(tool: 'apt' | 'dpkg', node: string, by: st
 export function jobStillRunningResult(unit: string, node: string, detail?: string): StepProbeResult {
   return {
     yes: false,
-    seen: detail ?? `${unit} runs on ${node}`,
-    next: `it goes on by itself (on ${node}: journalctl -fu ${unit}); to follow it again`,
+    seen: detail ?? `${unit} is still running on ${node}`,
+    next: `the job keeps running (watch it on ${node} with journalctl -fu ${unit}); to keep waiting for it`,
   };
 }
 

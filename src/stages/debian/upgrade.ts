@@ -102,13 +102,13 @@ export const createAptUpgradeHandler = (
     if (wasDpkgBusyDuringAudit(unfinished)) return;
     if (unfinished !== '' && !mayRepairDpkg(step, remembered, unfinished, context.runtime.config.repair_dpkg))
       throw new PauseError('upgrade.failed', {
-        what: `dpkg on ${node} has unfinished packages, so nothing more is installed there`,
+        what: `dpkg on ${node} has unfinished packages, so the upgrade cannot continue`,
         seen: formatDpkgAudit(unfinished),
         next: `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: proxroll resume`,
       });
     if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
     // The node may have rebooted since it was drained.
-    assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade has not begun' : 'its upgrade was interrupted');
+    assertNotRebooted(node, remembered.bootId, boot, unfinished === '' ? 'its upgrade had not started' : 'its upgrade was interrupted');
     const now = unwrapOrThrow(pending);
     if (!isPackageSubset(now, set)) {
       const { added } = diffPackageSets(set, now);
@@ -116,12 +116,12 @@ export const createAptUpgradeHandler = (
       const removesMore = now.removals.some((name) => !set.removals.includes(name));
       const isAccepted = context.runtime.config.moved_packages === 'go-on' && !removesMore && findReleaseUpgrades(now).length === 0;
       if (isAccepted)
-        await context.record({ type: 'warned', subject: node, what: `it gets other packages than planned; new: ${added}`, next: '' });
+        await context.record({ type: 'warned', subject: node, what: `its updates differ from the plan; added: ${added}`, next: '' });
       else
         throw new PauseError('plan.moved', {
-          what: `${node} would now get other packages than planned`,
-          seen: `new: ${added}`,
-          next: 'proxroll cancel, then start again to plan with the packages as they are now',
+          what: `the pending updates on ${node} have changed since the plan was made`,
+          seen: `added: ${added}`,
+          next: 'run proxroll cancel, then start a new run to plan with the current packages',
         });
     }
     const again = listPackagesToReinstall(unfinished, set);
@@ -188,16 +188,16 @@ export const createAptUpgradeHandler = (
         throw new PauseError('upgrade.failed', {
           what: `apt-get dist-upgrade failed on ${step.node}`,
           seen: state.cause,
-          next: `on ${step.node}: ${fix}; the full log is in the run's folder (${buildMachineLogFileName('upgrade', step.node)}); then: proxroll resume`,
+          next: `on ${step.node}: ${fix}; the full log is ${buildMachineLogFileName('upgrade', step.node)} in the run directory; then: proxroll resume`,
         });
       }
       default:
         return state satisfies never;
     }
   },
-  onTimeout: ({ node }, seen, next = `make ${node} answer again, at its console if need be, then`) => ({
+  onTimeout: ({ node }, seen, next = `make ${node} reachable again, using its console if necessary, then`) => ({
     code: 'upgrade.deadline',
-    reason: { what: `the upgrade of ${node} has not ended in time`, seen, next: `${next}: proxroll resume` },
+    reason: { what: `the upgrade of ${node} did not finish in time`, seen, next: `${next}: proxroll resume` },
   }),
 });
 
@@ -239,7 +239,7 @@ async function describeSlowPackageScript({ id, node }: UpgradeTarget, context: R
 }
 
 function formatInterruptionAdvice(node: string): string {
-  return `find out why, and on ${node}: ${formatDpkgRepairCommands('')}; then`;
+  return `find the cause and repair dpkg on ${node}: ${formatDpkgRepairCommands('')}; then`;
 }
 
 /** The upgrade is done if no package is unfinished and every package has at least its planned version. */
@@ -258,7 +258,7 @@ async function verifyUpgrade(
   if (!audit.known) return { yes: false, seen: audit.why };
   if (!installed.known) return { yes: false, seen: installed.why };
   if (wasDpkgBusyDuringAudit(audit.value))
-    return waitingForPackageLock('dpkg', node, `somebody who is at ${listAuditedPackages(audit.value).join(', ')}`);
+    return waitingForPackageLock('dpkg', node, `another process that is working on ${listAuditedPackages(audit.value).join(', ')}`);
   const missing = set.changes.filter((change) => isPackageChangePending(change, installed.value));
   if (audit.value === '' && missing.length === 0) {
     await warnAboutKeptConffiles(node, remembered, kept, context);
@@ -276,7 +276,7 @@ async function verifyUpgrade(
     const interrupted = listHalfInstalledPackages(audit.value).join(', ') || 'its triggers';
     return {
       yes: false,
-      seen: `dpkg on ${node} was interrupted at ${interrupted}${unit === 'repaired' ? ', which is left to apt' : ''}`,
+      seen: `dpkg on ${node} was interrupted at ${interrupted}${unit === 'repaired' ? '; apt will finish the rest' : ''}`,
       next: formatInterruptionAdvice(node),
       again: true,
     };
@@ -285,9 +285,12 @@ async function verifyUpgrade(
   if (unit !== 'succeeded' && (audit.value === '' || missing.length === set.changes.length)) return { yes: false, seen, again: true };
   const held = await listHeldPackages(missing, node, context);
   throw new PauseError('upgrade.incomplete', {
-    what: unit !== 'succeeded' ? `the upgrade of ${node} was cut short` : `the upgrade of ${node} ended, but not with what was planned`,
+    what:
+      unit !== 'succeeded'
+        ? `the upgrade of ${node} was interrupted`
+        : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
     seen,
-    next: `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `${held.join(', ')} is on hold: apt-mark unhold, or proxroll cancel and plan anew`}; then: proxroll resume`,
+    next: `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: proxroll resume`,
   });
 }
 
@@ -320,8 +323,8 @@ async function warnAboutKeptConffiles(
   await context.record({
     type: 'warned',
     subject: node,
-    what: `${pluralize(files.length, 'configuration file')} kept as it was, the new version is beside it: ${files.join(', ')}`,
-    next: `compare them on ${node}, and remove what is not needed`,
+    what: `kept ${pluralize(files.length, 'configuration file')} with local changes and saved the package's new version alongside: ${files.join(', ')}`,
+    next: `compare the versions on ${node}, merge any changes you want and delete the extra copy`,
   });
 }
 
@@ -333,9 +336,9 @@ async function warnAboutKeptConffiles(
 function assertNotRebooted(node: string, expectedBootId: string | undefined, bootId: string, missing: string): void {
   if (expectedBootId === undefined || bootId === expectedBootId) return;
   throw new PauseError('upgrade.incomplete', {
-    what: `${node} rebooted before its upgrade was over`,
-    seen: `it runs from another boot, ${missing}`,
-    next: `find out why ${node} went down, then: proxroll resume; guests that started with it leave it again before the upgrade goes on`,
+    what: `${node} rebooted before its upgrade finished`,
+    seen: `its boot ID has changed; ${missing}`,
+    next: `find out why ${node} went down, then: proxroll resume; guests that started at boot are evacuated again before the upgrade continues`,
   });
 }
 

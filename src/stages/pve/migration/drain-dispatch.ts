@@ -87,9 +87,9 @@ export async function tryEvacuateGuest(
   const method = chooseEvacuationMethod(guest, cluster, config);
   if (method === 'block')
     throw new PauseError('drain.refused', {
-      what: `${title} keeps ${guest.node} up`,
-      seen: 'its policy is block',
-      next: `move ${title} by hand or change its policy, then: proxroll resume`,
+      what: `${title} prevents ${guest.node} from being drained`,
+      seen: 'its guest policy is "block"',
+      next: `migrate ${title} manually or change its policy, then: proxroll resume`,
     });
   if (await mustWaitForWork(guest, cluster, drain)) return false;
   if (method === 'shutdown') {
@@ -109,9 +109,9 @@ export async function tryEvacuateGuest(
     if ('node' in chooseDrainTarget(guest, waiting, cluster, drain, obstacles)) return false;
     if (!hasGuestWaitedTooLong(guest.vmid, noTargetTimeoutMs, drain)) return false;
     throw new PauseError('drain.no-target', {
-      what: `${title} stays on ${guest.node}: no other node can take it`,
+      what: `cannot move ${title} off ${guest.node}: no other node can take it`,
       seen: choice.refused.join('; '),
-      next: `make room, or let it be stopped (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
+      next: `free up capacity on another node, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
     });
   }
   drain.records.get(guest.vmid).blockedSinceMs = undefined;
@@ -154,9 +154,9 @@ export function assertGuestStartedOnTarget(guest: GuestFacts, { records, context
     .failedAttempts.filter(({ to }) => to === target)
     .at(-1)?.why;
   throw new PauseError('drain.refused', {
-    what: `${formatGuestTitle(guest)} stays on ${guest.node}: it was moved to ${target}, does not start there, and runs on ${guest.node} again`,
-    seen: `${target}: ${why ?? 'its task list says why'}`,
-    next: `fix that, or let it be stopped (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
+    what: `${formatGuestTitle(guest)} failed to start on ${target}, so it was moved back to ${guest.node} and is running there again`,
+    seen: `${target}: ${why ?? 'see the task log on that node'}`,
+    next: `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
   });
 }
 

@@ -17,11 +17,11 @@ export async function handleDrainMoveSuccess(move: GuestMove, node: string, drai
   if (move.how !== 'start' || change?.kind !== 'guest-stopped') return;
   const { kind: _kind, ...guest } = change;
   if (node === change.home) {
-    await context.record({ type: 'loan.returned', loan: change, detail: 'it did not leave' });
+    await context.record({ type: 'loan.returned', loan: change, detail: 'it was not moved' });
     await assertAttemptsLeft(move, drain);
   } else if (context.runtime.config.return_guests)
     await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...guest, to: node } });
-  else await context.record({ type: 'loan.returned', loan: change, detail: `it runs on ${node}` });
+  else await context.record({ type: 'loan.returned', loan: change, detail: `it is running on ${node}` });
 }
 
 /** A running replication or configuration change is usually finished after this delay. */
@@ -44,9 +44,9 @@ export async function handleDrainMoveFailure(
     // If there is a fallback node, the next operation moves the guest back to it.
     if (canRetry || findOnlineFallbackNode(vmid, from, context.getClusterState(), context) !== undefined) return;
     throw new PauseError('guest.lost', {
-      what: `${title} was shut down to be started elsewhere, and does not start`,
+      what: `${title} was shut down for a move and now fails to start`,
       seen: `${from}: ${why}`,
-      next: `start it by hand on ${from}${await formatGuestLogHint(vmid, context)}; then: proxroll resume`,
+      next: `start it manually on ${from}${await formatGuestLogHint(vmid, context)}; then: proxroll resume`,
     });
   }
   // The guest is down, so it has to be running again before the run may pause because of this failure.
@@ -58,7 +58,7 @@ export async function handleDrainMoveFailure(
     await recordGuestStopped(move, from, context);
   // The record is kept for a guest that received a shutdown request, because it may still stop and must then be started again.
   else if (change !== undefined && change.kind !== 'ha-stopped' && !(change.kind === 'guest-stopped' && /^(shutdown|halt)$/.test(how)))
-    await context.record({ type: 'loan.returned', loan: change, detail: 'it did not leave' });
+    await context.record({ type: 'loan.returned', loan: change, detail: 'it was not moved' });
   if (refusal === 'busy') {
     drain.records.get(vmid).retryAtMs = context.runtime.ports.clock.elapsed() + busyRetryDelayMs;
     return;
@@ -80,11 +80,11 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
     attempts.length >= context.runtime.config.attempts.guest || pause !== undefined || (isShutdown && areOtherGuestsDown(move, context));
   if (!isOutOfAttempts || attempts.length === 0) return;
   const refusalPause = new PauseError('drain.refused', {
-    what: `${move.title} stays on ${move.from}: it would not ${isShutdown ? 'shut down' : 'move'}`,
+    what: `${move.title} is still on ${move.from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
     seen: formatFailedAttempts(attempts, !isShutdown),
     next: isShutdown
       ? `${formatManualStopAdvice(move, context)}; then: proxroll resume`
-      : `fix that, move ${move.title} by hand, or let it be stopped (guests.by_vmid.${move.vmid}: shutdown)${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
+      : `fix the cause, migrate ${move.title} manually, or allow proxroll to shut it down (guests.by_vmid.${move.vmid}: shutdown)${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
   });
   const { clock } = context.runtime.ports;
   // The wall clock may have been set back since the operation started.
@@ -96,8 +96,10 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
 
 /** The HA manager restarts a guest that is shut down from inside, but not one that is stopped with `qm` or `pct`. */
 function formatManualStopAdvice({ vmid, title, kind, from }: GuestMove, context: RunContext): string {
-  const forceStop = `stop it hard (the run starts it again), on ${from}: ${getGuestCliTool(kind)} stop ${vmid}`;
-  return findGuestTemporaryChange(vmid, context)?.kind === 'ha-stopped' ? forceStop : `shut ${title} down from inside, or ${forceStop}`;
+  const forceStop = `force it off with "${getGuestCliTool(kind)} stop ${vmid}" on ${from} (the run starts it again later)`;
+  return findGuestTemporaryChange(vmid, context)?.kind === 'ha-stopped'
+    ? forceStop
+    : `shut ${title} down from inside the guest, or ${forceStop}`;
 }
 
 /**

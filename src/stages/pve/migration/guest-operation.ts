@@ -37,7 +37,7 @@ export async function startGuestOperation(guest: GuestFacts, how: GuestOperation
   const status = guest.status.known ? { paused: guest.status.value.kind === 'paused' } : {};
   await context.record({ type: 'guest.leaving', vmid, kind, title: formatGuestTitle(guest), from, to, how, ...memory, ...status });
   const move = context.state().guests.at(-1);
-  if (move === undefined) throw new Error('an errand that was journaled is not in the state');
+  if (move === undefined) throw new Error('the journaled guest operation is missing from the run state');
   await startSystemdJob(getHostShell(context, guest.node), getGuestOperationUnit(move, context), buildOperationArgv(guest, how, to));
 }
 
@@ -116,7 +116,7 @@ export async function formatGuestLogHint(vmid: number, context: RunContext, sour
     .map(getGuestLogName)
     .filter((name) => files.includes(name))
     .at(-1);
-  return last === undefined ? '' : `; its log lies in the run's folder (${last})`;
+  return last === undefined ? '' : `; see ${last} in the run directory`;
 }
 
 function getGuestLogName({ vmid, attempt }: GuestLogKey): `${string}.log` {
@@ -157,7 +157,7 @@ export async function checkMoveCancellation(move: GuestMove, unit: string, conte
     if (!(await hasLeftCluster(move.to, context))) watched.offlineSinceMs = undefined;
     else watched.offlineSinceMs ??= now;
     if (watched.offlineSinceMs !== undefined && now - watched.offlineSinceMs >= targetOfflineTimeoutMs)
-      watched.cancelled = `cancelled, because ${move.to} is no member of the cluster any more`;
+      watched.cancelled = `cancelled because ${move.to} dropped out of the cluster`;
   }
   return watched.cancelled;
 }

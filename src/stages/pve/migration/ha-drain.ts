@@ -67,7 +67,7 @@ export function describeActiveHaMoves(node: string, { guests, snapshot: cluster 
       !/^(stopped|freeze|error|request_start|queued)$/.test(state),
   );
   if (moving.length === 0) return undefined;
-  return `the HA manager is at work on ${moving.map(({ sid, state }) => `${sid} (${state})`).join(', ')}`;
+  return `the HA manager is still handling ${moving.map(({ sid, state }) => `${sid} (${state})`).join(', ')}`;
 }
 
 /**
@@ -96,7 +96,7 @@ export async function describePendingHaContainerStart(
   for (const home of new Set(awaited.map((guest) => guest.node))) {
     const up = await runQuery(getHostShell(context, home), runningContainersQuery);
     const down = awaited.find((guest) => guest.node === home && !up.includes(guest.vmid));
-    if (down !== undefined) return `the HA manager has yet to start ${formatGuestTitle(down)} on ${home}`;
+    if (down !== undefined) return `the HA manager has not yet started ${formatGuestTitle(down)} on ${home}`;
   }
   return undefined;
 }
@@ -110,9 +110,9 @@ export function assertNoHaGuestInErrorState(managed: readonly GuestFacts[], node
   const stuck = managed.filter((guest) => guest.ha?.crmState === 'error');
   if (stuck.length === 0) return;
   throw new PauseError('drain.refused', {
-    what: `the HA manager does not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
+    what: `the HA manager will not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
     seen: stuck.map((guest) => `${formatGuestTitle(guest)} is in state ${guest.ha?.crmState ?? ''}`).join('; '),
-    next: `ha-manager status; when the cause is fixed: ${stuck.map((guest) => formatClearHaErrorHint(getHaServiceId(guest))).join('; ')}; then: proxroll resume`,
+    next: `check ha-manager status, fix the cause and clear the error: ${stuck.map((guest) => formatClearHaErrorHint(getHaServiceId(guest))).join('; ')}; then: proxroll resume`,
   });
 }
 
@@ -127,7 +127,7 @@ export function assertNoGuestAbandonedByHa({ guests, snapshot: cluster }: Cluste
   const why = findFailedHaServices(cluster);
   if (lost === undefined || why === undefined) return;
   throw new PauseError('guest.lost', {
-    what: `${formatGuestTitle(lost)} does not run, and the HA manager has given up on it`,
+    what: `${formatGuestTitle(lost)} is not running, and the HA manager has given up on it`,
     seen: why.seen,
     next: why.next,
   });
@@ -151,8 +151,8 @@ export async function assertNoHaGuestStuckOnLock(node: string, guests: readonly 
   const lost = down.find(({ vmid }) => !busyVmids.has(String(vmid)));
   if (lost === undefined) return;
   throw new PauseError('guest.lost', {
-    what: `${formatGuestTitle(lost)} does not run, and the HA manager can neither start nor move it`,
-    seen: `it is locked (${lost.lock ?? ''}) on ${node}, and no task works on it`,
+    what: `${formatGuestTitle(lost)} is not running, and the HA manager can neither start nor move it`,
+    seen: `it is locked (${lost.lock ?? ''}) on ${node}, but no task is using it`,
     next: `on ${node}: ${formatUnlockCommand(lost)}; then: proxroll resume`,
   });
 }
@@ -229,7 +229,7 @@ export async function assertNoHaMoveKeepsFailing(
 
 async function buildHaMovePause(what: string, seen: string, { vmid }: GuestFacts, context: RunContext): Promise<PauseError> {
   const log = await formatGuestLogHint(vmid, context, 'ha');
-  const next = `fix that, or let it be stopped (guests.by_vmid.${vmid}: shutdown)${log}; then: proxroll resume`;
+  const next = `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${vmid}: shutdown)${log}; then: proxroll resume`;
   return new PauseError('drain.refused', { what, seen, next });
 }
 

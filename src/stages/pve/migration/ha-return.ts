@@ -98,7 +98,7 @@ export async function requestHaMoveHome(
   const now = ports.clock.elapsed();
   const record = records.get(vmid);
   if (record.haMoveRequestedAtMs !== undefined && now - record.haMoveRequestedAtMs < haRequestRetryMs) return;
-  const failures = addFailedMoveAttempt(vmid, { to: change.home, why: 'the HA manager does not move it' }, mover);
+  const failures = addFailedMoveAttempt(vmid, { to: change.home, why: 'the HA manager did not move it' }, mover);
   if (failures > config.attempts.guest) {
     const obstacles = findMigrationObstacles(
       guest,
@@ -107,9 +107,7 @@ export async function requestHaMoveHome(
       getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', nearlyFull: 'allow' }),
     );
     record.strandedReason =
-      obstacles.length > 0
-        ? `${change.home}: ${obstacles.join('; ')}`
-        : `the HA manager was asked ${failures - 1} times and does not move it`;
+      obstacles.length > 0 ? `${change.home}: ${obstacles.join('; ')}` : `the HA manager did not move it after ${failures - 1} requests`;
     return;
   }
   // The HA manager stops a container before it knows whether the move will work, so a retry after a failure would only add downtime.
@@ -118,7 +116,7 @@ export async function requestHaMoveHome(
   const failed = moves.find(({ outcome = '' }) => classifyGuestCommandFailure(outcome) !== 'busy');
   if (failed !== undefined) {
     const { why } = await readMigrationFailureCause(failed, context);
-    record.strandedReason = `it was shut down to move, would not (${why}), and is not interrupted once more for that`;
+    record.strandedReason = `it was shut down for a migration that failed (${why}); not retrying, to avoid more downtime`;
     return;
   }
   record.haMoveRequestedAtMs = now;

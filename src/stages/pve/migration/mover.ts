@@ -119,7 +119,7 @@ export async function moveGuests(mover: MoverState, strategy: MoverStrategy, dea
       lastProgress = { seen: result.seen, state, sinceMs: now };
     if (error === undefined) {
       lastResponseMs = now;
-      activeWarning = await withdrawWarning(activeWarning, 'the run goes on there', context);
+      activeWarning = await withdrawWarning(activeWarning, 'the problem has cleared, and the run continues', context);
     }
     if (result.done || now >= deadlineMs) return result;
     if (context.stop.aborted) throw new ProcessStoppedError(step);
@@ -156,9 +156,9 @@ const stuckWarningDelayMs = 5 * 60_000;
 
 function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
   if (stuckMs < stuckWarningDelayMs) return undefined;
-  const what = `nothing could be done for ${formatDuration(stuckMs)}: ${seen}`;
-  const waits = Number.isFinite(leftMs) ? `waits up to ${formatDuration(leftMs)} more, then it pauses` : 'waits until that has passed';
-  return { type: 'warned', subject: node, what, next: `see why; the run ${waits}` };
+  const what = `no progress for ${formatDuration(stuckMs)}: ${seen}`;
+  const waits = Number.isFinite(leftMs) ? `pauses if this lasts another ${formatDuration(leftMs)}` : 'waits until this clears';
+  return { type: 'warned', subject: node, what, next: `check the cause; the run ${waits}` };
 }
 
 async function runRound(mover: MoverState, strategy: MoverStrategy): Promise<MoverRoundResult> {

@@ -31,7 +31,7 @@ export function getFirstGuestOperation(method: EvacuationMethod, guest: GuestFac
     case 'ha-stop':
     case 'leave':
     case 'block':
-      throw new Error(`${method} is nobody's errand`);
+      throw new Error(`the evacuation method ${method} has no guest operation`);
     default:
       return method satisfies never;
   }

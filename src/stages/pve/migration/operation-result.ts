@@ -69,7 +69,8 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   if (state.kind === 'succeeded') onSuccess?.();
   // The log of a command that we cancelled only mentions a signal, so we report our own reason.
   const cancelled = state.kind === 'succeeded' ? undefined : getMoveCancellationReason(unit, context);
-  const why = cancelled ?? (state.kind === 'failed' ? state.cause : state.kind === 'absent' ? `${unit} is not there any more` : undefined);
+  const why =
+    cancelled ?? (state.kind === 'failed' ? state.cause : state.kind === 'absent' ? `its systemd unit ${unit} has disappeared` : undefined);
   const refusal = cancelled !== undefined ? 'cancelled' : state.kind === 'failed' ? classifyGuestCommandFailure(state.log) : 'other';
   const log = state.kind === 'failed' ? state.log : undefined;
   const location = await locateGuest(move, why, log, targetStatus, context);
@@ -142,13 +143,13 @@ async function locateGuest(
   context: RunContext,
 ): Promise<GuestLocation> {
   const placement = (await runQuery(getLocalShell(context), guestLocationsQuery)).find((entry) => entry.vmid === move.vmid);
-  if (placement === undefined) return { kind: 'stayed', why: 'the guest was deleted meanwhile' };
+  if (placement === undefined) return { kind: 'stayed', why: 'the guest has been deleted' };
   const { node } = placement;
   const reported = await (targetStatus !== undefined && node === move.to
     ? targetStatus
     : readGuestState(node, move.vmid, move.kind, context));
   const current = await removeStaleMigrationLock(move, node, reported, context);
-  if (current.kind === 'not-here') throw new UnreadableStateError(`${move.title} is just changing its node`);
+  if (current.kind === 'not-here') throw new UnreadableStateError(`${move.title} is moving to another node right now`);
   const isUp = current.status.kind === 'running' || (current.status.kind === 'paused' && (move.paused !== false || why === undefined));
   if (node === move.to && hasExpectedStatus(move, current, isUp)) return { kind: 'arrived', on: node };
   const wasDown = move.how === 'start' || move.how === 'offline-migration';
@@ -157,28 +158,29 @@ async function locateGuest(
   // A guest that stopped after the command had timed out is handled by the next operation.
   const stoppedLate = current.status.kind === 'stopped' && log !== undefined && mayStopLater(move, classifyGuestCommandFailure(log), log);
   if (node === move.from && (asBefore || stoppedLate))
-    return { kind: 'stayed', why: why ?? 'the tool reported success, but nothing changed' };
+    return { kind: 'stayed', why: why ?? "the command succeeded, but the guest's state did not change" };
   if (node !== move.to && move.how === 'start' && current.status.kind === 'stopped')
-    return { kind: 'stayed', why: `somebody moved it to ${node} before it had started`, stoppedOn: node };
+    return { kind: 'stayed', why: `someone moved it to ${node} before it started`, stoppedOn: node };
   if (node !== move.to && asBefore) return { kind: 'arrived', on: node };
   // Starting the container is the last thing that `pct migrate` does. If it did not get that far, our next operation starts it.
   if (node === move.to && move.how === 'restart-migration' && current.status.kind === 'stopped' && current.lock === undefined)
-    return { kind: 'stayed', why: `it was moved there and not started: ${why ?? 'the tool reported success'}`, stoppedOn: node };
+    return { kind: 'stayed', why: `it was migrated but did not start: ${why ?? 'the command reported success'}`, stoppedOn: node };
   if (node === move.to && why === undefined && current.status.kind === 'stopped' && (await wasStoppedBeforeMigration(move, context)))
     return { kind: 'arrived', on: node };
   // After a boot, pve-guests starts the guests one by one. It skips guests that are locked or do not have `onboot` set.
   const boot = await readNodeBootState(node, context);
   const isDown = current.lock === undefined && current.status.kind === 'stopped';
   if (isDown && !boot.startsGuests && hasBootedSince(move.startedAtMs, boot, context))
-    return { kind: 'stayed', why: `it does not run: ${node} went down meanwhile`, stoppedOn: node };
+    return { kind: 'stayed', why: `it is stopped because ${node} went down`, stoppedOn: node };
   if (current.lock === undefined && (boot.isRecent || boot.startsGuests))
-    throw new UnreadableStateError(`${move.title} does not run, and ${node}, which has just booted, may be about to start it`);
-  const unlock = current.lock === undefined ? '' : `make sure that nothing works on it, then ${formatUnlockCommand(move)}, and `;
+    throw new UnreadableStateError(`${move.title} is not running, but ${node} has just booted and may still start it`);
+  const unlock =
+    current.lock === undefined ? '' : `check that no task is using the guest, then run ${formatUnlockCommand(move)}, followed by `;
   const action = current.status.kind === 'stopped' ? 'start' : 'resume';
   if (log !== undefined) await saveGuestOperationLog(move, log, context);
   throw new PauseError('guest.lost', {
-    what: `${move.title} does not run as it did before it was asked to leave ${move.from}`,
-    seen: `${formatGuestState(node, current)}; ${why ?? 'the tool reported success'}`,
+    what: `${move.title} is no longer running after the attempt to evacuate it from ${move.from}`,
+    seen: `${formatGuestState(node, current)}; ${why ?? 'the command reported success'}`,
     next: `on ${node}: ${unlock}${getGuestCliTool(move.kind)} ${action} ${move.vmid}${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
   });
 }
@@ -230,8 +232,8 @@ async function removeStaleMigrationLock(
   if (current.kind === 'not-here' || current.lock !== 'migrate') return current;
   const { vmid, title } = move;
   const task = filterRunningTasks(await readClusterTasks(getLocalShell(context))).find(({ id }) => id === String(vmid));
-  if (task !== undefined) throw new UnreadableStateError(`${title} is being moved by somebody else (${task.type} on ${task.node})`);
-  const what = `its migration was cut off and has left it locked (migrate) on ${node}; no task works on it, so the lock is taken away`;
+  if (task !== undefined) throw new UnreadableStateError(`someone else is migrating ${title} (${task.type} on ${task.node})`);
+  const what = `removing the stale "migrate" lock that an interrupted migration left on ${node}; no task is using the guest`;
   // The warning is only logged once, although a node that has just booted rejects the unlock until it has quorum.
   const hasWarned = context
     .state()

@@ -92,7 +92,7 @@ export async function getMigrationBlockersByNode(
   return Object.fromEntries(
     others.flatMap((name) => {
       const why = [...everywhere, ...(byNode[name] ?? [])];
-      return why.length === 0 ? [] : [[name, [`Proxmox VE refuses it: ${why.join('; ')}`]] as const];
+      return why.length === 0 ? [] : [[name, [`Proxmox VE rejects the migration: ${why.join('; ')}`]] as const];
     }),
   );
 }
@@ -125,8 +125,8 @@ async function queryPreconditions(guest: GuestFacts, context: RunContext): Promi
     await context.record({
       type: 'warned',
       subject: formatGuestTitle(guest),
-      what: `Proxmox VE does not say what is against moving it: ${error.message}`,
-      next: 'nothing; its config and the migration itself decide',
+      what: `could not read its migration preconditions from Proxmox VE: ${error.message}`,
+      next: "no action needed; proxroll checks the guest's configuration instead",
     });
     return 'unavailable';
   }

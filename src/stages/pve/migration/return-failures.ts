@@ -96,10 +96,10 @@ export async function assertGuestsStartOnPatchedNode(
   const failed = listFailedGuestStarts(context.state(), node, records);
   const [first] = failed;
   if (first === undefined) return;
-  const [does, they] = failed.length === 1 ? ['does', 'it does'] : ['do', 'they do'];
+  const [does, they] = failed.length === 1 ? ['does', 'it is'] : ['do', 'they are'];
   throw new PauseError('guest.lost', {
-    what: `${failed.map(({ title }) => title).join(', ')} ${does} not start on ${node} since it was patched, and ${next} would get the same packages`,
+    what: `${failed.map(({ title }) => title).join(', ')} ${does} not start on the patched node ${node}, and ${next} would get the same packages`,
     seen: failed.map(({ title, why }) => `${title}: ${why}`).join('; '),
-    next: `find out why before ${next} is patched${await formatGuestLogHint(first.vmid, context)}; proxroll resume goes on, also while ${they} not start`,
+    next: `find the cause before ${next} is patched${await formatGuestLogHint(first.vmid, context)}; proxroll resume continues even if ${they} still stopped`,
   });
 }

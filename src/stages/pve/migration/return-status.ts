@@ -107,10 +107,10 @@ export async function checkGuestReturnComplete(
       if ((await getNextOfflineMovePhase(guest, context)) !== undefined) return undefined;
       if (guest.node === change.home) return 'it is back';
       if (needsEvacuation(guest) || (await detectHostRebootSinceMove(guest, context)) !== undefined) return undefined;
-      return (await isGuestUp(guest, context)) ? undefined : `it was stopped on ${guest.node} by somebody else`;
+      return (await isGuestUp(guest, context)) ? undefined : `someone else stopped it on ${guest.node}`;
     case 'guest-stopped':
       if (!(await isGuestUp(guest, context))) return undefined;
-      if (!wasMovedOffline(guest, change, context)) return 'it runs';
+      if (!wasMovedOffline(guest, change, context)) return 'it is running';
       // The guest was moved while stopped and then started by someone else or by that node. It now returns like any other moved guest.
       await context.record({ type: 'loan.taken', loan: { ...change, kind: 'guest-moved', to: guest.node } });
       return undefined;
@@ -122,13 +122,13 @@ export async function checkGuestReturnComplete(
         await context.record({ type: 'loan.taken', loan: { kind: 'guest-moved', ...own, to: guest.node } });
         return undefined;
       }
-      return guest.ha.requested === 'started' ? undefined : `it was stopped on ${guest.node} by somebody else`;
+      return guest.ha.requested === 'started' ? undefined : `someone else stopped it on ${guest.node}`;
     case 'ha-stopped':
       // The guest is not protected until the HA manager is in charge of it again.
       if (guest.ha?.requested !== change.requested) return undefined;
-      return (await isGuestUp(guest, context)) ? 'it runs' : undefined;
+      return (await isGuestUp(guest, context)) ? 'it is running' : undefined;
     case 'guest-left':
-      return (await isGuestUp(guest, context)) ? 'it runs' : undefined;
+      return (await isGuestUp(guest, context)) ? 'it is running' : undefined;
     default:
       return change satisfies never;
   }
@@ -223,17 +223,18 @@ export async function warnAboutStrandedGuest(
     change.kind === 'ha-moved'
       ? formatRevertCommand(change)
       : change.kind === 'guest-moved'
-        ? `move it to ${change.home} by hand`
-        : `start it on ${change.home} by hand`;
+        ? `migrate it to ${change.home} manually`
+        : `start it on ${change.home} manually`;
   const node = change.kind === 'ha-moved' ? 'its node' : change.kind === 'guest-moved' ? change.to : change.home;
-  const unlock = `make sure that nothing works on it, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid: change.vmid })}; then ${byHand}`;
-  const stays = lock === undefined ? why : `it is locked (${lock}), and has been for as long as it was waited for`;
+  const unlock = `check that no task is using the guest, then on ${node}: ${formatUnlockCommand({ kind: change.guest, vmid: change.vmid })}; then ${byHand}`;
+  const stays = lock === undefined ? why : `it is locked (${lock}), and the lock was not released in time`;
   await context.record({
     type: 'warned',
     subject: change.title,
     what: `${formatStrandedState(change)}: ${stays}`,
     stays,
-    next: lock !== undefined ? unlock : hasPendingShutdown(change) ? formatRevertCommand(change) : `${byHand} when that is fixed${log}`,
+    next:
+      lock !== undefined ? unlock : hasPendingShutdown(change) ? formatRevertCommand(change) : `${byHand} once the cause is fixed${log}`,
   });
 }
 
@@ -251,9 +252,9 @@ function hasPendingShutdown(change: TemporaryGuestChange): boolean {
 
 function formatStrandedState(change: TemporaryGuestChange): string {
   if (hasPendingShutdown(change))
-    return `may go down yet on ${change.kind === 'guest-moved' ? change.to : ((change.kind === 'guest-stopped' ? change.on : undefined) ?? change.home)}`;
-  if (change.kind === 'ha-moved') return `stays away from ${change.home}`;
-  return change.kind === 'guest-moved' ? `stays on ${change.to}` : `stays stopped on ${change.home}`;
+    return `may still shut down on ${change.kind === 'guest-moved' ? change.to : ((change.kind === 'guest-stopped' ? change.on : undefined) ?? change.home)}`;
+  if (change.kind === 'ha-moved') return `did not return to ${change.home}`;
+  return change.kind === 'guest-moved' ? `remains on ${change.to}` : `is still stopped on ${change.home}`;
 }
 
 export function listGuestChangesToRevert({ node, vmids }: ReturnGuestsStep, context: RunContext): readonly TemporaryGuestChange[] {

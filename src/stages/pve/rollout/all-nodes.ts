@@ -108,8 +108,8 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   );
   if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
   const { what, seen } = error.reason;
-  const next = error.reason.next.replace('proxroll resume', `proxroll run --node ${node} (this run goes on without it)`);
-  await context.record({ type: 'warned', subject: node, what: `${node} is given up in this run: ${what} (${seen})`, next });
+  const next = error.reason.next.replace('proxroll resume', `proxroll run --node ${node} (this run continues without it)`);
+  await context.record({ type: 'warned', subject: node, what: `giving up on ${node} for this run: ${what} (${seen})`, next });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().loans), context);
   await waitForRecoveryGate(node, context);
   await context.record({ type: 'node.done', node, packages: 0, rebooted: false, left: [`given up: ${what}`], givenUp: true });

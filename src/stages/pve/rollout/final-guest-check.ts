@@ -140,7 +140,7 @@ async function findStoppedGuests(
   const boots = await Promise.all(nodes.map((node) => readNodeBootState(node, context)));
   const texts = [...silent].map(([node, why]) => {
     const titles = unseen.filter((guest) => guest.node === node).map(formatGuestTitle);
-    return `whether ${titles.join(', ')} runs on ${node}: ${why}`;
+    return `cannot check the status of ${titles.join(', ')} on ${node}: ${why}`;
   });
   return { stopped: new Set(down.map(({ vmid }) => vmid)), unanswered: texts, starting: boots.some(({ startsGuests }) => startsGuests) };
 }
@@ -166,7 +166,7 @@ export function listGuestsNotAsPlanned(
   for (const [vmid, { title, planned }] of getPlannedLocations(state, returnGuests)) {
     const guest = guests.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      if (planned !== undefined) found.push({ vmid, title, planned, why: 'somebody removed it during the run' });
+      if (planned !== undefined) found.push({ vmid, title, planned, why: 'someone removed it during the run' });
       continue;
     }
     const where = { vmid, title, on: guest.node, ...(stopped.has(vmid) ? { stopped: true as const } : {}) };
@@ -207,20 +207,20 @@ function explainWrongNode(
 ): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return stays;
-  if (guest.ha !== undefined) return stopped.has(guest.vmid) ? 'it does not run there; see: ha-manager status' : placedByHaManagerReason;
-  if (stopped.has(guest.vmid)) return 'it was stopped there by somebody else, or ended by itself';
+  if (guest.ha !== undefined) return stopped.has(guest.vmid) ? 'it is stopped there; check ha-manager status' : placedByHaManagerReason;
+  if (stopped.has(guest.vmid)) return 'someone else stopped it there, or it stopped by itself';
   const last = guests.filter(({ vmid }) => vmid === guest.vmid).at(-1);
-  if (last === undefined) return 'somebody else moved it';
-  if (last.end === 'stayed' && last.from === guest.node) return `it would not go to ${last.to}`;
-  if (last.to !== guest.node) return 'somebody else moved it';
-  return returnGuests ? 'it did not go home' : `${planned} could not take it when it left`;
+  if (last === undefined) return 'someone else moved it';
+  if (last.end === 'stayed' && last.from === guest.node) return `it failed to migrate to ${last.to}`;
+  if (last.to !== guest.node) return 'someone else moved it';
+  return returnGuests ? 'it did not return to its home node' : `${planned} could not take it at the time of the move`;
 }
 
 function explainStoppedGuest(guest: GuestFacts, { loans, warnings }: GuestHistory): string {
   const stays = findReportedStayReason(guest, warnings);
-  if (stays !== undefined) return `it does not run: ${stays}`;
+  if (stays !== undefined) return `it is not running: ${stays}`;
   const isChangedByRun = loans.some((change) => 'vmid' in change && change.vmid === guest.vmid);
-  return isChangedByRun ? 'it does not run yet' : 'it does not run: somebody stopped it, or it ended by itself';
+  return isChangedByRun ? 'it has not been started again yet' : 'it is not running: someone stopped it, or it stopped by itself';
 }
 
 function findReportedStayReason(guest: GuestFacts, warnings: GuestHistory['warnings']): string | undefined {

@@ -184,13 +184,13 @@ async function assertPackagesAsPlanned(node: string, set: PackageSet, context: R
   const { added, gone } = diffPackageSets(planned, set);
   const warn = (what: string) => context.record({ type: 'warned', subject: node, what, next: '' });
   if (added === 'none' && isRestAlreadyInstalled(planned, set, await runQuery(getHostShell(context, node), installedPackagesQuery)))
-    return warn(`part of what was planned for it is done already, by somebody else: ${gone}`);
+    return warn(`someone else has already applied some of the planned updates: ${gone}`);
   if (context.runtime.config.moved_packages === 'go-on' || (waitedForWindow === true && approved === undefined))
-    return warn(`it gets other packages than planned; new: ${added}; gone: ${gone}`);
+    return warn(`its updates differ from the plan; added: ${added}; no longer pending: ${gone}`);
   throw new PauseError('plan.moved', {
-    what: `${node} would now get other packages than planned`,
-    seen: `new: ${added}; gone: ${gone}`,
-    next: 'proxroll cancel, then start again to plan with the packages as they are now; or set moved_packages: go-on, then: proxroll resume',
+    what: `the pending updates on ${node} have changed since the plan was made`,
+    seen: `added: ${added}; no longer pending: ${gone}`,
+    next: 'run proxroll cancel and start a new run; or, to accept such changes, set "moved_packages: go-on", then: proxroll resume',
   });
 }
 

@@ -19,9 +19,9 @@ export async function pauseBeforeNodeIfRequested(node: string, context: RunConte
   if (first === undefined) return;
   const kernel = getKernelAfterReboot(first.node, state);
   throw new PauseError('first-node.done', {
-    what: `${first.node} is patched, and the run waits for you before it goes on with ${node}`,
-    seen: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, and it runs kernel ${kernel}`}`,
-    next: `see whether all is well on ${first.node}, then: proxroll resume`,
+    what: `${first.node} is patched; waiting for your go-ahead before patching ${node}`,
+    seen: `${pluralize(first.packages, 'package')}${kernel === undefined ? '' : `, now running kernel ${kernel}`}`,
+    next: `check that ${first.node} works as expected, then: proxroll resume`,
   });
 }
 

@@ -56,7 +56,7 @@ export function planRemainingRevertSteps(state: RunState): readonly Step[] {
       id: buildRevertStepId(node, 'return'),
       kind: 'return',
       node,
-      why: 'a guest that was to leave it has not arrived',
+      why: 'a guest is still being moved off it',
     }));
   return [...returns, ...followed];
 }
@@ -164,7 +164,7 @@ export function planRevertSteps(loans: readonly TemporaryChange[]): readonly Ste
       id: buildRevertStepId(node, 'guard-off'),
       kind: 'guard-off',
       node,
-      why: 'no reboot is watched any more',
+      why: 'the reboot alert is no longer needed',
     })),
     ...nodes('kernel-trial').map((node): Step => ({ id: buildRevertStepId(node, 'keep-kernel'), kind: 'keep-kernel', node, why })),
     ...nodes('noout').map((node): Step => ({ id: buildRevertStepId(node, 'protect-off'), kind: 'protect-off', node, why })),

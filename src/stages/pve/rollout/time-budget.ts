@@ -50,7 +50,8 @@ export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext
 export function estimateNodeTurnDurations(state: RunState, node: string, earlier: readonly RunState[]): readonly TurnTimeEstimate[] {
   const usual = buildStepDurationStats([...earlier, state]);
   const steps = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.steps.map(getTimedStepKind) ?? [];
-  if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot')) return [{ what: 'a first turn', ms: defaultTurnDurationMs }];
+  if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot'))
+    return [{ what: 'default estimate', ms: defaultTurnDurationMs }];
   const bytes = getEvacuatedMemoryBytes(state, node) ?? 0;
   const sum = (kinds: readonly TimedStepKind[]) =>
     kinds.reduce((ms, kind) => ms + (usual.estimate(node, kind, bytes)?.p95 ?? (bytes / slowBytesPerS) * 1000), 0);
@@ -59,7 +60,7 @@ export function estimateNodeTurnDurations(state: RunState, node: string, earlier
     { what: 'apt', ms: sum(of('upgrade')) },
     { what: `moving ${formatBytes(bytes)} of guests`, ms: bytes === 0 ? 0 : sum(of('drain', 'return')) },
     { what: 'boot', ms: sum(of('reboot', 'soft', 'quick', 'rejoin')) },
-    { what: 'the rest', ms: sum(steps.filter((kind) => !itemisedStepKinds.includes(kind))) },
+    { what: 'other steps', ms: sum(steps.filter((kind) => !itemisedStepKinds.includes(kind))) },
   ];
   return parts.filter(({ ms }) => ms > 0);
 }

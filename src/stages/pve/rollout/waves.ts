@@ -42,7 +42,7 @@ export function planAptRefreshSteps(cluster: ClusterState, config: Config, only:
       id: buildNodeStepId(name, 'refresh'),
       kind: 'refresh',
       node: name,
-      why: 'to see what is pending',
+      why: 'to find pending updates',
     }));
 }
 
@@ -53,7 +53,7 @@ export function planPackageDownloadSteps(tracks: readonly NodePlan[]): readonly 
       id: buildNodeStepId(node, 'fetch'),
       kind: 'fetch',
       node,
-      why: `${pluralize(set.changes.length, 'package')}, before any node is touched`,
+      why: `${pluralize(set.changes.length, 'package')}, before any node is changed`,
       ...(set.chosen === undefined ? {} : { chosen: set.chosen }),
     }));
 }

@@ -16,10 +16,10 @@ export const balancerOffHandler: StepHandler<BalancerOffStep> = {
   probe: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') {
       const crs = await readCrsSetting(context);
-      return isHaRebalanceEnabled(crs) ? { yes: false, seen: `crs is still ${crs ?? ''}` } : { yes: true };
+      return isHaRebalanceEnabled(crs) ? { yes: false, seen: `the crs setting in datacenter.cfg is still ${crs ?? ''}` } : { yes: true };
     }
     return (await runQuery(getHostShell(context, node), isProxlbActiveQuery))
-      ? { yes: false, seen: `ProxLB still runs on ${node}` }
+      ? { yes: false, seen: `ProxLB is still running on ${node}` }
       : { yes: true };
   },
   onTimeout: ({ node, balancer }, seen) => ({
@@ -27,11 +27,11 @@ export const balancerOffHandler: StepHandler<BalancerOffStep> = {
     reason:
       balancer === 'ha-manager'
         ? {
-            what: 'the HA manager could not be kept from rebalancing by itself',
+            what: "could not turn off the HA manager's automatic rebalancing",
             seen,
-            next: 'see whether /etc/pve can be written (pvecm status), then: proxroll resume',
+            next: 'check that /etc/pve is writable (pvecm status), then: proxroll resume',
           }
-        : { what: `ProxLB on ${node} does not stop`, seen, next: `on ${node}: systemctl stop proxlb.service, then: proxroll resume` },
+        : { what: `could not stop ProxLB on ${node}`, seen, next: `on ${node}: systemctl stop proxlb.service, then: proxroll resume` },
   }),
 };
 
@@ -45,7 +45,8 @@ export const balancerOnHandler: StepHandler<BalancerOnStep> = {
   },
   probe: async ({ node, balancer }, _remembered, context) => {
     if (balancer === 'ha-manager') return verifyRebalancingRestored(context);
-    if (!(await runQuery(getHostShell(context, node), isProxlbActiveQuery))) return { yes: false, seen: `ProxLB does not run on ${node}` };
+    if (!(await runQuery(getHostShell(context, node), isProxlbActiveQuery)))
+      return { yes: false, seen: `ProxLB is not running on ${node}` };
     await context.record({ type: 'loan.returned', loan: { kind: 'proxlb', node } });
     return { yes: true };
   },
@@ -54,12 +55,12 @@ export const balancerOnHandler: StepHandler<BalancerOnStep> = {
     reason:
       balancer === 'ha-manager'
         ? {
-            what: 'the setting that lets the HA manager rebalance could not be put back',
+            what: "could not turn the HA manager's automatic rebalancing back on",
             seen,
-            next: 'proxroll loans names the command that puts it back; then: proxroll resume',
+            next: 'restore the setting with the command that "proxroll loans" shows; then: proxroll resume',
           }
         : {
-            what: `ProxLB on ${node} does not start again`,
+            what: `could not restart ProxLB on ${node}`,
             seen,
             next: `on ${node}: systemctl start proxlb.service, then: proxroll resume`,
           },
@@ -81,14 +82,15 @@ async function verifyRebalancingRestored(
   const change = findRebalanceChange(context);
   if (change === undefined) return { yes: true };
   const crs = await readCrsSetting(context);
-  if (crs === change.during) return { yes: false, seen: `crs is still ${crs}` };
-  const changed = crs === change.crs ? undefined : `somebody has changed crs to ${crs ?? 'nothing'} meanwhile, and it stays so`;
+  if (crs === change.during) return { yes: false, seen: `the crs setting in datacenter.cfg is still ${crs}` };
+  const changed =
+    crs === change.crs ? undefined : `someone changed the crs setting to ${crs ?? 'an empty value'} during the run, so it was not restored`;
   if (changed !== undefined)
     await context.record({
       type: 'warned',
       subject: 'cluster',
       what: changed,
-      next: `as it was before the run: ${formatRevertCommand(change)}`,
+      next: `to restore the value from before the run: ${formatRevertCommand(change)}`,
     });
   await context.record({ type: 'loan.returned', loan: change, ...(changed === undefined ? {} : { detail: changed }) });
   return { yes: true };

@@ -24,8 +24,8 @@ export const setCephNooutHandler: StepHandler<SetNooutStep, { osds: readonly str
   pollMs: 2000,
   onTimeout: pauseOnTimeout(
     'protect.failed',
-    (node) => `Ceph was not told that ${node} will be away`,
-    'look at ceph -s, then: proxroll resume',
+    (node) => `could not set Ceph's noout flag for ${node}`,
+    'check ceph -s, then: proxroll resume',
   ),
 };
 
@@ -34,7 +34,7 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
     if (isNooutSetByRun(node, context)) await setCephNoout(getLocalShell(context), node, 'unset');
   },
   probe: async ({ node }, _remembered, context) => {
-    if (!isNooutSetByRun(node, context)) return { yes: true, detail: 'noout was set before us and stays' };
+    if (!isNooutSetByRun(node, context)) return { yes: true, detail: 'noout was already set before the run, so it is kept' };
     if ((await readCephStatus(context)).nooutHosts.includes(node)) return { yes: false, seen: `noout is still set for ${node}` };
     await context.record({ type: 'loan.returned', loan: { kind: 'noout', node } });
     return { yes: true };
@@ -42,7 +42,7 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
   pollMs: 2000,
   onTimeout: pauseOnTimeout(
     'protect.failed',
-    (node) => `noout of ${node} could not be taken back`,
+    (node) => `could not remove Ceph's noout flag for ${node}`,
     (node) => `ceph osd unset-group noout ${node}, then: proxroll resume`,
   ),
 };
@@ -75,9 +75,9 @@ export async function assertOsdsSafeToStop(node: string, osds: readonly number[]
 
 function buildUnsafeOsdsPause(node: string, why: string): PauseError {
   return new PauseError('protect.failed', {
-    what: `Ceph says that the OSDs of ${node} must not stop now`,
+    what: `Ceph reports that it is not safe to stop the OSDs on ${node}`,
     seen: why,
-    next: 'ceph -s; wait until all placement groups are active+clean; if they are, a pool has no copy to spare (ceph osd pool ls detail: size must be more than min_size); then: proxroll resume',
+    next: 'wait until ceph -s shows all placement groups as active+clean; if it already does, check with "ceph osd pool ls detail" that every pool\'s size is greater than its min_size; then: proxroll resume',
   });
 }
 
@@ -94,8 +94,8 @@ async function readCephStatus(context: RunContext): Promise<Extract<CephFacts, {
   if (!ceph.known) throw new UnreadableStateError(ceph.why);
   if (ceph.value.kind === 'present') return ceph.value;
   throw new PauseError('protect.failed', {
-    what: 'Ceph does not say how it is',
-    seen: 'there is no /etc/pve/ceph.conf any more',
-    next: 'look at ceph -s, then: proxroll resume',
+    what: 'cannot read the status of Ceph',
+    seen: '/etc/pve/ceph.conf no longer exists',
+    next: 'check ceph -s, then: proxroll resume',
   });
 }

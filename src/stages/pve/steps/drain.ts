@@ -120,8 +120,8 @@ export const drainHandler: StepHandler<DrainStep> = {
     const remaining = pendingMaintenance === undefined ? await listGuestsBlockingDrain(step, observed, context) : [];
     const seen =
       pendingMaintenance ??
-      (listGuestsStoppingWithNode(node, observed, context).length > 0 ? 'a guest goes down with its node' : undefined) ??
-      ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest waits to be started elsewhere' : undefined) ??
+      (listGuestsStoppingWithNode(node, observed, context).length > 0 ? 'a guest will stop when its node reboots' : undefined) ??
+      ((await listGuestsStoppedMidMove(guests, context)).length > 0 ? 'a guest is waiting to be started on another node' : undefined) ??
       (remaining.length > 0 || getActiveMoves(context).length > 0 ? formatRemainingGuests(node, remaining) : undefined) ??
       describeActiveHaMoves(node, observed) ??
       (await detectStartingGuests(node, guests, context)) ??
@@ -131,8 +131,8 @@ export const drainHandler: StepHandler<DrainStep> = {
   pollMs: moverPollIntervalMs,
   onTimeout: pauseOnTimeout(
     'drain.deadline',
-    (node) => `${node} could not be emptied in time`,
-    (node) => `look at the guests on ${node} and move them by hand, then: proxroll resume`,
+    (node) => `timed out while moving guests off ${node}`,
+    (node) => `migrate the remaining guests off ${node} manually, then: proxroll resume`,
   ),
 };
 
@@ -215,9 +215,7 @@ async function dispatchDrainMoves(
   drain.next = limitToPrefetchBatch([...capacityMoves.map(({ guest }) => guest), ...sortGuestsByMemoryDescending(waiting)], context);
   const seen = [
     remaining.length === 0 && activeMoves.length === 0 && haMoves !== undefined ? haMoves : formatRemainingGuests(node, remaining),
-    ...remaining.flatMap((guest) =>
-      isShuttingDown(guest, drain) ? [`${formatGuestTitle(guest)} was asked to shut down and may do so yet`] : [],
-    ),
+    ...remaining.flatMap((guest) => (isShuttingDown(guest, drain) ? [`${formatGuestTitle(guest)} may still be shutting down`] : [])),
     ...[...capacityMoves.map(({ guest }) => guest), ...remaining].flatMap(({ vmid }) => records.get(vmid).blockingWork ?? []),
     ...(pendingMaintenance === undefined ? [] : [pendingMaintenance]),
   ].join('; ');
@@ -256,11 +254,11 @@ async function finishMovesAndPause(
     const down = (await listGuestsStoppedMidMove(guests, context)).filter(({ guest }) => !drain.records.get(guest.vmid).isLost);
     for (const { guest, phase } of down) await continueOfflineMove(guest, phase, cluster, drain);
     if (down.length > 0)
-      return { done: false, seen: `${why}; to run again first: ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}` };
+      return { done: false, seen: `${why}; first restarting ${down.map(({ guest }) => formatGuestTitle(guest)).join(', ')}` };
   }
   if (drain.pause !== undefined) throw drain.pause;
   const haActivity = await describeHaActivity(step.node, context);
-  throw createRequestedPause(`it stands in ${step.id}${haActivity === undefined ? ', with nobody under way' : `; ${haActivity}`}`);
+  throw createRequestedPause(`paused during ${step.id}${haActivity === undefined ? ', with no migration in progress' : `; ${haActivity}`}`);
 }
 
 /**
@@ -284,7 +282,7 @@ async function warnAboutPendingPause(waitedFor: string, drain: DrainStepState): 
   if (drain.pause === undefined || drain.hasWarnedOfPause) return;
   drain.hasWarnedOfPause = true;
   const { what, next } = drain.pause.reason;
-  const warning = `${what}; the run pauses once nobody is under way any more: ${waitedFor}`;
+  const warning = `${what}; the run pauses after it has finished with ${waitedFor}`;
   await drain.context.record({ type: 'warned', subject: drain.step.node, what: warning, next });
 }
 
@@ -317,8 +315,8 @@ async function checkForStall(
   await context.record({
     type: 'warned',
     subject: step.node,
-    what: `nothing has moved for ${stallTimeoutMs / 60_000} minutes: ${seen}`,
-    next: `${formatStallAdvice(remaining)}; the run waits until ${context.runtime.config.deadlines.drain} min have passed`,
+    what: `no guest has moved for ${stallTimeoutMs / 60_000} minutes: ${seen}`,
+    next: `${formatStallAdvice(remaining)}; the drain times out after ${context.runtime.config.deadlines.drain} min in total`,
   });
 }
 
@@ -349,17 +347,17 @@ async function describeStuckHaGuests(step: DrainStep, context: RunContext): Prom
 function formatStallAdvice(remaining: readonly GuestFacts[]): string {
   const locked = remaining.find((guest) => guest.lock !== undefined);
   if (locked !== undefined)
-    return `see which task works on ${formatGuestTitle(locked)}; when none does, on ${locked.node}: ${formatUnlockCommand(locked)}`;
+    return `check whether a task is using ${formatGuestTitle(locked)}; if not, unlock it on ${locked.node}: ${formatUnlockCommand(locked)}`;
   const haGuests = remaining.filter((guest) => guest.ha !== undefined);
-  if (remaining.length > 0 && haGuests.length === 0) return 'look at these guests on their node';
+  if (remaining.length > 0 && haGuests.length === 0) return 'check these guests on their node';
   const container = haGuests.find(({ kind }) => kind === 'lxc');
   // The HA manager shuts a container down to move it and never kills it (`migrate` in PVE::HA::Resources::PVECT). We suggest `lxc-stop`,
   // because `pct stop` would tell the manager to keep the container stopped.
   const killAdvice =
     container === undefined
       ? ''
-      : `; if ${formatGuestTitle(container)} does not shut down, on ${container.node}: lxc-stop --kill --name ${container.vmid}`;
-  return `see why with: ha-manager status, and the log of pve-ha-crm on the HA master${killAdvice}`;
+      : `; if ${formatGuestTitle(container)} does not shut down, force it off on ${container.node}: lxc-stop --kill --name ${container.vmid}`;
+  return `check ha-manager status and the pve-ha-crm log on the HA master${killAdvice}`;
 }
 
 /** @throws PauseError if the HA manager has not put the node into maintenance within `deadlines.maintenance`. */
@@ -373,9 +371,9 @@ function assertMaintenanceInTime(
   const state = ha.known && ha.value.kind === 'used' ? ha.value.nodes[step.node]?.state : undefined;
   if (state === 'unknown' || state === 'fence')
     throw new PauseError('maintenance.deadline', {
-      what: `${step.node} was lost while it was emptied`,
+      what: `${step.node} went offline while its guests were being moved`,
       seen: pendingMaintenance,
-      next: `find out why, and bring it back; HA guests of it are started elsewhere meanwhile; then: proxroll resume`,
+      next: `find the cause and bring the node back online (HA restarts its guests on other nodes); then: proxroll resume`,
     });
   throw new PauseError(
     'maintenance.deadline',

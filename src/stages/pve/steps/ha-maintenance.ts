@@ -42,13 +42,19 @@ export const haMaintenanceOnHandler: StepHandler<MaintenanceOnStep, BeforeMainte
     // A queued request is enough, because the drain step waits until the node is really in maintenance.
     const isQueued = status !== undefined && getLastMaintenanceRequests(context).get(node)?.wanted === 'enable';
     if (isQueued || status?.maintenanceRequested === true || status?.state === 'maintenance') return { yes: true };
-    return { yes: false, seen: status === undefined ? `HA does not know ${node}` : `HA says ${node} is ${status.state}, no request noted` };
+    return {
+      yes: false,
+      seen:
+        status === undefined
+          ? `the HA manager does not list ${node}`
+          : `the HA manager reports ${node} as ${status.state} and has no maintenance request for it`,
+    };
   },
   pollMs: 500,
   onTimeout: pauseOnTimeout(
     'maintenance.deadline',
     (node) => `the HA manager has not put ${node} into maintenance`,
-    'look at ha-manager status and journalctl -u pve-ha-crm on the master, then: proxroll resume',
+    'check ha-manager status, and journalctl -u pve-ha-crm on the HA master, then: proxroll resume',
   ),
 };
 
@@ -58,9 +64,9 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   probe: async ({ node }, _remembered, context) => {
     // The HA manager may not have read the enable request yet, so its state only counts after we have queued the disable request.
     if (getLastMaintenanceRequests(context).get(node)?.wanted !== 'disable')
-      return { yes: false, seen: `the HA manager has not been told to end the maintenance of ${node}`, again: true };
+      return { yes: false, seen: `the request to take ${node} out of HA maintenance has not been sent yet`, again: true };
     const status = (await readHaStatus(context)).nodes[node];
-    if (status?.maintenanceRequested === true) return { yes: false, seen: `HA still has the request for maintenance of ${node}` };
+    if (status?.maintenanceRequested === true) return { yes: false, seen: `the HA manager still has a maintenance request for ${node}` };
     if (context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node))
       await context.record({ type: 'loan.returned', loan: { kind: 'ha-maintenance', node } });
     return { yes: true } satisfies StepProbeResult;
@@ -68,8 +74,8 @@ export const haMaintenanceOffHandler: StepHandler<MaintenanceOffStep> = {
   pollMs: 500,
   onTimeout: pauseOnTimeout(
     'maintenance.deadline',
-    (node) => `HA does not end the maintenance of ${node}`,
-    'look at ha-manager status, then: proxroll resume',
+    (node) => `the HA manager has not taken ${node} out of maintenance`,
+    'check ha-manager status, then: proxroll resume',
   ),
 };
 

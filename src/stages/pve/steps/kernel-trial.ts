@@ -25,15 +25,15 @@ export const tryKernelHandler: StepHandler<TryKernelStep, { bootId: string }> = 
     const change = findKernelTrial(node, context);
     if (!isTrialEnabled(context) && change === undefined) return { yes: true, detail: 'new_kernel: boot' };
     if (isTrialEnabled(context) && (await isTrialArmed(node, trial, context)))
-      return { yes: true, detail: `${trial.kernel} once, then ${trial.before}` };
-    return { yes: false, seen: `the boot loader of ${node} does not have kernel ${trial.kernel} for one boot`, again: true };
+      return { yes: true, detail: `${trial.kernel} for one boot, with ${trial.before} as the fallback` };
+    return { yes: false, seen: `the boot loader of ${node} is not set to boot kernel ${trial.kernel} once`, again: true };
   },
   onTimeout: ({ node, trial }, seen) => ({
     code: 'trial.failed',
     reason: {
-      what: `the boot loader of ${node} cannot be told to try kernel ${trial.kernel} once`,
+      what: `could not set up a one-time boot of kernel ${trial.kernel} on ${node}`,
       seen,
-      next: 'set new_kernel: boot to boot it as usual, then: proxroll resume',
+      next: 'set "new_kernel: boot" to boot the new kernel without a trial, then: proxroll resume',
     },
   }),
 };
@@ -52,11 +52,11 @@ export const keepKernelHandler: StepHandler<KeepKernelStep> = {
   probe: ({ node }, _remembered, context) => {
     const change = findKernelTrial(node, context);
     if (change === undefined) return Promise.resolve({ yes: true });
-    return Promise.resolve({ yes: false, seen: `${change.before} is still the default of ${node}`, again: true });
+    return Promise.resolve({ yes: false, seen: `${change.before} is still the default kernel on ${node}`, again: true });
   },
   onTimeout: pauseOnTimeout(
     'trial.failed',
-    (node) => `the new kernel could not be made the default of ${node}`,
+    (node) => `could not make the new kernel the default on ${node}`,
     (node) => `on ${node}: proxmox-boot-tool kernel unpin; proxmox-boot-tool refresh; then: proxroll resume`,
   ),
 };
@@ -69,8 +69,8 @@ export async function renewKernelTrial(node: string, trial: KernelTrial, bootId:
 /** Builds the pause for a node that should have tried a new kernel but booted the old one. */
 export function buildOldKernelPause(node: string, running: string, { kernel }: KernelTrial): PauseError {
   return new PauseError('reboot.old-kernel', {
-    what: `${node} came back on the kernel before`,
-    seen: `kernel ${kernel} was set for one boot, and it runs ${running}, which stays its default: ${kernel} has not come up, or the power was cut since`,
+    what: `${node} came back on its old kernel`,
+    seen: `either kernel ${kernel} failed its trial boot or the node lost power afterwards; ${running} is running and remains the default`,
     next: formatFailedBootAdvice(node, kernel, running),
   });
 }
@@ -98,7 +98,7 @@ async function beginTrial(node: string, trial: KernelTrial, bootId: string, cont
     const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
     if (pinned !== undefined || pinnedForNextBoot !== undefined)
       throw new PauseError('trial.failed', {
-        what: `somebody has pinned a kernel on ${node} meanwhile, so ${trial.kernel} cannot be tried once`,
+        what: `someone pinned a kernel on ${node} during the run, which prevents the trial boot of ${trial.kernel}`,
         seen: `${pinnedForNextBoot ?? pinned ?? ''} is pinned`,
         next: `on ${node}: proxmox-boot-tool kernel unpin, or set new_kernel: boot; then: proxroll resume`,
       });
@@ -120,7 +120,7 @@ async function endTrial(node: string, context: RunContext): Promise<void> {
     await context.record({
       type: 'warned',
       subject: node,
-      what: `${node} does not boot its newest kernel: ${pinnedForNextBoot ?? pinned ?? ''} was pinned by somebody else meanwhile, and stays so`,
+      what: `${node} will not boot its newest kernel: someone pinned ${pinnedForNextBoot ?? pinned ?? ''} during the run, and that pin was kept`,
       next: formatRevertCommand(change),
     });
   await context.record({ type: 'loan.returned', loan: change });
@@ -134,11 +134,17 @@ function buildUnverifiedKernelPause(change: KernelTrialChange, running: string):
   const { node, kernel, before } = change;
   const [seen, next] =
     running === kernel
-      ? [`${kernel} runs, but the node has not passed its gates`, `when ${kernel} is to be the default: ${formatRevertCommand(change)}`]
-      : [`it runs ${running}: ${kernel} has not come up, or the power was cut since`, formatFailedBootAdvice(node, kernel, running)];
-  return new PauseError('reboot.old-kernel', { what: `${before} stays the default of ${node}`, seen, next });
+      ? [
+          `${kernel} is running, but the node has not passed its health checks`,
+          `to make ${kernel} the default: ${formatRevertCommand(change)}`,
+        ]
+      : [
+          `${running} is running: either ${kernel} failed to boot or the node lost power afterwards`,
+          formatFailedBootAdvice(node, kernel, running),
+        ];
+  return new PauseError('reboot.old-kernel', { what: `${before} remains the default kernel on ${node}`, seen, next });
 }
 
 function formatFailedBootAdvice(node: string, kernel: string, running: string): string {
-  return `find out why (its console; journalctl -b -1 on ${node}); proxroll cancel leaves ${running} as the default; or boot ${kernel} from its menu, then: proxroll resume`;
+  return `check the console and journalctl -b -1 on ${node}; either keep ${running} as the default with proxroll cancel, or select ${kernel} in the boot menu, then: proxroll resume`;
 }

@@ -44,8 +44,8 @@ export async function loadKexecKernel(
     await context.record({
       type: 'warned',
       subject: node,
-      what: `${node} boots normally, because kernel ${next} could not be loaded for a quick boot: ${error.message}`,
-      next: `reboot_by_node: { ${node}: normal } if it stays so`,
+      what: `${node} will reboot normally because kernel ${next} could not be loaded for a quick boot: ${error.message}`,
+      next: `if this keeps happening, set reboot_by_node: { ${node}: normal }`,
     });
     return false;
   }
@@ -83,13 +83,13 @@ export async function updateQuickBootEligibility(node: string, context: RunConte
   if (before === 'not yet') await allowQuickBoots(store, node);
   if (before !== 'lost' || reboot.step.by !== 'quick') return;
   if (await runQuery(shell, wasBootedByKexecQuery)) return allowQuickBoots(store, node);
-  const what = `${node} was not healthy after its quick boot, and boots normally from now on`;
+  const what = `${node} was not healthy after its quick boot, so it will reboot normally from now on`;
   if (context.state().warnings.some((warning) => warning.what === what)) return;
   await context.record({
     type: 'warned',
     subject: node,
     what,
-    next: `to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(node)}`,
+    next: `to allow quick boots again: rm /var/lib/proxroll/${getQuickBootHistoryPath(node)}`,
   });
 }
 
@@ -97,5 +97,5 @@ export async function updateQuickBootEligibility(node: string, context: RunConte
 export function findQuickBootRecoveryAdvice(node: string, { state }: RunContext): string | undefined {
   const reboot = state().steps.get(buildNodeStepId(node, 'reboot'));
   if (reboot?.step.kind !== 'reboot' || reboot.step.by !== 'quick') return undefined;
-  return `a quick boot resets no hardware: if some of ${node} is missing, switch it off and on; else fix what was seen; then: proxroll resume`;
+  return `a quick boot does not reset hardware, so power-cycle ${node} if a device is missing; otherwise fix the problem above; then: proxroll resume`;
 }

@@ -42,13 +42,13 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
     for (const peer of peers) if (!(await hasGuardTimer(peer, context))) missing.push(peer);
     return missing.length === 0
       ? { yes: true, detail: peers.join(', ') }
-      : { yes: false, seen: `no timer on ${missing.join(', ')}`, again: true };
+      : { yes: false, seen: `the alert timer is missing on ${missing.join(', ')}`, again: true };
   },
   pollMs: 2000,
   onTimeout: pauseOnTimeout(
     'guard.failed',
-    (node) => `no peer could be set to wait for ${node}`,
-    'look at that peer, then: proxroll resume',
+    (node) => `could not set up the alert that other nodes send if ${node} does not come back from its reboot`,
+    'check the nodes listed above, then: proxroll resume',
   ),
 };
 
@@ -70,14 +70,14 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
     return Promise.resolve(
       left.length === 0
         ? { yes: true }
-        : { yes: false, seen: `still waiting: ${left.map((change) => change.node).join(', ')}`, again: true },
+        : { yes: false, seen: `the alert timer is still set on ${left.map((change) => change.node).join(', ')}`, again: true },
     );
   },
   pollMs: 2000,
   onTimeout: pauseOnTimeout(
     'guard.failed',
-    (node) => `peers still wait for ${node} although it is back`,
-    "on them: systemctl stop 'proxroll-guard-*.timer', then: proxroll resume",
+    (node) => `${node} is back, but its reboot alert could not be removed from the other nodes`,
+    "on those nodes: systemctl stop 'proxroll-guard-*.timer', then: proxroll resume",
   ),
 };
 
@@ -98,8 +98,8 @@ async function storeAlertMessages(peer: string, messages: string, context: RunCo
     await context.record({
       type: 'warned',
       subject: peer,
-      what: `${peer} could not be given the message for the case that ${context.hosts.own} does not come back`,
-      next: `look at /run on ${peer}; its journal and its root's mail will say so all the same`,
+      what: `could not store on ${peer} the notification that it sends if ${context.hosts.own} does not come back`,
+      next: `check that /run is writable on ${peer}; the alert still goes to its systemd journal and to root's mail`,
     });
   }
 }

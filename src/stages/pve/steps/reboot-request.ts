@@ -88,8 +88,8 @@ export async function assertNodeIsShuttingDown(node: string, by: RebootStep['by'
   // The timeout starts again after a resume.
   nodes.delete(node);
   throw new PauseError('reboot.refused', {
-    what: `${node} was asked to reboot and does not shut down`,
-    seen: `it runs on as before; ${log === '' ? 'the order said nothing' : `the order said: ${log}`}`,
-    next: `on ${node}: systemd-inhibit --list shows what keeps it up; when that has ended: proxroll resume`,
+    what: `${node} did not shut down after the reboot request`,
+    seen: `it is still running; ${log === '' ? 'the reboot command logged nothing' : `the reboot command logged: ${log}`}`,
+    next: `run systemd-inhibit --list on ${node} to see what blocks the reboot, and wait for it to finish; then: proxroll resume`,
   });
 }

@@ -93,7 +93,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const now = by === 'soft' && isSameKernelBoot(boot, bootId) ? await runQuery(shell, bootIdQuery) : boot;
     if (!hasRestarted(by, bootId, now)) {
       await assertNodeIsShuttingDown(node, by, context);
-      return { yes: false, seen: `${node} still answers from the boot before` };
+      return { yes: false, seen: `${node} has not rebooted yet` };
     }
     const { upFor, kernel } = await runQueries(shell, { upFor: nodeUptimeQuery, kernel: runningKernelQuery });
     if (!upFor.known || !kernel.known) throw new UnreadableStateError(getFirstFailureReason([upFor, kernel]));
@@ -101,11 +101,11 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     if (wasUpBeforeRebootRequest(node, upFor.value.programsS, context))
       return {
         yes: false,
-        seen: `${node} shows another boot id, but by its own uptime it has been up since before it was asked to reboot`,
+        seen: `${node} has a new boot ID, but its uptime shows that it has not rebooted since the request`,
       };
     if (by === 'soft' && isSameKernelBoot(now, bootId)) {
       await warnAboutSurvivingProcesses(node, upFor.value.programsS, context);
-      return { yes: true, kernel: running, detail: `soft reboot, kernel ${running} goes on` };
+      return { yes: true, kernel: running, detail: `soft reboot, still on kernel ${running}` };
     }
     const trial = findKernelTrial(node, context);
     if (trial !== undefined && running === trial.before) throw buildOldKernelPause(node, running, trial);
@@ -116,12 +116,12 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
         return {
           yes: true,
           kernel: running,
-          detail: `kernel ${running}, which somebody has pinned since; ${expectedKernel} is not in use`,
+          detail: `kernel ${running}, which someone pinned during the run; ${expectedKernel} is not in use`,
         };
       throw new PauseError('reboot.old-kernel', {
-        what: `${node} came back on another kernel than expected`,
-        seen: `it runs ${running}, expected was ${expectedKernel}`,
-        next: `find out why (proxmox-boot-tool kernel list and proxmox-boot-tool status on ${node}), reboot it by hand into ${expectedKernel}, then: proxroll resume`,
+        what: `${node} booted an unexpected kernel`,
+        seen: `it is running ${running} instead of ${expectedKernel}`,
+        next: `check "proxmox-boot-tool kernel list" and "proxmox-boot-tool status" on ${node}, reboot it manually into ${expectedKernel}, then: proxroll resume`,
       });
     }
     if (by === 'quick' && (await runQuery(shell, wasBootedByKexecQuery)))
@@ -136,8 +136,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
       seen,
       next:
         trial === undefined
-          ? `look at the console of ${node}${by === 'quick' ? '; switched off and on it boots normally;' : ','} then: proxroll resume`
-          : `look at the console of ${node}; switched off and on it boots kernel ${trial.before}; then: proxroll resume`,
+          ? `check the console of ${node}${by === 'quick' ? '; after a power cycle it boots normally;' : ','} then: proxroll resume`
+          : `check the console of ${node}; after a power cycle it boots kernel ${trial.before}; then: proxroll resume`,
     },
   }),
 };
@@ -178,7 +178,7 @@ async function warnAboutSurvivingProcesses(node: string, userspaceUptimeS: numbe
   await context.record({
     type: 'warned',
     subject: node,
-    what: `${formatList(names)} ran on through its soft reboot, and may still use replaced libraries`,
+    what: `${formatList(names)} kept running during the soft reboot and may still use replaced libraries`,
     next: `restart ${names.length === 1 ? 'it' : 'them'} on ${node}`,
   });
 }
@@ -262,7 +262,7 @@ async function assertNodeEmpty(
   processes: PreRebootState['processes'],
   context: RunContext,
 ): Promise<void> {
-  if (!cluster.guests.known) throw new UnreadableStateError(`nobody can say where the guests are: ${cluster.guests.why}`);
+  if (!cluster.guests.known) throw new UnreadableStateError(`cannot read the list of guests: ${cluster.guests.why}`);
   const { guests, strangers: unknownVms } = await readGuestsOnNode(node, cluster.guests.value, processes, context);
   const here = await filterRunningGuests(
     guests.filter((guest) => mustLeaveBeforeReboot(guest, cluster, context.runtime.config) || !needsEvacuation(guest)),
@@ -270,7 +270,7 @@ async function assertNodeEmpty(
   );
   if (here.length + unknownVms.length > 0)
     throw new PauseError('reboot.unsafe', {
-      what: `${node} must not reboot now: guests run on it`,
+      what: `cannot reboot ${node}: guests are running on it`,
       seen: [...here.map(formatGuestTitle), ...unknownVms].join(', '),
       next: `find out who started them on ${node}, then: proxroll resume`,
     });
@@ -292,9 +292,9 @@ async function assertQuorum(node: string, cluster: ClusterState, context: RunCon
     if (membership.quorum.known && now.quorate && now.totalVotes >= membership.quorum.value.totalVotes) return;
     if (clock.elapsed() >= deadlineMs || context.stop.aborted)
       throw new PauseError('reboot.unsafe', {
-        what: `${node} must not reboot now: ${now.quorate ? 'votes are missing that were there a moment ago' : 'the cluster has no quorum'}`,
+        what: `cannot reboot ${node}: ${now.quorate ? 'the cluster has just lost a quorum vote' : 'the cluster has no quorum'}`,
         seen: `${now.totalVotes} of ${now.expectedVotes} votes are present, ${now.threshold} are needed`,
-        next: 'pvecm status; bring back who is missing there, then: proxroll resume',
+        next: 'check pvecm status and bring the missing node or QDevice back online, then: proxroll resume',
       });
     await clock.sleep(2000, context.stop);
   }

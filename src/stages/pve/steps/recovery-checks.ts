@@ -43,17 +43,17 @@ export function listNodeRecoveryProblems(
     ...checkReading(now.services, (services) =>
       before.activeServices
         .filter((unit) => services[unit] !== 'active')
-        .map((unit) => formatServiceState(unit, node, services[unit] ?? 'not there')),
+        .map((unit) => formatServiceState(unit, node, services[unit] ?? 'missing')),
     ),
     ...checkReading(now.failed, (failed) =>
-      failed.filter((unit) => !before.failedUnits.includes(unit)).map((unit) => `${unit} on ${node} has failed and had not before`),
+      failed.filter((unit) => !before.failedUnits.includes(unit)).map((unit) => `${unit} on ${node} has failed since patching began`),
     ),
-    ...checkReading(now.audit, (audit) => (audit === '' ? [] : [`dpkg on ${node} is not whole: ${audit}`])),
+    ...checkReading(now.audit, (audit) => (audit === '' ? [] : [`dpkg on ${node} has unfinished packages: ${audit}`])),
     ...checkReading(now.zfs, (zfs) => listPoolProblems(node, zfs)),
     ...listMissingNames(
       before.links && listPermanentLinks(before.links),
       now.links,
-      (link) => `${link} on ${node} is not up and was before`,
+      (link) => `network interface ${link} on ${node} is no longer up`,
     ),
     ...(before.clockSynchronised === true && !hasStoppedGuests
       ? checkReading(now.clockSynchronised, (yes) => (yes ? [] : [`the clock of ${node} is not synchronised yet`]))
@@ -61,7 +61,7 @@ export function listNodeRecoveryProblems(
     ...checkReading(now.pmxcfs, (state) =>
       state === 'writable' ? [] : [`/etc/pve on ${node} is ${state === 'read-only' ? 'read-only' : 'not mounted'}`],
     ),
-    ...(isStandalone ? [] : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [`${node} itself has no quorum`]))),
+    ...(isStandalone ? [] : checkReading(now.quorum, (quorum) => (quorum.quorate ? [] : [`${node} reports that it has no quorum`]))),
     ...(isStandalone
       ? []
       : listMissingNames(before.corosyncLinks, now.corosyncLinks, (link) => `corosync on ${node}: ${link} is not connected`)),
@@ -151,7 +151,7 @@ export function listClusterRecoveryProblems(
       members.kind === 'lone'
         ? isStandalone
           ? []
-          : [`${members.ownNode} has not heard of its cluster since its pve-cluster started`]
+          : [`${members.ownNode} has had no contact with the cluster since its pve-cluster service started`]
         : [
             ...members.nodes.filter((member) => !member.online).map((member) => `${member.name} is not a member of the cluster`),
             ...(members.quorate ? [] : ['the cluster has no quorum']),
@@ -171,11 +171,15 @@ function listResourceProblems(
   const available = resources.storages.filter((storage) => storage.node === node && storage.available).map((storage) => storage.storage);
   return [
     // For a few seconds after a boot the node reports no memory (measured), and later decisions need that value.
-    ...(row === undefined || row.status !== 'online' || row.memoryBytes === undefined ? [`${node} does not broadcast its state yet`] : []),
+    ...(row === undefined || row.status !== 'online' || row.memoryBytes === undefined
+      ? [`${node} is not reporting its status to the cluster yet`]
+      : []),
     ...before.storages
       .filter((storage) => !available.includes(storage) && !mayBeServedByStoppedGuest(storage, resources.storages, pendingVmids))
       .map((storage) => `storage ${storage} is not available on ${node}`),
-    ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(({ title }) => `${title} starts with ${node} and does not run`),
+    ...listStoppedOnbootGuests(node, before, resources, pendingVmids).map(
+      ({ title }) => `${title} is set to start at boot on ${node} but is not running`,
+    ),
   ];
 }
 
@@ -203,10 +207,10 @@ const lrmTimeoutS = 30;
 export function listHaRecoveryProblems(node: string, ha: HaFacts): readonly string[] {
   if (ha.kind === 'unused') return [];
   const status = ha.nodes[node];
-  if (status === undefined) return [`HA does not know ${node}`];
+  if (status === undefined) return [`the HA manager does not list ${node}`];
   return [
-    ...(status.state === 'online' || status.state === 'maintenance' ? [] : [`HA says ${node} is ${status.state}`]),
-    ...(status.lrmAgeS > lrmTimeoutS ? [`the LRM of ${node} has been silent for ${Math.round(status.lrmAgeS)} s`] : []),
+    ...(status.state === 'online' || status.state === 'maintenance' ? [] : [`the HA manager reports ${node} as ${status.state}`]),
+    ...(status.lrmAgeS > lrmTimeoutS ? [`pve-ha-lrm on ${node} has not reported for ${Math.round(status.lrmAgeS)} s`] : []),
     ...ha.services
       .filter((service) => service.node === node && /^(error|fence|recovery)$/.test(service.state))
       .map((service) => `HA service ${service.sid} is in state ${service.state}`),
@@ -217,11 +221,13 @@ export function listHaRecoveryProblems(node: string, ha: HaFacts): readonly stri
 export function findHaRecoveryAdvice(node: string, ha: HaFacts): string | undefined {
   const services = ha.kind === 'unused' ? [] : ha.services;
   const lost = services.find((service) => service.node === node && service.state === 'error');
-  return lost === undefined ? undefined : `see why in the task list, then: ${formatClearHaErrorHint(lost.sid)}; then: proxroll resume`;
+  return lost === undefined
+    ? undefined
+    : `find the cause in the task log and clear the error: ${formatClearHaErrorHint(lost.sid)}; then: proxroll resume`;
 }
 
 export function listCephRecoveryProblems(ceph: CephFacts): readonly string[] {
-  if (ceph.kind === 'absent') return ['Ceph is not there any more'];
+  if (ceph.kind === 'absent') return ['Ceph is no longer configured'];
   return [
     ...listCephMonitorProblems(ceph),
     ...(ceph.osdsUp < ceph.osds ? [`${ceph.osdsUp} of ${ceph.osds} OSDs are up`] : []),
@@ -233,7 +239,7 @@ export function listCephRecoveryProblems(ceph: CephFacts): readonly string[] {
 export function listCephMonitorProblems(ceph: CephFacts): readonly string[] {
   if (ceph.kind === 'absent' || ceph.monitors === undefined) return [];
   const { inQuorum, configured } = ceph.monitors;
-  return inQuorum.length < configured ? [`${inQuorum.length} of ${configured} monitors of Ceph are in quorum`] : [];
+  return inQuorum.length < configured ? [`${inQuorum.length} of ${configured} Ceph monitors are in quorum`] : [];
 }
 
 function checkReading<T>(reading: QueryResult<T>, listProblems: (value: T) => readonly string[]): readonly string[] {

@@ -52,10 +52,10 @@ export const rejoinHandler: StepHandler<RejoinStep> = {
     if (answer.yes) await updateQuickBootEligibility(step.node, context);
     return answer;
   },
-  onTimeout: ({ node }, seen, next = 'fix what was seen, on the machine it names, then: proxroll resume') => ({
+  onTimeout: ({ node }, seen, next = 'fix the problems listed above, then: proxroll resume') => ({
     code: 'rejoin.deadline',
     reason: {
-      what: `the cluster is not healthy again after ${node} was patched`,
+      what: `the cluster has not recovered after patching ${node}`,
       seen,
       next,
     },
@@ -93,25 +93,25 @@ async function checkNodeRecovered(step: RejoinStep, context: RunContext): Promis
     return answer;
   }
   for (const storage of clusterView.unreachableStorages) {
-    const next = `if its server should be on: pvesm status --storage ${storage}`;
+    const next = `if its server should be online, check: pvesm status --storage ${storage}`;
     await context.record({
       type: 'warned',
       subject: step.node,
-      what: `no node reaches storage ${storage} any more; it holds no guest disks`,
+      what: `storage ${storage} is now unreachable from all nodes; it holds no guest disks`,
       next,
     });
   }
   if (nodeView.errors.length === 0) return { yes: true };
   const kernelErrors = nodeView.errors.filter((line) => !context.state().acceptedKernelErrors.includes(line));
   if (kernelErrors.length === 0)
-    return { yes: true, detail: `its kernel complains as was accepted: ${formatFirstErrors(nodeView.errors)}` };
+    return { yes: true, detail: `kernel errors that you already accepted: ${formatFirstErrors(nodeView.errors)}` };
   const evidence = formatNewKernelErrors(step.node, kernelErrors);
   if (context.runtime.config.kernel_errors === 'warn') return { yes: true, detail: evidence };
   // The run pauses at once, because waiting does not make kernel errors go away.
   throw new PauseError('rejoin.kernel-error', {
-    what: `${step.node} is back, but its kernel logs new errors`,
+    what: `${step.node} is back, but its kernel has logged new errors`,
     seen: evidence,
-    next: `look at it on ${step.node}: journalctl -k -p err; if it is harmless, proxroll resume accepts it for all nodes of this run`,
+    next: `review them with journalctl -k -p err on ${step.node}; if they are harmless, proxroll resume accepts them for all nodes in this run`,
     kernelErrors,
   });
 }
@@ -179,7 +179,7 @@ async function checkNode({ node, before }: RejoinStep, context: RunContext): Pro
 }
 
 function formatNewKernelErrors(node: string, errors: readonly string[]): string {
-  return `the kernel of ${node} says what it did not say before: ${formatFirstErrors(errors)}`;
+  return `new kernel errors on ${node}: ${formatFirstErrors(errors)}`;
 }
 
 function formatFirstErrors(errors: readonly string[]): string {
@@ -223,11 +223,11 @@ const manualRestartGraceMs = 2 * 60_000;
 function assertOnbootGuestsRunning({ id, node }: RejoinStep, down: ClusterCheckResult['down'], context: RunContext): void {
   if (getStepElapsedMs({ id }, context) < manualRestartGraceMs) return;
   const titles = down.map(({ title }) => title).join(', ');
-  const [does, it] = down.length === 1 ? ['does', 'it'] : ['do', 'them'];
+  const [does, it] = down.length === 1 ? ['is', 'it'] : ['are', 'them'];
   throw new PauseError('guest.lost', {
-    what: `${node} is back, but ${titles} ${does} not run`,
-    seen: `${node} starts ${it} as it boots, and is through with that`,
-    next: `see why in the task list of ${node} and start ${it}; proxroll resume goes on, also without ${it}`,
+    what: `${node} is back, but ${titles} ${does} not running`,
+    seen: `${node} should have started ${it} at boot, and has finished starting its guests`,
+    next: `check the task log of ${node} and start ${it}; proxroll resume also continues without ${it}`,
     guestsDown: down.map(({ vmid }) => vmid),
   });
 }
@@ -269,15 +269,16 @@ async function warnAboutSlowHealing(
   const { steps, warnings } = context.state();
   const state = steps.get(id);
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
-  const what = `the run waits up to ${formatDuration(healingTimeoutMs)} for ${system} to heal`;
+  const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${system} to recover`;
   if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
-  const hasWarned = warnings.some((warning) => warning.atMs >= sinceMs && warning.subject === node && warning.what.startsWith(what));
+  // This is the only lasting warning about the node that the step logs while it waits.
+  const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
   if (!hasWarned)
     await context.record({
       type: 'warned',
       subject: node,
       what: `${what}: ${problems.join('; ')}`,
-      next: `nothing; ${system === 'Ceph' ? 'ceph -s' : `on ${node}: zpool status`} shows how far it is`,
+      next: `no action needed; to follow the progress, run ${system === 'Ceph' ? 'ceph -s' : `zpool status on ${node}`}`,
     });
   return true;
 }

@@ -104,7 +104,7 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
     // A requested pause is deferred until the guests are back.
     const result = await moveGuests(mover, strategy, deadlineMs);
     for (const change of listGuestChangesToRevert(step, context)) {
-      const why = mover.records.get(change.vmid).strandedReason ?? (result.done ? 'it did not come home' : result.seen);
+      const why = mover.records.get(change.vmid).strandedReason ?? (result.done ? 'it did not return to its home node' : result.seen);
       await warnAboutStrandedGuest(change, why, mover.away.find(({ guest }) => guest.vmid === change.vmid)?.guest.lock, context);
     }
     await assertGuestsStartOnPatchedNode(step, findNextNode(step, context), mover.records.list(), context);
@@ -122,7 +122,7 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
 async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): Promise<StepProbeResult> {
   const away = listGuestChangesToRevert(step, context).filter((change) => !wasStrandedGuestReported(change, step, context));
   const titles = [...getActiveMoves(context), ...away].map(({ title }) => title);
-  if (titles.length > 0) return { yes: false, seen: `not home yet: ${titles.join(', ')}`, again: true };
+  if (titles.length > 0) return { yes: false, seen: `not back yet: ${titles.join(', ')}`, again: true };
   const settled = getFinalMoverResults(context).get(step.id);
   if (settled !== undefined) return settled;
   const { snapshot: cluster, guests } = await refreshClusterState(context);
@@ -133,7 +133,11 @@ async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): 
 }
 
 function buildTimeoutReason({ node }: ReturnGuestsStep, seen: string): PauseReason {
-  return { what: `the guests of ${node} are not home yet`, seen, next: 'proxroll resume goes on; proxroll status lists who is away' };
+  return {
+    what: `timed out while returning guests to ${node}`,
+    seen,
+    next: 'proxroll status lists the guests that are still away; to try again: proxroll resume',
+  };
 }
 
 function finishIfNothingToReturn(activeMoves: readonly GuestMove[], { step, pause, context }: ReturnState): MoverRoundResult | undefined {
@@ -200,7 +204,7 @@ async function dispatchReturnMoves(
   mover.away = away;
   const titles = new Set([...waiting.map(formatGuestTitle), ...getActiveMoves(context).map(({ title }) => title)]);
   const seen = [
-    ...(titles.size === 0 ? [] : [`not home yet: ${[...titles].join(', ')}`]),
+    ...(titles.size === 0 ? [] : [`not back yet: ${[...titles].join(', ')}`]),
     ...(unsettled === undefined ? [] : [unsettled.seen]),
   ];
   return {
@@ -230,7 +234,7 @@ async function listGuestsStillAway(
     if (record.strandedReason !== undefined || activeMoves.some((move) => move.vmid === vmid)) continue;
     const guest = guests.find((candidate) => candidate.vmid === vmid);
     if (guest === undefined) {
-      await context.record({ type: 'loan.returned', loan: change, detail: 'the guest is gone', gone: true });
+      await context.record({ type: 'loan.returned', loan: change, detail: 'the guest no longer exists', gone: true });
       continue;
     }
     const shutdownStartMs = await findPendingShutdownStartMs(change, guest, context);
@@ -252,7 +256,7 @@ async function listGuestsStillAway(
       !hasFailedBefore || !(await isGuestUp(guest, context)) || (await checkGuestRestartedSinceShutdown(change, guest, askedAtMs, context));
     if (needsOperation) away.push({ guest, loan: findGuestTemporaryChange(vmid, context) ?? change });
     else if (askedAtMs !== undefined) await giveUpOnShutdown(change, guest, askedAtMs, mover);
-    else record.strandedReason = 'it was shut down to go home, in vain, and is not interrupted once more for that';
+    else record.strandedReason = 'it was already shut down once for a failed move back; not retrying, to avoid more downtime';
   }
   return away;
 }
@@ -267,7 +271,7 @@ async function giveUpOnShutdown(
   const moved = change.kind === 'guest-stopped' && node !== change.home ? { on: node } : {};
   if (mayHaveRequestedShutdown(change) && change.askedAtMs === undefined)
     await context.record({ type: 'loan.taken', loan: { ...change, ...moved, askedAtMs } });
-  records.get(change.vmid).strandedReason = 'it was asked to shut down and still runs';
+  records.get(change.vmid).strandedReason = 'it is still running after a shutdown request';
 }
 
 /**
@@ -283,7 +287,7 @@ function checkHaSettleTimeout(unsettled: UnsettledHaState | undefined, mover: Re
   mover.haProgress = updateHaSettleProgress(unsettled, mover.haProgress, now);
   if (!unsettled.isPermanent && now - mover.haProgress.sinceMs < minutesToMs(maintenance + guest)) return undefined;
   return new PauseError('maintenance.deadline', {
-    what: `HA has not settled after the maintenance of ${mover.step.node}`,
+    what: `HA services have not settled since ${mover.step.node} left maintenance`,
     seen: unsettled.seen,
     next: unsettled.next,
   });
@@ -313,7 +317,7 @@ async function handleReturnSuccess({ vmid, how }: GuestMove, node: string, { rec
     record.strandedReason = record.offlineMoveFailure;
   // A shutdown for an abandoned node may finish during this step. That guest is not back yet, because it still has to be started.
   if (change !== undefined && node === change.home && how !== 'halt' && how !== 'offline-migration' && how !== 'shutdown')
-    await context.record({ type: 'loan.returned', loan: change, detail: how === 'start' ? 'it runs' : 'it is back' });
+    await context.record({ type: 'loan.returned', loan: change, detail: how === 'start' ? 'it is running' : 'it is back' });
 }
 
 async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: FailedGuestOperation, mover: ReturnState): Promise<void> {
@@ -331,11 +335,11 @@ async function handleReturnFailure(move: GuestMove, { why, begun, stoppedOn }: F
   if (next !== 'lost') return;
   if (findOnlineFallbackNode(vmid, from, context.getClusterState(), context) === undefined)
     throw new PauseError('guest.lost', {
-      what: `${title} went down on its way home, and does not start`,
+      what: `${title} was stopped while moving back to its home node and now fails to start`,
       seen: `${from}: ${why}`,
-      next: `start it by hand on ${from}, then: proxroll resume`,
+      next: `start it manually on ${from}, then: proxroll resume`,
     });
-  record.homeStartFailure = `it does not start there: ${why}`;
+  record.homeStartFailure = `it failed to start there: ${why}`;
 }
 
 function findNextNode(step: ReturnGuestsStep, context: RunContext): string | undefined {
@@ -365,7 +369,7 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   const options = getMigrationOptions(guest, cluster, config, { olderTargets: 'allow', haMaintenance: 'allow', nearlyFull: 'allow' });
   const verdict = phase === undefined ? await assessGuestRestart(guest, cluster, context) : undefined;
   const obstacles = [
-    ...(options.way === undefined || needsTargetNode(options.way) ? [] : ['its policy does not let it move']),
+    ...(options.way === undefined || needsTargetNode(options.way) ? [] : ['its guest policy does not allow migration']),
     ...findMigrationObstacles(guest, home, cluster, options),
     ...listHomeCapacityObstacles(guest, home, cluster, context),
     ...(verdict === undefined || verdict.kind === 'proceed' ? [] : [verdict.why]),

@@ -75,7 +75,7 @@ export async function waitForChecksToPass(
     if (context.stop.aborted && cluster !== undefined) throw buildStoppedPause(waitedFor);
     if (!warnedTimeouts.has(timeoutMs) && cluster !== undefined && clock.elapsed() - sinceMs >= waitWarningDelayMs) {
       warnedTimeouts.add(timeoutMs);
-      const what = `the run waits up to ${formatDuration(timeoutMs)} for this to pass: ${waitedFor}`;
+      const what = `waiting up to ${formatDuration(timeoutMs)} for this to clear: ${waitedFor}`;
       await context.record({ type: 'warned', subject, what, next });
     }
     const nextMs = clock.elapsed() + getPollIntervalMs(clock.elapsed() - sinceMs, minPollIntervalMs, maxPollIntervalMs);
@@ -104,16 +104,16 @@ function getSelfClearingTimeoutMs(blocking: readonly Finding[]): number {
 /** Throws if the administrator has asked the run to pause or stop. */
 async function honourControlRequest(waitedFor: string, context: RunContext): Promise<void> {
   const request = await context.readControlRequest();
-  if (request === 'stop') throw new CancelRequestedError(`asked to stop while it waited for this to pass: ${waitedFor}`);
-  if (request === 'pause') throw createRequestedPause(`it waited for this to pass: ${waitedFor}`);
+  if (request === 'stop') throw new CancelRequestedError(`asked to stop while waiting for this to clear: ${waitedFor}`);
+  if (request === 'pause') throw createRequestedPause(`the run was waiting for this to clear: ${waitedFor}`);
 }
 
 /** Builds the pause for a process that was stopped while it was waiting. */
 function buildStoppedPause(waitedFor: string): PauseError {
   return new PauseError('asked', {
     what: 'the run was asked to stop',
-    seen: `it waited for this to pass: ${waitedFor}`,
-    next: 'go on with: proxroll resume',
+    seen: `the run was waiting for this to clear: ${waitedFor}`,
+    next: 'continue with: proxroll resume',
   });
 }
 
@@ -190,9 +190,11 @@ export async function waitForNodeFacts(node: string, context: RunContext, maxSta
     if (isLastAttempt && cluster !== undefined && clock.elapsed() < deadlineMs) throw buildStoppedPause(unread ?? '');
     if (isLastAttempt && cluster !== undefined)
       throw new PauseError('host.silent', {
-        what: getNodeOrThrow(cluster, node).host.answered ? `how ${node} goes on cannot be decided` : `${node} does not answer`,
+        what: getNodeOrThrow(cluster, node).host.answered
+          ? `cannot decide how to continue with ${node}, because some of its state is unreadable`
+          : `${node} is not responding`,
         seen: unread ?? '',
-        next: `look at ${node}, then: proxroll resume`,
+        next: `check ${node}, then: proxroll resume`,
       });
     await clock.sleep(getPollIntervalMs(clock.elapsed() - beganMs, 5000, 30_000), context.stop);
   }
@@ -244,8 +246,8 @@ async function waitForHaToSettle(nodes: readonly string[], context: RunContext):
     if (context.stop.aborted) throw buildStoppedPause(seen);
     last = updateHaSettleProgress(unsettled, last, clock.elapsed());
     if (unsettled.isPermanent || clock.elapsed() - last.sinceMs >= timeoutMs)
-      throw new PauseError('maintenance.deadline', { what: 'HA has not settled after a node was gone', seen, next });
-    const what = `a node was gone, and the run waits up to ${formatDuration(timeoutMs)} for HA to settle: ${seen}`;
+      throw new PauseError('maintenance.deadline', { what: 'HA services have not settled since a node went offline', seen, next });
+    const what = `a node was offline; waiting up to ${formatDuration(timeoutMs)} for HA services to settle: ${seen}`;
     if (!hasWarned) await context.record({ type: 'warned', subject: 'cluster', what, next });
     await waitForPmxcfsChange(files, haRoundMs, context);
   }
@@ -257,7 +259,7 @@ async function readUnsettledHaState(nodes: readonly string[], context: RunContex
     return nodes.map((node) => findUnsettledHaState(node, cluster)).find((one) => one !== undefined);
   } catch (error) {
     if (!isTransientError(error)) throw error;
-    const next = 'look at ha-manager status, then: proxroll resume';
+    const next = 'check ha-manager status, then: proxroll resume';
     return { seen: error.message, next, isPermanent: false, services: Number.POSITIVE_INFINITY };
   }
 }

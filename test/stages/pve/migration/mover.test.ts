@@ -19,9 +19,9 @@ expect: { run: paused }`,
     ),
     runProxrollAgent,
   );
-  const said = log.filter((line) => /nothing could be done/.test(line));
-  assert.match(said[0] ?? '', /pve1 has no quorum; next: see why; the run waits up to 9 min \d+ s more, then it pauses$/);
-  assert.match(said[1] ?? '', /pve1 has no quorum; next: see why; the run waits until that has passed$/);
+  const said = log.filter((line) => /no progress for/.test(line));
+  assert.match(said[0] ?? '', /pve1 has no quorum; next: check the cause; the run pauses if this lasts another 9 min \d+ s$/);
+  assert.match(said[1] ?? '', /pve1 has no quorum; next: check the cause; the run waits until this clears$/);
   assert.match(log.at(-1) ?? '', /run paused at pve\/pve1\/drain/);
   assert.ok(log.some((line) => /vm 101 \(web\): runs on pve1/.test(line)));
 });
@@ -46,7 +46,7 @@ expect: { run: paused, pause: guest.lost }`,
     ),
     runProxrollAgent,
   );
-  const said = log.find((line) => /paused/.test(line) && /does not run as it did/.test(line)) ?? log.join('\n');
+  const said = log.find((line) => /paused/.test(line) && /is no longer running after/.test(line)) ?? log.join('\n');
   const named = said.split('; seen: ')[0]?.match(/vm 10\d/g);
   assert.deepEqual(named, ['vm 105', 'vm 106'], said);
 });

@@ -34,7 +34,7 @@ const minutes = (what: RegExp, earlier: readonly RunState[]) => {
 
 test('assumes half an hour for a node that was never patched', () => {
   assert.ok(begun !== undefined);
-  assert.deepEqual(estimateNodeTurnDurations(begun, 'pve2', []), [{ what: 'a first turn', ms: 30 * 60_000 }]);
+  assert.deepEqual(estimateNodeTurnDurations(begun, 'pve2', []), [{ what: 'default estimate', ms: 30 * 60_000 }]);
 });
 
 test('uses the 95th percentile of the boot times of the node itself', () => {

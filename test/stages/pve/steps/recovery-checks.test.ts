@@ -57,15 +57,15 @@ const wrongInside: readonly (readonly [description: string, differs: Partial<Nod
   [
     'a service that is not there any more',
     { services: knownValue({ ...services, pvedaemon: undefined as never }) },
-    'pvedaemon on pve3 is not there',
+    'pvedaemon on pve3 is missing',
   ],
-  ['a newly failed unit', { failed: knownValue(['new.service', 'old.service']) }, 'new.service on pve3 has failed and had not before'],
-  ['unfinished packages', { audit: knownValue('half configured: bash') }, 'dpkg on pve3 is not whole: half configured: bash'],
+  ['a newly failed unit', { failed: knownValue(['new.service', 'old.service']) }, 'new.service on pve3 has failed since patching began'],
+  ['unfinished packages', { audit: knownValue('half configured: bash') }, 'dpkg on pve3 has unfinished packages: half configured: bash'],
   ['an unhealthy pool', { zfs: knownValue({ kind: 'unhealthy', text: 'DEGRADED' }) }, 'ZFS on pve3: DEGRADED'],
-  ['no quorum of its own', { quorum: knownValue({ ...votes, quorate: false }) }, 'pve3 itself has no quorum'],
+  ['no quorum of its own', { quorum: knownValue({ ...votes, quorate: false }) }, 'pve3 reports that it has no quorum'],
   ['a read-only /etc/pve', { pmxcfs: knownValue('read-only') }, '/etc/pve on pve3 is read-only'],
   ['an /etc/pve that is not mounted', { pmxcfs: knownValue('not-mounted') }, '/etc/pve on pve3 is not mounted'],
-  ['a bridge that is missing', { links: knownValue(['eno1']) }, 'vmbr0 on pve3 is not up and was before'],
+  ['a bridge that is missing', { links: knownValue(['eno1']) }, 'network interface vmbr0 on pve3 is no longer up'],
   ['a link of corosync that is dead', { corosyncLinks: knownValue([]) }, 'corosync on pve3: link 0 to node 1 is not connected'],
   ['a clock that is not synchronised', { clockSynchronised: knownValue(false) }, 'the clock of pve3 is not synchronised yet'],
 ];
@@ -101,9 +101,9 @@ test('adds up the start delays of the onboot guests of the node', () => {
 test('ignores missing bridges and VLANs that a guest had created', () => {
   const had = { ...before, links: ['eno1', 'eno1.100', 'eno1.20', 'vmbr0', 'vmbr0v100', 'vmbr1.100', 'wanv6'] };
   assert.deepEqual(listNodeRecoveryProblems('pve3', had, { ...inside, links: knownValue(['eno1', 'vmbr0']) }, false, false), [
-    'eno1.20 on pve3 is not up and was before',
-    'vmbr1.100 on pve3 is not up and was before',
-    'wanv6 on pve3 is not up and was before',
+    'network interface eno1.20 on pve3 is no longer up',
+    'network interface vmbr1.100 on pve3 is no longer up',
+    'network interface wanv6 on pve3 is no longer up',
   ]);
 });
 
@@ -171,11 +171,15 @@ const wrongOutside: readonly (readonly [description: string, differs: Partial<Cl
     ['pve3 is not a member of the cluster'],
   ],
   ['a cluster without quorum', { members: knownValue({ ...members, quorate: false }) }, ['the cluster has no quorum']],
-  ['a node that broadcasts nothing', { resources: knownValue({ ...resources, nodes: [] }) }, ['pve3 does not broadcast its state yet']],
+  [
+    'a node that broadcasts nothing',
+    { resources: knownValue({ ...resources, nodes: [] }) },
+    ['pve3 is not reporting its status to the cluster yet'],
+  ],
   [
     'a row without memory, as right after a boot',
     { resources: knownValue({ ...resources, nodes: [{ name: 'pve3', status: 'online' }] }) },
-    ['pve3 does not broadcast its state yet'],
+    ['pve3 is not reporting its status to the cluster yet'],
   ],
   [
     'a storage that is missing',
@@ -185,7 +189,7 @@ const wrongOutside: readonly (readonly [description: string, differs: Partial<Cl
   [
     'a guest that starts with the node and did not',
     { resources: knownValue(stoppedGuest) },
-    ['vm 101 (web) starts with pve3 and does not run'],
+    ['vm 101 (web) is set to start at boot on pve3 but is not running'],
   ],
 ];
 test('finds no problem if the cluster sees the node as before', () =>
@@ -211,15 +215,15 @@ test('reports a missing cluster on a member but not on a standalone node', () =>
   const alone: ClusterHealthReadings = { ...outside, members: knownValue({ kind: 'lone' as const, ownNode: 'pve1' }) };
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], true), []);
   assert.deepEqual(listClusterRecoveryProblems('pve3', before, alone, [], false), [
-    'pve1 has not heard of its cluster since its pve-cluster started',
+    'pve1 has had no contact with the cluster since its pve-cluster service started',
   ]);
 });
 
 test('requires a known HA node, a live LRM and no failed HA service', () => {
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3')])), []);
-  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { lrmAgeS: 90 } })), ['the LRM of pve3 has been silent for 90 s']);
-  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { state: 'fence' } })), ['HA says pve3 is fence']);
-  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve1: {} })), ['HA does not know pve3']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { lrmAgeS: 90 } })), ['pve-ha-lrm on pve3 has not reported for 90 s']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve3: { state: 'fence' } })), ['the HA manager reports pve3 as fence']);
+  assert.deepEqual(listHaRecoveryProblems('pve3', ha([], { pve1: {} })), ['the HA manager does not list pve3']);
   assert.deepEqual(listHaRecoveryProblems('pve3', ha([service('vm:101', 'pve3', { state: 'error' })])), [
     'HA service vm:101 is in state error',
   ]);
@@ -238,11 +242,11 @@ test('requires all OSDs to be up and all placement groups to be clean', () => {
   };
   assert.deepEqual(listCephRecoveryProblems(clean), []);
   assert.deepEqual(listCephRecoveryProblems({ ...clean, monitors: { inQuorum: ['pve1', 'pve3'], configured: 3 } }), [
-    '2 of 3 monitors of Ceph are in quorum',
+    '2 of 3 Ceph monitors are in quorum',
   ]);
   assert.deepEqual(listCephRecoveryProblems({ ...clean, osdsUp: 2, unsettledPgs: 64 }), [
     '2 of 3 OSDs are up',
     '64 placement groups are not active+clean yet',
   ]);
-  assert.deepEqual(listCephRecoveryProblems({ kind: 'absent' }), ['Ceph is not there any more']);
+  assert.deepEqual(listCephRecoveryProblems({ kind: 'absent' }), ['Ceph is no longer configured']);
 });
