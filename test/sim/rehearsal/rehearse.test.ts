@@ -136,7 +136,7 @@ test('reports a replay that does not end as the file expects', async () => {
 });
 
 test('a saved seed must be replayed with a person who stops the guest that a pause names', async () => {
-  const { rehearsed, problems } = await runRehearsal(await prepareScenarioRehearsal(savedSeed(12), 'seed-12.yaml', undefined), noFault);
+  const { rehearsed, problems } = await runRehearsal(await prepareScenarioRehearsal(savedSeed(52), 'seed-52.yaml', undefined), noFault);
   assert.deepEqual([rehearsed.end.kind, problems], ['finished', []]);
 });
 
