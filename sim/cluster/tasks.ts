@@ -79,7 +79,7 @@ export class SimTasks {
   }
 
   /** Returns the tasks that the nodes broadcast to the cluster, newest first. */
-  told(nodes: readonly string[]): SimTask[] {
+  listBroadcast(nodes: readonly string[]): SimTask[] {
     return nodes.flatMap((node) => {
       const own = this.all.filter((task) => task.node === node).reverse();
       const ended = own.filter((task) => task.status !== undefined).slice(0, broadcastTasksPerNode);

@@ -1,4 +1,4 @@
-/** `pvesh get PATH [--type T] --output-format json` for the paths that clients read (recorded: `pvesh-`). */
+/** Simulates `pvesh get PATH [--type T] --output-format json` for the paths that proxroll reads (recordings `pvesh-`). */
 import { listStoredBackups } from '../../cluster/backup-logs.ts';
 import { listHaResourceRows, buildHaManagerStatus, listHaStatusRows } from '../../cluster/ha/status.ts';
 import { listClusterResourceRows } from '../../cluster/resource-status.ts';
@@ -39,7 +39,7 @@ export function simulatePvesh(process: SimProcess): number {
   return 0;
 }
 
-/** Only backups are listed, as nothing else is ever asked for. */
+/** Only backups are listed, because proxroll queries no other content. */
 function printStorageContent(process: SimProcess, storage: string): number {
   const { world, node } = process;
   if (!world.storages.availableOn(storage, node)) return process.fail(255, `storage '${storage}' is not online`);
@@ -47,7 +47,7 @@ function printStorageContent(process: SimProcess, storage: string): number {
   return 0;
 }
 
-/** By line; 50 of them where no limit is given, and all with a limit of 0. */
+/** Prints a task's log. The default limit is 50 lines, and a limit of 0 means all lines. */
 function printTaskLog(process: SimProcess, upid: string, options: readonly string[]): number {
   const task = process.world.tasks.all.find((one) => one.upid === upid);
   if (task === undefined)
@@ -58,7 +58,7 @@ function printTaskLog(process: SimProcess, upid: string, options: readonly strin
   return 0;
 }
 
-/** Only `crs`, as nothing else is ever written here. */
+/** Only `crs` is supported, because proxroll sets no other option. */
 function setClusterOptions(process: SimProcess, options: readonly string[]): number {
   const { world, node } = process;
   const crs = options[options.indexOf('--crs') + 1];
@@ -90,7 +90,7 @@ const getHandlers: Readonly<Record<string, ((world: SimCluster, from: SimNode, t
   '/storage': (world) => ({ value: shuffleRows(world, listStorages(world)) }),
 };
 
-/** Once it has run, the next day. */
+/** Lists the backup jobs. Once a job has run, its next run is a day later. */
 function listBackupJobs({ spec, beganMs, timers }: SimCluster): readonly object[] {
   return (spec.backupJobs ?? []).map(({ storage, afterMs }, at) => {
     const days = Math.max(0, Math.ceil((timers.now() - beganMs - afterMs) / 86_400_000));
@@ -125,7 +125,7 @@ function listClusterStatus(world: SimCluster, from: SimNode): unknown[] {
     local: node === from ? 1 : 0,
     name: node.name,
     nodeid: world.clustered ? node.id : 0,
-    // With its corosync stopped a node goes on showing everybody (recorded: corostop-pve2-own-cluster-status).
+    // A node whose corosync is stopped keeps listing every node as online (recording `corostop-pve2-own-cluster-status`).
     online: !world.clustered || view === undefined || view.members.includes(node) ? 1 : 0,
     type: 'node',
   }));
@@ -158,7 +158,7 @@ function getQdeviceStatus(world: SimCluster, from: SimNode): unknown {
 
 function listTasks(world: SimCluster, from: SimNode): unknown[] {
   const known = world.nodes.filter((node) => node === from || world.corosync.sees(from, node) || node.lostAtMs !== undefined);
-  return world.tasks.told(known.map(({ name }) => name)).map((task) => {
+  return world.tasks.listBroadcast(known.map(({ name }) => name)).map((task) => {
     const { upid, node, id, user, startedAtS, endedAtS, status, type, pid } = task;
     if (status === undefined) return { id, node, pid, saved: '0', starttime: startedAtS, type, upid, user };
     return { endtime: endedAtS, id, node, saved: '1', starttime: startedAtS, status, type, upid, user };

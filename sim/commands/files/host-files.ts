@@ -202,7 +202,7 @@ HOME_URL="https://www.debian.org/"
 /** Returns `/var/log/pve/tasks/active`. Its last line is the `startall` task of the current boot. */
 export function formatActiveTasksFile(node: SimNode, world: SimCluster): string | undefined {
   if (node.isPlain) return undefined;
-  const lines = world.tasks.told([node.name]).map(({ upid, endedAtS, status }) => {
+  const lines = world.tasks.listBroadcast([node.name]).map(({ upid, endedAtS, status }) => {
     return endedAtS === undefined ? `${upid} 0\n` : `${upid} 1 ${endedAtS.toString(16).toUpperCase().padStart(8, '0')} ${status ?? ''}\n`;
   });
   const bootedAt = Math.floor(node.bootedAtMs / 1000)
