@@ -31,11 +31,11 @@ export function checkRestartedGuestsRespond({ facts, journal, world }: RunHistor
     if (event.type === 'guest.runs' && event.how === 'started') startedAtMs.set(event.vmid, atMs);
   }
   const down = [...restarted].find((title) => end.atMs - (downSinceMs.get(title) ?? end.atMs) > detectionDelayMs);
-  if (down !== undefined) return `${down} is down, and the run ends as a success`;
+  if (down !== undefined) return `${down} is down, but the run reported success`;
   const booting = world.guests.all.find(({ vmid, title, spec }) => {
     const sinceMs = end.atMs - (startedAtMs.get(vmid) ?? -Infinity);
     const bootMs = spec.config?.['agent'] === undefined ? 0 : (spec.inside?.answersAfterMs ?? 0);
     return restarted.has(title) && sinceMs < bootMs && !wasBootingWhenProbed(vmid, bootMs, { facts, journal });
   });
-  return booting === undefined ? undefined : `${booting.title} does not answer yet, and the run ends as a success`;
+  return booting === undefined ? undefined : `${booting.title} is not responding yet, but the run reported success`;
 }
