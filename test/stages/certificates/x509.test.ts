@@ -21,7 +21,7 @@ const publicKey = derivePublicKey(key);
 const certificate = issueSimCertificate(home, { names, publicKey, ...life });
 const expected = { names, root: home.certificate, nowMs };
 
-test('a certificate that can be served must have no fault, with or without the root behind it', () => {
+test('accepts a valid certificate with or without the root in its chain', () => {
   assert.deepEqual(findCertificateProblems({ certificate, publicKey }, expected), []);
   assert.deepEqual(findCertificateProblems({ certificate: `${certificate}${home.certificate}`, publicKey }, expected), []);
 });
@@ -105,7 +105,7 @@ const faulty: readonly (readonly [what: string, given: Parameters<typeof findCer
 for (const [what, given, said] of faulty)
   test(`a certificate ${what} must not be served`, () => assert.deepEqual(findCertificateProblems(...given), said));
 
-test('a key that its server could not use must be named, without a word of it', () => {
+test('reports an unusable key without quoting it', () => {
   assert.equal(findKeyPairProblem(key, certificate), undefined);
   assert.equal(findKeyPairProblem(foreign, certificate), 'the key and the certificate do not match');
   assert.equal(
@@ -116,7 +116,7 @@ test('a key that its server could not use must be named, without a word of it', 
   assert.equal(findKeyPairProblem(key, ''), 'there is no complete certificate for the key');
 });
 
-test('a certificate must be renewed when a third of its life is left, and not before', () => {
+test('renews a certificate when a third of its lifetime is left, and not before', () => {
   const [own] = parseCertificateChain(certificate) ?? [];
   const lifeMs = life.untilMs - life.fromMs;
   assert.equal(getRenewalReason(own, names, life.untilMs - lifeMs / 3 - 1000), undefined);
@@ -126,12 +126,12 @@ test('a certificate must be renewed when a third of its life is left, and not be
   assert.equal(getRenewalReason(undefined, names, nowMs), 'none is installed yet');
 });
 
-test('only an authority at the end of its chain must be called a root', () => {
+test('treats only a self-signed certificate as a root', () => {
   const rootOf = (text: string): boolean => (parseCertificateChain(text) ?? []).every((one) => isSelfSignedCertificate(one));
   assert.deepEqual([rootOf(home.certificate), rootOf(certificate)], [true, false]);
 });
 
-test('whatever stands around them, all certificates of a text must be found, or none where one is cut', () => {
+test('finds all certificates in surrounding text, and none if one is truncated', () => {
   const chance = new SeededRandom(21).stream('chatter');
   const pems = [certificate, home.certificate, other.certificate];
   const chatter = [

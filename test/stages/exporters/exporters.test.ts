@@ -50,7 +50,7 @@ for (const [what, before, after] of files)
     assert.equal(setFlagsInDefaultsFile(after, address), after, 'a second time changes nothing');
   });
 
-test('whatever somebody has written into a file, its other words must stay and the new one be read back', () => {
+test('keeps the other arguments of any defaults file and reads the new flag back', () => {
   const chance = new SeededRandom(9_100).stream('args');
   const letters = ['a', '=', ' ', '"', "'", '\\', '$', '`', '\n', '#', 'é', '--x', '--log.level=warn', ';'];
   for (let round = 0; round < 4_000; round++) {
@@ -58,7 +58,7 @@ test('whatever somebody has written into a file, its other words must stay and t
     const before = chance.pick([`ARGS=${some}\n`, `ARGS="${some}"\n`, `A=1\nARGS='${some}'\nB=2\n`, `${some.replace(/["'\\=]/g, '')}\n`]);
     const after = setFlagsInDefaultsFile(before, address);
     const hint = JSON.stringify({ before, after });
-    // An open quote takes the new word in.
+    // An unclosed quote swallows the new flag.
     const isOpen =
       getArgsFromDefaultsFile(before)
         .replace(/\\[^]|"(?:\\[^]|[^"\\])*"|'(?:\\[^]|[^'\\])*'/g, '')
@@ -70,7 +70,7 @@ test('whatever somebody has written into a file, its other words must stay and t
   }
 });
 
-test('the program that has a port must be named, and an exporter never be in its own way', () => {
+test('names the program that uses the port, but never the exporter itself', () => {
   const on = (name: string) => ({
     listeners: listeningPortsQuery.parse({ ...recorded(name), stdout: sockets(recorded(name).stdout) }, 'exp1'),
   });
@@ -90,7 +90,7 @@ function sockets(text: string): string {
     .join('\n');
 }
 
-test('a package that was removed and left its settings must not count as installed', () => {
+test('does not count a removed package with leftover configuration as installed', () => {
   const query = exporterPackageQuery('node');
   assert.deepEqual(parsed(query, 'ii \tprometheus-node-exporter\t1.9.0-1+b4\n'), { is: 'whole', version: '1.9.0-1+b4' });
   assert.equal(parsed(query, 'rc \tprometheus-node-exporter\t1.9.0-1+b4\n').is, 'absent');
@@ -102,13 +102,13 @@ test('a package that was removed and left its settings must not count as install
   assertUnparsable(() => parsed(query, 'what\n'), { command: query.command.argv.join(' '), field: /package/ });
 });
 
-test('a service that is started again and again must not count as one that runs', () => {
+test('does not count a crash-looping service as running', () => {
   const state = (active: string) =>
     parsed(exporterServiceQuery('node'), `MainPID=0\nLoadState=loaded\nActiveState=${active}\nSubState=x\nUnitFileState=enabled\n`).is;
   assert.deepEqual(['active', 'activating', 'failed', 'inactive'].map(state), ['running', 'trying', 'failed', 'down']);
 });
 
-test('another exporter on the port must not be taken for this one', () => {
+test('does not mistake another exporter on the port for this one', () => {
   const query = exporterMetricsQuery('node', '127.0.0.1', 9100);
   const build = (name: string) => `HTTP/1.0 200 OK\r\n${name}_exporter_build_info{branch="debian/sid"} 1\n`;
   assert.deepEqual(parsed(query, build('node')), { status: 200, isExpectedExporter: true });
@@ -122,7 +122,7 @@ const asked = (answer: Partial<HttpResponse>) =>
     { send: () => Promise.resolve({ status: 200, headers: {}, body: '', ...answer }) },
   );
 
-test('the targets of a real Prometheus must be read, and each be told as it is', async () => {
+test('reads the targets of a real Prometheus and their health', async () => {
   const targets = await asked({ body: recorded('prometheus-targets').stdout });
   assert.deepEqual(targets.map(({ address, port, health }) => `${address} ${port} ${health === 'up' ? 'up' : 'not up'}`).sort(), [
     '127.0.0.1 9100 up',
@@ -132,11 +132,11 @@ test('the targets of a real Prometheus must be read, and each be told as it is',
   const reached = { kind: 'node', name: 'vm', addresses: ['127.0.0.1', '192.0.2.5'], isOnPrometheusHost: true } as const;
   assert.equal(findScrapeProblem({ ...reached, port: 9100 }, targets), undefined);
   assert.match(findScrapeProblem({ ...reached, port: 9101 }, targets)?.lift ?? '', /scrape_configs.*targets: \['127\.0\.0\.1:9101'\]/);
-  // Its localhost is another machine.
+  // For Prometheus, localhost is a different machine.
   assert.match(findScrapeProblem({ ...reached, port: 9100, isOnPrometheusHost: false }, targets)?.why ?? '', /has no scrape target/);
 });
 
-test('what is no list of targets must never be an empty one', async () => {
+test('never treats an invalid response as an empty target list', async () => {
   const chance = new SeededRandom(9_090).stream('targets');
   const whole = recorded('prometheus-targets').stdout.trim();
   for (let round = 0; round < 300; round++)
@@ -144,7 +144,7 @@ test('what is no list of targets must never be an empty one', async () => {
   for (const status of [401, 404, 503]) await assert.rejects(asked({ status, body: '<html>' }), WebServiceError);
 });
 
-test('an address and a network must be read with their ports, and nothing else', () => {
+test('parses an address or a network with its port, and nothing else', () => {
   assert.deepEqual(parseListenAddress('192.0.2.0/24:9200'), { at: '192.0.2.0/24', port: 9200 });
   assert.deepEqual(parseListenAddress('2001:DB8:0::5'), { at: '2001:db8::5' });
   assert.deepEqual(parseListenAddress('[2001:db8::/64]:9100'), { at: '2001:db8::/64', port: 9100 });

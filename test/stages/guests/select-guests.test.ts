@@ -8,7 +8,7 @@ import { config, guest, snapshot } from '../../builders.ts';
 const named = (patch: Readonly<Record<string, string>>, ...guests: ReturnType<typeof guest>[]) =>
   selectGuestsToPatch(config({ guests: { patch } }), snapshot({ guests: knownValue(guests) }));
 
-test('only the very guest that is named must be patched: 101 is not 1010, and a name is no part of another', () => {
+test('selects a guest only by its exact VMID and name', () => {
   const guests = [guest(101, { name: 'web' }), guest(1010, { name: 'web' }), guest(102, { name: 'web2' })];
   assert.deepEqual(
     named({ 101: 'web' }, ...guests).machines.map((machine) => machine.guest?.vmid),
@@ -30,11 +30,11 @@ for (const [what, differs, why] of strangers)
     assert.match(left[0]?.why ?? '', why);
   });
 
-test('a vmid that nobody has must be named', () => {
+test('reports a VMID that no guest has', () => {
   assert.match(named({ 999: 'gone' }).left[0]?.why ?? '', /no guest in this cluster/);
 });
 
-test('guests that start first must come first', () => {
+test('orders guests by their startup order', () => {
   const guests = [
     guest(101, { name: 'a' }),
     guest(102, { name: 'b', configFacts: { startOrder: 2 } }),
@@ -46,7 +46,7 @@ test('guests that start first must come first', () => {
   );
 });
 
-test('a tag must let guests in, whatever their names, and another must keep them out, whoever names them', () => {
+test('selects guests by patch_tags and excludes them by never_patch_tags', () => {
   const guests = [
     guest(101, { name: 'web', tags: ['weekly'] }),
     guest(102, { name: 'db', tags: ['weekly', 'by-hand'] }),

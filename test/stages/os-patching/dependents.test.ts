@@ -9,9 +9,11 @@ const place = { name: 'nas', addresses: ['192.0.2.5'], isDnsServer: false };
 const nobody = { guests: knownValue([]) };
 const { receivers } = configSchema.parse({});
 
-test('who needs a guest must be read from how the machines are set up', () => {
+test("derives a machine's dependents from the configuration", () => {
   assert.deepEqual(findMachineDependents(place, nobody, [''], { receivers }).sharedServices, []);
-  assert.deepEqual(findMachineDependents({ ...place, isDnsServer: true }, nobody, [], { receivers }).sharedServices, ['it is a DNS server']);
+  assert.deepEqual(findMachineDependents({ ...place, isDnsServer: true }, nobody, [], { receivers }).sharedServices, [
+    'it is a DNS server',
+  ]);
   assert.deepEqual(findMachineDependents(place, nobody, ['', 'http://192.0.2.5:3142'], { receivers }).sharedServices, [
     'it is the apt proxy of other machines',
   ]);
@@ -20,7 +22,7 @@ test('who needs a guest must be read from how the machines are set up', () => {
   assert.deepEqual(findMachineDependents(place, nobody, [], ntfy).sharedServices, ['notifications are sent through it']);
 });
 
-test('guests whose disks lie on it must be named, and none that only has an image there', () => {
+test('lists guests with disks on the machine, but not those with only an ISO image there', () => {
   const shop = guest(101, { name: 'shop', configFacts: { volumes: [volume('scsi0', 'nfs')] } });
   const seen = {
     storageServers: { nfs: '192.0.2.5', other: '192.0.2.6' },
@@ -36,7 +38,7 @@ test('guests whose disks lie on it must be named, and none that only has an imag
   });
 });
 
-test('an address must not count for a machine when the configuration gives it to another one', () => {
+test('ignores an address that the configuration assigns to another machine', () => {
   const config = configSchema.parse({ machines: { nas: { kind: 'omv', host: '192.0.2.5' }, attic: { kind: 'omv', host: '192.0.2.6' } } });
   const claimed = ['192.0.2.5', '192.0.2.6', '198.51.100.7'];
   assert.deepEqual(excludeOtherMachinesAddresses(claimed, { node: 'attic' }, config), ['192.0.2.6', '198.51.100.7']);
@@ -46,7 +48,7 @@ test('an address must not count for a machine when the configuration gives it to
   ]);
 });
 
-test('an address that two machines claim must be nobody’s', () => {
+test('assigns an address that two machines claim to neither', () => {
   assert.deepEqual(findAddressClaims({ addresses: ['192.0.2.5', '192.0.2.9'] }, [{ name: 'other', addresses: ['192.0.2.9'] }]), {
     own: ['192.0.2.5'],
     disputed: [{ address: '192.0.2.9', by: 'other' }],

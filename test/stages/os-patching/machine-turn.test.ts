@@ -6,7 +6,7 @@ import { filterPackagesNeedingRestart, listMachineRestartReasons, planMachineTur
 import { createOsPatchingHandlers } from '../../../src/stages/os-patching/steps/index.ts';
 import { packageSet } from '../../builders.ts';
 
-test('a container must not restart for a kernel, and nobody for a package that needs none', () => {
+test('restarts only for packages that need it, and never restarts a container for a kernel', () => {
   const set = packageSet('linux-image-6.12.57+deb13-amd64');
   assert.equal(listMachineRestartReasons(set, [], 'lxc').length, 0);
   assert.equal(listMachineRestartReasons(set, [], 'qemu').length, 1);
@@ -14,7 +14,7 @@ test('a container must not restart for a kernel, and nobody for a package that n
   assert.match(listMachineRestartReasons(packageSet('nginx'), ['required by dbus'], 'lxc').join(), /^required by dbus$/);
 });
 
-test('what was there and is not must be worse, what is new must not, and what cannot be seen any more must not count as fine', () => {
+test('reports missing items and unreadable lists, but not new items', () => {
   const before = { services: ['a.service', 'b.service'], ports: ['0.0.0.0:80'], failed: ['old.service'], lasting: ['ports 0.0.0.0:80'] };
   const nothing = { regressions: [], beyondRollback: [], notAutostarted: [] };
   assert.deepEqual(diffBaselines(before, { ...before, services: ['a.service', 'b.service', 'c.service'] }), nothing);
@@ -30,7 +30,7 @@ test('what was there and is not must be worse, what is new must not, and what ca
   });
 });
 
-test('what a machine does not bring back by itself must be told and never count as worse', () => {
+test('does not count an item that was started by hand as a regression', () => {
   const before = {
     ports: ['0.0.0.0:8080'],
     mounts: ['/mnt/usb'],
@@ -53,7 +53,7 @@ test('what a machine does not bring back by itself must be told and never count 
   assert.deepEqual(diffBaselines(ofEarlierRelease, now).regressions, []);
 });
 
-test('what was installed and never came into use must make a restart due, a kernel only where the guest has its own', () => {
+test('needs a restart for packages installed since boot, except for a kernel in a container', () => {
   const installed = ['libc6', 'linux-image-6.12.57+deb13-amd64', 'pve-firmware', 'shop'];
   assert.deepEqual(filterPackagesNeedingRestart(installed, 'qemu'), ['libc6', 'linux-image-6.12.57+deb13-amd64', 'pve-firmware']);
   assert.deepEqual(filterPackagesNeedingRestart(installed, 'lxc'), ['libc6']);
@@ -72,7 +72,7 @@ for (const [said, lift] of closed)
     assert.match(suggestGuestAccessFix({ vmid: 120, node: 'pve2' }, { message: `vm 120 (web): cat /etc/os-release: ${said}` }) ?? '', lift);
   });
 
-test('what else happens to a machine must be in its plan, and the guest agent only where it restarts', () => {
+test('notes side effects in the plan, and adds the guest agent only with a restart', () => {
   const found = { tool: 'apt', kernels: [], snapshot: false, needed: [], wave: undefined, lacksAgent: true, isUnattended: true } as const;
   const machine = { title: 'vm 120 (web)', name: 'web', settings: { snapshot: false as const, checks: [] } };
   const noteOf = (name: string) =>

@@ -11,7 +11,7 @@ import { guest, storage, volume } from '../../builders.ts';
 type Seen = Parameters<typeof assessDeviceOutage>[2];
 
 const up = { model: 'x', condition: { is: 'up' }, everyS: 30 } as const;
-/** gateway - core - rack, and spare beside core. */
+/** The uplinks run from rack to core to gateway, and spare sits next to core. */
 const devices: NetworkTopology['devices'] = [
   { ...up, mac: 'gateway', name: 'gateway', kind: 'gateway' },
   { ...up, mac: 'core', name: 'core', kind: 'switch', uplink: 'gateway' },
@@ -19,7 +19,7 @@ const devices: NetworkTopology['devices'] = [
   { ...up, mac: 'spare', name: 'spare', kind: 'switch', uplink: 'gateway' },
 ];
 
-/** @param places by node: the device of each link of corosync; `-` for one that no switch of this controller knows */
+/** @param places For each node, the device of each corosync link, or `-` for a link that this controller does not know. */
 function network(places: Readonly<Record<string, readonly string[]>>, others: NetworkTopology['wired'] = []): NetworkTopology {
   const nodes = Object.entries(places).map(([name, at]): NodeCabling => {
     const links = at.map((_, link) => `${name}.${link}`);
@@ -77,7 +77,7 @@ const table: readonly (readonly [
   ['the same where HA guests run elsewhere', 'rack', { a: ['core'], b: ['core'], c: ['rack'] }, 'c', undefined, { ha: ha('a') }],
   ['a switch above that of all nodes', 'core', { a: ['rack'], b: ['rack'], c: ['rack'] }, 'a b c'],
   ['a switch beside a second link', 'core', { a: ['core', 'spare'], b: ['core', 'spare'], c: ['core', 'spare'] }, ''],
-  // Over cables of its own, or on this very device and dropped from the list: nobody can tell.
+  // The link may have its own cabling, or be on this device and missing from the list; the controller cannot tell.
   [
     'a switch beside a second link that no list names',
     'core',
@@ -102,7 +102,7 @@ function guestWith(storage: string): Seen['guests'] {
   return knownValue([guest(101, { node: 'a', name: 'web', configFacts: { volumes: [volume('scsi0', storage)] } })]);
 }
 
-test('a switch between a guest and its disk must be left alone, and one beside them must not', () => {
+test('blocks a switch between a guest and its disks, but not one beside them', () => {
   const more = { guests: guestWith('files'), storageServers: { files: '192.0.2.5' } };
   const places = { a: ['core'] };
   const nas = (at: string) => [{ mac: 'nas', ip: '192.0.2.5', at }];
@@ -115,7 +115,7 @@ test('a switch between a guest and its disk must be left alone, and one beside t
   assert.equal(assessDeviceOutage('core', network(places, nas('core')), seen(1, { guests: guestWith('local') })).blocker, undefined);
 });
 
-test('a storage network over cables of its own must not be held against a switch, and one over the switch must', () => {
+test('blocks a switch only if the storage network runs through it', () => {
   const more = { guests: guestWith('files'), storageServers: { files: '192.0.3.5' } };
   const nas = [{ mac: 'nas', ip: '192.0.2.5', at: 'core' }];
   assert.equal(assessDeviceOutage('core', network({ a: ['core', '-'] }, nas), seen(1, more)).blocker, undefined);
@@ -124,7 +124,7 @@ test('a storage network over cables of its own must not be held against a switch
   assert.match(assessDeviceOutage('spare', network({ a: ['core', 'spare'] }, over), seen(1, more)).blocker?.why ?? '', /vm 101/);
 });
 
-test('a switch that carries Ceph must be left alone while guests run from it', () => {
+test('blocks a switch that carries Ceph while guests use Ceph', () => {
   const more = { guests: guestWith('pool'), storages: knownValue([storage('a', 'pool', { plugin: 'rbd' })]) };
   const places = { a: ['core', 'spare'], b: ['core', 'spare'], c: ['core', 'spare'] };
   const over = (cephNetworks: readonly string[]) => ({ ...network(places), cephNetworks });
@@ -133,13 +133,13 @@ test('a switch that carries Ceph must be left alone while guests run from it', (
   assert.equal(assessDeviceOutage('spare', over(['192.0.3.0/24']), seen(3, { ...more, guests: guestWith('local') })).blocker, undefined);
 });
 
-test('where nobody knows which nodes hang on a switch it must be left alone, and an access point must not', () => {
+test('blocks a switch, but not an access point, if the cabling of the nodes is unknown', () => {
   const blind = { ...network({ a: ['core'], b: ['core'] }), nodes: unknownValue('b does not answer') };
   assert.match(assessDeviceOutage('core', blind, seen(2)).blocker?.why ?? '', /b does not answer/);
   assert.equal(assessDeviceOutage('attic', blind, seen(2)).blocker, undefined);
 });
 
-test('whatever hangs on whatever, leaves must go before what they hang on, also where the uplinks lead in a circle', () => {
+test('orders downstream devices first in any topology, including uplink loops', () => {
   const random = new SeededRandom(1).stream('trees');
   for (let round = 0; round < 300; round++) {
     const size = 1 + random.int(12);

@@ -1,4 +1,4 @@
-/** What smallstep's `step` has answered, with a CA of its own on the same machine. */
+/** These tests use output recorded from Smallstep's `step`, with its CA on the same machine. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
@@ -20,7 +20,7 @@ function answered(name: string): Promise<IssuedCertificate> {
   return signCertificateRequest({ shell, host: { name: 'ca1', own: false } }, authority, 'a request', 397);
 }
 
-test('what step has signed must stand for every name and lead to its root, through whoever signs for that', async () => {
+test('accepts a certificate from step that covers every name and chains to the root', async () => {
   const { certificate, root } = await answered('step-signed');
   const [own, between, ...more] = parseCertificateChain(certificate) ?? [];
   assert.ok(own !== undefined && between !== undefined && more.length === 0);
@@ -48,7 +48,7 @@ for (const [name, why] of refusals)
     await assert.rejects(answered(name), (error) => error instanceof CommandFailedError && explainSigningFailure(error) === why);
   });
 
-test('a provisioner that is missing must be told whatever step calls the flag', () => {
+test('reports a missing provisioner whichever flag name step uses', () => {
   const said = answerOf(recording('appliances', 'step-no-provisioner'));
   const answer = { ...said, stderr: said.stderr.replace('--issuer', '--provisioner') };
   assert.notEqual(answer.stderr, said.stderr);

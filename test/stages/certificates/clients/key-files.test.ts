@@ -1,4 +1,4 @@
-/** Keys and requests by the real openssl, in files that lie on a disk. */
+/** These tests run the real openssl on real files. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import {
@@ -62,7 +62,7 @@ after(() => {
   for (const made of [authority, folder]) rmSync(made, { recursive: true, force: true });
 });
 
-/** As the user of the authority would run it. */
+/** Runs the signing command as the CA's user would. */
 function sign(request: string, ca = 'ca', password = ''): Promise<IssuedCertificate> {
   const words = [`${ca}.crt`, `${ca}.key`].map((name) => join(authority, name));
   const command = ['sh', '-c', opensslSignScript, 'sign', ...words, '397', password === '' ? '' : join(authority, password)] as const;
@@ -80,7 +80,7 @@ async function renewed(files: KeyFiles): Promise<IssuedCertificate> {
   return issued;
 }
 
-test('a new pair must take the place of the old one with its mode, and the old one must come back', async () => {
+test('installs a new key pair with the old file mode, and restores the old pair', async () => {
   const files = { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') };
   writeFileSync(files.certificate, 'old certificate');
   writeFileSync(files.key, 'old key');
@@ -101,7 +101,7 @@ test('a new pair must take the place of the old one with its mode, and the old o
   rmSync(folder, { recursive: true });
 });
 
-test('a file that is a link, or that others hold open, must be written into', async () => {
+test('overwrites a symlinked or open file in place', async () => {
   const [real, files] = [join(folder, 'real.crt'), { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') }];
   writeFileSync(real, 'old certificate');
   writeFileSync(files.key, 'old key');
@@ -119,7 +119,7 @@ test('a file that is a link, or that others hold open, must be written into', as
   rmSync(folder, { recursive: true });
 });
 
-test('links beside a key, in a folder that belongs to a service, must not lead root to another file', async () => {
+test('does not follow links that a service user planted next to a key', async () => {
   const files = { certificate: join(folder, 'web.crt'), key: join(folder, 'web.key') };
   const other = join(authority, 'other');
   for (const file of [files.certificate, files.key, other]) writeFileSync(file, 'old');
@@ -167,7 +167,7 @@ test(
   },
 );
 
-test('a new key must belong to the user that is named', { skip: process.getuid?.() !== 0 && 'only root gives files away' }, async () => {
+test('gives a new key to the configured owner', { skip: process.getuid?.() !== 0 && 'only root gives files away' }, async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key'), owner: 'nobody' };
   await renewed(files);
   await installNextKeyPair(at, files);
@@ -176,7 +176,7 @@ test('a new key must belong to the user that is named', { skip: process.getuid?.
   rmSync(folder, { recursive: true });
 });
 
-test('one file for both must have the certificate before the key, for nobody else to read', async () => {
+test('writes a combined file with the certificate first and private permissions', async () => {
   const files = { certificate: join(folder, 'mail.pem'), key: join(folder, 'mail.pem') };
   const { certificate } = await renewed(files);
   await installNextKeyPair(at, files);
@@ -189,7 +189,7 @@ test('one file for both must have the certificate before the key, for nobody els
   rmSync(folder, { recursive: true });
 });
 
-test('what keeps an authority from signing must be told by the line that a person can mend', async () => {
+test('picks the actionable line when the CA fails to sign', async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
   const request = await createKeyAndSigningRequest(at, files, names);
   const refusal = async (act: Promise<unknown>): Promise<string> => {
@@ -214,7 +214,7 @@ test('what keeps an authority from signing must be told by the line that a perso
   rmSync(folder, { recursive: true });
 });
 
-test('only a request for the wanted names must be found good, and then be handed on as it is', async () => {
+test('accepts only a request for the configured names, and passes it on unchanged', async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
   const faults = async (request: string, wanted = names): Promise<readonly string[]> => {
     const read = await inspectSigningRequest(at, request);
@@ -251,7 +251,7 @@ test('only a request for the wanted names must be found good, and then be handed
   rmSync(folder, { recursive: true });
 });
 
-test('a request must have a subject, be every name too long for it: step would ask for one', async () => {
+test('gives a request a subject even if every name is too long for one', async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
   const subjectOf = async (...asked: readonly string[]): Promise<string> =>
     execFileSync('openssl', ['req', '-noout', '-subject'], { input: await createKeyAndSigningRequest(at, files, asked), encoding: 'utf8' });
@@ -261,7 +261,7 @@ test('a request must have a subject, be every name too long for it: step would a
   rmSync(folder, { recursive: true });
 });
 
-test('there must be no key where nobody has made one', async () => {
+test('finds no key before one is generated', async () => {
   const files = { certificate: join(folder, 'a.crt'), key: join(folder, 'a.key') };
   assert.deepEqual(
     [

@@ -1,4 +1,4 @@
-/** Nginx Proxy Manager as it was recorded: what we ask is what was asked there, and the simulated one answers in the same shape. */
+/** These tests replay recordings of Nginx Proxy Manager, and check that the simulator responds in the same shape. */
 import type { PasswordCredentials } from '../../../../src/model/network/credentials.ts';
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -31,7 +31,7 @@ function exchange(name: string): Exchange {
   return { method, path, asked: part('request body').trim(), answer: { status, headers: {}, body: part('response body').trim() } };
 }
 
-/** Answers in this order, and keeps what it was asked. */
+/** Returns the recorded responses in order and collects the requests. */
 function replay(...names: readonly string[]): { readonly http: Http; readonly sent: HttpRequest[] } {
   const [sent, left]: [HttpRequest[], string[]] = [[], [...names]];
   return {
@@ -48,7 +48,6 @@ function replay(...names: readonly string[]): { readonly http: Http; readonly se
   };
 }
 
-/** Each is let in anew. */
 const account = (): PasswordCredentials => ({ user: 'admin@home.arpa', password: 'invented-pass-1' });
 
 function managerOf({ http }: { readonly http: Http }): ProxyManagerClient {
@@ -64,7 +63,7 @@ async function refusal(act: Promise<unknown>): Promise<string> {
   return `${error.kind}: ${error.message}`;
 }
 
-test('its certificates must be read with who uses them, and their keys be left out', async () => {
+test('lists certificates with their hosts and without their keys', async () => {
   const recorded = replay('status-after-setup', 'login', 'certs-list');
   const all = await managerOf(recorded).listCertificates();
   assert.deepEqual(JSON.parse(recorded.sent[1]?.body ?? ''), JSON.parse(exchange('login').asked));
@@ -79,7 +78,7 @@ test('its certificates must be read with who uses them, and their keys be left o
   assert.ok(!JSON.stringify(all).includes('PRIVATE KEY'));
 });
 
-test('a pair must be sent as it was taken there, and a host be saved as it is', async () => {
+test('uploads a key pair and saves a host as in the recordings', async () => {
   const {
     certificate,
     certificate_key: key,
@@ -120,14 +119,14 @@ const refused: readonly (readonly [what: string, answers: readonly string[], sai
 for (const [what, answers, said] of refused)
   test(`${what} must be told`, async () => assert.equal(await refusal(managerOf(replay(...answers)).listCertificates()), said));
 
-test('a token that is too old or of another server must be got anew, once', async () => {
+test('logs in again, once, if the token is expired or invalid', async () => {
   for (const old of ['token-expired', 'token-garbage']) {
     assert.equal((await managerOf(replay('status-after-setup', 'login', old, 'login', 'certs-list')).listCertificates()).length, 2);
     await assert.rejects(managerOf(replay('status-after-setup', 'login', old, 'login', old)).listCertificates(), WebServiceError);
   }
 });
 
-test('a host that cannot be saved, and one that has lost its certificate, must not count as saved', async () => {
+test('fails if a host cannot be saved or has lost its certificate', async () => {
   const host = { kind: 'proxy_hosts', id: 1 } as const;
   const broken = replay('login', 'proxy-host-update-while-broken', 'login', 'proxy-host-update-while-broken');
   assert.equal(await refusal(managerOf(broken).saveHost(host, 1)), 'refused: the nginx configuration test failed');
@@ -135,8 +134,8 @@ test('a host that cannot be saved, and one that has lost its certificate, must n
   assert.equal(await refusal(managerOf(lost).saveHost(host, 99)), 'refused: certificate 99 no longer exists in Nginx Proxy Manager');
 });
 
-/** The simulated one tells no more than is read, and all of that in the same shape. */
-test('the simulated one must answer as the real one does', async () => {
+/** The simulator returns only the fields that the client reads, but those must have the real shape. */
+test('the simulator responds like the real server', async () => {
   const world = new World({ nodes: { pve1: {} } }, new VirtualClock(), new SeededRandom(1));
   const simulated = new SimProxyManager(world, {
     certificates: { home: { names: ['app.home.arpa'] } },
@@ -184,7 +183,7 @@ const logIn: HttpRequest = {
   effect: 'reads',
 };
 
-test('every recording must be in use', () => {
+test('uses every recording', () => {
   const text = readFileSync(new URL(import.meta.url), 'utf8');
   assert.deepEqual(
     readdirSync(folder).filter((name) => !text.includes(`'${name.replace('.txt', '')}'`)),

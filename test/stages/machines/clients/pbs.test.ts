@@ -12,7 +12,7 @@ import {
 import { answerOf, recording } from '../../../recorded.ts';
 import { parsed } from '../../../clients/command-results.ts';
 
-test('a datastore that somebody else has closed must not be taken for ours, however the message is written', () => {
+test("does not mistake an administrator's maintenance mode for its own", () => {
   const stores = pbsDatastoresQuery.parse(answerOf(recording('appliances', 'pbs-types-datastore-list')), 'pbs');
   assert.deepEqual(stores, [{ name: 'tank' }, { name: 'usb', maintenance: 'type=read-only,message=patch run 42' }]);
   const ours = takeDatastoreOfflineCommand('tank', '20260301-0400-0a84').argv.at(-1) ?? '';
@@ -22,11 +22,11 @@ test('a datastore that somebody else has closed must not be taken for ours, howe
     ),
     [true, true, false, false],
   );
-  // The server takes no longer one.
+  // The server does not accept a longer message.
   assert.ok((/message=(.*)/.exec(ours)?.[1] ?? '').length <= 64);
 });
 
-test('a datastore that is closed or not mounted must not be usable', () => {
+test('does not count an offline or unmounted datastore as usable', () => {
   const usage = [
     { store: 'tank', total: 1 },
     { store: 'usb', error: 'offline maintenance mode: x' },
@@ -35,7 +35,7 @@ test('a datastore that is closed or not mounted must not be usable', () => {
   assert.deepEqual(parsed(usableDatastoresQuery, JSON.stringify(usage)), ['tank']);
 });
 
-test('the version that runs must be compared without the revision of its package', () => {
+test('compares the running version without the package revision', () => {
   const said = (running: string) =>
     parsed(
       pbsDaemonVersionQuery,
@@ -47,7 +47,7 @@ test('the version that runs must be compared without the revision of its package
   assert.notEqual(said('4.0.22').running, said('4.0.22').installed);
 });
 
-test('jobs that are switched off, or have no schedule, must begin never', () => {
+test('ignores disabled and unscheduled jobs', () => {
   const jobs = [
     { id: 'a', store: 'tank', 'next-run': 1_760_050_000 },
     { id: 'b', store: 'usb', 'next-run': 1_760_050_000, disable: true },
@@ -58,6 +58,6 @@ test('jobs that are switched off, or have no schedule, must begin never', () => 
   ]);
 });
 
-test('the fingerprint must be read as the server prints it', () => {
+test('reads the fingerprint as the server prints it', () => {
   assert.equal(parsed(pbsFingerprintQuery, 'Subject: CN=pbs\nFingerprint (sha256): aa:0b:cc\nPublic key bits: 4096\n'), 'aa:0b:cc');
 });

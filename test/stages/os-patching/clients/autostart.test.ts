@@ -9,7 +9,7 @@ import {
 import { dataMountsQuery } from '../../../../src/clients/linux/os-facts.ts';
 import { parsed } from '../../../clients/command-results.ts';
 
-test('a process must be told by its service, in each form of control groups', () => {
+test('finds the service of a process in every cgroup format', () => {
   const lines = [
     '      1       0 0::/init.scope',
     '    612       1 0::/system.slice/ssh.service',
@@ -26,7 +26,7 @@ test('a process must be told by its service, in each form of control groups', ()
   assert.deepEqual(found[1], { pid: 612, parent: 1, service: 'ssh.service' });
 });
 
-test('of fstab only what every start mounts must count', () => {
+test('counts only the fstab entries that are mounted at every boot', () => {
   const lines = [
     '# <file system> <mount point> <type> <options> <dump> <pass>',
     'UUID=1 / ext4 errors=remount-ro 0 1',
@@ -40,7 +40,7 @@ test('of fstab only what every start mounts must count', () => {
   assert.deepEqual(parsed(mountedAtBootQuery, lines.join('\n')), ['/', '/srv/disk', '/mnt/docs']);
 });
 
-test('what is mounted on demand or for a login must not be among the mounts', () => {
+test('leaves out on-demand and per-login mounts', () => {
   const lines = [
     '/dev/sda1 / ext4 rw 0 0',
     'systemd-1 /mnt/films autofs rw 0 0',
@@ -52,12 +52,12 @@ test('what is mounted on demand or for a login must not be among the mounts', ()
   assert.deepEqual(parsed(dataMountsQuery, lines.join('\n')), ['/']);
 });
 
-test('containers must be told by their policy, as Docker and Podman print it', () => {
+test('reads restart policies as Docker and Podman print them', () => {
   const text = '/immich unless-stopped\n/job no\nweb always\n/retry on-failure\nodd \n';
   assert.deepEqual(parsed(autostartContainersQuery('docker', ['immich']), text), ['immich', 'web']);
 });
 
-test('a task must be known by its service, and any other container by its name', () => {
+test('identifies a task by its service and any other container by its name', () => {
   assert.equal(getContainerServiceName('my.app.3.2onlllux6w6haprqyjpzyx2fz'), 'my.app');
   assert.equal(getContainerServiceName('agent.yp7v3m4o0l2c8k1q9w5z6x7a8.2onlllux6w6haprqyjpzyx2fz'), 'agent');
   assert.equal(getContainerServiceName('shop-0a1b2c3d-4e5f-6071-8293-a4b5c6d7e8f9'), 'shop');

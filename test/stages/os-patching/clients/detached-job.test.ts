@@ -14,11 +14,11 @@ import { runQuery } from '../../../../src/clients/core/query.ts';
 const at = { shell: createLocalShell({ clock: createSystemClock() }), host: { name: 'here', own: true } };
 const skip = process.getuid?.() === 0 ? false : 'only root may write below /run';
 
-test('work without systemd must be followed to its end, and what it prints is kept', { skip }, async () => {
+test('follows a job without systemd to its end and keeps its output', { skip }, async () => {
   const name = `proxroll-test-${process.pid}`;
   try {
     assert.deepEqual(await runQuery(at, detachedJobStateQuery(name)), { kind: 'absent' });
-    // It ends when this test has seen it at work.
+    // The job ends only after this test has seen it running.
     const word = 'two words; $HOME "and" more';
     await runOrThrow(
       at,
@@ -50,7 +50,7 @@ test('work without systemd must be followed to its end, and what it prints is ke
   assert.deepEqual(await runQuery(at, detachedJobStateQuery(name)), { kind: 'absent' });
 });
 
-test('of a program that has repeated itself for ever the end must be told', { skip }, async () => {
+test('returns the end of a very long job log', { skip }, async () => {
   const name = `proxroll-test-long-${process.pid}`;
   const noise = 'noise '.repeat(50);
   const clock = createSystemClock();

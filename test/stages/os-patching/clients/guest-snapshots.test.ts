@@ -9,20 +9,20 @@ const query = guestSnapshotsQuery({ kind: 'qemu', vmid: 105 });
 for (const [name, snapshots] of [
   ['one', ['before']],
   ['two', ['before', 'after']],
-  // The guest as it is now hangs below the one that was gone back to.
+  // The entry `current` is listed below the snapshot that was rolled back to.
   ['after-rollback', ['before', 'after']],
 ] as const)
   test(`all snapshots must be read, and the guest as it is now is none of them: ${name}`, () => {
     assert.deepEqual(parsed(query, recording('pve-9.2-guests', `qm-listsnapshot-${name}`).stdout), snapshots);
   });
 
-test('silence must not mean that there are no snapshots', () => {
+test('does not treat empty output as an empty snapshot list', () => {
   const command = query.command.argv.join(' ');
   assertUnparsable(() => parsed(query, ''), { command, field: /as it is now/ });
   assertUnparsable(() => parsed(query, 'hello\n'), { command, field: /a snapshot/ });
 });
 
-test('only a snapshot of a run must be taken for ours', () => {
+test('recognizes only the snapshots that a run took', () => {
   assert.ok(isProxrollSnapshot(getRunSnapshotName('20260301-0400-a601')));
   for (const name of ['proxroll-test', 'before-proxroll-20260301-0400-a601', 'proxroll-20260301-0400-a601-copy'])
     assert.ok(!isProxrollSnapshot(name));

@@ -30,7 +30,7 @@ for (const [whose, owner, comesBack] of ports)
     assert.deepEqual(listAutostartedItems({ ...nothing, listeners, owners: [owner] }), comesBack ? ['ports 0.0.0.0:80'] : []);
   });
 
-test('of mounts those of fstab and the root must come back, of containers those with a policy', () => {
+test('expects fstab mounts, the root and containers with a restart policy to come back', () => {
   const own = {
     ...nothing,
     mounts: ['/', '/mnt/usb', '/srv'],
@@ -41,13 +41,13 @@ test('of mounts those of fstab and the root must come back, of containers those 
   assert.deepEqual(listAutostartedItems(own), ['mounts /', 'mounts /srv', 'containers a']);
 });
 
-test('a task of a Swarm must come back under the name of its service, and only where no other node could have it', () => {
+test('expects a Swarm task back by its service name, and only in a single-node Swarm', () => {
   const containers = ['web.1.2onlllux6w6haprqyjpzyx2fz', 'web.2.38oyjutl1ljis0a3n2psimmfd'];
   assert.deepEqual(listAutostartedItems({ ...nothing, containers, isSwarmAlone: true }), ['containers web']);
   assert.deepEqual(listAutostartedItems({ ...nothing, containers }), []);
 });
 
-test('a unit that has failed must count only where the machine starts it, and not where it only waits for the network', () => {
+test('counts a failed unit only if it is enabled and does more than wait for the network', () => {
   const enabled = [...nothing.enabled, 'systemd-networkd-wait-online.service'];
   const failed = ['fwupd-refresh.service', 'nginx.service', 'systemd-networkd-wait-online.service'];
   assert.deepEqual(listFailedEnabledUnits(failed, enabled), ['nginx.service']);

@@ -35,7 +35,7 @@ let folder: string;
 before(async () => void (folder = await mkdtemp(join(tmpdir(), 'proxroll-unifi-'))));
 after(() => rm(folder, { recursive: true }));
 
-/** A session with a server of its own, whose certificate somebody has accepted. */
+/** Starts a test server and opens a session that trusts its certificate. */
 async function session(
   login: ApiKeyCredentials | PasswordCredentials,
   act: (controller: UnifiController, server: UnifiServer) => Promise<void>,
@@ -66,7 +66,7 @@ async function refusal(act: Promise<unknown>): Promise<WebServiceError> {
   return error;
 }
 
-test('over real HTTPS, an account must log in once for everything, and again when its session has ended', async () => {
+test('logs in once over real HTTPS, and again when the session expires', async () => {
   await session(simulatedUnifiAccount, async (controller, { asked, forget }) => {
     const [devices, wired] = await Promise.all([fetchUnifiDevices(controller), fetchWiredClients(controller)]);
     assert.deepEqual(
@@ -88,7 +88,7 @@ test('over real HTTPS, an account must log in once for everything, and again whe
   });
 });
 
-test('the classic application, which has no console, must be understood by the same account', async () => {
+test('works with the classic Network application', async () => {
   await session(
     simulatedUnifiAccount,
     async (controller, { asked }) => {
@@ -102,7 +102,7 @@ test('the classic application, which has no console, must be understood by the s
   );
 });
 
-test('a site that there is not, and an account that may only look, must be named before anything is ordered', async () => {
+test('reports a missing site or a read-only account before sending any command', async () => {
   const said = async (special: UnifiControllerSpec): Promise<string> => {
     let error: WebServiceError | undefined;
     await session({ key: simulatedUnifiKey }, async (controller) => void (error = await refusal(assertUnifiSiteWritable(controller))), {
@@ -114,7 +114,7 @@ test('a site that there is not, and an account that may only look, must be named
   assert.match(await said({ ...spec, readOnly: true }), /has read-only access; give the account a role/);
 });
 
-test('a certificate that nobody has accepted, or that has changed since, must be refused before anything is sent', async () => {
+test('refuses an untrusted or changed certificate before sending anything', async () => {
   await session(
     { key: simulatedUnifiKey },
     async (controller, { asked, origin }) => {
@@ -182,7 +182,7 @@ for (const [what, login, options, kind, said, next] of refusals)
     );
   });
 
-test('an account that may only look must be told so when it restarts something', async () => {
+test('reports missing permissions when a read-only account restarts a device', async () => {
   await session(
     { key: simulatedUnifiKey },
     async (controller) =>
@@ -191,7 +191,7 @@ test('an account that may only look must be told so when it restarts something',
   );
 });
 
-test('an order whose answer is lost must not be called refused', async () => {
+test('does not report a command with a lost response as refused', async () => {
   await session(
     { key: simulatedUnifiKey },
     async (controller) => assert.equal((await refusal(requestDeviceRestart(controller, { mac, kind: 'switch' }))).kind, 'lost'),
@@ -201,13 +201,13 @@ test('an order whose answer is lost must not be called refused', async () => {
   );
 });
 
-/** What a controller answered, without anybody on the way. */
+/** Returns a controller that gives these responses without any network. */
 function answering(body: string): UnifiController {
   const http = { send: () => Promise.resolve({ status: 200, headers: {}, body }) };
   return new UnifiController({ name: 'network', host: 'x', port: 443, site: 'default' }, { key: 'x' }, http, createSystemClock());
 }
 
-test('devices must be told by what they are, whatever they call themselves, and a lost one must keep its place', async () => {
+test('classifies devices correctly and keeps the uplink of an offline device', async () => {
   const row = (last: string, more: object) => ({
     mac: `00:11:22:00:00:${last}`,
     adopted: true,
@@ -232,7 +232,7 @@ test('devices must be told by what they are, whatever they call themselves, and 
     devices.map(({ name, kind, condition, newer, uplink }) => [name, kind, condition.is, newer, uplink]),
     [
       ['UDMPRO', 'console', 'up', undefined, undefined],
-      // An older firmware is none to install.
+      // An older firmware version does not count as an update.
       ['00:11:22:00:00:10', 'switch', 'up', undefined, '00:11:22:00:00:01'],
       ['00:11:22:00:00:20', 'access point', 'away', undefined, '00:11:22:00:00:10'],
       ['USPPDUP', 'power outlet', 'up', undefined, undefined],
@@ -241,7 +241,7 @@ test('devices must be told by what they are, whatever they call themselves, and 
   );
 });
 
-test('whatever a device says of itself, it must be read or called senseless, and never be well by chance', async () => {
+test('either parses or rejects any device data, and never reports a device as up by accident', async () => {
   const random = new SeededRandom(1).stream('rows');
   const values = [undefined, null, 0, 1, 4, 11, 99, -1, '', '1', 'x', true, false, [], {}, 1e12];
   const keys = [
