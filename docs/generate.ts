@@ -53,16 +53,16 @@ function renderConfigurationPage(): string {
 proxroll reads \`/etc/proxroll/config.yaml\`, or the file given with \`-c\`. The file is optional, and so is every key. To start from a complete example, take
 [household.yaml](../etc/household.yaml).
 
-\`proxroll config check\` checks the file and reports errors with line numbers; \`proxroll config show\` prints the settings in use. With an error in the file no command starts (exit code 2).
+\`proxroll config check\` checks the file and reports errors with line numbers; \`proxroll config show\` prints the settings in use. If the file has an error, no command starts (exit code 2).
 
 ${[...keyGroups, ['Rarely needed', [...new Set(rare)]] as const].map(([title, names]) => renderKeyTable(title, names)).join('\n')}
 ## How values may be written
 
-| | as above | also |
+| value | standard form | also accepted |
 | --- | --- | --- |
 ${configValueNotations.map(({ what, plain, also }) => `| ${what} | \`${plain}\` | ${also.map((text) => `\`${text}\``).join(', ')} |`).join('\n')}
 
-Names that you choose may contain letters of any language, digits, spaces and \`( ) & + . , _ ' -\`. What could mean two things is refused, with what to write instead: \`1.000\` could be one or a thousand.
+Names that you choose may contain letters of any language, digits, spaces and \`( ) & + . , _ ' -\`. An ambiguous value is rejected with a suggestion: \`1.000\` could be one or a thousand.
 `;
 }
 
@@ -75,10 +75,10 @@ function renderKeyTable(title: string, names: readonly string[]): string {
 }
 
 function renderExampleConfig(): string {
-  return `# Every key of proxroll with its default. Remove the "#" of those that you change.
+  return `# Every key of proxroll with its default. Uncomment those that you change.
 # A complete example to start from: /usr/share/doc/proxroll/examples/household.yaml
 # Check it with: proxroll config check
-# Figures may have a unit (${quantityExamples}), and one value may stand where a list is wanted.
+# Numbers may have a unit (${quantityExamples}), and a single value may be given instead of a list.
 
 ${listConfigKeys().map(renderKeyExample).join('\n')}`;
 }

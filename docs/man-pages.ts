@@ -33,7 +33,7 @@ const renderOption = ({ names, value, description }: CliOptionInfo) =>
 
 /** The man page adds this text to the help text of a command. */
 const extraCommandText: Readonly<Record<string, string>> = {
-  rehearse: `The words of \\fB\\-\\-fail\\fR are
+  rehearse: `The values of \\fB\\-\\-fail\\fR are
 .IR NODE " never\\-returns" ,
 .IR NODE " returns\\-after 40m" ,
 .IR NODE " boots\\-old\\-kernel" ,
@@ -92,7 +92,7 @@ proxroll\\-config \\- configuration of proxroll
 .SH SYNOPSIS
 .I /etc/proxroll/config.yaml
 .SH DESCRIPTION
-A YAML file, read at the start of every run, or the one that is named by
+This YAML file is read at the start of every run. Another file can be given with
 .BR "proxroll \\-c" .
 The file and every key in it are optional. With an unknown key or a wrong value no command starts (exit status 2).
 A complete example is
@@ -103,9 +103,9 @@ checks the file and reports errors with line numbers,
 .B proxroll config show
 prints the settings in use.
 .PP
-Values may be written as people write them: figures with a unit (${escapeRoff(quantityExamples)}), one value where a list is
-wanted, a program with its arguments in one text, a host with user and port (\\fBadmin@192.0.2.6:2222\\fR). What could mean two things is
-refused, with what to write instead.
+Values may be written in several ways: numbers with a unit (${escapeRoff(quantityExamples)}), a single value instead of a
+list, a command with its arguments in one string, a host with user and port (\\fBadmin@192.0.2.6:2222\\fR). An ambiguous value is
+rejected with a suggestion.
 .SH KEYS
 ${listConfigKeys().map(renderKey).join('\n')}
 .SH SEE ALSO

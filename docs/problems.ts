@@ -35,16 +35,16 @@ export function renderProblemsMarkdown(): string {
     );
   return `# Problems and fixes
 
-Each finding of \`proxroll check\` and each pause of a run ends with a code in square brackets. \`proxroll explain CODE\` prints what is said
-here.
+Each finding of \`proxroll check\` and each pause of a run ends with a code in square brackets. \`proxroll explain CODE\` prints the same
+explanations.
 
 A \`blocker\` prevents a run, and pauses one that is in progress before its next node. So does \`unknown\`: something could not be checked. A \`warning\` or \`info\`
 stops nothing.
 
 A paused run is at a safe point: no upgrade or migration is interrupted, and quorum is kept. Take your time, fix what is named, then
-\`proxroll resume\`. \`proxroll status\`, \`proxroll check\` and \`proxroll loans\` only look and are always safe.
+\`proxroll resume\`. \`proxroll status\`, \`proxroll check\` and \`proxroll loans\` change nothing and are always safe.
 
-## The usual ones
+## Common problems
 
 ${sections(commonCodes).join('\n')}
 ## Other checks
@@ -55,7 +55,7 @@ ${others(pveCheckExplanations).join('\n')}
 ${others(pauseExplanations).join('\n')}
 ## Exit codes
 
-| code | means | what to do |
+| code | meaning | what to do |
 | --- | --- | --- |
 ${Object.entries(Exit)
   .map(([name, code]) => {
@@ -64,7 +64,7 @@ ${Object.entries(Exit)
   })
   .join('\n')}
 
-\`proxroll.service\` ends with the same codes, so \`systemctl --failed\` shows a run that needs you. systemd's own names for them
+\`proxroll.service\` exits with the same codes, so \`systemctl --failed\` shows a run that needs you. systemd's own names for them
 (\`3/NOTIMPLEMENTED\`, \`4/NOPERMISSION\`, \`5/NOTINSTALLED\`, \`6/NOTCONFIGURED\`) mean nothing here.
 `;
 }

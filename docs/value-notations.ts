@@ -13,20 +13,20 @@ const certificate =
   'certificates: { web: { names: [web.home.arpa], ca: CA, files: { on: 120, certificate: /etc/web.crt, key: /etc/web.key, reload: RELOAD } } }';
 
 export const configValueNotations: readonly ConfigValueNotation[] = [
-  { what: 'a time', at: 'deadlines: { drain: VALUE }', plain: '90', also: ['90m', '1h30m', '1.5 hours'] },
-  { what: 'a share', at: 'limits: { root_used_percent: VALUE }', plain: '95', also: ['95%'] },
+  { what: 'a duration', at: 'deadlines: { drain: VALUE }', plain: '90', also: ['90m', '1h30m', '1.5 hours'] },
+  { what: 'a percentage', at: 'limits: { root_used_percent: VALUE }', plain: '95', also: ['95%'] },
   { what: 'a size', at: 'limits: { copied_disks_gib: VALUE }', plain: '2048', also: ['2 TiB', '2048 GB'] },
   { what: 'true or false', at: 'return_guests: VALUE', plain: 'false', also: ['no', 'off'] },
   { what: 'a list', at: 'excluded_nodes: VALUE', plain: '[pve1, pve2]', also: ['pve1, pve2'] },
   { what: 'a guest', at: certificate.replace('CA', 'VALUE').replace('RELOAD', 'nginx'), plain: '113', also: ['ct 113'] },
   {
-    what: 'a program',
+    what: 'a command',
     at: certificate.replace('CA', '113').replace('RELOAD', 'VALUE'),
     plain: '[systemctl, reload, nginx]',
     also: ['systemctl reload nginx'],
   },
   {
-    what: 'a way in',
+    what: 'an ssh login',
     at: machine,
     plain: 'host: 192.0.2.6, port: 2222, user: admin',
     also: ["host: 'admin@192.0.2.6:2222'"],

@@ -1,15 +1,15 @@
-# Every key of proxroll with its default. Remove the "#" of those that you change.
+# Every key of proxroll with its default. Uncomment those that you change.
 # A complete example to start from: /usr/share/doc/proxroll/examples/household.yaml
 # Check it with: proxroll config check
-# Figures may have a unit (90m, 95%, 2 TiB), and one value may stand where a list is wanted.
+# Numbers may have a unit (90m, 95%, 2 TiB), and a single value may be given instead of a list.
 
-# When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`. A window that ends before it begins
-# ends on the next day. A node is only started if it should be finished before the window closes. Without
-# windows: at any time.
+# When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`. If the end time is before the start
+# time, the window ends on the next day. Work on a node only begins if it is expected to finish before the
+# window closes. If the list is empty, nodes may be patched at any time.
 # (list of texts)
 #windows: []
 
-# The time zone of the windows, such as `Europe/Berlin`. `local` is the node's own.
+# The time zone of the windows, such as `Europe/Berlin`. `local` uses the node's time zone.
 # (text)
 #time_zone: local
 
@@ -17,104 +17,106 @@
 # (list of texts)
 #excluded_nodes: []
 
-# What may happen to guests. HA guests are moved by the HA manager according to its rules. With `shutdown`,
-# their HA state is set to `ignored` for that time and restored afterwards.
+# How guests are moved and patched. HA guests are moved by the HA manager according to its rules. With
+# `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.
 #guests:
 
 #   What happens to a running guest when its node must be emptied. `migrate`: move it (a VM live, a container
 #   with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`: the same, and copy
 #   its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the
-#   reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: do
-#   not patch its node. A guest that cannot be moved as set here blocks its node as well. `docs/guests.md` says
-#   which one fits.
+#   reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: keep
+#   its node from being emptied or rebooted; a run that needs to do either does not start. A guest that cannot
+#   be moved as configured has the same effect. See `docs/guests.md` for how to choose.
 #   (one of migrate, migrate-with-disks, restart, shutdown, leave, block)
 #  default: migrate
 
-#   The same for guests with a tag. `by_vmid` overrides a tag, and a tag overrides the default. A guest whose
-#   tags disagree blocks its node until `by_vmid` decides.
+#   The policy for guests with a given tag, with the same values as `guests.default`. `by_vmid` overrides a tag,
+#   and a tag overrides the default. A guest whose tags disagree blocks its node until `by_vmid` decides.
 #   (mapping to one of migrate, migrate-with-disks, restart, shutdown, leave, block)
 #  by_tag: {}
 
-#   The same for one guest.
+#   The policy for individual guests, by VMID, with the same values as `guests.default`.
 #   (mapping to one of migrate, migrate-with-disks, restart, shutdown, leave, block)
 #  by_vmid: {}
 
-#   Guests that are patched after the nodes: VMID and name, such as `110: dns1`. Both must match, because VMIDs
-#   get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the guest
-#   gets a snapshot first and is rolled back if something does not run again; `snapshot: keep` leaves the
+#   Guests to patch after the nodes, each given by VMID and name, such as `110: dns1`. Both must match, because
+#   VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the
+#   guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the
 #   rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `ssh:
-#   USER@ADDRESS` is for a VM without a guest agent. `docs/guests.md` has more.
-#   (mapping to the settings of one of several kinds)
+#   USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.
+#   (mapping to a value in one of several forms)
 #  patch: {}
 
-#   Guests with one of these tags are patched as well, including ones tagged later. Their names are not
-#   compared.
+#   Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`,
+#   their names are not checked.
 #   (list of texts)
 #  patch_tags: []
 
-#   Guests with one of these tags are never patched, even if they are listed above.
+#   Guests with one of these tags are never patched, even if `guests.patch` or `guests.patch_tags` selects them.
 #   (list of texts)
 #  never_patch_tags: []
 
-#   The same as `clean_up` for nodes, in guests and other machines that were patched. `clean_up: none` for nodes
-#   counts here too.
+#   What to delete in guests and other machines after they were patched, with the same values as the top-level
+#   `clean_up`. If that is `none`, nothing is deleted here either.
 #   (one of none, kernels, autoclean, autoremove)
 #  clean_up: kernels
 
 # Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox
-# Backup Server, `omv` for OpenMediaVault, `linux` for any other Debian or Ubuntu, `unifi` for a UniFi
-# controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (`user` if that is not
-# root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`,
-# `snapshot`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. `docs/machines.md` has
-# more.
-# (mapping to the settings of one of several kinds)
+# Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora,
+# Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is
+# reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this
+# cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `upgrade`, `reboot` and `hold_paths`
+# work as they do for guests and nodes. See `docs/machines.md`.
+# (mapping to a value in one of several forms)
 #machines: {}
 
 # Whether guests must have a backup (`vzdump`, also to Proxmox Backup Server) before anything is patched.
 #backups:
 
-#   How old the newest backup of a running guest may be, such as `2d`: otherwise its node is not patched, and
-#   neither is the guest. The backup must exist on its storage, and the last backup of the guest must not have
-#   failed. `any`: `proxroll check` only names guests without a backup of the last 8 days.
+#   The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither
+#   the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest
+#   must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have
+#   none from the last 8 days.
 #   (text)
 #  newest: any
 
 # Certificates from your own CA, renewed when a third of their lifetime remains, each under a name that you
-# choose. `names` are the host names in it; `ca` is the machine of your CA, such as `113` for a guest; `npm`
-# (Nginx Proxy Manager) or `files` (any other server) is where it is used. `docs/certificates.md` has more.
+# choose. `names` lists the host names that the certificate covers; `ca` is the machine that runs your CA, such
+# as `113` for a guest; `npm` (Nginx Proxy Manager) or `files` (any other server) says where to install it. See
+# `docs/certificates.md`.
 # (mapping to settings of its own)
 #certificates: {}
 
 # Exporters that provide metrics to Prometheus (`node`, `process`, `blackbox`), installed at the end of a run
 # and kept up to date like other packages. `node: {on: [nas, 110, pve1], listen: 192.0.2.0/24}` lists entries of
 # `machines`, VMIDs of guests that are patched, and nodes. `listen` is the address to listen on, or a network in
-# which each machine uses its own address; by default an exporter listens on all addresses.
-# `docs/notifications.md` has more.
+# which each machine uses its own address; by default an exporter listens on all addresses. See
+# `docs/notifications.md`.
 # (mapping to settings of its own)
 #exporters: {}
 
-# The Prometheus server, such as `http://192.0.2.9:9090`, to check that it can reach the exporters. If it needs
-# a login: `{server: ADDRESS, token: {file: PATH}}`, or `login: {user: NAME, password: {file: PATH}}`; `ca_file`
-# is for a certificate of your own CA.
-# (the settings of one of several kinds)
+# The Prometheus server, such as `http://192.0.2.9:9090`, to check that it can reach the exporters. If it
+# requires authentication, write `{server: ADDRESS, token: {file: PATH}}`, or `login: {user: NAME, password:
+# {file: PATH}}`; add `ca_file` if its certificate comes from your own CA.
+# (a value in one of several forms)
 #prometheus: none
 
 # Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook.
-# `proxroll notify test` sends a test message to all of them. `docs/notifications.md` has the keys of each kind.
-# By default root gets a mail a day before the timer starts a run, before each reboot, when a run pauses, fails
-# or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE forwards it to its
-# own notification targets. `receivers: {}` turns that off.
-# (mapping to the settings of one of several kinds)
+# `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of
+# each kind. By default root gets a mail a day before the timer starts a run, before each reboot, when a run
+# pauses, fails or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE
+# forwards it to its own notification targets. `receivers: {}` turns that off.
+# (mapping to a value in one of several forms)
 #receivers: {root: {kind: mail, severity: warning, about: [paused, failed, blocked, finished, not-back], to: [root]}, root-reboots: {kind: mail, severity: info, about: [planned, reboot], to: [root]}}
 
 # Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.
 # (true or false)
 #announce_runs: true
 
-# Where links in notifications and alerts lead: the address at which you open Proxmox VE, such as
-# `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The page
-# of `proxroll page on` has the same host name.
-# (the settings of one of several kinds)
+# The base of the links in notifications and alerts: the address at which you open Proxmox VE, such as
+# `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web
+# page (`proxroll page on`) uses the same host name.
+# (a value in one of several forms)
 #web_address: auto
 
 # What is installed. `full`: everything, as with `apt-get dist-upgrade`. `security`: only versions from a
@@ -134,15 +136,15 @@
 # (one of when-needed, always, never)
 #reboot: when-needed
 
-# How nodes reboot. `normal`: through firmware and boot loader. `soft`: where only programs need a restart, such
-# as after an update of libc6, they all start anew and the kernel goes on, which saves the minutes that the
-# firmware takes (Proxmox VE 9). `quick`: the running kernel starts the next one (kexec), which saves them too.
-# `auto`: in the fastest way that is safe for the node. Guests leave the node as for any reboot. Where the
-# faster way is not enough, or not sure to work, the node reboots normally, and the plan says why.
+# How nodes reboot. `normal`: through firmware and boot loader. `soft`: restart only userspace and keep the
+# kernel running, if that is enough, such as after a libc6 update (Proxmox VE 9). `quick`: start the new kernel
+# directly from the running one (kexec). Both skip the firmware, which can save minutes. `auto`: use the fastest
+# method that is safe for the node. Guests leave the node as for any reboot. If the faster method is not
+# sufficient or may not work, the node reboots normally, and the plan says why.
 # (one of normal, auto, soft, quick)
 #reboot_by: normal
 
-# The same for single nodes, such as `pve3: normal`.
+# Overrides `reboot_by` for individual nodes, such as `pve3: normal`.
 # (mapping to one of normal, auto, soft, quick)
 #reboot_by_node: {}
 
@@ -158,30 +160,31 @@
 #return_guests: true
 
 # How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so
-# that a power cycle brings back the old kernel; it becomes the default once the node is healthy. Nodes whose
-# boot loader cannot do that boot as usual, with a warning from `proxroll check`. `try-or-block`: such nodes
-# keep the run from starting. A pinned kernel stays pinned.
+# that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot
+# loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`:
+# like `try`, but such a node keeps the run from starting. A pinned kernel stays pinned.
 # (one of boot, try, try-or-block)
 #new_kernel: boot
 
-# What the timer may start. `approved-plans`: only the plan that somebody has approved with `proxroll approve`.
-# If the cluster has changed since, you are told what is new, and nothing starts; `moved_packages: go-on`
-# accepts other packages.
+# Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the plan that was
+# approved with `proxroll approve`. If the plan has changed since, nothing starts and you are notified of the
+# difference; with `moved_packages: go-on`, a change in the packages is accepted.
 # (one of any-plan, approved-plans)
 #timer: any-plan
 
-# Whether the run pauses after the first node, so that you can look at it before the others are patched. `wait`:
-# always. `wait-for-new-kernel`: after the first node that has booted a new kernel. `proxroll resume` continues.
+# Whether the run pauses after the first node, so that you can inspect it before the others are patched.
+# `go-on`: do not pause. `wait`: always pause. `wait-for-new-kernel`: pause after the first node that has booted
+# a new kernel. Continue with `proxroll resume`.
 # (one of go-on, wait, wait-for-new-kernel)
 #after_first_node: go-on
 
-# What to do when a node logs a kernel error after its reboot that it did not log before: `pause` the run until
-# you have looked, or `warn` and continue.
+# What to do when a node logs a kernel error after its reboot that it did not log before: `pause` the run so
+# that you can investigate, or `warn` and continue.
 # (one of pause, warn)
 #kernel_errors: pause
 
-# What to do when a repository has changed since the plan, so that a node would get other packages: `pause` and
-# show the difference, or `go-on` with the new ones and log them.
+# What to do when a repository has changed since the plan was made, so that a node would get different packages:
+# `pause` and show the difference, or `go-on` with the new ones and log them.
 # (one of pause, go-on)
 #moved_packages: pause
 
@@ -190,20 +193,20 @@
 # (list of texts)
 #allow_removals: []
 
-# When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if it was the upgrade of
-# this run.
+# When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current
+# run was interrupted. `always`: whatever was interrupted. `never`: leave the repair to you.
 # (one of own, always, never)
 #repair_dpkg: own
 
 # What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`.
-# `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: these, old kernels,
-# and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are
-# always kept, and so is what you have installed yourself or what runs.
+# `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and
+# all packages that are no longer needed. The running kernel, the next one to boot and the previous one are
+# always kept, and so are packages that you installed yourself or that are in use.
 # (one of none, kernels, autoclean, autoremove)
 #clean_up: kernels
 
-# What to do with unattended-upgrades where it installs packages beside proxroll: `leave` it, which the plan
-# then says, or `remove` the package from nodes, guests and machines when they are patched.
+# What to do with unattended-upgrades if it also installs packages on a machine: `leave` it in place, which the
+# plan points out, or `remove` the package from nodes, guests and machines when they are patched.
 # (one of leave, remove)
 #unattended_upgrades: leave
 
@@ -242,7 +245,7 @@
 # (list of texts)
 #ssh_keys: []
 
-# How many past runs are kept in `/var/lib/proxroll/runs`; the oldest are deleted first.
+# The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first.
 # (whole number, 1 or more)
 #keep_runs: 100
 
@@ -250,7 +253,7 @@
 # (whole number, 1 or more)
 #keep_days: 730
 
-# Metrics for Prometheus; `docs/notifications.md` describes each.
+# Metrics for Prometheus; see `docs/notifications.md` for the list.
 #metrics:
 
 #   The folder of node_exporter's textfile collector. `proxroll.prom` is written there during a run and by
@@ -258,15 +261,15 @@
 #   (text)
 #  textfile_folder: /var/lib/prometheus/node-exporter
 
-#   Also look into running guests that are not patched, through their agent or container, and report pending
-#   updates and restarts that nobody has planned.
+#   Also inspect running guests that proxroll does not patch (VMs through their guest agent), and report their
+#   pending updates and unplanned restarts.
 #   (true or false)
 #  all_guests: false
 
 # Limits and thresholds.
 #limits:
 
-#   A machine whose root file system is fuller than this is not patched, in percent.
+#   The maximum usage of the root file system, in percent. A machine that is above it is not patched.
 #   (whole number, 1 to 100)
 #  root_used_percent: 90
 
@@ -278,15 +281,15 @@
 #   (whole number, 0 to 90)
 #  memory_reserve_percent: 10
 
-#   Total size of the local disks of one guest up to which they are copied (`migrate-with-disks`), in GiB.
+#   The maximum total size of the local disks that `migrate-with-disks` copies for one guest, in GiB.
 #   (whole number, 1 or more)
 #  copied_disks_gib: 100
 
-#   How old the last replication of a guest may be for it to move to its replica, in minutes.
+#   The maximum age of the last replication of a guest that is moved to its replica, in minutes.
 #   (whole number, 1 or more)
 #  replica_age_minutes: 60
 
-#   How far the clocks of two nodes may differ, in milliseconds. The HA manager complains from 2 s on.
+#   How far the clocks of two nodes may differ, in milliseconds. The HA manager complains about 2 s or more.
 #   (whole number, 100 or more)
 #  clock_offset_ms: 2000
 
@@ -295,8 +298,8 @@
 #   (whole number, 0 or more)
 #  failed_nodes: 0
 
-#   How many guests are patched at the same time. It starts with one and doubles as they succeed; restarts are
-#   always one by one.
+#   How many guests are patched at the same time. The run starts with one guest and doubles the number as they
+#   succeed. Guests are always restarted one at a time.
 #   (whole number, 1 to 16)
 #  guests_at_once: 4
 
@@ -313,69 +316,70 @@
 # How long a step may take before the run pauses.
 #deadlines:
 
-#   For `apt-get update`, in minutes.
+#   Timeout for `apt-get update`, in minutes.
 #   (whole number, 1 to 1440)
 #  refresh: 10
 
-#   For the download of packages, in minutes.
+#   Timeout for downloading packages, in minutes.
 #   (whole number, 1 to 1440)
 #  fetch: 60
 
-#   For the HA manager to put a node into maintenance mode, or take it out, in minutes.
+#   Timeout for the HA manager to put a node into maintenance mode, or take it out, in minutes.
 #   (whole number, 1 to 1440)
 #  maintenance: 10
 
-#   For emptying a node, and for a backup or other work to end before a node or a start by the timer, in
-#   minutes.
+#   Timeout for emptying a node, and for a backup or other task to end when it holds up a node or a timer start,
+#   in minutes.
 #   (whole number, 1 to 1440)
 #  drain: 120
 
-#   For moving, stopping or starting one guest (at least 50 s for each GB of memory, and the same for its
-#   disks), in minutes.
+#   Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise
+#   for its disks), in minutes.
 #   (whole number, 1 to 1440)
 #  guest: 30
 
-#   For `apt-get dist-upgrade`, in minutes.
+#   Timeout for `apt-get dist-upgrade`, in minutes.
 #   (whole number, 1 to 1440)
 #  upgrade: 120
 
-#   For a node to reboot and answer again, in minutes.
+#   Timeout for a node to reboot and respond again, in minutes.
 #   (whole number, 1 to 1440)
 #  reboot: 30
 
-#   For a whole run, without pauses; after that no other node is started, in minutes.
+#   Time after which a run starts no further node (pauses are not counted), in minutes.
 #   (whole number, 1 to 1440)
 #  run: 1440
 
-#   For a node to be healthy again after it booted: cluster, services, storage, HA and Ceph, without the start
-#   of its guests, in minutes.
+#   Timeout for a node to become healthy after booting (cluster, services, storage, HA and Ceph; starting its
+#   guests is not counted), in minutes.
 #   (whole number, 1 to 1440)
 #  rejoin: 20
 
-# How often a step is tried before the run pauses. proxroll first checks whether the step took effect, and logs
-# each retry.
+# How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step
+# already took effect. Retries are logged.
 #attempts:
 
-#   For `apt-get update`.
+#   Attempts for `apt-get update`.
 #   (whole number, 1 to 20)
 #  refresh: 3
 
-#   For the download of packages.
+#   Attempts for downloading packages.
 #   (whole number, 1 to 20)
 #  fetch: 3
 
-#   For moving a guest off its node (to another node each time, if possible), and for moving it back live.
+#   Attempts for moving a guest off its node (to another node each time, if possible), and for moving it back
+#   live.
 #   (whole number, 1 to 20)
 #  guest: 2
 
-#   For `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated.
+#   Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated.
 #   (whole number, 1 to 20)
 #  upgrade: 3
 
-#   For the reboot command, if the node did not reboot.
+#   Attempts for the reboot command, if the node did not reboot.
 #   (whole number, 1 to 20)
 #  reboot: 3
 
-#   For every other step; all of them are safe to repeat.
+#   Attempts for every other step; all of them are safe to repeat.
 #   (whole number, 1 to 20)
 #  other: 3

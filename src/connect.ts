@@ -119,7 +119,7 @@ async function createRunListener(runtime: Runtime, loaded: LoadedReceivers, log:
     const { createMetricsListener } = await import('./metrics/export.ts');
     const write = async (text: string) => (await writeMetricsTextfile(textfile_folder, text)) !== undefined;
     listeners.push(
-      createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the figures for monitoring could not be written') }),
+      createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the metrics file could not be written') }),
     );
   }
   for (const problem of loaded.problems) log.warn(formatSecretProblem(problem));
@@ -136,7 +136,7 @@ async function createRunListener(runtime: Runtime, loaded: LoadedReceivers, log:
       onUndelivered: ({ receiver, message, attempts, why }) =>
         log.warn(
           { receiver: receiver.name, attempts, why: loaded.redact(why), message: formatNotificationSubject(message) },
-          'a receiver was not told; try: proxroll notify test',
+          'a notification could not be delivered; try: proxroll notify test',
         ),
     });
     listeners.push(createNotificationListener(sender, clock, loaded.host, runtime.config.web_address, existsSync(webUiEnabledSymlink)));

@@ -100,7 +100,7 @@ process.stdout.write('', () => {
   setImmediate(() => {
     if (outputError !== undefined && process.exitCode === Exit.ok) {
       process.stderr.write(
-        `proxroll: not all of the answer could be written\n    seen: ${outputError}\n    next: free space there, then call the same command again\n`,
+        `proxroll: the output could not be written completely\n    seen: ${outputError}\n    next: free some space, then repeat the command\n`,
       );
       process.exitCode = Exit.usage;
     }

@@ -41,9 +41,9 @@ const requestHandler = createPageHandler({
   secret: createHash('sha256').update(key).digest('hex'),
   sendAction: (request) =>
     requestOverUnixSocket(actionSocketPath, JSON.stringify(request)).then(parsePageActionResult, (error: Error) => ({
-      refused: 'the part of proxroll that acts cannot be reached',
+      refused: 'the proxroll service that performs page actions cannot be reached',
       seen: error.message,
-      next: 'on this node: proxroll page on',
+      next: 'run this on the node: proxroll page on',
     })),
   isServiceActive: () => Promise.resolve(serviceCgroupPaths.some((path) => existsSync(path))),
 });

@@ -25,7 +25,7 @@ export function explainError(error: unknown): ErrorExplanation {
   if (error instanceof CommandRefusedError) return { what: error.what, seen: error.seen, next: error.next, exit: error.exit };
   if (error instanceof InvalidConfigError)
     return {
-      what: `the configuration has ${pluralize(error.problems.length, 'problem')}, nothing was touched`,
+      what: `the configuration has ${pluralize(error.problems.length, 'problem')}; nothing was changed`,
       seen: '',
       next: `correct the file, then: proxroll ${formatConfigOption(error.problems)}config check`,
       exit: Exit.usage,
@@ -34,28 +34,28 @@ export function explainError(error: unknown): ErrorExplanation {
   if (error instanceof ShellError) return explainShellFailure(error);
   if (error instanceof UnparsableOutputError)
     return {
-      what: `${error.host} answered something that proxroll does not understand`,
+      what: `${error.host} returned output that proxroll cannot parse`,
       seen: `\`${error.command}\`, ${error.field}: ${error.seen}`,
-      next: 'run that command by hand on that node; if its answer looks right, report it as a bug',
+      next: 'run that command on the node yourself; if its output looks right, report a bug',
       exit: Exit.blocked,
     };
   if (error instanceof CommandFailedError)
     return {
-      what: `\`${error.argv.join(' ')}\` failed on ${error.host}`,
-      seen: `exit code ${error.answer.exitCode}: ${summarizeCommandOutput(error.answer)}`,
-      next: 'run that command by hand on that node and fix what it complains about',
+      what: `${error.argv[0] ?? 'a command'} failed on ${error.host}`,
+      seen: `\`${error.argv.join(' ')}\` exited with code ${error.answer.exitCode}: ${summarizeCommandOutput(error.answer)}`,
+      next: 'run that command on the node yourself and fix the error that it reports',
       exit: Exit.blocked,
     };
   if (error instanceof JournalDamagedError)
     return {
-      what: `the journal of run ${error.run} cannot be used`,
+      what: `the journal of run ${error.run} cannot be read`,
       seen: error.detail,
       next: [
         ...(error.before?.loans ?? []).map(
           (loan) =>
-            `${describeTemporaryChange(loan)}, as far as can be read: check whether it still is, and undo it with: ${formatRevertCommand(loan)}`,
+            `${describeTemporaryChange(loan)}, according to the readable part: if that is still so, undo it with: ${formatRevertCommand(loan)}`,
         ),
-        `look at /var/lib/proxroll/runs/${error.run}; once nothing in it is needed any more, move that folder away`,
+        `look at /var/lib/proxroll/runs/${error.run}, and move that folder away once you no longer need it`,
       ].join('; '),
       exit: Exit.blocked,
     };
@@ -63,7 +63,7 @@ export function explainError(error: unknown): ErrorExplanation {
     return {
       what: 'the disk with /var/lib/proxroll is full',
       seen: error.message,
-      next: `free space there, then: ${error instanceof DiskFullAtStartError ? 'start it again; no run has begun' : 'proxroll resume'}`,
+      next: `free space there, then: ${error instanceof DiskFullAtStartError ? 'try again; no run was started' : 'proxroll resume'}`,
       exit: Exit.paused,
     };
   return explainFileSystemError(error) ?? explainBug(error);
@@ -76,13 +76,13 @@ function formatConfigOption(problems: readonly ConfigProblem[]): string {
 }
 
 const shellFailureMessages: Readonly<Record<ShellErrorKind, readonly [what: string, next: string]>> = {
-  unreachable: ['cannot be reached over ssh', 'look whether it is up and whether this node reaches it: ssh, network, firewall'],
+  unreachable: ['cannot be reached over ssh', 'check that it is up, that sshd is running, and that no firewall blocks this node'],
   'host-key': [
-    'answers with a host key that the cluster does not know',
-    'if the node was reinstalled: pvecm updatecerts there; if not, find out who answers',
+    'presents an ssh host key that the cluster does not know',
+    'if the node was reinstalled, run pvecm updatecerts on it; otherwise find out which machine answers at its address',
   ],
-  login: ['refuses the login over ssh', 'look at ssh_user and ssh_keys: proxroll config show --all'],
-  'no-answer': ['stopped answering', 'the command may still be running there; look at the node before anything else'],
+  login: ['rejected the ssh login', 'check ssh_user and ssh_keys: proxroll config show --all'],
+  'no-answer': ['stopped answering', 'the command may still be running there; check the node before you do anything else'],
   'dry-run': ['was not changed', 'run without --dry-run to make the change'],
 };
 
@@ -97,18 +97,18 @@ function explainFileSystemError(error: unknown): ErrorExplanation | undefined {
   const { code, path, message } = error as NodeJS.ErrnoException;
   const file = path ?? 'a file';
   if (code === 'EACCES' || code === 'EPERM')
-    return { what: `${file} may not be used by this user`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
+    return { what: `this user has no permission to access ${file}`, seen: message, next: 'run proxroll as root', exit: Exit.usage };
   if (code === 'ENOSPC' || code === 'EDQUOT')
     return { what: `the disk with ${file} is full`, seen: message, next: 'free space there, then try again', exit: Exit.paused };
   if (code === 'EROFS')
     return {
-      what: `${file} is on a file system that is read-only`,
+      what: `${file} is on a read-only file system`,
       seen: message,
       next: 'find out why (dmesg), then try again',
       exit: Exit.paused,
     };
   if (path !== undefined && code !== undefined && (code !== 'ENOENT' || !path.startsWith('/var/lib/proxroll/')))
-    return { what: `${path} cannot be used`, seen: message, next: 'find out why (ls -ld, dmesg), then try again', exit: Exit.usage };
+    return { what: `${path} cannot be accessed`, seen: message, next: 'find out why (ls -ld, dmesg), then try again', exit: Exit.usage };
   return undefined;
 }
 
@@ -116,7 +116,7 @@ function explainBug(error: unknown): ErrorExplanation {
   return {
     what: 'this is a bug in proxroll',
     seen: error instanceof Error ? `${error.name}: ${error.message}` : String(error),
-    next: 'see how far a run got with: proxroll status; then report this to the maintainer (dpkg -s proxroll) with what the same command says under --debug',
+    next: 'check the state of the run: proxroll status; then repeat the command with --debug and report the output to the maintainer (dpkg -s proxroll)',
     exit: Exit.bug,
   };
 }

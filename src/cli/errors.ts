@@ -3,7 +3,7 @@ import { formatConfigProblem, type ConfigProblem } from '../config/load.ts';
 import { Exit, type ExitCode } from './exit-codes.ts';
 
 export class CommandRefusedError extends Error {
-  override readonly name = 'Refused';
+  override readonly name = 'CommandRefusedError';
   constructor(
     readonly what: string,
     readonly seen: string,
@@ -16,9 +16,9 @@ export class CommandRefusedError extends Error {
 
 export function createNotRootError(): CommandRefusedError {
   return new CommandRefusedError(
-    'this works only as root on a Proxmox VE node',
+    'this command must be run as root on a Proxmox VE node',
     '',
-    'log in there as root and call the same command again',
+    'log in to a node as root and repeat the command',
   );
 }
 
@@ -27,7 +27,7 @@ export function createNotProxmoxError(seen: string): CommandRefusedError {
   return new CommandRefusedError(
     'this machine is not a Proxmox VE node',
     seen,
-    'install and run proxroll on one node of the cluster; what it does can be seen anywhere: proxroll demo',
+    'install and run proxroll on one node of the cluster; to try it on this machine: proxroll demo',
   );
 }
 
@@ -36,13 +36,13 @@ export function createProxmoxTooOldError(node: string, version: string): Command
   return new CommandRefusedError(
     `${node} runs Proxmox VE ${version}, and proxroll needs 8 or newer`,
     '',
-    'bring the cluster to Proxmox VE 8 first',
+    'upgrade the cluster to Proxmox VE 8 first',
   );
 }
 
 export function createUnknownNodeError(names: readonly string[], known: readonly string[]): CommandRefusedError {
   const headline = names.length === 1 ? `there is no node ${names.join('')}` : `there are no nodes ${names.join(', ')}`;
-  return new CommandRefusedError(headline, `nodes of this cluster: ${known.join(', ')}`, 'name nodes by their short names');
+  return new CommandRefusedError(headline, `nodes of this cluster: ${known.join(', ')}`, 'use the node\'s short name');
 }
 
 export function createUnknownRunError(run: string): CommandRefusedError {
@@ -50,11 +50,11 @@ export function createUnknownRunError(run: string): CommandRefusedError {
 }
 
 export function createAmbiguousRunError(name: string, runs: readonly string[]): CommandRefusedError {
-  return new CommandRefusedError(`${name} could be any of ${runs.length} runs`, runs.join(', '), 'name more of its beginning or its end');
+  return new CommandRefusedError(`${name} matches ${runs.length} runs`, runs.join(', '), 'give a longer part of the run id');
 }
 
 export class InvalidConfigError extends Error {
-  override readonly name = 'ConfigRejected';
+  override readonly name = 'InvalidConfigError';
   constructor(readonly problems: readonly ConfigProblem[]) {
     super(problems.map(formatConfigProblem).join('\n'));
   }

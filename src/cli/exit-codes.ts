@@ -17,33 +17,33 @@ export const exitCodeExplanations: Readonly<Record<keyof typeof Exit, Explanatio
   ok: {
     means: 'Done, or there was nothing to do.',
     fix: '',
-    more: 'Also when you stopped watching a run with ^C, or its node went down for its own reboot: the run continues when that is back.',
+    more: 'You also get this code when you stop watching with Ctrl-C, or when the node that runs proxroll reboots. The run continues in both cases.',
   },
   bug: {
-    means: 'Internal error in proxroll, or its process ended in the middle of a run (killed, out of memory).',
-    fix: '`journalctl -u proxroll` says why; `proxroll resume` continues the run. Please report a bug with what the command prints with `--debug`.',
+    means: 'proxroll hit an internal error, or its process died during a run (killed, out of memory).',
+    fix: '`journalctl -u proxroll` says why; `proxroll resume` continues the run. Please report the bug, and include the output of the command with `--debug`.',
   },
   usage: {
-    means: 'The command line or the configuration is wrong, this is no Proxmox VE node, or you are not root. Nothing was touched.',
+    means: 'The command line or the configuration is wrong, this is not a Proxmox VE node, or you are not root. Nothing was changed.',
     fix: 'Do what the message says.',
-    more: 'Also when output could not be written, and when `run` has to ask but has no terminal.',
+    more: 'You also get this code when the output cannot be written, or when `run` needs a confirmation but has no terminal.',
   },
   blocked: {
-    means: 'A check prevents it. Nothing was touched.',
+    means: 'A failed check prevents the run. Nothing was changed.',
     fix: '`proxroll check` lists every reason with its fix.',
   },
   paused: {
-    means: 'A run is paused and waits for you, or for its next window. No other one starts meanwhile.',
+    means: 'A run is paused, waiting for you or for its next maintenance window. No other run starts until it ends.',
     fix: '`proxroll status` says why and what to do.',
-    more: '`status` also ends so when the process of the run is gone, `cancel` when a temporary change could not be undone.',
+    more: '`status` also exits with this code if the run was interrupted, and `cancel` if a temporary change could not be undone.',
   },
   busy: {
-    means: 'Another run is in progress, on this node or another one. Nothing was touched.',
-    fix: 'Wait for its end: `proxroll status --follow` on the node that is named.',
+    means: 'Another run is in progress, on this node or another one. Nothing was changed.',
+    fix: 'Wait for it to end. To watch it, run `proxroll status --follow` on the node named in the message.',
   },
   incomplete: {
     means:
-      'The run finished, but a guest, machine, network device or certificate failed, or something that it touched does not answer at the end.',
+      'The run finished, but a guest, machine, network device or certificate failed, or something that the run changed was not responding at the end.',
     fix: '`proxroll status` names it with the reason. The next run tries it again.',
   },
 };

@@ -3,14 +3,14 @@ import type { CliEnvironment } from './interfaces.ts';
 import { CommandRefusedError } from './errors.ts';
 
 /**
- * @param expected Describes the expected file for the error message, such as `a file that --save has written`.
+ * @param expected Describes the expected file for the error message, such as `a file written by --save`.
  * @throws CommandRefusedError if the file cannot be read.
  */
 export async function readFileArgument({ readText }: Pick<CliEnvironment, 'readText'>, file: string, expected: string): Promise<string> {
   try {
     return await readText(file);
   } catch (error) {
-    throw toFileRefusal(error, file, 'read', `name ${expected}`);
+    throw toFileRefusal(error, file, 'read', `specify ${expected}`);
   }
 }
 
@@ -19,7 +19,7 @@ export async function writeFileArgument(file: string, write: () => Promise<void>
   try {
     await write();
   } catch (error) {
-    throw toFileRefusal(error, file, 'written', 'name a file in a folder that is there and can be written to');
+    throw toFileRefusal(error, file, 'written', 'give a path in an existing, writable folder');
   }
 }
 
@@ -30,23 +30,23 @@ function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', n
   switch (code) {
     case 'ENOENT':
       return new CommandRefusedError(
-        verb === 'read' ? `${file} does not exist` : `${file} was not written: there is no such folder`,
+        verb === 'read' ? `${file} does not exist` : `${file} was not written: its folder does not exist`,
         '',
         next,
       );
     case 'ENOTDIR':
-      return new CommandRefusedError(`${file} was not ${verb}: something in its path is a file, not a folder`, '', next);
+      return new CommandRefusedError(`${file} was not ${verb}: a part of its path is not a folder`, '', next);
     case 'EISDIR':
       return new CommandRefusedError(`${file} is a folder, not a file`, '', next);
     case 'EACCES':
     case 'EPERM':
-      return new CommandRefusedError(`${file} may not be ${verb} by this user`, '', `${next}, or call the same command as root`);
+      return new CommandRefusedError(`${file} cannot be ${verb}: permission denied`, '', `${next}, or run the command as root`);
     case 'ENOSPC':
     case 'EDQUOT':
       return new CommandRefusedError(
-        `${file} was only written in part: there is no space left`,
+        `${file} is incomplete: the disk is full`,
         message,
-        'free space there, or name a file elsewhere',
+        'free some space, or write the file elsewhere',
       );
     default:
       return new CommandRefusedError(`${file} could not be ${verb}`, message, next);

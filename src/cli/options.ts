@@ -10,9 +10,9 @@ export interface RunScopeOptions {
 }
 
 export function addNodeAndStageOptions(command: Command): Command {
-  const stages = 'only this part: pve, guests, machines, unifi, certificates or exporters; may be given several times';
+  const stages = 'limit the run to this stage: pve, guests, machines, unifi, certificates or exporters; can be repeated';
   return command
-    .option('--node <name>', 'only this node; may be given several times', collectRepeatedOption)
+    .option('--node <name>', 'limit the run to this node; can be repeated', collectRepeatedOption)
     .option('--stage <name>', stages, collectRepeatedOption);
 }
 

@@ -43,13 +43,13 @@ export async function buildPlanChangedError(
   isShown: boolean,
 ): Promise<CommandRefusedError> {
   const reviewHint = isShown
-    ? 'what would be done now is shown above; to do that'
-    : `look at it: ${formatProxrollCommand('plan', request)}; then`;
+    ? 'the current plan is shown above; to run it'
+    : `review the current plan: ${formatProxrollCommand('plan', request)}; then`;
   return new CommandRefusedError(
-    `plan ${approved} is not what would be done now, so nothing was started`,
+    `plan ${approved} is out of date, so nothing was started`,
     await actions.describePlanDifference(approved, plan),
     isEmptyPlan(plan)
-      ? 'nothing is left to be done'
+      ? 'there is nothing left to do'
       : `${reviewHint}: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
     Exit.blocked,
   );

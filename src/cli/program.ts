@@ -116,9 +116,9 @@ function addHelpHints(command: Command, name: string): void {
 /** The main help lists the commands by task, in this order. */
 const commandGroups: readonly (readonly [title: string, commands: readonly string[]])[] = [
   ['Patch the cluster', ['check', 'plan', 'run', 'approve', 'why-not', 'explain']],
-  ['While a run is under way', ['status', 'pause', 'resume', 'cancel', 'loans']],
-  ['Afterwards', ['report', 'history', 'bundle']],
-  ['Leave a node out', ['hold', 'unhold']],
+  ['During a run', ['status', 'pause', 'resume', 'cancel', 'loans']],
+  ['After a run', ['report', 'history', 'bundle']],
+  ['Skip a node', ['hold', 'unhold']],
   ['Patch guests and other machines', ['guests', 'devices', 'key', 'trust']],
   ['Settings and monitoring', ['config', 'notify', 'page', 'metrics']],
   ['Try it without risk', ['demo', 'rehearse']],

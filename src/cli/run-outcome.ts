@@ -60,20 +60,20 @@ function formatRunOutcome(session: CliSession, outcome: RunCommandOutcome): stri
     case 'blocked':
       return formatFindings(outcome.findings, options);
     case 'busy':
-      return `Nothing was started: ${outcome.holder} holds the cluster.`;
+      return `Nothing was started: ${outcome.holder} holds the cluster lock.`;
     case 'held':
       return formatHoldStatus(outcome.hold);
     case 'wait-cancelled':
       return 'Nothing was started: the wait was cancelled.';
     case 'dry-run':
-      return `${formatPlanWithFindings(outcome.findings, outcome.plan, options)}\nDry run: nothing was changed. Package lists were not refreshed either: more may be pending.`;
+      return `${formatPlanWithFindings(outcome.findings, outcome.plan, options)}\nDry run: nothing was changed. Package lists were not refreshed, so more updates may be pending.`;
     default:
       return outcome satisfies never;
   }
 }
 
 export function formatLocalRebootNotice(state: RunState): string {
-  return `${state.node} reboots now, which ends this session. The run continues by itself; when it is back: proxroll status`;
+  return `${state.node} is rebooting, which ends this session. The run continues automatically; check it afterwards: proxroll status`;
 }
 
 /** Decides from the journal alone. A process that started after the reboot has a different boot id, so it gets `false`. */

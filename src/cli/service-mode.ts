@@ -16,7 +16,7 @@ import type { CliSession } from './session.ts';
 export async function runAsSystemdService(session: CliSession, nodes: readonly string[], plan?: string): Promise<ExitCode> {
   const write = (level: RunLogLevel, text: string) => session.print(addJournaldPriority({ level, text }));
   const actions = await session.connect();
-  actions.setServiceStatus('looking at the cluster');
+  actions.setServiceStatus('inspecting the cluster');
   const outcome = await actions.startOrResume({
     nodes,
     trigger: session.environment.startedByTimer ? { kind: 'timer' } : { kind: 'operator', ...omitUndefined({ plan }) },
@@ -35,7 +35,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
     onReport: (written) =>
       written.kind === 'written'
         ? write('info', `report written: /var/lib/proxroll/${written.path}; as text: proxroll report`)
-        : write('warning', `the report could not be written (${written.why}); make it again with: proxroll report`),
+        : write('warning', `the report could not be written (${written.why}); generate it again with: proxroll report`),
   });
   const finalMessage = buildFinalLogMessage(outcome);
   finalMessage.text.split('\n').forEach((line) => (line.trim() === '' ? undefined : write(finalMessage.level, line)));
@@ -54,7 +54,7 @@ export async function runAsSystemdService(session: CliSession, nodes: readonly s
 /** systemd logs its own misleading name for the exit code next, such as `status=4/NOPERMISSION`. */
 function formatExitCodeNote(exit: ExitCode): string {
   const codeName = Object.entries(Exit).find(([, code]) => code === exit)?.[0] ?? '';
-  return `exit code ${exit} means ${codeName} here, whatever systemd calls it`;
+  return `exit code ${exit} means "${codeName}"; ignore the name that systemd gives it`;
 }
 
 function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: RunLogLevel; readonly text: string } {
@@ -66,29 +66,29 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
     case 'abandoned':
       return { level: outcome.state.loans.length === 0 ? 'info' : 'err', text: formatRunSummary(outcome.state) };
     case 'leaving':
-      return { level: 'info', text: `${outcome.state.node} reboots now; the run goes on when it is back` };
+      return { level: 'info', text: `${outcome.state.node} is rebooting; the run continues when it is back` };
     case 'nothing-to-do':
       return { level: 'info', text: `nothing to do: ${formatSkippedMachines(outcome.plan)}` };
     case 'blocked':
       return {
         level: 'err',
-        text: `nothing was started: ${pluralize(outcome.findings.filter(isBlockingFinding).length, 'finding')} against it, see above or: proxroll check`,
+        text: `nothing was started: ${pluralize(outcome.findings.filter(isBlockingFinding).length, 'problem')} found; see above, or run: proxroll check`,
       };
     case 'busy':
-      return { level: 'err', text: `nothing was started: ${outcome.holder} holds the cluster` };
+      return { level: 'err', text: `nothing was started: ${outcome.holder} holds the cluster lock` };
     case 'held':
       return { level: 'warning', text: formatHoldStatus(outcome.hold) };
     case 'needs-operator': {
       const { run, paused } = outcome.state;
       return {
         level: 'err',
-        text: `nothing was started by the timer: run ${run} waits for you (${paused?.what ?? 'no reason is known'}); continue: proxroll resume; or cancel it: proxroll cancel`,
+        text: `nothing was started by the timer: run ${run} is waiting for you (${paused?.what ?? 'no reason is known'}); continue: proxroll resume; or cancel it: proxroll cancel`,
       };
     }
     case 'wait-cancelled':
       return { level: 'warning', text: 'nothing was started: the wait was cancelled' };
     case 'dry-run':
-      return { level: 'info', text: `dry run, refused: ${outcome.refused}` };
+      return { level: 'info', text: `dry run, steps not executed: ${outcome.refused}` };
     default:
       return outcome satisfies never;
   }
@@ -97,7 +97,7 @@ function buildFinalLogMessage(outcome: RunCommandOutcome): { readonly level: Run
 function formatSkippedMachines({ left: skipped }: Plan): string {
   const withPendingWork = skipped.filter((skipped) => !isUpToDate(skipped));
   return withPendingWork.length === 0
-    ? 'no node has anything pending'
+    ? 'no node has pending updates'
     : withPendingWork.map(({ subject, why }) => `${subject}: ${why}`).join('; ');
 }
 

@@ -57,7 +57,7 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
     state = await findNewestUnfinishedRun(actions);
   } catch (error) {
     if (!(error instanceof JournalDamagedError)) throw error;
-    const what = `the journal of run ${error.run} cannot be used`;
+    const what = `the journal of run ${error.run} cannot be read`;
     const next = 'see which temporary changes are left, and what to do: proxroll status';
     return { finding: { ...lockFindingFields, severity: 'unknown', what, seen: error.detail, next }, exit: Exit.blocked };
   }
@@ -65,7 +65,7 @@ export async function findBlockingRun(actions: CliActions): Promise<BlockingRun 
   const toBlockingRun = (exit: ExitCode, what: string, seen: string, next: string): BlockingRun => {
     return { finding: { ...lockFindingFields, severity: 'blocker', what: `run ${state.run} ${what}`, seen, next }, exit, state };
   };
-  if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is going on', '', 'watch it with: proxroll status --follow');
+  if (await actions.isServiceActive()) return toBlockingRun(Exit.busy, 'is in progress', '', 'watch it with: proxroll status --follow');
   if (state.phase !== 'paused') return toBlockingRun(Exit.paused, 'was interrupted', '', resumeOrCancelHint);
   const { what = 'no reason is known', next = resumeOrCancelHint } = state.paused ?? {};
   const cancelHint = /proxroll (cancel|abandon)/.test(next) ? '' : ', or cancel it: proxroll cancel';

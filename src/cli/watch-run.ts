@@ -61,14 +61,14 @@ function printFollowResult(session: CliSession, followed: FollowResult, last: Ru
       return Object.values(Exit).find((code) => code === followed.exit) ?? Exit.bug;
     case 'idle':
       if (json) session.printJson({ phase: 'none' });
-      session.printNotice('No run is going on. The last one: proxroll status');
+      session.printNotice('No run is in progress. Show the last one: proxroll status');
       return Exit.ok;
     case 'interrupted':
       if (json) session.printJson(last === undefined ? { phase: 'none' } : buildRunStatusJson(last));
       session.printNotice(
         last !== undefined && isLocalNodeRebooting(last)
           ? `\n${formatLocalRebootNotice(last)}`
-          : `\nNo longer watching; ${last?.cancelling === undefined ? 'the run goes on' : 'it is still being cancelled'}. Watch it again: proxroll status --follow`,
+          : `\nNo longer watching; ${last?.cancelling === undefined ? 'the run continues' : 'it is still being cancelled'}. Watch it again: proxroll status --follow`,
       );
       return Exit.ok;
     default:
@@ -90,6 +90,6 @@ function printRunEnd(session: CliSession, state: RunState, json: boolean): ExitC
     session.printNotice(`\n${formatLocalRebootNotice(state)}`);
     return Exit.ok;
   }
-  session.printNotice('proxroll: the service ended in the middle of the run; see why: journalctl -u proxroll; then go on: proxroll resume');
+  session.printNotice('proxroll: the service exited during the run; see why: journalctl -u proxroll; then continue: proxroll resume');
   return Exit.bug;
 }

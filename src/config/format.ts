@@ -92,7 +92,7 @@ export function summarizeConfig(config: Config): readonly string[] {
     ...formatCountedList('UniFi device', 'is updated', 'are updated', devices),
     ...formatCountedList('certificate', 'is renewed', 'are renewed', Object.keys(certificates)),
     ...Object.entries(exporters).map(([kind, { on }]) => `Exporter ${kind} on: ${formatTruncatedList(on.map(String))}`),
-    `Messages to: ${formatReceivers(receivers)}`,
+    `Notifications to: ${formatReceivers(receivers)}`,
     ...(others.length === 0 ? [] : [`Other changed settings: ${formatTruncatedList(others)}`]),
   ];
 }

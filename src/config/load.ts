@@ -40,7 +40,7 @@ const tooLargeMessage = 'is larger than 1 MiB: is it the right file?';
 function describeReadError(code: string | undefined, message: string): string {
   if (code === 'ENOENT') return 'does not exist';
   if (code === 'EFBIG') return tooLargeMessage;
-  if (code === 'EACCES' || code === 'EPERM') return 'may not be read by this user; try as root';
+  if (code === 'EACCES' || code === 'EPERM') return 'cannot be read: permission denied; try as root';
   return code === 'EISDIR' ? 'is a folder, not a file' : `cannot be read: ${message}`;
 }
 
@@ -94,7 +94,7 @@ function sortAndLimitProblems(problems: readonly YamlProblem[], file: string): r
   const [next] = sorted.slice(maxListedProblems);
   return [
     ...sorted.slice(0, maxListedProblems).map((problem) => ({ file, ...problem, what: truncateMessage(problem.what) })),
-    ...(next === undefined ? [] : [{ file, ...next, what: 'and more problems from here on' }]),
+    ...(next === undefined ? [] : [{ file, ...next, what: 'further problems from this line on are not listed' }]),
   ];
 }
 

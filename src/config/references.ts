@@ -105,14 +105,14 @@ export function findBrokenConfigReferences(config: Config, { nodes, guests }: Kn
       const found = guests.get(to);
       const [vmid] = [...guests].find(([, guest]) => name !== undefined && guest.name === name) ?? [];
       const other = vmid === undefined ? '' : `; ${name} is ${vmid}`;
-      if (found === undefined) return [{ path, what: `no guest has the vmid ${to}${other}` }];
+      if (found === undefined) return [{ path, what: `no guest has the VMID ${to}${other}` }];
       if (name === undefined || found.name === undefined || found.name === name) return [];
       return [{ path, what: `guest ${to} is called ${found.name}, not ${name}${other}` }];
     }
     if (nodes.includes(to)) return [];
     const isNode = path[0] === 'excluded_nodes' || path[0] === 'reboot_by_node';
     const resolved = findClosestMatch(to, isNode ? nodes : [...machines, ...nodes]);
-    const what = isNode ? `no node is called ${to}` : `no node, and nothing under machines, is called ${to}`;
+    const what = isNode ? `no node is called ${to}` : `no node or entry under machines is called ${to}`;
     return [{ path, what: `${what}: ${resolved === undefined ? `the nodes are ${nodes.join(', ')}` : `did you mean ${resolved}?`}` }];
   });
 }

@@ -59,7 +59,7 @@ function listKeysBelow(path: readonly string[], schema: JsonSchema, defaults: Re
 
 function describeType(schema: JsonSchema): string {
   if (schema.enum !== undefined) return `one of ${schema.enum.join(', ')}`;
-  if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'the settings of one of several kinds';
+  if (schema.oneOf !== undefined || schema.anyOf !== undefined) return 'a value in one of several forms';
   const describe = typeDescribers[schema.type ?? ''];
   if (describe === undefined) throw new Error(`the documentation has no words for a key of type ${String(schema.type)}`);
   return describe(schema);

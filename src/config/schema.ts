@@ -52,7 +52,7 @@ const keysSchema = z.strictObject({
     )
     .default([])
     .describe(
-      'When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`. A window that ends before it begins ends on the next day. A node is only started if it should be finished before the window closes. Without windows: at any time.',
+      'When nodes may be patched: days and times, such as `sat,sun 04:00-08:00`. If the end time is before the start time, the window ends on the next day. Work on a node only begins if it is expected to finish before the window closes. If the list is empty, nodes may be patched at any time.',
     ),
   time_zone: z
     .string()
@@ -60,7 +60,7 @@ const keysSchema = z.strictObject({
       error: ({ input }) => `must be \`local\` or the name of a time zone, such as ${findTimeZoneByCity(String(input)) ?? 'Europe/Berlin'}`,
     })
     .default('local')
-    .describe("The time zone of the windows, such as `Europe/Berlin`. `local` is the node's own."),
+    .describe("The time zone of the windows, such as `Europe/Berlin`. `local` uses the node's time zone."),
   excluded_nodes: z
     .array(nodeNameSchema)
     .default([])
@@ -71,44 +71,44 @@ const keysSchema = z.strictObject({
         .enum(guestPolicies)
         .default('migrate')
         .describe(
-          'What happens to a running guest when its node must be emptied. `migrate`: move it (a VM live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`: the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: do not patch its node. A guest that cannot be moved as set here blocks its node as well. `docs/guests.md` says which one fits.',
+          'What happens to a running guest when its node must be emptied. `migrate`: move it (a VM live, a container with a restart); its disks must be on shared storage or replicated. `migrate-with-disks`: the same, and copy its local disks. `restart`: shut it down, move it and start it there. `shutdown`: shut it down for the reboot, and start it again on the same node. `leave`: do nothing; it goes down with its node. `block`: keep its node from being emptied or rebooted; a run that needs to do either does not start. A guest that cannot be moved as configured has the same effect. See `docs/guests.md` for how to choose.',
         ),
       by_tag: z
         .record(z.string(), z.enum(guestPolicies))
         .default({})
         .describe(
-          'The same for guests with a tag. `by_vmid` overrides a tag, and a tag overrides the default. A guest whose tags disagree blocks its node until `by_vmid` decides.',
+          'The policy for guests with a given tag, with the same values as `guests.default`. `by_vmid` overrides a tag, and a tag overrides the default. A guest whose tags disagree blocks its node until `by_vmid` decides.',
         ),
-      by_vmid: z.record(vmidKeySchema, z.enum(guestPolicies)).default({}).describe('The same for one guest.'),
+      by_vmid: z.record(vmidKeySchema, z.enum(guestPolicies)).default({}).describe('The policy for individual guests, by VMID, with the same values as `guests.default`.'),
       patch: z
         .record(vmidKeySchema, guestPatchSchema)
         .default({})
         .describe(
-          'Guests that are patched after the nodes: VMID and name, such as `110: dns1`. Both must match, because VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the guest gets a snapshot first and is rolled back if something does not run again; `snapshot: keep` leaves the rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `ssh: USER@ADDRESS` is for a VM without a guest agent. `docs/guests.md` has more.',
+          'Guests to patch after the nodes, each given by VMID and name, such as `110: dns1`. Both must match, because VMIDs get reused. `proxroll guests` prints the lines to paste. With `110: {name: dns1, snapshot: true}` the guest gets a snapshot first and is rolled back if its services do not come back; `snapshot: keep` leaves the rollback to you. `checks` lists what must answer afterwards, such as `http://:3000/api/health`. `ssh: USER@ADDRESS` is for a VM without a guest agent. See `docs/guests.md`.',
         ),
       patch_tags: z
         .array(tagSchema)
         .default([])
-        .describe('Guests with one of these tags are patched as well, including ones tagged later. Their names are not compared.'),
+        .describe('Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`, their names are not checked.'),
       never_patch_tags: z
         .array(tagSchema)
         .default([])
-        .describe('Guests with one of these tags are never patched, even if they are listed above.'),
+        .describe('Guests with one of these tags are never patched, even if `guests.patch` or `guests.patch_tags` selects them.'),
       clean_up: enumKey(
         cleanUpModes,
         'kernels',
-        'The same as `clean_up` for nodes, in guests and other machines that were patched. `clean_up: none` for nodes counts here too.',
+        'What to delete in guests and other machines after they were patched, with the same values as the top-level `clean_up`. If that is `none`, nothing is deleted here either.',
       ),
     })
     .prefault({})
     .describe(
-      'What may happen to guests. HA guests are moved by the HA manager according to its rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.',
+      'How guests are moved and patched. HA guests are moved by the HA manager according to its rules. With `shutdown`, their HA state is set to `ignored` for that time and restored afterwards.',
     ),
   machines: z
     .record(machineNameSchema, machineSchema)
     .default({})
     .describe(
-      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other Debian or Ubuntu, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (`user` if that is not root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. `docs/machines.md` has more.',
+      'Other machines to update after the guests, each under a name that you choose. `kind` is `pbs` for Proxmox Backup Server, `omv` for OpenMediaVault, `linux` for any other machine that runs Debian, Ubuntu, Fedora, Alpine or a derivative, `unifi` for a UniFi controller and its devices. `host: 192.0.2.5` is a machine that is reached over ssh (add `user` to log in as someone other than root); `vmid: 101, name: pbs` is a guest of this cluster. Machines with a lower `wave` go first. `checks`, `snapshot`, `upgrade`, `reboot` and `hold_paths` work as they do for guests and nodes. See `docs/machines.md`.',
     ),
   backups: z
     .strictObject({
@@ -117,7 +117,7 @@ const keysSchema = z.strictObject({
         .refine((text) => text === 'any' || (parseQuantity(text, 'minutes') ?? 0) > 0, 'must be a time such as 2d or 36h, or any')
         .default('any')
         .describe(
-          'How old the newest backup of a running guest may be, such as `2d`: otherwise its node is not patched, and neither is the guest. The backup must exist on its storage, and the last backup of the guest must not have failed. `any`: `proxroll check` only names guests without a backup of the last 8 days.',
+          'The maximum age of the newest backup of each running guest, such as `2d`. If the backup is older, neither the guest nor its node is patched. The backup must exist on its storage, and the last backup of the guest must not have failed. With `any`, no backup is required, and `proxroll check` only lists guests that have none from the last 8 days.',
         ),
     })
     .prefault({})
@@ -126,7 +126,7 @@ const keysSchema = z.strictObject({
     .record(userChosenNameSchema, certificateSchema)
     .prefault({})
     .describe(
-      'Certificates from your own CA, renewed when a third of their lifetime remains, each under a name that you choose. `names` are the host names in it; `ca` is the machine of your CA, such as `113` for a guest; `npm` (Nginx Proxy Manager) or `files` (any other server) is where it is used. `docs/certificates.md` has more.',
+      'Certificates from your own CA, renewed when a third of their lifetime remains, each under a name that you choose. `names` lists the host names that the certificate covers; `ca` is the machine that runs your CA, such as `113` for a guest; `npm` (Nginx Proxy Manager) or `files` (any other server) says where to install it. See `docs/certificates.md`.',
     ),
   exporters: exportersSchema,
   prometheus: prometheusSchema,
@@ -134,7 +134,7 @@ const keysSchema = z.strictObject({
     .record(userChosenNameSchema, receiverSchema)
     .default(defaultReceivers)
     .describe(
-      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook. `proxroll notify test` sends a test message to all of them. `docs/notifications.md` has the keys of each kind. By default root gets a mail a day before the timer starts a run, before each reboot, when a run pauses, fails or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.',
+      'Where notifications go, each under a name that you choose: mail, Discord, ntfy, Gotify or any webhook. `proxroll notify test` sends a test message to all of them. See `docs/notifications.md` for the settings of each kind. By default root gets a mail a day before the timer starts a run, before each reboot, when a run pauses, fails or cannot start, and at its end if a machine failed or something is left to do; Proxmox VE forwards it to its own notification targets. `receivers: {}` turns that off.',
     ),
   announce_runs: booleanKey(true, 'Send the plan of a run a day before `proxroll.timer` starts it, if there is anything to do.'),
   web_address: z
@@ -143,7 +143,7 @@ const keysSchema = z.strictObject({
     })
     .default('auto')
     .describe(
-      'Where links in notifications and alerts lead: the address at which you open Proxmox VE, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The page of `proxroll page on` has the same host name.',
+      'The base of the links in notifications and alerts: the address at which you open Proxmox VE, such as `https://pve.example.org:8006`. `auto` is the address of the node proxroll runs on, with port 8006. The web page (`proxroll page on`) uses the same host name.',
     ),
   upgrade: enumKey(
     ['full', 'security', 'none'],
@@ -164,12 +164,12 @@ const keysSchema = z.strictObject({
   reboot_by: enumKey(
     rebootMethods,
     'normal',
-    'How nodes reboot. `normal`: through firmware and boot loader. `soft`: where only programs need a restart, such as after an update of libc6, they all start anew and the kernel goes on, which saves the minutes that the firmware takes (Proxmox VE 9). `quick`: the running kernel starts the next one (kexec), which saves them too. `auto`: in the fastest way that is safe for the node. Guests leave the node as for any reboot. Where the faster way is not enough, or not sure to work, the node reboots normally, and the plan says why.',
+    'How nodes reboot. `normal`: through firmware and boot loader. `soft`: restart only userspace and keep the kernel running, if that is enough, such as after a libc6 update (Proxmox VE 9). `quick`: start the new kernel directly from the running one (kexec). Both skip the firmware, which can save minutes. `auto`: use the fastest method that is safe for the node. Guests leave the node as for any reboot. If the faster method is not sufficient or may not work, the node reboots normally, and the plan says why.',
   ),
   reboot_by_node: z
     .record(nodeNameSchema, z.enum(rebootMethods))
     .default({})
-    .describe('The same for single nodes, such as `pve3: normal`.'),
+    .describe('Overrides `reboot_by` for individual nodes, such as `pve3: normal`.'),
   drain: enumKey(
     ['auto', 'always', 'when-rebooting'],
     'auto',
@@ -182,27 +182,27 @@ const keysSchema = z.strictObject({
   new_kernel: enumKey(
     ['boot', 'try', 'try-or-block'],
     'boot',
-    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. Nodes whose boot loader cannot do that boot as usual, with a warning from `proxroll check`. `try-or-block`: such nodes keep the run from starting. A pinned kernel stays pinned.',
+    'How a node boots a new kernel for the first time. `boot`: as with any reboot. `try`: for one boot only, so that a power cycle brings back the old kernel; it becomes the default once the node is healthy. If the boot loader of a node does not support this, the node boots normally and `proxroll check` warns. `try-or-block`: like `try`, but such a node keeps the run from starting. A pinned kernel stays pinned.',
   ),
   timer: enumKey(
     ['any-plan', 'approved-plans'],
     'any-plan',
-    'What the timer may start. `approved-plans`: only the plan that somebody has approved with `proxroll approve`. If the cluster has changed since, you are told what is new, and nothing starts; `moved_packages: go-on` accepts other packages.',
+    'Which plans the timer may run. `any-plan`: whatever is pending. `approved-plans`: only the plan that was approved with `proxroll approve`. If the plan has changed since, nothing starts and you are notified of the difference; with `moved_packages: go-on`, a change in the packages is accepted.',
   ),
   after_first_node: enumKey(
     ['go-on', 'wait', 'wait-for-new-kernel'],
     'go-on',
-    'Whether the run pauses after the first node, so that you can look at it before the others are patched. `wait`: always. `wait-for-new-kernel`: after the first node that has booted a new kernel. `proxroll resume` continues.',
+    'Whether the run pauses after the first node, so that you can inspect it before the others are patched. `go-on`: do not pause. `wait`: always pause. `wait-for-new-kernel`: pause after the first node that has booted a new kernel. Continue with `proxroll resume`.',
   ),
   kernel_errors: enumKey(
     ['pause', 'warn'],
     'pause',
-    'What to do when a node logs a kernel error after its reboot that it did not log before: `pause` the run until you have looked, or `warn` and continue.',
+    'What to do when a node logs a kernel error after its reboot that it did not log before: `pause` the run so that you can investigate, or `warn` and continue.',
   ),
   moved_packages: enumKey(
     ['pause', 'go-on'],
     'pause',
-    'What to do when a repository has changed since the plan, so that a node would get other packages: `pause` and show the difference, or `go-on` with the new ones and log them.',
+    'What to do when a repository has changed since the plan was made, so that a node would get different packages: `pause` and show the difference, or `go-on` with the new ones and log them.',
   ),
   allow_removals: z
     .array(packagePatternSchema)
@@ -213,17 +213,17 @@ const keysSchema = z.strictObject({
   repair_dpkg: enumKey(
     ['own', 'always', 'never'],
     'own',
-    'When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if it was the upgrade of this run.',
+    'When to run `dpkg --configure -a` on a node with an interrupted dpkg. `own`: only if an upgrade by the current run was interrupted. `always`: whatever was interrupted. `never`: leave the repair to you.',
   ),
   clean_up: enumKey(
     cleanUpModes,
     'kernels',
-    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: these, old kernels, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so is what you have installed yourself or what runs.',
+    'What to delete after a node was patched. `kernels`: old kernels, so that they do not fill `/boot`. `autoclean`: only downloaded packages that are no longer in any repository. `autoremove`: both of these, and all packages that are no longer needed. The running kernel, the next one to boot and the previous one are always kept, and so are packages that you installed yourself or that are in use.',
   ),
   unattended_upgrades: enumKey(
     ['leave', 'remove'],
     'leave',
-    'What to do with unattended-upgrades where it installs packages beside proxroll: `leave` it, which the plan then says, or `remove` the package from nodes, guests and machines when they are patched.',
+    'What to do with unattended-upgrades if it also installs packages on a machine: `leave` it in place, which the plan points out, or `remove` the package from nodes, guests and machines when they are patched.',
   ),
   accept_quorum_loss: booleanKey(
     false,
@@ -257,7 +257,7 @@ const keysSchema = z.strictObject({
     .describe(
       "Private keys for ssh. If empty: root's own keys, which Proxmox VE uses as well (`/root/.ssh/id_rsa`, `/root/.ssh/id_ed25519`).",
     ),
-  keep_runs: integerKey(100, 1, unlimited, 'How many past runs are kept in `/var/lib/proxroll/runs`; the oldest are deleted first.'),
+  keep_runs: integerKey(100, 1, unlimited, 'The number of past runs to keep in `/var/lib/proxroll/runs`; the oldest are deleted first.'),
   keep_days: integerKey(
     730,
     1,
@@ -273,33 +273,33 @@ const keysSchema = z.strictObject({
         ),
       all_guests: booleanKey(
         false,
-        'Also look into running guests that are not patched, through their agent or container, and report pending updates and restarts that nobody has planned.',
+        'Also inspect running guests that proxroll does not patch (VMs through their guest agent), and report their pending updates and unplanned restarts.',
       ),
     })
     .prefault({})
-    .describe('Metrics for Prometheus; `docs/notifications.md` describes each.'),
+    .describe('Metrics for Prometheus; see `docs/notifications.md` for the list.'),
   limits: z
     .strictObject({
-      root_used_percent: integerKey(90, 1, 100, 'A machine whose root file system is fuller than this is not patched, in percent.'),
+      root_used_percent: integerKey(90, 1, 100, 'The maximum usage of the root file system, in percent. A machine that is above it is not patched.'),
       boot_free_mib: integerKey(200, 0, unlimited, 'Free space needed in `/boot` and on the EFI partition for a new kernel, in MiB.'),
       memory_reserve_percent: integerKey(10, 0, 90, 'Memory of a node that must stay free when it receives guests, in percent.'),
       copied_disks_gib: integerKey(
         100,
         1,
         unlimited,
-        'Total size of the local disks of one guest up to which they are copied (`migrate-with-disks`), in GiB.',
+        'The maximum total size of the local disks that `migrate-with-disks` copies for one guest, in GiB.',
       ),
       replica_age_minutes: integerKey(
         60,
         1,
         unlimited,
-        'How old the last replication of a guest may be for it to move to its replica, in minutes.',
+        'The maximum age of the last replication of a guest that is moved to its replica, in minutes.',
       ),
       clock_offset_ms: integerKey(
         2000,
         100,
         unlimited,
-        'How far the clocks of two nodes may differ, in milliseconds. The HA manager complains from 2 s on.',
+        'How far the clocks of two nodes may differ, in milliseconds. The HA manager complains about 2 s or more.',
       ),
       failed_nodes: integerKey(
         0,
@@ -311,7 +311,7 @@ const keysSchema = z.strictObject({
         4,
         1,
         16,
-        'How many guests are patched at the same time. It starts with one and doubles as they succeed; restarts are always one by one.',
+        'How many guests are patched at the same time. The run starts with one guest and doubles the number as they succeed. Guests are always restarted one at a time.',
       ),
       moves_at_once: integerKey(
         2,
@@ -330,32 +330,32 @@ const keysSchema = z.strictObject({
     .describe('Limits and thresholds.'),
   deadlines: z
     .strictObject({
-      refresh: minutesKey(10, 'For `apt-get update`'),
-      fetch: minutesKey(60, 'For the download of packages'),
-      maintenance: minutesKey(10, 'For the HA manager to put a node into maintenance mode, or take it out'),
-      drain: minutesKey(120, 'For emptying a node, and for a backup or other work to end before a node or a start by the timer'),
-      guest: minutesKey(30, 'For moving, stopping or starting one guest (at least 50 s for each GB of memory, and the same for its disks)'),
-      upgrade: minutesKey(120, 'For `apt-get dist-upgrade`'),
-      reboot: minutesKey(30, 'For a node to reboot and answer again'),
-      run: minutesKey(1440, 'For a whole run, without pauses; after that no other node is started'),
+      refresh: minutesKey(10, 'Timeout for `apt-get update`'),
+      fetch: minutesKey(60, 'Timeout for downloading packages'),
+      maintenance: minutesKey(10, 'Timeout for the HA manager to put a node into maintenance mode, or take it out'),
+      drain: minutesKey(120, 'Timeout for emptying a node, and for a backup or other task to end when it holds up a node or a timer start'),
+      guest: minutesKey(30, 'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)'),
+      upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
+      reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
+      run: minutesKey(1440, 'Time after which a run starts no further node (pauses are not counted)'),
       rejoin: minutesKey(
         20,
-        'For a node to be healthy again after it booted: cluster, services, storage, HA and Ceph, without the start of its guests',
+        'Timeout for a node to become healthy after booting (cluster, services, storage, HA and Ceph; starting its guests is not counted)',
       ),
     })
     .prefault({})
     .describe('How long a step may take before the run pauses.'),
   attempts: z
     .strictObject({
-      refresh: attemptsKey(3, 'For `apt-get update`'),
-      fetch: attemptsKey(3, 'For the download of packages'),
-      guest: attemptsKey(2, 'For moving a guest off its node (to another node each time, if possible), and for moving it back live'),
-      upgrade: attemptsKey(3, 'For `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated'),
-      reboot: attemptsKey(3, 'For the reboot command, if the node did not reboot'),
-      other: attemptsKey(3, 'For every other step; all of them are safe to repeat'),
+      refresh: attemptsKey(3, 'Attempts for `apt-get update`'),
+      fetch: attemptsKey(3, 'Attempts for downloading packages'),
+      guest: attemptsKey(2, 'Attempts for moving a guest off its node (to another node each time, if possible), and for moving it back live'),
+      upgrade: attemptsKey(3, 'Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated'),
+      reboot: attemptsKey(3, 'Attempts for the reboot command, if the node did not reboot'),
+      other: attemptsKey(3, 'Attempts for every other step; all of them are safe to repeat'),
     })
     .prefault({})
-    .describe('How often a step is tried before the run pauses. proxroll first checks whether the step took effect, and logs each retry.'),
+    .describe('How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step already took effect. Retries are logged.'),
 });
 
 /** These checks involve more than one key. */
@@ -363,7 +363,7 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
   const { upgrade, upgrade_also, reboot } = config;
   for (const { path, to } of listNodeAndGuestReferences(resolveMachineReferences(config))) {
     const isPublic = path[2] === 'ca' && isPublicCaName(String(to));
-    const why = isPublic ? 'is a public CA, and this is for the machine of your own: write ca: 113' : explainInvalidMachineName(String(to));
+    const why = isPublic ? 'names a public CA, but must be the machine that runs your own CA: write ca: 113' : explainInvalidMachineName(String(to));
     if (why !== undefined && path[0] !== 'excluded_nodes' && path[0] !== 'reboot_by_node') addSchemaIssue(context, path, why);
   }
   if (upgrade === 'none' && reboot === 'never')

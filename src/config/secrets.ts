@@ -98,12 +98,12 @@ class SecretReader {
   async trust(key: readonly string[], file: string | undefined, url?: string): Promise<{ readonly trusts?: string }> {
     if (file === undefined) return {};
     if (url !== undefined && /^http:/i.test(url)) {
-      this.#markUnusable(key, 'is only for https, and the address begins with http:');
+      this.#markUnusable(key, 'only applies to https, but the address begins with http:');
       return {};
     }
     const found = await readFile(file, this.access);
     if ('text' in found && found.text.includes('-----BEGIN CERTIFICATE-----')) return { trusts: found.text };
-    this.#markUnusable(key, 'text' in found ? `${file} has no certificate in PEM form` : found.missing);
+    this.#markUnusable(key, 'text' in found ? `${file} does not contain a PEM certificate` : found.missing);
     return {};
   }
 
@@ -245,7 +245,14 @@ async function readReceiver(name: string, config: ReceiverConfig, reader: Secret
   }
 }
 
-type SecretLookup = { readonly value: string; readonly warning?: string } | { readonly missing: string };
+interface UnusableSecret {
+  /** Says why the secret cannot be used. */
+  readonly missing: string;
+  /** True if the file does not exist, as opposed to being unreadable or invalid. */
+  readonly isAbsent?: boolean;
+}
+
+type SecretLookup = { readonly value: string; readonly warning?: string } | UnusableSecret;
 
 async function findSecret(source: SecretSource, access: SecretSourceAccess): Promise<SecretLookup> {
   if (source.env !== undefined) {
@@ -272,14 +279,12 @@ async function readCredential(name: string, access: SecretSourceAccess): Promise
   const folders = access.credentialsFolder === undefined ? credentialStores : [access.credentialsFolder];
   for (const folder of folders) {
     const found = await readSecretFile(`${folder}/${name}`, access);
-    if (!('missing' in found) || !found.missing.endsWith(doesNotExist)) return found;
+    if (!('missing' in found) || found.isAbsent !== true) return found;
   }
   return access.credentialsFolder === undefined
-    ? { missing: `there is no credential ${name} in ${credentialStores.join(', ')}; only the service has others` }
+    ? { missing: `there is no credential ${name} in ${credentialStores.join(', ')}; credentials from other places are only available to the service` }
     : { missing: `the service has no credential ${name}: add LoadCredential=${name} to it with: systemctl edit proxroll` };
 }
-
-const doesNotExist = 'does not exist';
 
 async function readSecretFile(file: string, access: SecretSourceAccess): Promise<SecretLookup> {
   const found = await readFile(file, access);
@@ -295,13 +300,13 @@ async function readSecretFile(file: string, access: SecretSourceAccess): Promise
 async function readFile(
   file: string,
   access: SecretSourceAccess,
-): Promise<{ readonly text: string; readonly mode: number } | { readonly missing: string }> {
+): Promise<{ readonly text: string; readonly mode: number } | UnusableSecret> {
   try {
     return await access.read(file);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;
-    return { missing: code === 'ENOENT' ? `${file} ${doesNotExist}` : `${file} cannot be read (${code})` };
+    return code === 'ENOENT' ? { missing: `${file} does not exist`, isAbsent: true } : { missing: `${file} cannot be read (${code})` };
   }
 }
 

@@ -66,7 +66,7 @@ const standings: readonly [state: string, runs: Partial<CliActions>, exit: numbe
     /run \S+ is paused \[lock\] seen: pve2 has not rejoined the cluster fix: look at the console of pve2, then: proxroll resume, or cancel it: proxroll cancel/,
   ],
   ['a run that was interrupted', stored(running), 4, /run \S+ was interrupted \[lock\] fix: continue it: proxroll resume, or cancel it/],
-  ['a run that is going on', stored(running, true), 5, /run \S+ is going on \[lock\] fix: watch it with: proxroll status --follow/],
+  ['a run that is going on', stored(running, true), 5, /run \S+ is in progress \[lock\] fix: watch it with: proxroll status --follow/],
 ];
 for (const [state, runs, exit, told] of standings)
   test(`check and plan must say that ${state} keeps another from starting, and plan must not offer one`, async () => {
@@ -77,7 +77,7 @@ for (const [state, runs, exit, told] of standings)
     for (const { out, exit: code } of commands) {
       assert.match(out, /A run cannot start: 1 reason, 1 warning\./);
       assert.match(out.replaceAll(/\s+/g, ' '), told);
-      assert.doesNotMatch(out, /To do exactly this/);
+      assert.doesNotMatch(out, /To run exactly this/);
       assert.equal(code, exit);
     }
     const dry = await runFakeCli(['run', '--dry-run'], { actions: { ...ending({ kind: 'blocked', findings: [blocker] }), ...runs } });
@@ -93,7 +93,7 @@ test('check must say that a journal that cannot be read keeps a run from startin
     const { exit, out } = await runFakeCli(['check'], { actions: { ...checking(), readRuns: () => Promise.resolve(runs) } });
     assert.match(
       out,
-      /^A run cannot start: 1 reason\.\n\n {2}unknown {2}the journal of run r cannot be used \[lock\]\n {11}seen: line 3 is not JSON\n/,
+      /^A run cannot start: 1 reason\.\n\n {2}unknown {2}the journal of run r cannot be read \[lock\]\n {11}seen: line 3 is not JSON\n/,
     );
     assert.equal(exit, 3);
   }
@@ -148,7 +148,7 @@ test('plan --changes must list every package with what is written about it, or w
     /^openssl 3\.5\.1-1 → 3\.5\.1-1\+deb13u1, security \(pve1, pve2\)\n    openssl \(3\.5\.1-1\+deb13u1\)[^]*\n {6}\* CVE-2026-1\n/,
   );
   assert.match(out, /\npve-manager new, 9\.1\.2 \(pve2\)\n    no changelog: Could not resolve the host\n/);
-  assert.match(out, /To do exactly this:/);
+  assert.match(out, /To run exactly this plan:/);
   const { changes } = JSON.parse((await runFakeCli(['plan', '--changes', '--json'], { actions })).out) as { changes: unknown };
   assert.deepEqual(changes, written);
 });
@@ -164,7 +164,7 @@ const otherPlan: Plan = { ...plan, tracks: plan.tracks.slice(1) };
 test('plan must name the digest with which exactly this can be run, and not when it cannot', async () => {
   assert.match(
     (await runFakeCli(['plan'], { actions: planning() })).out,
-    new RegExp(`\nTo do exactly this: proxroll run --plan ${digest}\n$`),
+    new RegExp(`\nTo run exactly this plan: proxroll run --plan ${digest}\n$`),
   );
   assert.doesNotMatch((await runFakeCli(['plan'], { actions: planning(blocker) })).out, /--plan/);
   const { out } = await runFakeCli(['plan', '--json'], { actions: planning() });
@@ -195,7 +195,7 @@ test('plan diff must refuse what is no plan', async () => {
     environment: { readText: () => Promise.resolve('{"plan": 1}') },
   });
   assert.equal(exit, 2);
-  assert.match(err, /a\.json holds no plan/);
+  assert.match(err, /a\.json does not contain a plan/);
 });
 
 test('run --plan must start without asking when the plan is still that one', async () => {
@@ -209,7 +209,7 @@ test('run --plan must refuse when the cluster has changed, say how, and start no
     actions: { ...planning(), describePlanDifference: () => Promise.resolve('new: pve2: vm 105: live-migration') },
   });
   assert.equal(exit, 3);
-  assert.match(err, /plan 0123456789ab is not what would be done now/);
+  assert.match(err, /plan 0123456789ab is out of date/);
   assert.match(err.replaceAll(/\s+/g, ' '), /seen: new: pve2: vm 105: live-migration next: .* --plan [0-9a-f]{12}/);
   assert.ok(!asked.some((name) => name.startsWith('startService')));
 });
@@ -222,7 +222,7 @@ test('run --dry-run --plan must refuse a plan that is no longer what would be do
   const same = await runFakeCli(['run', '--dry-run', '--plan', digest], { actions });
   assert.deepEqual([same.exit, /Dry run: nothing was changed/.test(same.out)], [0, true]);
   const other = await runFakeCli(['run', '--dry-run', '--plan', '0123456789ab'], { actions });
-  assert.match(other.err, /plan 0123456789ab is not what would be done now/);
+  assert.match(other.err, /plan 0123456789ab is out of date/);
   assert.deepEqual([other.exit, other.out], [3, '']);
 });
 
@@ -264,13 +264,13 @@ test('a run must be able to be paused although the configuration is broken', asy
 
 const nowhere = (code: string) => () => Promise.reject(Object.assign(new Error(`${code}: no such thing, open 'x'`), { code, path: 'x' }));
 const namedFiles: readonly [argv: string, environment: Partial<CliEnvironment>, err: RegExp][] = [
-  ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: name now, the digest of a plan/],
+  ['plan diff x now', { readText: nowhere('ENOENT') }, /^proxroll: x does not exist\n {4}next: specify the digest of a plan, "now"/],
   ['plan diff x now', { readText: nowhere('EISDIR') }, /^proxroll: x is a folder, not a file\n/],
-  ['report -o x', { writeText: nowhere('ENOENT') }, /^proxroll: x was not written: there is no such folder\n/],
-  ['report --html -o x', { writeText: nowhere('EACCES') }, /^proxroll: x may not be written by this user\n/],
-  ['report --json -o x', { writeText: nowhere('ENOSPC') }, /^proxroll: x was only written in part: there is no space left\n/],
+  ['report -o x', { writeText: nowhere('ENOENT') }, /^proxroll: x was not written: its folder does not exist\n/],
+  ['report --html -o x', { writeText: nowhere('EACCES') }, /^proxroll: x cannot be written: permission denied\n/],
+  ['report --json -o x', { writeText: nowhere('ENOSPC') }, /^proxroll: x is incomplete: the disk is full\n/],
   ['report -o x', { writeText: nowhere('ENAMETOOLONG') }, /^proxroll: x could not be written\n {4}seen: ENAMETOOLONG/],
-  ['bundle latest -o x', { writeBytes: nowhere('ENOTDIR') }, /^proxroll: x was not written: something in its path is a file/],
+  ['bundle latest -o x', { writeBytes: nowhere('ENOTDIR') }, /^proxroll: x was not written: a part of its path is not a folder/],
 ];
 for (const [argv, environment, told] of namedFiles)
   test(`a file that cannot be used must be no bug: ${argv}, ${told.source}`, async () => {
@@ -388,8 +388,8 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
     /^run 20261122-0400-3fa9 of homelab: 2 nodes patched/,
   ],
   [{ kind: 'nothing-to-do', findings: [], plan: { ...plan, tracks: [] } }, 0, /^<6>nothing to do/, /Nothing to do: pve3\./],
-  [{ kind: 'leaving', state: running }, 0, /^<6>pve1 reboots now; the run goes on when it is back/, /^pve1 reboots now/],
-  [{ kind: 'blocked', findings: [blocker] }, 3, /^<3>nothing was started: 1 finding against it/, /^A run cannot start: 1 reason/],
+  [{ kind: 'leaving', state: running }, 0, /^<6>pve1 is rebooting; the run continues when it is back/, /^pve1 is rebooting/],
+  [{ kind: 'blocked', findings: [blocker] }, 3, /^<3>nothing was started: 1 problem found/, /^A run cannot start: 1 reason/],
   [{ kind: 'paused', state: paused }, 4, /^<6>run 20261122-0400-3fa9 of homelab: paused/, /^run 20261122-0400-3fa9 of homelab: paused/],
   [
     { kind: 'busy', holder: 'run x on pve2' },
@@ -400,8 +400,8 @@ const outcomes: readonly [outcome: RunCommandOutcome, exit: number, service: Reg
   [
     { kind: 'dry-run', findings: [], plan, refused: 'pve2: apt-get update' },
     0,
-    /^<6>dry run, refused: pve2: apt-get update/,
-    /\nDry run: nothing was changed\. Package lists were not refreshed either: more may be pending\.\n$/,
+    /^<6>dry run, steps not executed: pve2: apt-get update/,
+    /\nDry run: nothing was changed\. Package lists were not refreshed, so more updates may be pending\.\n$/,
   ],
 ];
 for (const [outcome, exit, service, dry] of outcomes) {
@@ -436,7 +436,7 @@ test('a pause that somebody ordered must be no failure of the service, and of an
   assert.deepEqual([ordered.exit, /exit code/.test(ordered.out)], [0, false]);
   assert.equal(told.at(-1), 'paused: the run was asked to pause; next: go on with: proxroll resume');
   const other = await ends(paused);
-  assert.match(other.out, /\n<6>exit code 4 means paused here, whatever systemd calls it\n$/);
+  assert.match(other.out, /\n<6>exit code 4 means "paused"; ignore the name that systemd gives it\n$/);
   assert.equal(other.exit, 4);
 });
 
@@ -457,7 +457,7 @@ test('the service must write every event with its priority and tell systemd wher
   assert.equal(written[0], '<4>warning: pve2: a pool is full [zfs]; seen: 91 %; next: free space');
   assert.match(written[1] ?? '', /^<6>run 20261122-0400-3fa9 began on pve1/);
   assert.match(out, /\n<3>run paused at pve\/pve2\/rejoin/);
-  assert.equal(told[0], 'looking at the cluster');
+  assert.equal(told[0], 'inspecting the cluster');
   assert.ok(told.includes('0 of 2 nodes done; pve2: upgrade (2 packages pending)'));
 });
 
@@ -479,7 +479,7 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
     'without any run it must say so',
     stored(undefined),
     0,
-    /^There has been no run on this node yet\. What one would do: proxroll plan\n$/,
+    /^There has been no run on this node yet\. Preview a run: proxroll plan\n$/,
     /^$/,
   ],
   ['of a finished run it must exit 0', stored(finished), 0, /^run 20261122-0400-3fa9 of homelab: 2 nodes patched/, /^$/],
@@ -490,7 +490,7 @@ const statuses: readonly [obligation: string, actions: Partial<CliActions>, exit
     stored(running),
     4,
     /^run \S+ of homelab: interrupted after 2026-11-22 04:03\n(?![^]*(waits for|expected end))/,
-    /this run was interrupted and does not run now; continue it: proxroll resume/,
+    /this run was interrupted; continue it: proxroll resume/,
   ],
 ];
 for (const [obligation, actions, exit, out, err] of statuses)
@@ -532,7 +532,7 @@ const follows: readonly [obligation: string, followed: Awaited<ReturnType<CliAct
     'a service that died must not be taken for a success',
     { kind: 'ended', state: running },
     1,
-    /the service ended in the middle of the run/,
+    /the service exited during the run/,
   ],
   [
     'a service that was blocked must show its words and its exit code',
@@ -541,7 +541,7 @@ const follows: readonly [obligation: string, followed: Awaited<ReturnType<CliAct
     /^nothing was started\n/,
   ],
   ['a service that a signal ended must not be taken for a success', { kind: 'no-run', log: [], exit: 137 }, 1, /^\n$/],
-  ['^C must say that the run goes on', { kind: 'interrupted' }, 0, /No longer watching; the run goes on/],
+  ['^C must say that the run goes on', { kind: 'interrupted' }, 0, /No longer watching; the run continues/],
 ];
 for (const [obligation, followed, exit, err] of follows)
   test(`following: ${obligation}`, async () => {
@@ -559,7 +559,7 @@ test('following: when the own node reboots that must be said, and is no failure'
   const called = await runFakeCli(['resume'], {
     actions: { ...stored(paused), startService: () => Promise.resolve(), followRun: () => Promise.resolve({ kind: 'ended', state: own }) },
   });
-  assert.match(called.err, /pve2 reboots now, which ends this session\. The run continues by itself/);
+  assert.match(called.err, /pve2 is rebooting, which ends this session\. The run continues automatically/);
   assert.equal(called.exit, 0);
 });
 
@@ -660,7 +660,7 @@ test('a newest run that cannot be read must be said, with exit code 3', async ()
     holds: () => Promise.resolve([]),
   };
   const { exit, err } = await runFakeCli(['status'], { actions });
-  assert.match(err, /^proxroll: the journal of run r cannot be used\n {4}seen: line 3 is not JSON\n/);
+  assert.match(err, /^proxroll: the journal of run r cannot be read\n {4}seen: line 3 is not JSON\n/);
   assert.equal(exit, 3);
 });
 
@@ -697,7 +697,7 @@ for (const command of [
     const { exit, err, asked } = await runFakeCli(command.split(' '), {
       environment: { readConfig: () => Promise.resolve({ problems: [problem] }) },
     });
-    assert.match(err, /the configuration has 1 problem, nothing was touched\n(<3>)? {2}\/c\.yaml:2:1: unknown key foo\n/);
+    assert.match(err, /the configuration has 1 problem; nothing was changed\n(<3>)? {2}\/c\.yaml:2:1: unknown key foo\n/);
     assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
   });
 
@@ -754,7 +754,7 @@ test('logs an error and exits 4 when the timer leaves a paused run alone', async
     actions: ending({ kind: 'needs-operator', state: paused }),
     environment: { startedByTimer: true },
   });
-  assert.match(out, /^<3>nothing was started by the timer: run \S+ waits for you /m);
+  assert.match(out, /^<3>nothing was started by the timer: run \S+ is waiting for you /m);
   assert.equal(exit, 4);
 });
 
@@ -783,7 +783,7 @@ test('hold and unhold must be about one node or the whole cluster', async () => 
     assert.equal((await runFakeCli(['unhold', ...which], { actions })).exit, 2);
   }
   const { out } = await runFakeCli(['hold', '--cluster', '--reason', 'new switches'], { actions });
-  assert.equal(out, 'the cluster is on hold. Take it away with: proxroll unhold --cluster\n');
+  assert.equal(out, 'the cluster is on hold. Release it with: proxroll unhold --cluster\n');
   assert.equal((await runFakeCli(['unhold', '--cluster'], { actions })).out, 'the cluster was not on hold.\n');
   assert.deepEqual(held, [[undefined, { reason: 'new switches' }], undefined]);
 });
@@ -794,7 +794,7 @@ test('history verify must name every journal that cannot be trusted and exit 3',
     { kind: 'damaged' as const, run: '20260101-0400-aaaa', detail: 'line 3 is not JSON' },
   ];
   const { exit, out } = await runFakeCli(['history', 'verify'], { actions: { mapRuns: (take) => Promise.resolve(runs.map(take)) } });
-  assert.match(out, /^\S+ {2}intact\n20260101-0400-aaaa {2}cannot be trusted: line 3 is not JSON\n$/);
+  assert.match(out, /^\S+ {2}intact\n20260101-0400-aaaa {2}damaged: line 3 is not JSON\n$/);
   assert.equal(exit, 3);
 });
 
@@ -809,7 +809,7 @@ test('pause and stop must be told to the run that goes on, and say so when nobod
   assert.deepEqual(told, ['pause', 'stop']);
   const idle = { ...stored(paused), sendControlRequest: () => Promise.resolve('idle' as const) };
   const { exit, err } = await runFakeCli(['pause'], { actions: idle });
-  assert.match(err, /was interrupted and does not run now/);
+  assert.match(err, /was interrupted; continue it/);
   assert.equal(exit, 4);
 });
 
@@ -818,7 +818,7 @@ test('hold must refuse a time that is over: nothing would be held', async () => 
   assert.equal(exit, 2);
   assert.match(
     err,
-    /^proxroll: pve2 was not put on hold: 2020-01-01 00:00 is over\n {4}seen: by the clock of this node it is 2026-11-22 04:26\n/,
+    /^proxroll: pve2 was not put on hold: 2020-01-01 00:00 is in the past\n {4}seen: the time on this node is 2026-11-22 04:26\n/,
   );
 });
 
@@ -831,7 +831,7 @@ test('the time of a hold must be told, and left on the node, by the clock of thi
     const { out } = await runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', '2027-07-01'], {
       actions: { hold, ...holding() },
     });
-    assert.equal(out, 'pve2 is on hold until 2027-07-01 00:00. Take it away with: proxroll unhold pve2\n');
+    assert.equal(out, 'pve2 is on hold until 2027-07-01 00:00. Release it with: proxroll unhold pve2\n');
     assert.deepEqual(texts, ['until: 2027-07-01T00:00+02:00\nreason: new disk\n']);
     const endMs = Date.UTC(2027, 5, 30, 22);
     assert.deepEqual([isHoldActive(texts[0] ?? '', endMs - 1), isHoldActive(texts[0] ?? '', endMs + 1)], [true, false]);
@@ -876,7 +876,7 @@ test('hold must refuse a time that is none, and pass on a reason and a time', as
   const { exit, err } = await until('2027-02-30');
   assert.match(
     err,
-    /^proxroll: pve2 was not put on hold: there is no 2027-02-30\n {4}seen: by the clock of this node it is 2026-11-22 04:26\n/,
+    /^proxroll: pve2 was not put on hold: there is no 2027-02-30\n {4}seen: the time on this node is 2026-11-22 04:26\n/,
   );
   assert.deepEqual([exit, (await until('soon')).exit, held], [2, 2, []]);
   assert.equal((await until('2026-12-01T06:00Z')).exit, 0);
@@ -906,13 +906,13 @@ for (const argv of [
     const alone = await runFakeCli(argv, { actions });
     assert.match(
       alone.err.replaceAll(/\s+/g, ' '),
-      /pve2 has a hold that was written by hand, and it was left as it is seen: .*waits for Ada, ask her first next: .* --force/,
+      /pve2 has a hand-written hold, which was left unchanged seen: .*waits for Ada, ask her first next: .* --force/,
     );
     assert.deepEqual([alone.exit, acts(alone.asked)], [2, false]);
     assert.equal((await runFakeCli([...argv, '--json'], { actions, interactive: true, answer: 'y' })).exit, 2);
     const no = await runFakeCli(argv, { actions, interactive: true, answer: 'n' });
-    assert.deepEqual([no.exit, no.err, acts(no.asked)], [0, 'It was left as it is.\n', false]);
-    assert.match(no.asked.join('\n'), /written by hand \(\/etc\/proxroll\/hold\): waits for Ada, ask her first\n.* \[y\/N\]/);
+    assert.deepEqual([no.exit, no.err, acts(no.asked)], [0, 'The hold was left unchanged.\n', false]);
+    assert.match(no.asked.join('\n'), /hand-written hold \(\/etc\/proxroll\/hold\): waits for Ada, ask her first\n.* \[y\/N\]/);
     assert.ok(acts((await runFakeCli(argv, { actions, interactive: true, answer: 'y' })).asked));
     const forced = await runFakeCli([...argv, '--force'], { actions });
     assert.match(forced.out, /waits for Ada, ask her first/);
@@ -931,7 +931,7 @@ for (const argv of [
 test('hold must refuse where no run would heed the file it writes', async () => {
   const readConfig = () => Promise.resolve({ config: configSchema.parse({ hold_paths: ['/srv/maintenance'] }) });
   const { exit, err } = await runFakeCli(['hold', 'pve2', '--reason', 'x'], { environment: { readConfig } });
-  assert.match(err, /^proxroll: pve2 was not put on hold: no run would heed it\n/);
+  assert.match(err, /^proxroll: pve2 was not put on hold: runs would ignore the hold file\n/);
   assert.equal(exit, 2);
 });
 

@@ -22,7 +22,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
   [
     createNotRootError(),
     2,
-    ['proxroll: this works only as root on a Proxmox VE node', '    next: log in there as root and call the same command again'],
+    ['proxroll: this command must be run as root on a Proxmox VE node', '    next: log in to a node as root and repeat the command'],
   ],
   [
     createNotProxmoxError('/etc/pve/.members is not there'),
@@ -30,19 +30,19 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     [
       'proxroll: this machine is not a Proxmox VE node',
       '    seen: /etc/pve/.members is not there',
-      '    next: install and run proxroll on one node of the cluster; what it does can be seen anywhere:',
-      '          proxroll demo',
+      '    next: install and run proxroll on one node of the cluster; to try it on this machine: proxroll',
+      '          demo',
     ],
   ],
   [
     createProxmoxTooOldError('pve1', '7.4-3'),
     2,
-    ['proxroll: pve1 runs Proxmox VE 7.4-3, and proxroll needs 8 or newer', '    next: bring the cluster to Proxmox VE 8 first'],
+    ['proxroll: pve1 runs Proxmox VE 7.4-3, and proxroll needs 8 or newer', '    next: upgrade the cluster to Proxmox VE 8 first'],
   ],
   [
     createUnknownNodeError(['pve9'], ['pve1', 'pve2']),
     2,
-    ['proxroll: there is no node pve9', '    seen: nodes of this cluster: pve1, pve2', '    next: name nodes by their short names'],
+    ['proxroll: there is no node pve9', '    seen: nodes of this cluster: pve1, pve2', '    next: use the node\'s short name'],
   ],
   [createUnknownRunError('r'), 2, ['proxroll: there is no run r', '    next: see the runs with: proxroll history']],
   [
@@ -52,7 +52,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     ]),
     2,
     [
-      'proxroll: the configuration has 2 problems, nothing was touched',
+      'proxroll: the configuration has 2 problems; nothing was changed',
       '  /c.yaml:2:1: unknown key foo',
       '  /c.yaml:3:8: drain must be one of auto, always',
       '    next: correct the file, then: proxroll -c /c.yaml config check',
@@ -77,25 +77,25 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     [
       'proxroll: pve2 cannot be reached over ssh',
       '    seen: pve2: uname -r: no route to host',
-      '    next: look whether it is up and whether this node reaches it: ssh, network, firewall',
+      '    next: check that it is up, that sshd is running, and that no firewall blocks this node',
     ],
   ],
   [
     new UnparsableOutputError('pve1', 'pvesh get /cluster/resources', '[3].vmid', 'expected number, received string'),
     3,
     [
-      'proxroll: pve1 answered something that proxroll does not understand',
+      'proxroll: pve1 returned output that proxroll cannot parse',
       '    seen: `pvesh get /cluster/resources`, [3].vmid: expected number, received string',
-      '    next: run that command by hand on that node; if its answer looks right, report it as a bug',
+      '    next: run that command on the node yourself; if its output looks right, report a bug',
     ],
   ],
   [
     new CommandFailedError('pve1', ['apt-get', 'update'], answer),
     3,
     [
-      'proxroll: `apt-get update` failed on pve1',
-      '    seen: exit code 100: E: Unable to fetch some archives',
-      '    next: run that command by hand on that node and fix what it complains about',
+      'proxroll: apt-get failed on pve1',
+      '    seen: `apt-get update` exited with code 100: E: Unable to fetch some archives',
+      '    next: run that command on the node yourself and fix the error that it reports',
     ],
   ],
   [
@@ -111,17 +111,16 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     new JournalDamagedError('r', 'line 3 is not JSON'),
     3,
     [
-      'proxroll: the journal of run r cannot be used',
+      'proxroll: the journal of run r cannot be read',
       '    seen: line 3 is not JSON',
-      '    next: look at /var/lib/proxroll/runs/r; once nothing in it is needed any more, move that folder',
-      '          away',
+      '    next: look at /var/lib/proxroll/runs/r, and move that folder away once you no longer need it',
     ],
   ],
   [
     Object.assign(new Error('EACCES: permission denied, open'), { code: 'EACCES', path: '/var/lib/proxroll/runs' }),
     2,
     [
-      'proxroll: /var/lib/proxroll/runs may not be used by this user',
+      'proxroll: this user has no permission to access /var/lib/proxroll/runs',
       '    seen: EACCES: permission denied, open',
       '    next: run proxroll as root',
     ],
@@ -130,7 +129,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     Object.assign(new Error('EISDIR: illegal operation on a directory, read'), { code: 'EISDIR', path: '/var/lib/proxroll/control' }),
     2,
     [
-      'proxroll: /var/lib/proxroll/control cannot be used',
+      'proxroll: /var/lib/proxroll/control cannot be accessed',
       '    seen: EISDIR: illegal operation on a directory, read',
       '    next: find out why (ls -ld, dmesg), then try again',
     ],
@@ -160,7 +159,7 @@ test('an error that nobody expected must be called a bug and exit 1, and show it
   assert.equal(explainError(bug).exit, 1);
   assert.match(
     formatCliError(bug, options),
-    /^proxroll: this is a bug in proxroll\n {4}seen: TypeError: x is undefined\n {4}next: .*report/,
+    /^proxroll: this is a bug in proxroll\n {4}seen: TypeError: x is undefined\n {4}next: .*\n +report/,
   );
   assert.doesNotMatch(formatCliError(bug, options), /error-messages\.test\.ts/);
   assert.match(formatCliError(bug, { ...options, debug: true }), /error-messages\.test\.ts[^]*caused by:\nError: the cause/);

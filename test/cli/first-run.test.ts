@@ -35,7 +35,7 @@ test('run must offer to shut guests down that cannot move, write that into the c
   assert.equal((await service.calls(['run'], asked)).exit, 0);
   assert.match(
     asked.out.written,
-    /each is then\sdown for some 5 to 10 min\. This adds to \/etc\/proxroll\/config\.yaml:\n\n {4}guests\.default: shutdown\n/,
+    /each is then\sdown for about 5 to 10 min\. This adds the following to \/etc\/proxroll\/config\.yaml:\n\n {4}guests\.default: shutdown\n/,
   );
   assert.match(asked.out.written, /\nReady: 3 nodes, 33 packages, 3 reboots, no estimate yet\.\nStart this run\? \[y\/N\] y\n/);
   assert.equal(await service.ends(), 0);
@@ -82,7 +82,7 @@ test('on a single node run must offer to shut its guests down, so that it is reb
   assert.equal((await service.calls(['run'], asked)).exit, 0);
   assert.match(
     asked.out.written.replaceAll(/\s+/g, ' '),
-    /The reboot of pve1 would be left to you: there is no other node for vm 101 \(home\) and ct 120 \(dns\)\. proxroll can shut them down while their node reboots: each is then down for some 5 to 10 min\./,
+    /The reboot of pve1 would be left to you: there is no other node for vm 101 \(home\) and ct 120 \(dns\)\. proxroll can shut them down while their node reboots: each is then down for about 5 to 10 min\./,
   );
   assert.match(asked.out.written, /\nReady: 1 node, 11 packages, 1 reboot, no estimate yet\.\nStart this run\? \[y\/N\] y\n/);
   assert.equal(await service.ends(), 0);
@@ -147,7 +147,7 @@ for (const [world, shown] of [
         await screen.shows(shown.end, /^left with 0/m);
         const seen = await screen.everything();
         assert.match(seen, shown.check);
-        assert.match(seen, /^pve1 reboots now, which ends this session\./m);
+        assert.match(seen, /^pve1 is rebooting, which ends this session\./m);
       } finally {
         await screen.close();
       }

@@ -25,27 +25,26 @@ const helps: readonly [argv: string, text: string][] = [
       check             check whether a run can start, and list what prevents it
       plan              show what a run would do, what it would skip, and why
       run               show the plan, ask, then start the run and watch it
-      approve [digest]  let the timer carry out a plan, and no other
+      approve [digest]  approve a plan for the timer to run
       why-not [on]      explain why a node or guest is skipped, and how to fix it
       explain [code]    explain the code of a finding or pause, and how to fix it
 
-    While a run is under way:
+    During a run:
       status            show the current run, or the result of the last one
       pause             pause the run after the current step
       resume            continue a paused or interrupted run, and watch it
-      cancel            end the run, also a paused one, and undo its temporary
-                        changes
+      cancel            end the active or paused run, and undo its temporary changes
       loans             list the temporary changes of a run, and how to undo them by
                         hand
 
-    Afterwards:
+    After a run:
       report [run]      show what a run did on each machine (default: the latest
                         run)
       history [run]     list past runs, show or compare them
-      bundle <run>      pack a run for a bug report, without names, addresses and
-                        secrets
+      bundle <run>      archive a run for a bug report, with names, addresses and
+                        secrets removed
 
-    Leave a node out:
+    Skip a node:
       hold [node]       exclude a node from runs until you release it
       unhold [node]     release a node that was put on hold
 
@@ -66,8 +65,8 @@ const helps: readonly [argv: string, text: string][] = [
 
     Try it without risk:
       demo              watch a run on a simulated five-node cluster
-      rehearse          simulate a run on a copy of this cluster, with failures if
-                        you like; changes nothing
+      rehearse          simulate a run on a copy of this cluster, optionally with
+                        failures; changes nothing
 
     Exit codes: 0 ok, 1 bug, 2 usage, 3 blocked, 4 paused, 5 busy, 6 incomplete.
     More: proxroll help COMMAND, man proxroll
@@ -82,15 +81,14 @@ const helps: readonly [argv: string, text: string][] = [
 
     Options:
       --dry-run        go through a run without changing anything
-      --node <name>    only this node; may be given several times
-      --stage <name>   only this part: pve, guests, machines, unifi, certificates or
-                       exporters; may be given several times
-      --plan <digest>  do what this plan says, without asking; refuse when it would
-                       be another one now
+      --node <name>    limit the run to this node; can be repeated
+      --stage <name>   limit the run to this stage: pve, guests, machines, unifi,
+                       certificates or exporters; can be repeated
+      --plan <digest>  run this plan without asking; abort if the plan has changed
       --reboot-only    install nothing, reboot every node once
       --renew          renew every certificate, due or not
-      -y, --yes        do not ask
-      --json           print how it ended as JSON; needs --yes or --dry-run
+      -y, --yes        do not ask for confirmation
+      --json           print the outcome as JSON; needs --yes or --dry-run
       -h, --help       show this help
     `,
   ],
@@ -102,13 +100,13 @@ const helps: readonly [argv: string, text: string][] = [
     show what a run would do, what it would skip, and why
 
     Options:
-      --node <name>                    only this node; may be given several times
-      --stage <name>                   only this part: pve, guests, machines, unifi,
-                                       certificates or exporters; may be given
-                                       several times
-      --reboot-only                    show a run that installs nothing and only
+      --node <name>                    limit the run to this node; can be repeated
+      --stage <name>                   limit the run to this stage: pve, guests,
+                                       machines, unifi, certificates or exporters;
+                                       can be repeated
+      --reboot-only                    plan a run that installs nothing and only
                                        reboots
-      --renew                          show a run that renews every certificate, due
+      --renew                          plan a run that renews every certificate, due
                                        or not
       --changes                        list every package with its versions, and its
                                        changelog where apt can fetch it
@@ -128,8 +126,9 @@ const helps: readonly [argv: string, text: string][] = [
     show the current run, or the result of the last one
 
     Options:
-      -f, --follow  watch the run until it ends; ^C ends the watching, not the run
-      --json        print it as JSON
+      -f, --follow  watch the run until it ends; Ctrl-C stops watching, and the run
+                    continues
+      --json        print the result as JSON
       -h, --help    show this help
     `,
   ],
@@ -146,8 +145,8 @@ const helps: readonly [argv: string, text: string][] = [
     Commands:
       check [options]  check the configuration; report errors with line numbers
       show [options]   show the settings that you changed, with their defaults
-      sudoers          print the sudoers file that makes ssh_user as good as root,
-                       for /etc/sudoers.d/proxroll on every node
+      sudoers          print the sudoers file that gives ssh_user full root access;
+                       install it as /etc/sudoers.d/proxroll on every node
       help [command]   show the help of a command
     `,
   ],

@@ -16,7 +16,7 @@ function inShell(line: string): { readonly exit: number | null; readonly out: st
 test('an answer that did not fit on the disk must be said and fail', () => {
   const { exit, err } = inShell(`${program} > /dev/full`);
   assert.equal(exit, 2, err);
-  assert.match(err, /^proxroll: not all of the answer could be written\n {4}seen: ENOSPC[^\n]*\n {4}next: /);
+  assert.match(err, /^proxroll: the output could not be written completely\n {4}seen: ENOSPC[^\n]*\n {4}next: /);
 });
 
 test('a reader that goes away must be no error', () => {

@@ -141,7 +141,7 @@ test('two hundred secrets, in every place there is for one, must be in nothing t
     findPlantedSecrets(bodies).filter((name) => !/topic|template|password of a controller/.test(planted.where.get(name) ?? '')),
     [],
   );
-  assert.match(service.log, /was not told/);
+  assert.match(service.log, /could not be delivered/);
   assert.match(service.log, /\[secret\]/);
   for (const place of ['kernel log', 'log of a unit', 'cipassword', 'answer to pvesh', 'repository', 'systemctl'])
     assert.ok(

@@ -297,7 +297,7 @@ export class SimulatedProgram {
         onUndelivered: ({ receiver, message, attempts, why }) =>
           log.warn(
             { receiver: receiver.name, attempts, why: redact(why), message: formatNotificationSubject(message) },
-            'a receiver was not told',
+            'a notification could not be delivered',
           ),
       });
       const write = (text: string) => Promise.resolve(this.figures.push({ atMs: clock.now(), text }) > 0);

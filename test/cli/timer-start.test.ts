@@ -92,7 +92,7 @@ test('needs no approval for a week with nothing to do', async () => {
   await service.calls(['approve', '--yes']);
   await service.runs();
   assert.equal(await service.runs(), 0);
-  assert.match(service.log, /nothing to do: no node has anything pending/);
+  assert.match(service.log, /nothing to do: no node has pending updates/);
 });
 
 for (const [what, fault, logged] of [
@@ -164,7 +164,7 @@ test('shows a waiting start in status, refuses a second start, and lets cancel e
   assert.equal((await readStatus(service)).lastStart?.state, 'waiting');
   const second = await service.calls(['run', '--yes', '--node', 'pve3']);
   assert.equal(second.exit, 5);
-  assert.match(oneLine(second.err), /the timer has started proxroll, which waits.*proxroll cancel/);
+  assert.match(oneLine(second.err), /the timer has already started proxroll, which is waiting.*proxroll cancel/);
   await service.calls(['cancel', '--no-follow']);
   assert.equal(await service.ends(), 0);
   assert.ok(service.clock.elapsed() < 6 * minuteMs);
@@ -236,7 +236,7 @@ test('leaves a run that waits for an operator paused, with the options it was st
   const notified: string[] = [];
   service.onTold = (_receiver, { kind }) => void notified.push(kind);
   assert.equal(await service.runs(), 4);
-  assert.match(service.log, /nothing was started by the timer: run \S+ waits for you /);
+  assert.match(service.log, /nothing was started by the timer: run \S+ is waiting for you /);
   assert.deepEqual(journals(service), [journal]);
   assert.deepEqual(notified, ['blocked']);
   assert.equal(service.disk.files.has('request.env'), true);

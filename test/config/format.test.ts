@@ -85,7 +85,7 @@ test('config check must say in few lines what it has understood', () => {
     '1 machine is patched: nas (omv)',
     '1 UniFi device is updated: attic',
     'Exporter node on: nas, 110, pve1',
-    'Messages to: phone (ntfy)',
+    'Notifications to: phone (ntfy)',
     'Other changed settings: drain: always',
   ]);
   assert.deepEqual(summarizeConfig(configSchema.parse({})), []);

@@ -153,7 +153,7 @@ export function createCliActions(
         return formatPrometheusMetrics(await refreshRunMetrics(cached.figures, store, await isServiceActive()));
       };
       const server = await serveMetrics(address, renderMetrics).catch((error: NodeJS.ErrnoException) => {
-        throw new CommandRefusedError(`cannot listen on ${address}`, error.message, 'name an address of this machine and a free port');
+        throw new CommandRefusedError(`cannot listen on ${address}`, error.message, 'use an address of this machine and a free port');
       });
       onReady(server.address);
       const stop = heedStop();
@@ -165,9 +165,9 @@ export function createCliActions(
       const { configFile } = requestOptions;
       if (configFile !== undefined && (!configFile.startsWith('/') || !isSafeSystemdArgument(configFile)))
         throw new CommandRefusedError(
-          `the service cannot be given the config file ${configFile}`,
+          `the service cannot use the configuration path ${configFile}`,
           '',
-          'name it by its absolute path, without blanks and quotes',
+          'give an absolute path that contains no spaces or quotes',
         );
       await assertTimerIsNotWaiting();
       await saveRunRequest(store, { nodes, ...requestOptions, ...omitUndefined({ plan }) });
@@ -278,7 +278,7 @@ export function createCliActions(
     const start = await readLastStartAttempt(store);
     if (start?.state !== 'waiting' || !(await isServiceActive())) return;
     throw new CommandRefusedError(
-      'nothing was started: the timer has started proxroll, which waits for something to pass',
+      'nothing was started: the timer has already started proxroll, which is waiting for a blocker to clear',
       start.findings.map(({ what }) => what).join('; '),
       'let it continue and watch it: proxroll status --follow; or end the wait: proxroll cancel',
       Exit.busy,
@@ -291,7 +291,7 @@ export function createCliActions(
       await startProxrollService(localShell);
     } catch (error) {
       if (error instanceof CommandFailedError)
-        throw new CommandRefusedError('systemd did not start proxroll.service', error.message, 'look at: systemctl status proxroll');
+        throw new CommandRefusedError('systemd did not start proxroll.service', error.message, 'see why: systemctl status proxroll');
       throw error;
     }
   }

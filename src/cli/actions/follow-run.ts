@@ -117,7 +117,7 @@ function parseFollowedJournal(run: string, text: string, version: string): Retur
     const writerVersion = error instanceof JournalDamagedError ? error.before?.version : undefined;
     if (writerVersion === undefined || writerVersion === version) throw error;
     throw new CommandRefusedError(
-      `proxroll was replaced by release ${writerVersion} meanwhile, and the run goes on with that`,
+      `proxroll was upgraded to ${writerVersion} during the run, and the run continues with that version`,
       '',
       'watch it again: proxroll status --follow',
       Exit.ok,

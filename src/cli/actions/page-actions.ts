@@ -25,7 +25,7 @@ export async function handlePageActionRequest(
   login: PageProcessHooks['login'],
 ): Promise<PageActionResult> {
   const request = parsePageActionRequest(line);
-  if (request === undefined) return { refused: 'this is nothing that the page can ask for', next: 'reload the page' };
+  if (request === undefined) return { refused: 'the request is not a valid page action', next: 'reload the page' };
   return performIfAuthorized(session, request, login, () => performPageAction(session, request.wish));
 }
 
@@ -37,13 +37,13 @@ async function performPageAction(session: CliSession, action: PageAction): Promi
       return { facts: await readFactsForPage(await session.connectForRecords(), session.environment.clock.now()) };
     case 'look':
       await buildFreshPlan(await connectIgnoringWindows(session));
-      return { said: 'The plan is new' };
+      return { said: 'The plan is up to date' };
     case 'pause':
       return pause(session, action.run);
     case 'cancel':
       await getUnfinishedRunById(session, action.run);
       await (await session.connectForControl()).cancel();
-      return { said: 'The run is being cancelled: its temporary changes are undone' };
+      return { said: 'The run is being cancelled, and its temporary changes are being undone' };
     case 'resume':
       return resume(session, action);
     case 'start':
@@ -56,15 +56,15 @@ async function performPageAction(session: CliSession, action: PageAction): Promi
     }
     case 'withdraw':
       await (await session.connectForRecords()).approve(undefined);
-      return { said: 'No plan is approved any more' };
+      return { said: 'The approval was withdrawn' };
     case 'hold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).hold(undefined, { reason: '' });
-      return { said: 'The timer starts nothing until the hold is ended' };
+      return { said: 'The timer starts no runs until the hold is released' };
     case 'unhold':
       await assertNoManualHold(session);
       await (await session.connectForRecords()).unhold(undefined);
-      return { said: 'The timer starts runs again' };
+      return { said: 'The hold on the cluster was released' };
     default:
       return action satisfies never;
   }
@@ -98,9 +98,9 @@ async function buildFreshPlan(actions: CliActions): Promise<PlanResult> {
 async function pause(session: CliSession, run: string): Promise<PageActionResult> {
   await getUnfinishedRunById(session, run);
   const response = await (await session.connectForControl()).sendControlRequest('pause-between');
-  if (response === 'told') return { said: 'The run pauses once the present node is finished' };
-  if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for its end');
-  throw new CommandRefusedError('nothing carries the run now', '', 'resume or cancel it');
+  if (response === 'told') return { said: 'The run pauses once the current node is finished' };
+  if (response === 'cancelled') throw new CommandRefusedError('the run is being cancelled', '', 'wait for it to end');
+  throw new CommandRefusedError('the run is not active: it is paused or was interrupted', '', 'resume or cancel it');
 }
 
 /**
@@ -112,9 +112,9 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageActi
   // The service is checked first: if it is not active, the journal cannot change after it has been read.
   const isServiceActive = await actions.isServiceActive();
   const state = await getUnfinishedRunById(session, run);
-  if (isServiceActive) return { said: 'The run goes on already' };
+  if (isServiceActive) return { said: 'The run is already in progress' };
   if (state.phase === 'paused' && state.paused?.atMs !== pausedAtMs)
-    throw new CommandRefusedError('the run has paused again since then', state.paused?.what ?? '', 'read why before you resume it');
+    throw new CommandRefusedError('the run has paused again since you loaded the page', state.paused?.what ?? '', 'read the new reason before you resume it');
   await actions.startService({ nodes: [] });
   return { said: ['The run continues', ...describeWhatResumeAccepts(state)].join('. ') };
 }
@@ -134,10 +134,10 @@ async function start(session: CliSession, digest: string): Promise<PageActionRes
   if (blocker !== undefined) throw toStartRefusal(blocker);
   if (preview.kind === 'plan-changed') {
     const { what, seen } = await buildPlanChangedError(actions, digest, plan, { nodes: [] }, false);
-    throw new CommandRefusedError(what, seen, 'look at the new plan, then start that');
+    throw new CommandRefusedError(what, seen, 'review the new plan, then start it');
   }
   await actions.startService({ nodes: [], plan: digest });
-  return { said: 'The run starts' };
+  return { said: 'The run is starting' };
 }
 
 function toStartRefusal({ what, seen, next }: Finding): CommandRefusedError {
@@ -148,9 +148,9 @@ async function approve(session: CliSession, plan: string): Promise<PageActionRes
   const actions = await session.connectForRecords();
   await approveSavedPlan(actions, plan);
   const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);
-  if (timer === 'any-plan') return { said: 'The plan is approved, but the timer asks for no approval: see timer in the configuration' };
+  if (timer === 'any-plan') return { said: 'The plan is approved, but the timer does not require an approval: see the timer setting in the configuration' };
   if (next === undefined) return { said: 'The plan is approved, but the timer is off: systemctl enable --now proxroll.timer' };
-  return { said: `The timer carries out this plan at ${formatDateTime(next.startsMs)}, and no other` };
+  return { said: `The plan is approved, and the timer runs it at ${formatDateTime(next.startsMs)}` };
 }
 
 /** @throws CommandRefusedError if somebody wrote the cluster's hold file by hand. The page must not replace or remove such a file. */
@@ -158,17 +158,17 @@ async function assertNoManualHold(session: CliSession): Promise<void> {
   const files = await (await session.connectForRecords()).readHoldFiles(undefined);
   const manualHold = files.find(({ text }) => !isProxrollHoldFile(text) && isHoldActive(text, session.environment.clock.now()));
   if (manualHold === undefined) return;
-  const what = 'the cluster has a hold that was written by hand, and it was left as it is';
+  const what = 'the cluster has a hand-written hold, which was left unchanged';
   throw new CommandRefusedError(
     what,
     toSingleLine(formatHoldSummary(manualHold.text)),
-    `if it may go, on this node: rm ${manualHold.path}`,
+    `to release it, run this on the node: rm ${manualHold.path}`,
   );
 }
 
 /** @throws CommandRefusedError if this run is no longer the unfinished one. */
 async function getUnfinishedRunById(session: CliSession, run: string): Promise<RunState> {
   const state = await findNewestUnfinishedRun(await session.connectForControl());
-  if (state?.run !== run) throw new CommandRefusedError(`run ${run} is over`, '', 'reload the page');
+  if (state?.run !== run) throw new CommandRefusedError(`run ${run} has already ended`, '', 'reload the page');
   return state;
 }

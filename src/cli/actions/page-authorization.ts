@@ -23,8 +23,8 @@ export async function performIfAuthorized(
     }
   });
   if (login.kind === 'silent')
-    return { refused: 'Proxmox VE does not say whether you may do that', seen: login.why, next: 'try again in a minute' };
-  if (login.kind !== 'person') return { refused: 'Proxmox VE does not confirm your login', next: 'log in there again' };
+    return { refused: 'your permissions could not be checked with Proxmox VE', seen: login.why, next: 'try again in a minute' };
+  if (login.kind !== 'person') return { refused: 'Proxmox VE did not accept your login', next: 'log in to Proxmox VE again' };
   const { name, permissions } = login.person;
   session.globals = { ...session.globals, caller: name };
   let answer: PageActionResult;
@@ -33,7 +33,7 @@ export async function performIfAuthorized(
     const missingOnCluster = findMissingPrivileges(permissions, wish.wish, 'cluster');
     const missing = missingOnCluster.length === 0 ? [] : findMissingPrivileges(permissions, wish.wish, await loadScope(session, wish));
     if (missing.length > 0)
-      return { refused: `${name} may not do that`, seen: `it needs ${formatMissingPrivileges(missing)}`, next: 'ask an administrator' };
+      return { refused: `${name} does not have permission for this action`, seen: `the action requires ${formatMissingPrivileges(missing)}`, next: 'ask an administrator' };
     answer = await perform();
   } catch (error) {
     answer = toRefusal(error);
@@ -67,8 +67,8 @@ function redactAnswer(
   if (!('refused' in answer)) return wish === 'resume' ? { said: 'The run continues' } : answer;
   session.printNotice(`Refused "${wish}" for ${name}: ${[answer.refused, answer.seen, answer.next].filter(Boolean).join('; ')}`);
   return {
-    refused: 'proxroll has refused the request',
-    seen: 'the reason may name nodes or guests that you may not audit',
+    refused: 'proxroll refused the request',
+    seen: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
     next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
   };
 }

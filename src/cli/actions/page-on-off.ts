@@ -27,7 +27,7 @@ export async function readPageStatus(localShell: HostShell, configuredUrl: strin
  * @throws CommandRefusedError if the page does not work. It is turned off again in that case.
  */
 export async function turnPageOn(localShell: HostShell, http: Http, configuredUrl: string): Promise<PageStatus> {
-  const next = 'look at: journalctl -b -u "proxroll-page*"; then call the same command again';
+  const next = 'check the log: journalctl -b -u "proxroll-page*"; then repeat the command';
   try {
     await enableWebUi(localShell);
   } catch (error) {
@@ -36,7 +36,7 @@ export async function turnPageOn(localShell: HostShell, http: Http, configuredUr
     throw new CommandRefusedError(
       'the page was not turned on',
       error.message,
-      `see whether another program has port ${webUiPort}: ss -ltnp; ${next}`,
+      `check whether another program uses port ${webUiPort}: ss -ltnp; ${next}`,
     );
   }
   const failure = await probePage(http, `https://127.0.0.1:${webUiPort}`);

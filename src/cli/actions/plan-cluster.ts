@@ -55,9 +55,9 @@ export async function discoverAndPlan(
   if (missing.length > 0) throw createUnknownNodeError(missing, names);
   if (nodes.length > 0 && runtime.onlyStages?.includes(runtime.stages.nodes.name) === false)
     throw new CommandRefusedError(
-      `--node is about nodes, and --stage ${runtime.onlyStages.join(' --stage ')} leaves them out`,
+      `--node selects nodes, but --stage ${runtime.onlyStages.join(' --stage ')} does not patch nodes`,
       '',
-      'give one of the two',
+      'use only one of the two options',
     );
   const scope = await buildStartCheckScope(runtime, nodes);
   const holdFindings = await listClusterHoldFindings(runtime);

@@ -19,11 +19,11 @@ interface ApproveOptions {
 export function addApproveCommand(program: Command, session: CliSession): void {
   program
     .command('approve')
-    .description('let the timer carry out a plan, and no other')
-    .argument('[digest]', 'the digest that proxroll plan has printed; without it the plan of this moment is shown, and you are asked')
-    .option('--withdraw', 'take an approval back')
-    .option('-y, --yes', 'do not ask')
-    .option('--json', 'print what is approved as JSON')
+    .description('approve a plan for the timer to run')
+    .argument('[digest]', 'the digest printed by proxroll plan; if omitted, show the current plan and ask')
+    .option('--withdraw', 'withdraw the current approval')
+    .option('-y, --yes', 'do not ask for confirmation')
+    .option('--json', 'print the approval as JSON')
     .action((digest: string | undefined, options: ApproveOptions) => approve(session, digest, options));
 }
 
@@ -32,7 +32,7 @@ async function approve(session: CliSession, requestedDigest: string | undefined,
   if (withdraw) {
     await actions.approve(undefined);
     if (json) session.printJson({ approved: false });
-    else session.print('No plan is approved any more.');
+    else session.print('The approval was withdrawn.');
     return;
   }
   const digest = requestedDigest ?? (await showAndConfirmPlan(session, yes === true));
@@ -40,9 +40,9 @@ async function approve(session: CliSession, requestedDigest: string | undefined,
   await approveSavedPlan(actions, digest);
   const { timer } = await session.config();
   if (json) session.printJson({ approved: true, digest });
-  else session.print(`Plan ${digest} is approved: the timer carries it out, and no other.`);
+  else session.print(`Plan ${digest} is approved for the timer.`);
   if (timer === 'any-plan')
-    session.printNotice('The timer does not ask for an approval yet. For that, set in the configuration: timer: approved-plans');
+    session.printNotice('The timer does not require an approval yet. To require one, add this to the configuration: timer: approved-plans');
 }
 
 /**
@@ -53,7 +53,7 @@ async function approve(session: CliSession, requestedDigest: string | undefined,
 export async function approveSavedPlan(actions: CliActions, digest: string): Promise<void> {
   if ((await actions.readSavedPlan(digest)) === undefined) {
     const what = `nothing was approved: there is no plan ${digest} on this node`;
-    throw new CommandRefusedError(what, '', 'look at the plan of this moment: proxroll plan');
+    throw new CommandRefusedError(what, '', 'show the current plan: proxroll plan');
   }
   await actions.approve(digest);
 }
@@ -69,7 +69,7 @@ async function showAndConfirmPlan(session: CliSession, yes: boolean): Promise<st
     throw new CommandRefusedError(
       'nothing was approved: there is no terminal to confirm on',
       '',
-      'name the plan: proxroll approve DIGEST, or add --yes',
+      'pass the digest (proxroll approve DIGEST), or add --yes',
     );
   const actions = await connectIgnoringWindows(session);
   const { findings, plan } = await actions.plan({ nodes: [], onRefresh: (machines) => session.printNotice(formatRefreshNotice(machines)) });

@@ -7,9 +7,9 @@ import type { CliSession } from '../session.ts';
 export function addBundleCommand(program: Command, session: CliSession): void {
   program
     .command('bundle')
-    .description('pack a run for a bug report, without names, addresses and secrets')
-    .argument('<run>', 'its id, the beginning or end of it, or latest')
-    .option('-o, --output <file>', 'write it to this file; proxroll-RUN.tar.gz here when missing')
+    .description('archive a run for a bug report, with names, addresses and secrets removed')
+    .argument('<run>', 'a run id, its prefix or suffix, or latest')
+    .option('-o, --output <file>', 'write the archive to this file (default: ./proxroll-RUN.tar.gz)')
     .action(async (name: string, { output }: { output?: string }) => {
       const { gzipSync } = await import('node:zlib');
       const { environment } = session;
@@ -27,7 +27,7 @@ export function addBundleCommand(program: Command, session: CliSession): void {
       session.print(`Written: ${file}, with ${files.map(({ path }) => path.slice(run.length + 1)).join(', ')}`);
       session.print(formatRedactionCounts(taken));
       session.printNotice(
-        'Look at it before you give it away: tar -xzf, then read. It may still contain private data that proxroll cannot recognise.',
+        'Unpack and review the archive before you share it. It may still contain private data that proxroll cannot recognise.',
       );
     });
 }

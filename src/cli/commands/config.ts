@@ -55,7 +55,7 @@ export function addConfigCommand(program: Command, session: CliSession): void {
     });
   config
     .command('sudoers')
-    .description('print the sudoers file that makes ssh_user as good as root, for /etc/sudoers.d/proxroll on every node')
+    .description('print the sudoers file that gives ssh_user full root access; install it as /etc/sudoers.d/proxroll on every node')
     .action(async () => {
       const effective = await session.config();
       if (effective.ssh_user === 'root')
@@ -93,7 +93,7 @@ async function checkReferences(session: CliSession, config: Config): Promise<Ref
   const file = globals.configFile ?? defaultConfigFile;
   const clusterNames = await readClusterNames(environment);
   if (clusterNames === undefined)
-    return { problems, notes: [{ file, what: 'names nodes, guests or tags: run this on a node, as root, to check that they exist' }] };
+    return { problems, notes: [{ file, what: 'refers to nodes, guests or tags: run this command as root on a node to check that they exist' }] };
   const toConfigProblem = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
     return {
       file,

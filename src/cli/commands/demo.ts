@@ -10,8 +10,8 @@ export function addDemoCommand(program: Command, session: CliSession): void {
     .command('demo')
     .description('watch a run on a simulated five-node cluster')
     .option('--seed <number>', 'random seed, for different timings', parseWholeNumberOption, 1)
-    .option('--speed <factor>', 'times faster than real time; 0 is as fast as it goes', parseWholeNumberOption, 60)
-    .option('--json', 'print how it ended as JSON')
+    .option('--speed <factor>', 'speed relative to real time; 0 is as fast as possible', parseWholeNumberOption, 60)
+    .option('--json', 'print the outcome as JSON')
     .action(async ({ seed, speed, json }: { seed: number; speed: number; json?: true }) => {
       const { environment } = session;
       const view = withAlternateScreen(environment.err, createRunView(environment.err, session.globals.debug));

@@ -8,8 +8,8 @@ export function addDevicesCommand(program: Command, session: CliSession): void {
   program
     .command('devices')
     .description('list UniFi devices, and print the configuration lines that enable updates')
-    .argument('[name]', 'only this controller, by its name under machines')
-    .option('--json', 'print it as JSON')
+    .argument('[name]', 'list only the devices of this controller (its name under machines)')
+    .option('--json', 'print the result as JSON')
     .action(async (name: string | undefined, { json }: { json?: true }) => {
       const controllers = listUnifiControllers(await session.config()).map(([controllerName]) => controllerName);
       if (controllers.length === 0 || (name !== undefined && !controllers.includes(name)))
@@ -18,7 +18,7 @@ export function addDevicesCommand(program: Command, session: CliSession): void {
             ? 'there is no UniFi controller in the configuration'
             : `there is no UniFi controller ${name} in the configuration`,
           controllers.length === 0 ? '' : `known: ${controllers.join(', ')}`,
-          'add it first, such as machines: { network: { kind: unifi, host: 192.0.2.1, key: { file: /etc/proxroll/unifi } } }',
+          'add it to the configuration first, for example: machines: { network: { kind: unifi, host: 192.0.2.1, key: { file: /etc/proxroll/unifi } } }',
         );
       const { devices, silent: unreachable } = await (await session.connect()).devices(name);
       if (json) session.printJson({ devices, silent: unreachable });

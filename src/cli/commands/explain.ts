@@ -12,7 +12,7 @@ export function addExplainCommand(program: Command, session: CliSession): void {
   program
     .command('explain')
     .description('explain the code of a finding or pause, and how to fix it')
-    .argument('[code]', 'such as root-space, reboot.deadline or 4; without one, all are listed')
+    .argument('[code]', 'a code such as root-space, reboot.deadline or 4; if omitted, list all codes')
     .action((code: string | undefined) => {
       const all = getExplanationsByCode();
       const { width } = session.textOptions();

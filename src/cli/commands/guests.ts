@@ -7,11 +7,11 @@ export function addGuestsCommand(program: Command, session: CliSession): void {
   program
     .command('guests')
     .description('list guests and their pending updates, and print the configuration lines that enable patching')
-    .argument('[vmid...]', 'only these')
-    .option('--json', 'print it as JSON')
+    .argument('[vmid...]', 'list only these guests')
+    .option('--json', 'print the result as JSON')
     .action(async (vmids: readonly string[], { json }: { json?: true }) => {
       const invalid = vmids.find((vmid) => !/^[1-9]\d{2,8}$/.test(vmid));
-      if (invalid !== undefined) throw new CommandRefusedError(`${invalid} is not a VMID`, '', 'name a guest by its number, such as 101');
+      if (invalid !== undefined) throw new CommandRefusedError(`${invalid} is not a VMID`, '', 'give the number of a guest, such as 101');
       const guests = await (await session.connect()).guests(vmids.map(Number));
       if (json) session.printJson(guests);
       else session.print(formatGuestUpdateTable(guests, session.textOptions()));

@@ -10,8 +10,8 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
   const history = program
     .command('history')
     .description('list past runs, show or compare them')
-    .argument('[run]', 'the run to tell: its id, the beginning or end of it, or latest')
-    .option('--json', 'print it as JSON')
+    .argument('[run]', 'the run to show: its id, a prefix or suffix of it, or latest')
+    .option('--json', 'print the result as JSON')
     .action(async (run: string | undefined, { json }: { json?: true }) => {
       if (run !== undefined) {
         await showRun(session, run, json === true);
@@ -23,16 +23,16 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
     });
   history
     .command('show')
-    .description('show a run event by event, as it is in its journal')
-    .argument('<run>', 'its id, the beginning or end of it, or latest')
-    .option('--json', 'print it as JSON')
+    .description('show every event in the journal of a run')
+    .argument('<run>', 'a run id, its prefix or suffix, or latest')
+    .option('--json', 'print the result as JSON')
     .action((run: string, _options: { json?: true }, command: Command) => showRun(session, run, hasJsonOption(command)));
   history
     .command('diff')
     .description('show what two runs did differently: nodes, versions, times')
-    .argument('<run>', 'the one run: its id, the beginning or end of it, or latest')
-    .argument('<other>', 'the other run, named in the same way')
-    .option('--json', 'print it as JSON')
+    .argument('<run>', 'the first run: its id, a prefix or suffix of it, or latest')
+    .argument('<other>', 'the run to compare it with')
+    .option('--json', 'print the result as JSON')
     .action(async (run: string, other: string, _options: { json?: true }, command: Command) => {
       const actions = await session.connectForRecords();
       const diff = compareRuns((await actions.readRun(run)).state, (await actions.readRun(other)).state);
@@ -42,8 +42,8 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
   history
     .command('node')
     .description('show when a node was last patched, by which run, with the versions before and after')
-    .argument('<node>', 'the node, by its short name')
-    .option('--json', 'print it as JSON')
+    .argument('<node>', "the node's short name")
+    .option('--json', 'print the result as JSON')
     .action(async (node: string, _options: { json?: true }, command: Command) => {
       const found = await (
         await session.connectForRecords()
@@ -60,7 +60,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
   history
     .command('verify')
     .description('check every journal for damage')
-    .option('--json', 'print it as JSON')
+    .option('--json', 'print the result as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
       const json = hasJsonOption(command);
       const runs = await (
@@ -69,7 +69,7 @@ export function addHistoryCommand(program: Command, session: CliSession): void {
         run.kind === 'read' ? { run: run.state.run, whole: true as const } : { run: run.run, whole: false as const, why: run.detail },
       );
       if (json) session.printJson(runs);
-      else for (const run of runs) session.print(run.whole ? `${run.run}  intact` : `${run.run}  cannot be trusted: ${run.why}`);
+      else for (const run of runs) session.print(run.whole ? `${run.run}  intact` : `${run.run}  damaged: ${run.why}`);
       if (runs.length === 0 && !json) session.print('There are no runs yet.');
       if (runs.some((run) => !run.whole)) session.exit = Exit.blocked;
     });

@@ -37,20 +37,20 @@ export function addHoldCommands(program: Command, session: CliSession): void {
   program
     .command('hold')
     .description('exclude a node from runs until you release it')
-    .argument('[node]', 'the node, by its short name')
-    .option('--cluster', 'the whole cluster instead: the timer starts nothing')
-    .option('--reason <text>', 'why; shown wherever the hold is, with your name', '')
-    .option('--until <time>', "when the hold ends by itself: 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', saturday, 2h, 3d")
-    .option('--force', 'replace a hold that a person wrote by hand, without asking')
-    .option('--json', 'print it as JSON')
+    .argument('[node]', "the node's short name")
+    .option('--cluster', 'hold the whole cluster, so that the timer starts no runs')
+    .option('--reason <text>', 'the reason, which is shown with the hold and your name', '')
+    .option('--until <time>', "when the hold expires: 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', saturday, 2h, 3d")
+    .option('--force', 'replace a hand-written hold file without asking')
+    .option('--json', 'print the result as JSON')
     .action((node: string | undefined, options: HoldOptions) => hold(session, parseHoldTarget(node, options), options));
   program
     .command('unhold')
     .description('release a node that was put on hold')
-    .argument('[node]', 'the node, by its short name')
-    .option('--cluster', 'the whole cluster instead')
-    .option('--force', 'release a hold that a person wrote by hand, without asking')
-    .option('--json', 'print it as JSON')
+    .argument('[node]', "the node's short name")
+    .option('--cluster', 'release the hold on the whole cluster')
+    .option('--force', 'release a hand-written hold file without asking')
+    .option('--json', 'print the result as JSON')
     .action((node: string | undefined, options: Omit<HoldOptions, 'reason'>) => unhold(session, parseHoldTarget(node, options), options));
 }
 
@@ -58,9 +58,9 @@ export function addHoldCommands(program: Command, session: CliSession): void {
 function parseHoldTarget(node: string | undefined, { cluster }: Pick<HoldOptions, 'cluster'>): HoldTarget {
   if ((node === undefined) !== (cluster === true))
     throw new CommandRefusedError(
-      'nothing was changed: it is not clear what is meant',
+      'nothing was changed: either a node or --cluster is required, but not both',
       '',
-      'name a node, or give --cluster for all of them',
+      'name one node, or use --cluster for the whole cluster',
     );
   if (node === undefined) return { title: 'the cluster', path: clusterHoldPath, release: 'proxroll unhold --cluster' };
   return { node, title: node, path: nodeHoldPath, release: `proxroll unhold ${node}` };
@@ -73,8 +73,8 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
   const config = await session.config();
   if (node !== undefined && !config.hold_paths.includes(path))
     throw new CommandRefusedError(
-      `${node} was not put on hold: no run would heed it`,
-      `hold_paths of the configuration does not name ${path}`,
+      `${node} was not put on hold: runs would ignore the hold file`,
+      `hold_paths in the configuration does not include ${path}`,
       `add ${path} to hold_paths, or write one of its files on ${node} by hand`,
     );
   const actions = await session.connect();
@@ -84,9 +84,9 @@ async function hold(session: CliSession, target: HoldTarget, options: HoldOption
   if (json) session.printJson({ ...toTargetJson(target), held: true, reason, ...omitUndefined({ untilMs, replaced: existing?.text }) });
   else {
     session.print(
-      `${title} is on hold${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Take it away with: ${target.release}`,
+      `${title} is on hold${untilMs === undefined ? '' : ` until ${formatDateTime(untilMs)}`}. Release it with: ${target.release}`,
     );
-    if (existing !== undefined) session.print(`Replaced: ${summarizeHoldFile(existing)}`);
+    if (existing !== undefined) session.print(`This replaces the previous hold: ${summarizeHoldFile(existing)}`);
   }
 }
 
@@ -95,7 +95,7 @@ async function unhold(session: CliSession, target: HoldTarget, options: Omit<Hol
   const actions = await session.connect();
   const files = await actions.readHoldFiles(node);
   const existing = files.find((file) => file.path === path);
-  if (!(await confirmHoldChange(session, title, existing, options, 'Take it away?'))) return;
+  if (!(await confirmHoldChange(session, title, existing, options, 'Release it?'))) return;
   await actions.unhold(node);
   const other = findActiveHold(
     files.filter((file) => file !== existing),
@@ -104,7 +104,7 @@ async function unhold(session: CliSession, target: HoldTarget, options: Omit<Hol
   if (options.json) session.printJson({ ...toTargetJson(target), held: other !== 'none', ...omitUndefined({ removed: existing?.text }) });
   else if (other !== 'none') session.print(formatHoldStatus({ ...omitUndefined({ node }), known: true, ...other }));
   else if (existing === undefined) session.print(`${title} was not on hold.`);
-  else session.print(`${title} is not on hold any more. Taken away: ${summarizeHoldFile(existing)}`);
+  else session.print(`${title} is no longer on hold. The hold was: ${summarizeHoldFile(existing)}`);
 }
 
 function toTargetJson({ node }: HoldTarget) {
@@ -126,15 +126,15 @@ async function confirmHoldChange(
   const { environment } = session;
   if (force || existing === undefined || isProxrollHoldFile(existing.text) || !isHoldActive(existing.text, environment.clock.now()))
     return true;
-  const what = `${node} has a hold that was written by hand`;
+  const what = `${node} has a hand-written hold`;
   if (json || !environment.interactive)
     throw new CommandRefusedError(
-      `${what}, and it was left as it is`,
+      `${what}, which was left unchanged`,
       `${existing.path}: ${summarizeHoldFile(existing)}`,
-      'if it may go: the same command with --force',
+      'to override it, repeat the command with --force',
     );
   if (await session.confirm(`${what} (${existing.path}): ${summarizeHoldFile(existing)}\n${question}`)) return true;
-  session.printNotice('It was left as it is.');
+  session.printNotice('The hold was left unchanged.');
   return false;
 }
 
@@ -145,15 +145,15 @@ function summarizeHoldFile({ text }: HoldFacts): string {
 /** @throws CommandRefusedError if the text is not a valid time, or is in the past. */
 function parseHoldEnd(node: string, text: string, nowMs: number): number {
   const what = `${node} was not put on hold`;
-  const now = `by the clock of this node it is ${formatDateTime(nowMs)}`;
+  const now = `the time on this node is ${formatDateTime(nowMs)}`;
   const end = parsePointInTime(text, nowMs);
   if ('wrong' in end)
     throw new CommandRefusedError(
       `${what}: ${end.wrong}`,
       now,
-      "name its end like 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', 'sun 08:00', 2h or 3d",
+      "give --until a value such as 2026-12-01, 2026-12-01T06:00, 'tomorrow 06:00', 'sun 08:00', 2h or 3d",
     );
   if (end.ms <= nowMs)
-    throw new CommandRefusedError(`${what}: ${formatDateTime(end.ms)} is over`, now, 'name a time to come, or leave --until away');
+    throw new CommandRefusedError(`${what}: ${formatDateTime(end.ms)} is in the past`, now, 'give a time in the future, or omit --until');
   return end.ms;
 }

@@ -16,7 +16,7 @@ export function addKeyAndTrustCommands(program: Command, session: CliSession): v
   program
     .command('key')
     .description("print proxroll's public ssh key")
-    .option('--json', 'print it as JSON')
+    .option('--json', 'print the result as JSON')
     .action(async ({ json }: { json?: true }) => {
       const machines = listSshMachines(await session.config());
       const { line, file } = await (await session.environment.machineKeys()).ensureClientKey();
@@ -30,7 +30,7 @@ export function addKeyAndTrustCommands(program: Command, session: CliSession): v
     .description("show a machine's ssh host key, or a controller's certificate, and trust it once you confirm")
     .argument('<machine>', 'its name in the configuration, its VMID or its address')
     .option('--fingerprint <text>', 'accept the key with this fingerprint without asking: SHA256:…')
-    .option('--json', 'print it as JSON')
+    .option('--json', 'print the result as JSON')
     .action(async (name: string, options: TrustOptions) => {
       const config = await session.config();
       const keys = await session.environment.machineKeys();
@@ -68,20 +68,20 @@ async function trust(session: CliSession, target: TrustTarget, { fingerprint, js
   const key = known ?? candidates[0];
   if (key === undefined)
     throw new CommandRefusedError(
-      `${name} was not trusted: it does not show the ${what} ${fingerprint ?? ''}`,
-      `it shows ${presented.map((candidate) => candidate.fingerprint).join(', ')}`,
+      `${name} was not trusted: it does not present the ${what} ${fingerprint ?? ''}`,
+      `it presents ${presented.map((candidate) => candidate.fingerprint).join(', ')}`,
       'another machine may answer at this address; compare the fingerprints on the machine itself',
     );
   if (known === undefined && fingerprint === undefined) {
-    const previousKeys = trusted.length === 0 ? '' : `, and not ${trusted.join(' or ')} as before`;
-    const seen = `${name} (${address}) shows the ${what} ${key.fingerprint}${previousKeys}`;
+    const previousKeys = trusted.length === 0 ? '' : `, which differs from the trusted ${trusted.join(' or ')}`;
+    const seen = `${name} (${address}) presents the ${what} ${key.fingerprint}${previousKeys}`;
     if (json === true || !session.environment.interactive)
       throw new CommandRefusedError(
         `${name} was not trusted: compare its ${what} first`,
         seen,
-        `${key.compare}; if it is the same: proxroll trust ${id} --fingerprint ${key.fingerprint}`,
+        `${key.compare}; if it matches: proxroll trust ${id} --fingerprint ${key.fingerprint}`,
       );
-    if (!(await session.confirm(`${seen}.\nTo compare it, ${key.compare}.\nIs it the same?`)))
+    if (!(await session.confirm(`${seen}.\nTo compare it, ${key.compare}.\nDoes it match?`)))
       return session.printNotice('It was not trusted.');
   }
   if (known === undefined) await key.accept();
@@ -96,9 +96,9 @@ async function findControllerTarget(name: string, config: Config, keys: MachineK
   const address = formatHttpsOrigin(controller);
   const { shown: presented, trusted } = await keys.scanCertificate(address).catch((error: Error) => {
     throw new CommandRefusedError(
-      `${controllerName} shows no certificate`,
+      `${controllerName} did not present a certificate`,
       `${address}: ${error.message}`,
-      `check that it is on, and its port: UniFi OS Server uses 11443, a controller without a console 8443 (machines.${controllerName}.port)`,
+      `check that it is running and that the port is right: UniFi OS Server uses 11443, a controller without a console 8443 (machines.${controllerName}.port)`,
     );
   });
   const compare = 'look at the SHA-256 fingerprint that your browser shows for this address';
@@ -137,20 +137,20 @@ async function getMachineTarget(name: string, config: Config, keys: MachineKeys)
     throw new CommandRefusedError(
       `the configuration has no machine ${name} that is reached over ssh`,
       all.length === 0 ? '' : `known: ${all.map((candidate) => candidate.name).join(', ')}`,
-      'add it first, such as machines: { nas: { kind: linux, host: 192.0.2.5 } }',
+      'add it to the configuration first, for example: machines: { nas: { kind: linux, host: 192.0.2.5 } }',
     );
   const sshAddress = formatKnownHostsName(machine);
   if (found.some((candidate) => formatKnownHostsName(candidate) !== sshAddress))
     throw new CommandRefusedError(
-      `${name} could be any of ${found.length} machines`,
+      `${name} matches ${found.length} machines`,
       found.map(({ id }) => id).join(', '),
       'name one of these',
     );
   const { shown: presented, trusted } = await keys.scanHostKeys(sshAddress).catch((error: Error) => {
     throw new CommandRefusedError(
-      `${machine.name} shows no host key`,
+      `${machine.name} did not present a host key`,
       error.message,
-      `check that it is on and can be reached: ssh ${formatSshLogin(machine)}`,
+      `check that it is running and reachable: ssh ${formatSshLogin(machine)}`,
     );
   });
   return {

@@ -7,7 +7,7 @@ export function addLoansCommand(program: Command, session: CliSession): void {
   program
     .command('loans')
     .description('list the temporary changes of a run, and how to undo them by hand')
-    .option('--json', 'print it as JSON')
+    .option('--json', 'print the result as JSON')
     .action(async ({ json }: { json?: true }) => {
       const state = await findCurrentOrLatestRun(await session.connectForRecords());
       if (json) session.printJson(state === undefined ? [] : buildTemporaryChangesJson(state));

@@ -11,20 +11,20 @@ export function addMetricsCommand(program: Command, session: CliSession): void {
   program
     .command('metrics')
     .description('inspect the nodes and print metrics for Prometheus')
-    .option('--textfile', "write them for node_exporter's textfile collector instead")
+    .option('--textfile', "write the metrics for node_exporter's textfile collector instead")
     .option(
       '--listen <address:port>',
-      'answer scrapes there until stopped; the nodes are looked at every five minutes at most',
+      'serve the metrics on this address until stopped; the nodes are inspected at most every five minutes',
       parseListenOption,
     )
     .action(async ({ textfile, listen }: MetricsOptions) => {
       const actions = await session.connect();
-      if (listen !== undefined) return actions.listen(listen, (address) => session.printNotice(`Figures are at http://${address}/metrics`));
+      if (listen !== undefined) return actions.listen(listen, (address) => session.printNotice(`Serving metrics at http://${address}/metrics`));
       if (textfile !== true) return session.print(await actions.metrics());
       const file = await actions.writeMetrics();
       if (file !== undefined) return session.print(file);
       session.printNotice(
-        'proxroll: nothing was written, as there is no such folder; see metrics.textfile_folder in: proxroll config show --all',
+        'proxroll: no metrics were written, because the textfile folder does not exist; check metrics.textfile_folder: proxroll config show --all',
       );
       session.exit = Exit.usage;
     });

@@ -31,9 +31,9 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
     });
   notify
     .command('test')
-    .description('send a test message to all receivers, or to those named, and show what each answered')
-    .argument('[receiver...]', 'names from `receivers` of the configuration')
-    .option('--json', 'print it as JSON')
+    .description('send a test message to all receivers, or to those named, and show the result for each')
+    .argument('[receiver...]', 'receiver names from the configuration')
+    .option('--json', 'print the result as JSON')
     .action(async (names: readonly string[], { json }: { json?: true }) => {
       const config = await session.config();
       const known = Object.keys(config.receivers);
@@ -42,13 +42,13 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
         throw new CommandRefusedError(
           'the configuration has no receivers, so no message was sent',
           '',
-          'name one under `receivers`; docs/notifications.md has the keys of each kind',
+          'add one under `receivers`; see docs/notifications.md for the settings',
         );
       if (unknownNames.length > 0)
         throw new CommandRefusedError(
           `there is no receiver ${unknownNames.join(', ')}`,
-          `known are ${known.join(', ')}`,
-          'name one of these, or none to tell all of them',
+          `configured receivers: ${known.join(', ')}`,
+          'name one of these, or omit the name to test all of them',
         );
       const { environment } = session;
       const loaded = await environment.loadReceivers(config);
@@ -70,7 +70,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
       if (json) session.printJson(results);
       else
         for (const { receiver, kind, delivered, why = '' } of results)
-          session.print(`${receiver} (${kind}): ${delivered ? 'took the message' : `not told: ${why}`}`);
+          session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
       session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
     });
 }
@@ -78,20 +78,20 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
 /** Sends the plan of the next run if the timer starts it within a day. Returns a sentence that says what was done, and why. */
 async function announceNextRun(session: CliSession): Promise<string> {
   const config = await session.config();
-  if (!config.announce_runs) return 'nothing is told before a run: announce_runs is false';
+  if (!config.announce_runs) return 'no plan was sent, because announce_runs is false';
   // The windows are ignored here, because it does not matter whether one is open a day before the run.
   const actions = await session.environment.connect(session.globals, { ...config, windows: [] }, 'records');
   const next = await actions.getNextTimerStart();
-  if (next === undefined) return 'the timer starts no run: proxroll.timer is off';
+  if (next === undefined) return 'no plan was sent, because proxroll.timer is off';
   const { startsMs, isAnnounced } = next;
   const remainingMs = startsMs - session.environment.clock.now();
   const start = `the timer starts the next run on ${formatDateTime(startsMs)}`;
-  if (remainingMs > advanceNoticeMs) return `${start}; its plan is told a day before`;
-  if (isAnnounced) return `${start}; that was dealt with already`;
+  if (remainingMs > advanceNoticeMs) return `${start}; you get the plan a day ahead`;
+  if (isAnnounced) return `${start}; it has already been announced, or there was nothing to announce`;
   const hold = await actions.readClusterHold(startsMs);
   if (hold !== undefined) return formatHoldStatus(hold);
   const blockingRun = await findBlockingRun(actions);
-  if (blockingRun?.exit === Exit.busy) return `${start}; its plan is told after the present run`;
+  if (blockingRun?.exit === Exit.busy) return `${start}; you get the plan once the current run has ended`;
   // The timer resumes an unfinished run with its existing plan, unless that run is waiting for the operator.
   const isNew = blockingRun === undefined || blockingRun.state === undefined || needsOperator(blockingRun.state);
   const { findings, plan, snapshot } = await actions.plan({
@@ -100,7 +100,7 @@ async function announceNextRun(session: CliSession): Promise<string> {
   });
   const transientBlockers = findings.filter((finding) => isBlockingFinding(finding) && finding.passes === true);
   if (transientBlockers.length > 0 && remainingMs > advanceNoticeMs / 2)
-    return `${start}; its plan is told later, because now ${transientBlockers[0]?.what ?? ''}`;
+    return `${start}; you get the plan later, because at the moment ${transientBlockers[0]?.what ?? ''}`;
   if (isEmptyPlan(plan)) {
     await actions.announceRun(startsMs);
     return `${start}; there is nothing to do`;
@@ -115,14 +115,14 @@ async function announceNextRun(session: CliSession): Promise<string> {
   const run = { startsMs, plan, findings: obstacles, ...approval, earlier: await actions.readEarlierRuns('') };
   await actions.announceRun(startsMs, { run, snapshot });
   await actions.flushListeners();
-  return `${start}; its plan was told`;
+  return `${start}; its plan was sent`;
 }
 
 const noOpenWindowFinding = {
   check: 'window',
   severity: 'blocker',
   subject: 'cluster',
-  what: 'no maintenance window is open when the timer starts it',
+  what: 'no maintenance window is open when the timer starts the run',
   seen: '',
-  next: 'change windows in the configuration, or the time: systemctl edit proxroll.timer',
+  next: 'change windows in the configuration, or change the timer\'s schedule: systemctl edit proxroll.timer',
 } as const;

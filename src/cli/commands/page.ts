@@ -9,19 +9,19 @@ export function addPageCommand(program: Command, session: CliSession): void {
   const page = program
     .command('page')
     .description('watch and control runs in a browser')
-    .option('--json', 'print it as JSON')
+    .option('--json', 'print the result as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
       const { state, address } = await (await session.connectForRecords()).page();
       if (state === 'broken') session.exit = Exit.usage;
       if (hasJsonOption(command)) return session.printJson({ on: state === 'on', ...(state === 'off' ? {} : { address }) });
       if (state === 'on') session.print(`The page is on: ${address}`);
       else if (state === 'off') session.print('The page is off. Turn it on with: proxroll page on');
-      else session.print('The page is on, but does not listen. Start it again with: proxroll page on');
+      else session.print('The page is turned on, but nothing is listening on its port. Restart it with: proxroll page on');
     });
   page
     .command('on')
-    .description('turn the page on at this node, and print its address')
-    .option('--json', 'print it as JSON')
+    .description('turn the page on for this node, and print its address')
+    .option('--json', 'print the result as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
       const { web_address: configuredUrl } = await session.config();
       const status = await (await session.connect()).turnPageOn();
@@ -32,8 +32,8 @@ export function addPageCommand(program: Command, session: CliSession): void {
     });
   page
     .command('off')
-    .description('turn it off')
-    .option('--json', 'print it as JSON')
+    .description('turn the page off')
+    .option('--json', 'print the result as JSON')
     .action(async (_options: { json?: true }, command: Command) => {
       await (await session.connectForRecords()).turnPageOff();
       if (hasJsonOption(command)) session.printJson({ on: false });
@@ -41,11 +41,11 @@ export function addPageCommand(program: Command, session: CliSession): void {
     });
   page
     .command('serve', { hidden: true })
-    .description('answer browsers; proxroll-page.service does it')
+    .description('serve the page (used by proxroll-page.service)')
     .action(() => session.environment.page.serve());
   page
     .command('act', { hidden: true })
-    .description('do what somebody has asked for on the page; proxroll-page-act@.service does it')
+    .description('perform an action requested on the page (used by proxroll-page-act@.service)')
     .action(async () => {
       const { readLine, login } = session.environment.page;
       const answer = await handlePageActionRequest(session, await readLine(), login);
@@ -58,17 +58,17 @@ function formatPageOnMessage({ address, silence: failure, rule }: PageStatus, is
   const advice = 'set web_address in /etc/proxroll/config.yaml to the address at which you open Proxmox VE on this node';
   return [
     `The page is on: ${address}`,
-    'Browsers send the login of Proxmox VE only to the host name at which you have opened that.',
+    'Open it with the same host name as Proxmox VE, so that your browser sends your login.',
     ...(failure !== undefined
-      ? [`This node does not reach the page there (${failure}): ${advice}.`]
+      ? [`This node cannot reach the page at that address (${failure}): ${advice}.`]
       : isGuessed
-        ? [`If that is another one, ${advice}. Links of messages have it then, too.`]
+        ? [`If the host name differs, ${advice}. Notification links use it too.`]
         : []),
     ...(rule === undefined
       ? []
-      : ['', 'The Proxmox VE firewall is on. This rule admits your management network; change --source for another:', `  ${rule}`]),
+      : ['', 'The Proxmox VE firewall is on. This rule opens the page to your management network (change --source for another network):', `  ${rule}`]),
     '',
-    'For the Notes of the datacenter, so that everybody finds it:',
+    'To link to the page from Proxmox VE, add this to the Notes of the datacenter:',
     `  [Updates of this cluster](${address})`,
   ].join('\n');
 }

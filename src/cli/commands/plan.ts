@@ -18,17 +18,17 @@ import { findBlockingRun } from '../unfinished-run.ts';
 export function addPlanCommand(program: Command, session: CliSession): void {
   const plan = program.command('plan').description('show what a run would do, what it would skip, and why');
   addNodeAndStageOptions(plan)
-    .option('--reboot-only', 'show a run that installs nothing and only reboots')
-    .option('--renew', 'show a run that renews every certificate, due or not')
+    .option('--reboot-only', 'plan a run that installs nothing and only reboots')
+    .option('--renew', 'plan a run that renews every certificate, due or not')
     .option('--changes', 'list every package with its versions, and its changelog where apt can fetch it')
     .option('--json', 'print the findings and the plan as JSON')
     .action((options: PlanOptions) => showPlan(session, options));
   plan
     .command('diff')
     .description('compare two plans; each is the digest of a plan, a file written by plan --json, or now')
-    .argument('<first>', 'the one plan: its digest, a file written by plan --json, or now')
-    .argument('<second>', 'the other plan, named in the same way')
-    .option('--json', 'print it as JSON')
+    .argument('<first>', 'the first plan: its digest, a file written by plan --json, or now')
+    .argument('<second>', 'the plan to compare it with')
+    .option('--json', 'print the result as JSON')
     .action((first: string, second: string, _options: { json?: true }, command: Command) =>
       showPlanDiff(session, first, second, hasJsonOption(command)),
     );
@@ -56,7 +56,7 @@ async function showPlan(session: CliSession, { node = [], changes, json, ...scop
     if (changelogs !== undefined) session.print(formatPackageChangelogs(changelogs, session.textOptions()));
     session.print(formatPlanWithFindings(findings, plan, session.textOptions(), blocked ? [] : await actions.readEarlierRuns('')));
     if (!blocked && !isEmptyPlan(plan))
-      session.print(`To do exactly this: ${formatProxrollCommand('run', { ...session.buildRunRequest(node), plan: digest })}`);
+      session.print(`To run exactly this plan: ${formatProxrollCommand('run', { ...session.buildRunRequest(node), plan: digest })}`);
   }
   session.exit = blockingRun?.exit ?? (blocked ? Exit.blocked : Exit.ok);
 }
@@ -77,9 +77,9 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
     return plan;
   }
   const plan = parsePlanFile(
-    await readFileArgument(session.environment, name, 'now, the digest of a plan, or a file written by: proxroll plan --json'),
+    await readFileArgument(session.environment, name, 'the digest of a plan, "now", or a file written by: proxroll plan --json'),
   );
-  if (plan === undefined) throw new CommandRefusedError(`${name} holds no plan`, '', 'write one with: proxroll plan --json > FILE');
+  if (plan === undefined) throw new CommandRefusedError(`${name} does not contain a plan`, '', 'write one with: proxroll plan --json > FILE');
   return plan;
 }
 

@@ -23,13 +23,13 @@ interface RehearseOptions {
 export function addRehearseCommand(program: Command, session: CliSession): void {
   program
     .command('rehearse')
-    .description('simulate a run on a copy of this cluster, with failures if you like; changes nothing')
-    .option('--fail <words>', "let this go wrong, such as 'pve2 never-returns'; may be given several times", collectRepeatedOption)
-    .addOption(new Option('--every-single-fault', 'rehearse again with each single fault at each step it can hit').conflicts('fail'))
-    .option('--seed <number>', 'random seed, for different timings; 0 gives everything its usual time', parseWholeNumberOption)
-    .addOption(new Option('--save <file>', 'write the twin and its faults as a scenario file').conflicts('scenario'))
-    .option('--scenario <file>', 'rehearse what this file says instead; needs no cluster')
-    .option('--json', 'print all of it as JSON')
+    .description('simulate a run on a copy of this cluster, optionally with failures; changes nothing')
+    .option('--fail <words>', "inject a failure, such as 'pve2 never-returns'; can be repeated", collectRepeatedOption)
+    .addOption(new Option('--every-single-fault', 'repeat the rehearsal with each fault at each step where it can occur').conflicts('fail'))
+    .option('--seed <number>', 'random seed, for different timings; 0 uses typical durations', parseWholeNumberOption)
+    .addOption(new Option('--save <file>', 'save the simulated cluster and its faults as a scenario file').conflicts('scenario'))
+    .option('--scenario <file>', 'rehearse the scenario in this file instead; needs no cluster')
+    .option('--json', 'print the full result as JSON')
     .action(async (options: RehearseOptions) => {
       const { json, save, scenario } = options;
       const report = await runRehearseCommand(session, options);
@@ -56,7 +56,7 @@ async function assertSafeToOverwrite(session: CliSession, file: string): Promise
     throw new CommandRefusedError(`${file} is a folder, not a file`, '', 'give --save a file');
   }
   if (!text.startsWith(savedScenarioPrefix))
-    throw new CommandRefusedError(`${file} is there already, and no rehearsal`, '', 'give --save another name');
+    throw new CommandRefusedError(`${file} already exists and is not a saved rehearsal`, '', 'give --save a different file name');
 }
 
 /** Parsing YAML needs many times the file's size in memory. Even a cluster with thousands of guests stays well below this limit. */
@@ -64,10 +64,10 @@ const maxScenarioLength = 8 * 1024 ** 2;
 
 /** @throws CommandRefusedError if the file cannot be read or is too large. */
 async function readScenario(session: CliSession, file: string): Promise<string> {
-  const expected = 'a file that --save has written';
+  const expected = 'a file written by --save';
   const text = await readFileArgument(session.environment, file, expected);
   if (text.length > maxScenarioLength)
-    throw new CommandRefusedError(`${file} could not be read`, 'it is larger than 8 MiB', `name ${expected}`);
+    throw new CommandRefusedError(`${file} could not be read`, 'it is larger than 8 MiB', `specify ${expected}`);
   return text;
 }
 
@@ -108,10 +108,10 @@ export async function runRehearseCommand(
     }
   } catch (error) {
     if (error instanceof InvalidFaultError)
-      throw new CommandRefusedError('that cannot be rehearsed', error.message, 'see the words in: man proxroll, or docs/rehearsing.md');
+      throw new CommandRefusedError('this failure cannot be rehearsed', error.message, 'see the list of failures in: man proxroll, or docs/rehearsing.md');
     if (error instanceof ScenarioFileError)
       throw new CommandRefusedError(
-        `${scenario ?? 'the scenario'} is no scenario`,
+        `${scenario ?? 'the scenario'} is not a valid scenario`,
         summarizeProblems(error.message.split('\n')),
         'correct the file, or write one with: proxroll rehearse --save FILE',
       );

@@ -16,10 +16,10 @@ export function addReportCommand(program: Command, session: CliSession): void {
   program
     .command('report')
     .description('show what a run did on each machine (default: the latest run)')
-    .argument('[run]', 'the run to report: its id, the beginning or end of it, or latest')
-    .option('--json', 'print it as JSON')
+    .argument('[run]', 'the run to report on: its id, a prefix or suffix of it, or latest')
+    .option('--json', 'print the result as JSON')
     .addOption(new Option('--html', 'print a self-contained HTML page').conflicts('json'))
-    .option('-o, --output <file>', 'write it to this file')
+    .option('-o, --output <file>', 'write the report to this file')
     .action(async (run: string | undefined, { json, html, output }: ReportOptions) => {
       const actions = await session.connectForRecords();
       const last = run === undefined ? (await actions.readRuns()).at(-1) : undefined;
@@ -30,7 +30,7 @@ export function addReportCommand(program: Command, session: CliSession): void {
           throw new CommandRefusedError(
             'there has been no run on this node yet, so there is nothing to write',
             '',
-            'see it done anywhere: proxroll demo',
+            'see an example run: proxroll demo',
           );
         else session.print('There has been no run on this node yet.');
         return;

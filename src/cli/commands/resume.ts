@@ -9,7 +9,7 @@ export function addResumeCommand(program: Command, session: CliSession): void {
   program
     .command('resume')
     .description('continue a paused or interrupted run, and watch it')
-    .option('--json', 'print how it ended as JSON')
+    .option('--json', 'print the outcome as JSON')
     .action(async ({ json }: { json?: true }) => {
       const actions = await session.connect();
       const state = await findNewestUnfinishedRun(actions);
@@ -32,7 +32,7 @@ export function describeWhatResumeAccepts({ phase, paused, guests }: RunState): 
   const getTitle = (vmid: number) => guests.find((guest) => guest.vmid === vmid)?.title ?? `guest ${vmid}`;
   const { kernelErrors = [], guestsDown = [] } = paused;
   return [
-    ...kernelErrors.map((error) => `This accepts the kernel error: ${error}`),
-    ...(guestsDown.length === 0 ? [] : [`This accepts that they stay down: ${formatList(guestsDown.map(getTitle))}`]),
+    ...kernelErrors.map((error) => `Resuming accepts this kernel error: ${error}`),
+    ...(guestsDown.length === 0 ? [] : [`Resuming accepts that these guests stay down: ${formatList(guestsDown.map(getTitle))}`]),
   ];
 }

@@ -10,17 +10,17 @@ export function addPauseAndStopCommands(program: Command, session: CliSession): 
   program
     .command('pause')
     .description('pause the run after the current step')
-    .option('--after-node', 'only once the present node is patched and its guests are back')
-    .option('--json', 'print whether the run was told as JSON')
+    .option('--after-node', 'wait until the current node is patched and its guests are back')
+    .option('--json', 'print the result as JSON')
     .action(({ afterNode, json }: { afterNode?: true; json?: true }) => {
-      const when = afterNode === true ? 'once the present machine is finished' : 'after the current step';
+      const when = afterNode === true ? 'once the current machine is finished' : 'after the current step';
       const confirmation = `The run pauses ${when}. Continue later with: proxroll resume`;
       return requestPauseOrStop(session, afterNode === true ? 'pause-between' : 'pause', confirmation, json === true);
     });
   program
     .command('stop')
-    .description('the same as cancel, for a run that goes on')
-    .option('--json', 'print whether the run was told as JSON')
+    .description('cancel an active run (older name for cancel)')
+    .option('--json', 'print the result as JSON')
     .action(({ json }: { json?: true }) =>
       requestPauseOrStop(session, 'stop', 'The run ends at the next safe point. Watch it: proxroll status --follow', json === true),
     );
@@ -33,7 +33,7 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
     if (json) session.printJson({ wish: request, told: answer === 'told' });
     else
       session.print(
-        answer === 'told' ? confirmation : 'The run is being cancelled, and does not pause any more. Watch it: proxroll status --follow',
+        answer === 'told' ? confirmation : 'The run is already being cancelled. Watch it: proxroll status --follow',
       );
     return;
   }
@@ -44,10 +44,10 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
       told: false,
       ...(state === undefined ? { phase: 'none' } : { phase: state.phase, run: state.run }),
     });
-  if (state === undefined) session.printNotice('No run is going on.');
+  if (state === undefined) session.printNotice('No run is in progress.');
   else {
     session.printNotice(
-      `proxroll: run ${state.run} was interrupted and does not run now; continue it: proxroll resume, or cancel it: proxroll cancel`,
+      `proxroll: run ${state.run} was interrupted; continue it: proxroll resume, or cancel it: proxroll cancel`,
     );
     session.exit = Exit.paused;
   }
@@ -61,20 +61,20 @@ interface CancelOptions {
 export function addCancelCommands(program: Command, session: CliSession): void {
   program
     .command('cancel')
-    .description('end the run, also a paused one, and undo its temporary changes')
-    .option('--no-follow', 'return at once instead of watching it')
-    .option('--json', 'print how it ended as JSON')
+    .description('end the active or paused run, and undo its temporary changes')
+    .option('--no-follow', 'return immediately instead of watching the run end')
+    .option('--json', 'print the outcome as JSON')
     .action((options: CancelOptions) => cancel(session, options));
   program
     .command('abandon')
-    .description('the same as cancel, for a run that does not go on')
-    .option('--json', 'print what is left as JSON')
+    .description('cancel a paused or interrupted run (older name for cancel)')
+    .option('--json', 'print the outcome as JSON')
     .action(async ({ json }: CancelOptions) => {
       const actions = await session.connectForRecords();
       const isRunning = (await actions.isServiceActive()) && (await findNewestUnfinishedRun(actions))?.cancelling === undefined;
       if (!isRunning) return cancel(session, omitUndefined({ json }));
       if (json) session.printJson({ outcome: 'busy', holder: 'proxroll.service' });
-      session.printNotice('proxroll: the run is going on; to end it: proxroll cancel');
+      session.printNotice('proxroll: the run is still in progress; to end it: proxroll cancel');
       session.exit = Exit.busy;
     });
 }

@@ -34,12 +34,12 @@ export function addRunCommand(program: Command, session: CliSession): void {
     .description('show the plan, ask, then start the run and watch it')
     .option('--dry-run', 'go through a run without changing anything');
   addNodeAndStageOptions(run)
-    .option('--plan <digest>', 'do what this plan says, without asking; refuse when it would be another one now')
+    .option('--plan <digest>', 'run this plan without asking; abort if the plan has changed')
     .option('--reboot-only', 'install nothing, reboot every node once')
     .option('--renew', 'renew every certificate, due or not')
-    .option('-y, --yes', 'do not ask')
-    .option('--json', 'print how it ended as JSON; needs --yes or --dry-run')
-    .addOption(new Option('--service', 'carry the run in this process, as proxroll.service does').hideHelp())
+    .option('-y, --yes', 'do not ask for confirmation')
+    .option('--json', 'print the outcome as JSON; needs --yes or --dry-run')
+    .addOption(new Option('--service', 'execute the run in this process, as proxroll.service does').hideHelp())
     .action(async (options: RunOptions) => {
       session.setRunScope(options);
       if (options.service) {
@@ -76,7 +76,7 @@ async function startAndFollow(session: CliSession, { node = [], plan: approved, 
   const yes = hasYesOption === true || approved !== undefined;
   if (!yes && (json === true || !environment.interactive)) {
     throw new CommandRefusedError(
-      `not started: ${json === true ? 'with --json nothing is asked' : 'there is no terminal to confirm on'}`,
+      `not started: ${json === true ? '--json cannot ask for confirmation' : 'there is no terminal to confirm on'}`,
       '',
       'start it without asking: proxroll run --yes, or: systemctl start proxroll',
     );
@@ -149,7 +149,7 @@ async function offerGuestShutdown(session: CliSession, findings: readonly Findin
         wrapText(leavesReboot === true ? `${capitalizeSentence(what)}: ${seen}.` : `${what}.`, width),
       ),
       '',
-      ...wrapText(`${choice} This adds to ${file}:`, width),
+      ...wrapText(`${choice} This adds the following to ${file}:`, width),
       '',
       ...lines.map((line) => `    ${line}`),
       '',
@@ -168,5 +168,5 @@ function formatExpectedDowntime(earlier: readonly RunState[]): string {
   const durations = (['stop-guests', 'reboot'] as const).map((kind) => estimates.estimate('', kind));
   const minutes = (percentile: 'p50' | 'p95'): number =>
     Math.ceil(durations.reduce((sum, duration) => sum + (duration?.[percentile] ?? 0), 0) / 60_000);
-  return estimates.isMeasured('reboot') ? `about ${minutes('p50')} min` : `some ${minutes('p50')} to ${minutes('p95')} min`;
+  return estimates.isMeasured('reboot') ? `about ${minutes('p50')} min` : `about ${minutes('p50')} to ${minutes('p95')} min`;
 }

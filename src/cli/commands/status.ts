@@ -13,8 +13,8 @@ export function addStatusCommand(program: Command, session: CliSession): void {
   program
     .command('status')
     .description('show the current run, or the result of the last one')
-    .option('-f, --follow', 'watch the run until it ends; ^C ends the watching, not the run')
-    .option('--json', 'print it as JSON')
+    .option('-f, --follow', 'watch the run until it ends; Ctrl-C stops watching, and the run continues')
+    .option('--json', 'print the result as JSON')
     .action(async ({ follow: shouldFollow, json }: { follow?: true; json?: true }) => {
       const { out, clock } = session.environment;
       const actions = await session.connectForRecords();
@@ -34,7 +34,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
       const state = newest === undefined || isServiceActive ? newest : { ...newest, cancelling: undefined };
       if (state === undefined) {
         if (json) return session.printJson({ phase: 'none', holds, ...omitUndefined({ lastStart }) });
-        session.print('There has been no run on this node yet. What one would do: proxroll plan');
+        session.print('There has been no run on this node yet. Preview a run: proxroll plan');
         return notes.forEach((note) => session.print(note));
       }
       const isInterrupted = state.phase === 'running' && !isServiceActive;
@@ -50,7 +50,7 @@ export function addStatusCommand(program: Command, session: CliSession): void {
         session.print(formatRunStatus(state, clock.now(), session.textOptions(), isInterrupted ? 'lost' : earlier));
         notes.forEach((note) => session.print(note));
       }
-      if (isInterrupted) session.printNotice('proxroll: this run was interrupted and does not run now; continue it: proxroll resume');
+      if (isInterrupted) session.printNotice('proxroll: this run was interrupted; continue it: proxroll resume');
       session.exit = state.phase === 'paused' || isInterrupted ? Exit.paused : getFinishedRunExitCode(state);
     });
 }

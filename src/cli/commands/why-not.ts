@@ -8,7 +8,7 @@ export function addWhyNotCommand(program: Command, session: CliSession): void {
   program
     .command('why-not')
     .description('explain why a node or guest is skipped, and how to fix it')
-    .argument('[on]', 'a node, a vmid or the name of a guest; everything unless one is named')
+    .argument('[on]', 'a node, a VMID or a guest name; if omitted, explain everything that is skipped')
     .option('--json', 'print the reasons as JSON')
     .action(async (subject: string | undefined, { json }: { json?: true }) => {
       const { explainWhyNot } = await import('../../stages/pve/plan/why-not.ts');
@@ -19,7 +19,7 @@ export function addWhyNotCommand(program: Command, session: CliSession): void {
       const findings = [...(blockingRun === undefined ? [] : [blockingRun.finding]), ...planned.findings];
       const reasons = explainWhyNot(subject, { ...planned, findings }, config);
       if (reasons === undefined)
-        throw new CommandRefusedError(`there is no node and no guest ${subject ?? ''}`, '', 'name a node, a vmid or a guest by its name');
+        throw new CommandRefusedError(`there is no node or guest named ${subject ?? ''}`, '', 'give a node name, a VMID or a guest name');
       if (json) session.printJson({ reasons });
       else session.print(formatSkipReasons(reasons, subject, session.textOptions()));
     });

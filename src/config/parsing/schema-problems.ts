@@ -51,7 +51,7 @@ function describeIssue(issue: z.core.$ZodIssue, value: unknown, rawValue: unknow
   const [group = '', entry] = path;
   // This catches an entry that has no name, as in `receivers: { kind: mail }`.
   if (path.length === 2 && /^(machines|receivers)$/.test(group) && typeof getValueAtPath(value, [group, 'kind']) === 'string')
-    return entry === 'kind' ? [{ path, at: 'key', what: `${group}: each needs a name: write ${findExample([group])}` }] : [];
+    return entry === 'kind' ? [{ path, at: 'key', what: `${group}: each entry needs a name: write ${findExample([group])}` }] : [];
   // If a mapping was given where a text or a mapping is allowed, only the problems inside the mapping are reported.
   const branch =
     issue.code === 'invalid_union' && isMapping(found)
@@ -270,7 +270,7 @@ function describeUnknownKey(path: readonly string[], config: unknown): { readonl
   const intendedKey = findClosestMatch(key, allowedKeys) ?? allowedKeys.find((known) => keySynonyms[known]?.includes(word));
   const what = `unknown key ${path.join('.')}`;
   if (intendedKey === undefined)
-    return { what: `${what}: ${suggestOtherLocation(group, key, allowedKeys) ?? `known are ${allowedKeys.join(', ')}`}` };
+    return { what: `${what}: ${suggestOtherLocation(group, key, allowedKeys) ?? `valid keys are ${allowedKeys.join(', ')}`}` };
   const suggestion = [...group, intendedKey];
   return { what: `${what}: did you mean ${suggestion.join('.')}?`, suggestion };
 }

@@ -63,7 +63,7 @@ export function parseYamlWithPositions(
     const found = parseTree(text, adjust);
     return { ...found, problems: found.problems.map(addHint) };
   } catch (error) {
-    if (error instanceof RangeError) return { problems: [{ ...findExcessiveNesting(text), what: 'is nested too deeply here to be read' }] };
+    if (error instanceof RangeError) return { problems: [{ ...findExcessiveNesting(text), what: 'the YAML is nested too deeply here' }] };
     // The library throws this if expanding the aliases would use too much memory.
     if (error instanceof ReferenceError) return { problems: [{ what: `is not usable YAML: ${stripSourceFromYamlError(error.message)}` }] };
     throw error;

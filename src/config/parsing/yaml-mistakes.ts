@@ -67,7 +67,7 @@ function findIndentationProblem(error: YAMLError | undefined, rows: readonly str
   if (/^Nested mappings/.test(error.message) && indentOf(below) > indentOf(row))
     return { line, column, what: 'the next line is indented too far: start both in the same column' };
   return column <= indentOf(row) + 1 && /^(All mapping items|A block sequence|Unexpected scalar at node end)/.test(error.message)
-    ? { line, column, what: 'this line is not indented like the lines that it belongs to' }
+    ? { line, column, what: 'this line is not indented like the other lines of its block' }
     : undefined;
 }
 
@@ -88,7 +88,7 @@ function describeParserError(code: string, message: string, row: string, before:
     return 'a comma is missing before this: put one between two entries';
   if (message.startsWith('Missing closing')) return 'this quote is never closed';
   if (message.startsWith('Unexpected scalar at node end') && /['"]$/.test(before))
-    return 'this is behind the closing quote: remove it, or put the whole text in the other kind of quotes';
+    return 'there is text after the closing quote: remove it, or put the whole text in the other kind of quotes';
   const [, bracket] = /^Flow .* end with a ([\]}])$/.exec(message) ?? [];
   if (bracket !== undefined) return `a ${bracket === ']' ? '[' : '{'} above is not closed: its ${bracket} is missing here`;
   const mark = message.startsWith('Alias cannot be') ? '*' : /^Plain value cannot start with .* (\S)$/.exec(message)?.[1];
@@ -118,7 +118,7 @@ export function findDuplicateYamlKeys(document: Document, lines: LineCounter): r
         seen.set(canonicalKey, first ?? pair);
         if (first === undefined) continue;
         const [from = 0, at = 0] = [first.key, pair.key].map((key) => (key as Scalar).range?.[0]);
-        const what = isMap(first.value) && isMap(pair.value) ? 'join them' : 'remove one of them';
+        const what = isMap(first.value) && isMap(pair.value) ? 'merge them' : 'remove one of them';
         found.push({ at, what: `${name} is defined twice (lines ${lines.linePos(from).line} and ${lines.linePos(at).line}): ${what}` });
       }
     },

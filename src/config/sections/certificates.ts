@@ -26,7 +26,7 @@ const certificateNameSchema = z
   .refine((text) => isIP(text) !== 0 || hostNamePattern.test(text), {
     error: ({ input }) => {
       const [, hostInUrl = ''] = /^(?:https?:\/\/)?([^/:]+)[/:]/i.exec(String(input)) ?? [];
-      return `must be a host name, one with *. before it, or an address${hostNamePattern.test(hostInUrl) ? `: write ${hostInUrl}` : ''}`;
+      return `must be a host name, a wildcard such as *.example.org, or an IP address${hostNamePattern.test(hostInUrl) ? `: write ${hostInUrl}` : ''}`;
     },
   })
   .toLowerCase();
@@ -125,7 +125,7 @@ const writablePathPattern = /^\/(etc|var|run)\//;
 export function explainUnwritablePath(path: string): string | undefined {
   return writablePathPattern.test(path)
     ? undefined
-    : `${path} is on the node that proxroll runs on, where its service can only write in /etc, /var and /run`;
+    : `${path} is on proxroll's own node, where the service can only write under /etc, /var and /run`;
 }
 
 /** @param ownNode The node that proxroll runs on. */

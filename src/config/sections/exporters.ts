@@ -10,7 +10,7 @@ function formatUnknownExporter(word: string): string {
   const suggestion = findClosestMatch(word, exporterNames);
   const known = `must be one of ${exporterNames.join(', ')}`;
   if (/^smart(ctl|mon|d)?$/.test(word)) return `${known}: Debian has no package for an exporter of smartctl`;
-  return `${known}${suggestion === undefined ? ': others need settings of their own, so install them yourself' : `: did you mean ${suggestion}?`}`;
+  return `${known}${suggestion === undefined ? ': other exporters need their own settings, so install them yourself' : `: did you mean ${suggestion}?`}`;
 }
 
 /** Turns a package name such as `prometheus-node-exporter` into the exporter's short name, `node`. */
@@ -27,7 +27,7 @@ const exporterKeys = {
   listen: z
     .string()
     .refine((text) => parseListenAddress(text) !== undefined, {
-      error: 'must be an address or a network, with a port below 32768 if you like: 192.0.2.5, 192.0.2.0/24 or 192.0.2.0/24:9100',
+      error: 'must be an address or a network, optionally with a port below 32768: 192.0.2.5, 192.0.2.0/24 or 192.0.2.0/24:9100',
     })
     .optional(),
 };
@@ -42,7 +42,7 @@ export const exportersSchema = z
   )
   .default({})
   .describe(
-    `Exporters that provide metrics to Prometheus (${exporterNames.map((name) => `\`${name}\``).join(', ')}), installed at the end of a run and kept up to date like other packages. \`node: {on: [nas, 110, pve1], listen: 192.0.2.0/24}\` lists entries of \`machines\`, VMIDs of guests that are patched, and nodes. \`listen\` is the address to listen on, or a network in which each machine uses its own address; by default an exporter listens on all addresses. \`docs/notifications.md\` has more.`,
+    `Exporters that provide metrics to Prometheus (${exporterNames.map((name) => `\`${name}\``).join(', ')}), installed at the end of a run and kept up to date like other packages. \`node: {on: [nas, 110, pve1], listen: 192.0.2.0/24}\` lists entries of \`machines\`, VMIDs of guests that are patched, and nodes. \`listen\` is the address to listen on, or a network in which each machine uses its own address; by default an exporter listens on all addresses. See \`docs/notifications.md\`.`,
   );
 
 /** This pattern matches the pages of the Prometheus web interface, which users often copy along with the address. */
@@ -87,7 +87,7 @@ export const prometheusSchema = z
   )
   .default('none')
   .describe(
-    'The Prometheus server, such as `http://192.0.2.9:9090`, to check that it can reach the exporters. If it needs a login: `{server: ADDRESS, token: {file: PATH}}`, or `login: {user: NAME, password: {file: PATH}}`; `ca_file` is for a certificate of your own CA.',
+    'The Prometheus server, such as `http://192.0.2.9:9090`, to check that it can reach the exporters. If it requires authentication, write `{server: ADDRESS, token: {file: PATH}}`, or `login: {user: NAME, password: {file: PATH}}`; add `ca_file` if its certificate comes from your own CA.',
   );
 
 export type PrometheusConfig = z.infer<z.ZodObject<typeof prometheusKeys>>;

@@ -31,7 +31,7 @@ export const secretSourceSchema = z
   });
 
 const secretSourceExamples = '{file: PATH}, {credential: NAME}, {env: NAME} or {command: [PROGRAM, ARGUMENT]}';
-export const inlineSecretMessage = `must say where to read the secret, not the secret itself: ${secretSourceExamples}`;
+export const inlineSecretMessage = `must say where to read the secret instead of containing it: ${secretSourceExamples}`;
 
 const textOrSecret = (text: z.ZodString) =>
   z.union([text, secretSourceSchema], { error: `must be text, or say where to read a secret: ${secretSourceExamples}` });
@@ -71,7 +71,7 @@ export const receiverSchema = z.discriminatedUnion(
           .optional(),
       })
       .refine(({ to, smtp }) => smtp === undefined || to.every((address) => address.includes('@')), {
-        error: 'needs full addresses such as me@example.org, because of smtp',
+        error: 'needs full addresses such as me@example.org when smtp is set',
         path: ['to'],
       }),
     z.strictObject({
@@ -83,7 +83,7 @@ export const receiverSchema = z.discriminatedUnion(
       kind: z.literal('ntfy'),
       ...commonReceiverKeys,
       server: httpUrlSchema.default('https://ntfy.sh'),
-      topic: textOrSecret(z.string().regex(/^[-_A-Za-z0-9]{1,64}$/, 'must be a topic: letters, digits, - and _, at most 64')),
+      topic: textOrSecret(z.string().regex(/^[-_A-Za-z0-9]{1,64}$/, 'must be a topic of at most 64 letters, digits, - or _')),
       token: secretSourceSchema.optional(),
       click: httpUrlSchema.optional(),
       ca_file: caFileSchema,

@@ -61,7 +61,7 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
   addIssue(
     found === undefined || user?.includes(':') === true
       ? { code: 'custom', message: 'must be an address or a host name' }
-      : { code: 'custom', message: `has another ${key} than the setting ${key}: write host: ${found.host}`, params: completeMessageParams },
+      : { code: 'custom', message: `contains a ${key} that differs from the ${key} setting: write host: ${found.host}`, params: completeMessageParams },
   );
   return z.NEVER;
 });
@@ -113,7 +113,7 @@ export const commandArgvSchema = z
     else if (words.length === 1 && /^(no|none|nothing|never|off)$/i.test(first))
       reject(`must be a program and its arguments; to run nothing, write ['true']`);
     else if (isText && items.length === 1 && ambiguousPathPattern.test(first))
-      reject(`must be a list of words, because of the blanks: [${words.join(', ')}]`);
+      reject(`must be a list of words, because the spaces are ambiguous: [${words.join(', ')}]`);
     else if (isText && items.length > 1) {
       const all = items.map((text) => splitCommandLine(text.trim()) ?? []);
       const isSingleCommand = all.slice(1).every(({ length }) => length === 1);
@@ -167,11 +167,11 @@ export function suggestValidName(text: string): string {
 
 function formatInvalidName({ input }: { readonly input?: unknown }): string {
   const suggestion = suggestValidName(String(input));
-  return `must be a name of letters, digits, blanks and ( ) & + . , _ ' -, at most 64${suggestion === '' ? '' : `: write ${suggestion}`}`;
+  return `must be at most 64 letters, digits, spaces or ( ) & + . , _ ' -${suggestion === '' ? '' : `: write ${suggestion}`}`;
 }
 
 export const userChosenNameSchema = z.string().normalize('NFC').regex(namePattern, { error: formatInvalidName });
 
 export const machineNameSchema = userChosenNameSchema.refine((text) => parseVmidReference(text) === undefined, {
-  error: ({ input }) => `must not be a number, because that is a guest: write machine-${String(parseVmidReference(String(input)))}`,
+  error: ({ input }) => `must not be a number, because numbers are VMIDs: write machine-${String(parseVmidReference(String(input)))}`,
 });

@@ -13,7 +13,7 @@ const make = (config = '{}', more: { readonly pace?: number } = {}) =>
   SimulatedProgram.make({ world: presetWorlds['three-nodes'] ?? { nodes: {} }, ownNode: 'pve1', config, ...more });
 
 async function lookedAt(service: SimulatedProgram): Promise<string> {
-  assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The plan is new' });
+  assert.deepEqual(await service.wishes({ wish: 'look' }), { said: 'The plan is up to date' });
   const names = await service.disk.open().list('plans');
   return /-([0-9a-f]{12})\.json$/.exec(names.at(-1) ?? '')?.[1] ?? '';
 }
@@ -54,8 +54,8 @@ for (const wish of all)
       return JSON.parse(out) as PageActionResult;
     };
     for (const kind of ['none', 'half', 'over', 'refused'] as const)
-      assert.equal(refusal(await ask({ kind })), 'Proxmox VE does not confirm your login');
-    assert.match(refusal(await ask({ kind: 'silent', why: 'no answer' })), /does not say whether you may/);
+      assert.equal(refusal(await ask({ kind })), 'Proxmox VE did not accept your login');
+    assert.match(refusal(await ask({ kind: 'silent', why: 'no answer' })), /your permissions could not be checked/);
   });
 
 const without = (privilege: string): Acl => ({
@@ -78,7 +78,7 @@ for (const [title, acl, denied] of [
     const refused: string[] = [];
     for (const wish of all) {
       const answer = await service.wishes('plan' in wish ? { ...wish, plan: digest } : wish, acl, 'eve@pve');
-      if (refusal(answer) === 'eve@pve may not do that') refused.push(wish.wish);
+      if (refusal(answer) === 'eve@pve does not have permission for this action') refused.push(wish.wish);
     }
     assert.equal(refused.join(' '), denied);
     assert.deepEqual(
@@ -96,12 +96,12 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   const allowed = { '/': administrator, '/nodes/pve1': noAccess, '/vms/102': noAccess };
   const assertRefused = async (wish: PageAction) => {
     for (const [acl, seen] of [
-      [{ '/nodes/pve2': noAccess }, 'it needs Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
-      [{ '/vms/101': noAccess }, 'it needs VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
-      [{ '/vms/101': auditor }, 'it needs VM.PowerMgmt, VM.Migrate on /vms/101'],
+      [{ '/nodes/pve2': noAccess }, 'the action requires Sys.Audit, Sys.PowerMgmt, Sys.Modify on other nodes'],
+      [{ '/vms/101': noAccess }, 'the action requires VM.Audit, VM.PowerMgmt, VM.Migrate on other guests'],
+      [{ '/vms/101': auditor }, 'the action requires VM.PowerMgmt, VM.Migrate on /vms/101'],
     ] as const)
       assert.deepEqual(await service.wishes(wish, { ...allowed, ...acl }), {
-        refused: 'anna@pam may not do that',
+        refused: 'anna@pam does not have permission for this action',
         seen,
         next: 'ask an administrator',
       });
@@ -109,16 +109,16 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   await assertRefused({ wish: 'approve', plan });
   await assertRefused({ wish: 'start', plan });
   assert.equal(service.log, '');
-  assert.equal(refusal(await service.wishes({ wish: 'start', plan: '0123456789ab' }, allowed)), 'anna@pam may not do that');
-  assert.deepEqual(await service.wishes({ wish: 'start', plan }, allowed), { said: 'The run starts' });
+  assert.equal(refusal(await service.wishes({ wish: 'start', plan: '0123456789ab' }, allowed)), 'anna@pam does not have permission for this action');
+  assert.deepEqual(await service.wishes({ wish: 'start', plan }, allowed), { said: 'The run is starting' });
   await service.ends();
   const { run, paused } = await runOf(service);
   const resume = { wish: 'resume', run, pausedAtMs: paused?.atMs ?? 0 } as const;
   await assertRefused(resume);
   await assertRefused({ wish: 'cancel', run });
   assert.deepEqual(await service.wishes({ ...resume, pausedAtMs: 1 }, allowed), {
-    refused: 'proxroll has refused the request',
-    seen: 'the reason may name nodes or guests that you may not audit',
+    refused: 'proxroll refused the request',
+    seen: 'the reason is hidden, because it may name nodes or guests that you have no permission to view',
     next: 'reload the page, or ask an administrator to read: journalctl -u "proxroll-page-act@*"',
   });
   assert.deepEqual(await service.wishes(resume, allowed), { said: 'The run continues' });
@@ -138,40 +138,40 @@ test('a line that is no wish must be refused before anybody is asked', async () 
     ...unusedPageHooks,
     readLine: () => Promise.resolve('{"ticket":"T","from":"x","wish":{"wish":"shell","run":"; reboot"}}'),
   };
-  assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /nothing that the page can ask for/);
+  assert.match((await runFakeCli(['page', 'act'], { environment: { page } })).out, /not a valid page action/);
 });
 
 test('a plan must be looked at, started and carried out in the name of who pressed', async () => {
   const service = await make('after_first_node: wait\nexcluded_nodes: [pve1]\n');
   const plan = await lookedAt(service);
-  assert.deepEqual(await service.wishes({ wish: 'start', plan }), { said: 'The run starts' });
+  assert.deepEqual(await service.wishes({ wish: 'start', plan }), { said: 'The run is starting' });
   await service.ends();
   assert.match(service.log, /began on pve1 .* by anna@pam$/m);
   const { run, phase, paused } = await runOf(service);
   assert.equal(phase, 'paused');
   const pausedAtMs = paused?.atMs ?? 0;
   assert.equal(refusal(await service.wishes({ wish: 'start', plan })), `nothing was started: run ${run} is paused`);
-  assert.equal(refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })), 'the run has paused again since then');
-  assert.equal(refusal(await service.wishes({ wish: 'pause', run })), 'nothing carries the run now');
+  assert.equal(refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })), 'the run has paused again since you loaded the page');
+  assert.equal(refusal(await service.wishes({ wish: 'pause', run })), 'the run is not active: it is paused or was interrupted');
   assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, { '/': administrator }, 'bob@pve'), {
     said: 'The run continues',
   });
   // It may be over by then.
-  assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs })), /The run goes on already|is over/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs })), /The run is already in progress|is over/);
   await service.ends();
   assert.match(service.log, /run resumed by bob@pve: /);
   assert.doesNotMatch(service.log, /resumed by anna/);
   for (const wish of [{ wish: 'resume', run, pausedAtMs } as const, { wish: 'pause', run } as const, { wish: 'cancel', run } as const])
-    assert.equal(refusal(await service.wishes(wish)), `run ${run} is over`);
+    assert.equal(refusal(await service.wishes(wish)), `run ${run} has already ended`);
 });
 
-test('a plan that is not what would be done now must start nothing', async () => {
+test('a plan that is out of date must start nothing', async () => {
   const service = await make();
   const plan = await lookedAt(service);
   await service.calls(['hold', 'pve3']);
   const answer = await service.wishes({ wish: 'start', plan });
-  assert.equal(refusal(answer), `plan ${plan} is not what would be done now, so nothing was started`);
-  assert.equal('next' in answer && answer.next, 'look at the new plan, then start that');
+  assert.equal(refusal(answer), `plan ${plan} is out of date, so nothing was started`);
+  assert.equal('next' in answer && answer.next, 'review the new plan, then start it');
   assert.equal(service.log, '');
 });
 
@@ -187,7 +187,7 @@ test('outside of the windows a plan for later must be fresh, and not start now',
 test('a run must be paused between two nodes, and ended, by a tap', async () => {
   // A tap takes real time, in which the run must not come to its end.
   const service = await make('{}', { pace: 200 });
-  assert.deepEqual(await service.wishes({ wish: 'start', plan: await lookedAt(service) }), { said: 'The run starts' });
+  assert.deepEqual(await service.wishes({ wish: 'start', plan: await lookedAt(service) }), { said: 'The run is starting' });
   // It has begun as soon as its journal is there. Modules are loaded meanwhile, which takes real time.
   let run: string | undefined;
   for (const endMs = Date.now() + 30_000; run === undefined && Date.now() < endMs;) {
@@ -196,12 +196,12 @@ test('a run must be paused between two nodes, and ended, by a tap', async () => 
     [run] = await service.disk.open().list('runs');
   }
   assert.ok(run);
-  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /pauses once the present node is finished/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'pause', run })), /pauses once the current node is finished/);
   await service.ends();
   assert.match(service.log, /asked to pause/);
   assert.match(JSON.stringify(await service.wishes({ wish: 'cancel', run })), /is being cancelled/);
   await service.ends();
-  assert.equal(refusal(await service.wishes({ wish: 'cancel', run })), `run ${run} is over`);
+  assert.equal(refusal(await service.wishes({ wish: 'cancel', run })), `run ${run} has already ended`);
   assert.match((await service.calls(['history', run])).out, /by anna@pam/);
 });
 
@@ -211,7 +211,7 @@ test('an approved plan must be told with its name and the next start, and only o
   assert.match(refusal(await service.wishes({ wish: 'approve', plan: '0123456789ab' })), /nothing was approved: there is no plan/);
   assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /the timer is off/);
   service.nextStartMs = Math.ceil(service.clock.now()) + 3_600_000;
-  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The timer carries out this plan at \d.*, and no other/);
+  assert.match(JSON.stringify(await service.wishes({ wish: 'approve', plan })), /The plan is approved, and the timer runs it at \d/);
   const facts = async (): Promise<Partial<RootOnlyFacts>> => {
     const answer = await service.wishes({ wish: 'facts' }, { '/': auditor });
     return 'facts' in answer ? answer.facts : {};
@@ -228,10 +228,10 @@ test('a hold must be put and ended in a name, told with those of nodes, and one 
   await service.calls(['hold', 'pve2', '--reason', 'new disk']);
   const answer = await service.wishes({ wish: 'facts' });
   assert.match('facts' in answer ? answer.facts.holds.join('\n') : '', /cluster.*by anna@pam[^]*pve2.*new disk/);
-  assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The timer starts runs again' });
+  assert.deepEqual(await service.wishes({ wish: 'unhold' }), { said: 'The hold on the cluster was released' });
   service.world.node('pve1').files.set(clusterHoldPath, 'moving house\n');
   for (const wish of ['hold', 'unhold'] as const)
-    assert.match(refusal(await service.wishes({ wish })), /written by hand, and it was left as it is/);
+    assert.match(refusal(await service.wishes({ wish })), /hand-written hold, which was left unchanged/);
 });
 
 test('what would happen if a node did not come back must be rehearsed without touching it', async () => {

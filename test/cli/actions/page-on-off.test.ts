@@ -58,7 +58,7 @@ test('the page must be turned on with its address, the line for the Notes and th
   assert.match(out, /^The page is on: https:\/\/pve\.example\.org:8016$/m);
   assert.match(out, /\[Updates of this cluster\]\(https:\/\/pve\.example\.org:8016\)/);
   assert.match(out, /pvesh create \/nodes\/pve1\/firewall\/rules .*--dport 8016/);
-  assert.doesNotMatch(out, /does not reach|web_address/);
+  assert.doesNotMatch(out, /cannot reach|web_address/);
   assert.deepEqual(JSON.parse((await calls('--json')).out), { on: true, address: 'https://pve.example.org:8016' });
   await calls('off');
   assert.deepEqual(JSON.parse((await calls('--json')).out), { on: false });
@@ -80,7 +80,7 @@ for (const [source, ipsets, localnet] of [
 
 test('an address at which nobody answers must be told, while the page stays on', async () => {
   const { out } = await (await node({ [here]: page }, { config: 'web_address: https://pve.example.org\n' })).calls('on');
-  assert.match(out, /The page is on[^]*does not reach the page there[^]*set web_address/);
+  assert.match(out, /The page is on[^]*cannot reach the page at that address[^]*set web_address/);
 });
 
 for (const [what, services, refusal, said] of [

@@ -55,12 +55,12 @@ test('on a node each name that nobody has must be a problem with its line', asyn
     lines.map((line) => line.replace(`${configFile}:`, '')),
     [
       '1:18: excluded_nodes: no node is called pve9: did you mean pve1?',
-      '3:28: guests.by_vmid.199: no guest has the vmid 199',
+      '3:28: guests.by_vmid.199: no guest has the VMID 199',
       '4:23: guests.patch.111: guest 111 is called mail, not web; web is 101',
-      '4:33: guests.patch.112: no guest has the vmid 112',
-      '8:24: machines.backup.vmid: no guest has the vmid 198',
-      '12:5: certificates.web.ca: no node, and nothing under machines, is called authority: the nodes are pve1, pve2',
-      '15:11: exporters.node.on: no node, and nothing under machines, is called nass: did you mean nas?',
+      '4:33: guests.patch.112: no guest has the VMID 112',
+      '8:24: machines.backup.vmid: no guest has the VMID 198',
+      '12:5: certificates.web.ca: no node or entry under machines is called authority: the nodes are pve1, pve2',
+      '15:11: exporters.node.on: no node or entry under machines is called nass: did you mean nas?',
       '5:16: guests.patch_tags: no guest has the tag auto',
       '5:22: guests.patch_tags: no guest has the tag nightli: did you mean nightly?',
     ],
@@ -78,7 +78,7 @@ test('elsewhere than on a node it must be said that nodes and guests were not ch
   const { exit, lines } = await checked(named, {});
   assert.equal(exit, 0);
   assert.equal(lines[0], 'The configuration is valid:');
-  assert.equal(lines.at(-1), `${configFile} names nodes, guests or tags: run this on a node, as root, to check that they exist`);
+  assert.equal(lines.at(-1), `${configFile} refers to nodes, guests or tags: run this command as root on a node to check that they exist`);
 });
 
 test('a node that has not heard of its cluster must take no name for a wrong one', async () => {

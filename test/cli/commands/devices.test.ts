@@ -76,7 +76,7 @@ test('the certificate of a controller must be accepted by a person, or by its fi
   assert.equal(unseen.exit, Exit.usage);
   const [fingerprint = ''] = /([0-9A-F]{2}:){31}[0-9A-F]{2}/.exec(unseen.err.replaceAll(/\s+/g, '')) ?? [];
   assert.match((await trust(['network'], { interactive: true, answer: '' })).err, /not trusted/);
-  assert.match((await trust(['network', '--fingerprint', 'AA:BB'])).err, /does not show the certificate AA:BB/);
+  assert.match((await trust(['network', '--fingerprint', 'AA:BB'])).err, /does not present the certificate AA:BB/);
   assert.equal(await readTrustedCertFingerprint(folder, server.origin), undefined);
   assert.match((await trust(['network', '--fingerprint', fingerprint.toLowerCase()])).out, /is trusted with the certificate/);
   assert.equal(await readTrustedCertFingerprint(folder, server.origin), fingerprint);

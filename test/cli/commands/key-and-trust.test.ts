@@ -66,13 +66,13 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     );
     assert.match((await proxroll(['trust', 'web'], { interactive: true, answer: '' })).err, /not trusted/);
     const other = await proxroll(['trust', 'web', '--fingerprint', 'SHA256:another']);
-    assert.match(other.err.replaceAll(/\s+/g, ' '), /does not show the host key SHA256:another .*it shows SHA256:\S+, SHA256:/);
+    assert.match(other.err.replaceAll(/\s+/g, ' '), /does not present the host key SHA256:another .*it presents SHA256:\S+, SHA256:/);
     assert.ok(!existsSync(sshd.path('keys/hosts')));
   });
 
   test('must be entered once it is accepted', async () => {
     const { out, asked } = await proxroll(['trust', 'web'], { interactive: true, answer: 'y' });
-    assert.match(asked.join(), /web \(127\.0\.0\.1\) shows the host key SHA256:/);
+    assert.match(asked.join(), /web \(127\.0\.0\.1\) presents the host key SHA256:/);
     assert.match(out, /^web \(127\.0\.0\.1\) is trusted with the host key SHA256:/);
     assert.equal(await logIn(), 'in\n');
     assert.equal((await proxroll(['trust', '120'])).out, out, 'and nobody is asked again');
@@ -94,7 +94,7 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
     assert.match(await logIn(), /offers no host key of a known type/);
     const { err } = await proxroll(['trust', 'web']);
     const [fingerprint = '', before] = err.match(/SHA256:[\w+/]+/g) ?? [];
-    assert.match(err.replaceAll(/\s+/g, ' '), /and not SHA256:\S+ as before/);
+    assert.match(err.replaceAll(/\s+/g, ' '), /differs from the trusted SHA256:\S+/);
     assert.notEqual(fingerprint, before);
     assert.equal((await proxroll(['trust', '127.0.0.1', '--fingerprint', fingerprint, '--json'])).exit, 0);
     assert.equal(await logIn(), 'in\n');
@@ -103,6 +103,6 @@ describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
   test('must be named by what the configuration calls it', async () => {
     assert.match((await proxroll(['trust', 'dns1'])).err, /no machine dns1 that is reached over ssh/);
     await sshd.stop();
-    assert.match((await proxroll(['trust', 'web'])).err, /web shows no host key/);
+    assert.match((await proxroll(['trust', 'web'])).err, /web did not present a host key/);
   });
 });

@@ -61,7 +61,7 @@ to skip it: proxroll hold --cluster --until 2026-03-03`,
 
 const silent: readonly [why: string, config: string, change: (service: SimulatedProgram) => unknown, said: RegExp][] = [
   ['the timer is off', '', (service) => (service.nextStartMs = undefined), /is off/],
-  ['it is more than a day away', '', (service) => (service.nextStartMs = service.clock.now() + 25 * hourMs), /told a day before/],
+  ['it is more than a day away', '', (service) => (service.nextStartMs = service.clock.now() + 25 * hourMs), /you get the plan a day ahead/],
   ['the configuration says so', 'announce_runs: false', () => undefined, /announce_runs/],
   ['the cluster is on hold', '', (service) => service.calls(['hold', '--cluster', '--until', '2026-03-03']), /on hold/],
   ['nothing is to be done', '', (service) => service.runs(), /nothing to do/],
@@ -123,7 +123,7 @@ test('what keeps the run from starting must be told, and a window that is closed
   assert.match(text((await open.look()).messages), /^planned for Mon/);
   const closed = await cluster('windows: [tue 04:00-08:00]\n');
   const { messages } = await closed.look();
-  assert.match(text(messages), /^will not start on Mon 04:00: no maintenance window is open when the timer starts it/);
+  assert.match(text(messages), /^will not start on Mon 04:00: no maintenance window is open when the timer starts the run/);
   assert.equal(lines(messages), 5);
 });
 

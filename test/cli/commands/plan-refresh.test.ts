@@ -47,7 +47,7 @@ test('a plan that is out of date must be refused before anything is started, wit
   const refused = await service.calls(['run', '--stage', 'guests', '--plan', shown]);
   assert.equal(refused.exit, Exit.blocked);
   assert.match(inOneLine(refused.err), /nothing was started seen: .*new: ct 110 \(web\): valkey from 8\.1\.1-1 to 8\.1\.1-2/);
-  assert.match(inOneLine(refused.err), /shown above; to do that: proxroll run --stage guests --plan [0-9a-f]{12} $/);
+  assert.match(inOneLine(refused.err), /shown above; to run it: proxroll run --stage guests --plan [0-9a-f]{12} $/);
   const json = await service.calls(['run', '--stage', 'guests', '--plan', shown, '--json']);
   assert.deepEqual([json.exit, (JSON.parse(json.out) as { digest: string }).digest], [Exit.blocked, digestIn(inOneLine(refused.err))]);
   assert.equal(await service.runs(['run', '--service', '--stage', 'guests', '--plan', digestIn(inOneLine(refused.err))]), Exit.ok);

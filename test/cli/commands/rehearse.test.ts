@@ -72,7 +72,7 @@ test('a scenario must be rehearsed without a cluster', async () => {
 
 test('a scenario with an unknown word must be refused with file and line', async () => {
   const { err } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(`${scenario}wrold: x\n`));
-  assert.match(err, /x\.yaml is no scenario/);
+  assert.match(err, /x\.yaml is not a valid scenario/);
   assert.match(err, /x\.yaml:6: unknown word: wrold/);
 });
 
@@ -99,7 +99,7 @@ test('every single fault of a scenario must end with a command that names its fi
 
 test('a file that is no scenario at all must be refused in a few lines', async () => {
   const { err } = await runFakeCli(['rehearse', '--scenario', 'x.md'], file(`${'a: b: c\n'.repeat(30)}`));
-  assert.match(err, /x\.md is no scenario/);
+  assert.match(err, /x\.md is not a valid scenario/);
   assert.match(err, /;\s+and\s+\d+\s+more/);
   assert.ok(err.split('\n').length < 12, err);
 });
@@ -144,7 +144,7 @@ test('a rehearsal that cannot be saved must have been told, and name the file', 
     environment: { readText: () => Promise.reject(missing), writeText: () => Promise.reject(missing) },
   });
   assert.match(out, /A run would finish after/);
-  assert.match(err, /^proxroll: \/no\/y\.yaml was not written: there is no such folder\n/m);
+  assert.match(err, /^proxroll: \/no\/y\.yaml was not written: its folder does not exist\n/m);
   assert.equal(exit, 2);
 });
 
@@ -153,7 +153,7 @@ test('a rehearsal must not be saved over a file that is none, and say so before 
     ...cluster(threeNodeWorld),
     ...file('drain: always\n'),
   });
-  assert.match(err, /^proxroll: config\.yaml is there already, and no rehearsal\n/);
+  assert.match(err, /^proxroll: config\.yaml already exists and is not a saved rehearsal\n/);
   assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
 });
 

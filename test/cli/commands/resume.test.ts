@@ -6,5 +6,5 @@ import { pausedService } from '../../paused-service.ts';
 test('resume must name the kernel errors that it accepts', async () => {
   const service = await pausedService();
   const { err } = await service.calls(['resume']);
-  assert.match(err, /^This accepts the kernel error: .*ata3\.#: failed command: READ FPDMA QUEUED$/m);
+  assert.match(err, /^Resuming accepts this kernel error: .*ata3\.#: failed command: READ FPDMA QUEUED$/m);
 });

@@ -26,7 +26,7 @@ test('a run of the guests alone must leave the nodes alone, and one of the nodes
   const planned = async (...argv: string[]) => (await service.calls(['plan', ...argv])).out;
   assert.match(await planned(), /pve2[^]*ct 110 \(web\)/);
   assert.doesNotMatch(await planned('--stage', 'guests'), /pve\d/);
-  assert.match(await planned('--stage', 'guests'), /To do exactly this: proxroll run --stage guests --plan [0-9a-f]{12}/);
+  assert.match(await planned('--stage', 'guests'), /To run exactly this plan: proxroll run --stage guests --plan [0-9a-f]{12}/);
   assert.doesNotMatch(await planned('--stage', 'pve'), /^guests$/m);
   assert.equal(await service.runs(['run', '--service', '--stage', 'guests']), Exit.ok);
   assert.doesNotMatch(service.log, /pve\/pve2/);
@@ -39,7 +39,7 @@ test('a stage that there is not, and nodes without their stage, must be refused 
   const strange = await service.calls(['plan', '--stage', 'guest']);
   assert.match(strange.err, /there is no stage guest[^]*give one of: pve, guests/);
   const both = await service.calls(['plan', '--stage', 'guests', '--node', 'pve1']);
-  assert.match(both.err, /--node is about nodes, and --stage guests leaves them out/);
+  assert.match(both.err, /--node selects nodes, but --stage guests does not patch nodes/);
 });
 
 test('a stage without machines must be said to have none, with the command that prints the lines for it', async () => {

@@ -161,7 +161,7 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
   [
     '[systemctl, reload, nginx]',
     '/opt/my app/reload now',
-    'certificates.web.files.reload must be a list of words, because of the blanks: [/opt/my, app/reload, now]',
+    'certificates.web.files.reload must be a list of words, because the spaces are ambiguous: [/opt/my, app/reload, now]',
   ],
   [
     '[systemctl, reload, nginx]',
@@ -173,7 +173,7 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
     'none',
     "certificates.web.files.reload must be a program and its arguments; to run nothing, write ['true']",
   ],
-  ['ca: 113', 'ca: letsencrypt', 'certificates.web.ca is a public CA, and this is for the machine of your own: write ca: 113'],
+  ['ca: 113', 'ca: letsencrypt', 'certificates.web.ca names a public CA, but must be the machine that runs your own CA: write ca: 113'],
   [
     'ca: 113',
     'ca: 192.0.2.7',
@@ -183,7 +183,7 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
   [
     'host: 192.0.2.6, port: 2222',
     "host: '192.0.2.6:22', port: 2222",
-    'machines.media.host has another port than the setting port: write host: 192.0.2.6',
+    'machines.media.host contains a port that differs from the port setting: write host: 192.0.2.6',
   ],
   ['host: 192.0.2.5 ', 'host: 192.0.2.500 ', 'machines.nas.host must be an address or a host name, not "192.0.2.500"'],
   [
@@ -194,7 +194,7 @@ const told: readonly (readonly [plain: string, other: string, problem: string])[
   [
     'attic }',
     'attic/left }',
-    'machines.network.devices.74:ac:b9:00:00:01 must be a name of letters, digits, blanks and ( ) & + . , _ \' -, at most 64, not "attic/left": write attic-left',
+    'machines.network.devices.74:ac:b9:00:00:01 must be at most 64 letters, digits, spaces or ( ) & + . , _ \' -, not "attic/left": write attic-left',
   ],
   ['kind: omv, ', '', 'machines.nas.kind is missing: it must be one of pbs, omv, linux, unifi'],
   ['kind: omv', 'type: omv', 'machines.nas.kind is missing: it must be one of pbs, omv, linux, unifi; the key is called kind, not type'],
