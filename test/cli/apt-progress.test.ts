@@ -1,4 +1,4 @@
-/** What apt is doing on a machine is shown while it does it: in the live view, and to whoever asks for the status. */
+/** Tests that apt's progress on a machine appears in the live view and in `proxroll status`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterMetrics } from '../../src/model/metrics.ts';
@@ -10,7 +10,7 @@ import type { ShellHooks } from '../../sim/runtime/shell.ts';
 import { presetWorlds } from '../../sim/world/presets.ts';
 import { SimulatedProgram, type SimulatedProgramOptions } from './simulated-program.ts';
 
-/** @returns the status at the moment when `form` was first on the screen, and the one at the end */
+/** Returns the status at the moment when the pattern first appeared on the screen, and the status at the end. */
 async function watched(setting: Pick<SimulatedProgramOptions, 'world' | 'config'>, form: RegExp): Promise<readonly [string, string]> {
   const service = await SimulatedProgram.make({ ...setting, ownNode: 'pve1' });
   const statusNow = async () => {
@@ -82,7 +82,7 @@ test('monitoring must get how far apt has come on which machine, and nothing of 
   const lastRun = { beganAtMs: 0, tookMs: 0, result: 'running', movedBytes: 0, guestsInterrupted: 0, loans: [], apt } as const;
   const old: ClusterMetrics = { version: '1', cluster: 'prod', nodes: [], lastRun };
   const scrapes: Promise<string>[] = [];
-  /** A scrape whenever apt's progress is read. */
+  /** The metrics are scraped each time apt's progress is read. */
   const scrape: ShellHooks = {
     before: ({ commands }) => {
       if (commands.some(({ argv }) => argv[0] === 'awk'))

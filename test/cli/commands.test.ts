@@ -887,7 +887,7 @@ test('hold must refuse a time that is none, and pass on a reason and a time', as
   ]);
 });
 
-/** What lies on the node already. */
+/** These hold files already exist on the node. */
 function holding(text?: string, path = '/etc/proxroll/hold'): Partial<CliActions> {
   return { readHoldFiles: () => Promise.resolve(text === undefined ? [] : [{ path, text }]) };
 }

@@ -1,4 +1,4 @@
-/** The real program, given a file that never ends. */
+/** Tests the real program with an input file that never ends. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';

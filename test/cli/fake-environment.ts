@@ -1,4 +1,4 @@
-/** A program without a cluster: actions as the test says, two terminals that remember. */
+/** Runs the CLI without a cluster. The test supplies the actions, and two fake terminals record the output. */
 import type { CliActions, CliEnvironment } from '../../src/cli/interfaces.ts';
 import type { ExitCode } from '../../src/cli/exit-codes.ts';
 import { runCli } from '../../src/cli/program.ts';
@@ -10,7 +10,7 @@ export interface FakeCliResult {
   readonly exit: ExitCode;
   readonly out: string;
   readonly err: string;
-  /** Names of the actions that were used, with what they were asked. */
+  /** Lists the prompts that were shown and the actions that were called, with their arguments. */
   readonly asked: readonly string[];
 }
 
@@ -25,7 +25,7 @@ export interface FakeCliOptions {
 const none = () => Promise.reject(new Error('no page in this test'));
 export const unusedPageHooks: CliEnvironment['page'] = { serve: none, readLine: none, login: none };
 
-/** Runs one command line. An action that the test did not give fails it: nothing may be touched beyond what is expected. */
+/** Runs one command line. The call fails if the command uses an action that the test did not supply. */
 export async function runFakeCli(
   argv: readonly string[],
   { actions = {}, environment = {}, interactive = false, answer, columns = 80 }: FakeCliOptions = {},
@@ -60,7 +60,7 @@ export async function runFakeCli(
   return { exit, out: out.written, err: err.written, asked };
 }
 
-/** Time stands still. */
+/** Time does not pass in these tests, so a sleep only ends when it is aborted. */
 function untilAborted(_ms: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal === undefined || signal.aborted) resolve();
@@ -73,10 +73,10 @@ function remembering(actions: Partial<CliActions>, asked: string[]): CliActions 
     get(target, name) {
       const action = target[name as keyof CliActions] as ((...args: readonly unknown[]) => unknown) | undefined;
       if (name === 'then') return undefined;
-      // Every process that carried a run ends with it.
+      // The service always calls this before it exits.
       if (name === 'flushListeners') return () => Promise.resolve();
       if (name === 'isCancelled') return () => Promise.resolve(false);
-      // Who follows may want to know what is usual; without an answer nothing is known.
+      // Without earlier runs there are no time estimates, which most tests do not need.
       if (name === 'readEarlierRuns' && action === undefined) return () => Promise.resolve([]);
       if (action === undefined) throw new Error(`the command used ${String(name)}, which this test does not expect`);
       return (...args: readonly unknown[]) => {

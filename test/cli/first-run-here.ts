@@ -1,6 +1,6 @@
 /**
- * The first commands on the world that is named, in the terminal this is started in: run by `first-run.test.ts` below tmux. The cluster is the
- * simulator's, and its clock goes faster than ours.
+ * Runs a new user's first commands in the current terminal, on the named simulated cluster with an accelerated clock.
+ * `first-run.test.ts` starts this script inside tmux.
  */
 import { promptUser, createTerminalOutput } from '../../src/adapters/process/terminal.ts';
 import { emptyWorld, presetWorlds } from '../../sim/world/presets.ts';

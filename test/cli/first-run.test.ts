@@ -1,4 +1,4 @@
-/** The first hour at home, without a configuration: three nodes with guests on local disks, or a single one. */
+/** Tests the first run without a configuration, on a single node and on three nodes with guests on local disks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
@@ -10,7 +10,7 @@ import { SimulatedProgram, type InteractiveTerminal } from './simulated-program.
 
 const config = '# Mine.\nwindows: []';
 
-/** Somebody who gives these answers. */
+/** Simulates a user who gives these answers. */
 function person(...answers: readonly string[]): InteractiveTerminal & { readonly out: FakeTerminal } {
   const out = new FakeTerminal({ columns: 100, isTerminal: false });
   const left = [...answers];

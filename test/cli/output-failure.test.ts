@@ -1,4 +1,4 @@
-/** What becomes of an answer on its way to whoever asked, with the program as a process of its own. */
+/** Tests what the real program does when its output cannot be written. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * Secrets that can be recognised wherever they turn up, and every place of a site in which one can be: what receivers need, and what hosts, guests,
- * repositories and servers say without being asked.
+ * Plants recognisable secrets everywhere that a secret can occur: in the receivers' settings, and in the output of hosts,
+ * guests, repositories and servers.
  */
 import type { SecretSourceAccess } from '../../src/config/secrets.ts';
 import { HttpRequestError, type HttpResponse, type HttpRequest } from '../../src/ports/http.ts';
@@ -11,29 +11,29 @@ import type { ShellHooks } from '../../sim/runtime/shell.ts';
 
 const mark = /pl4nted\d{3}/g;
 
-/** Which of them a text holds, as they are or in base64. */
+/** Returns the planted secrets that a text contains, either plain or in base64. */
 export function findPlantedSecrets(text: string): readonly string[] {
   const unpacked = (text.match(/[A-Za-z0-9+/]{16,}/g) ?? []).flatMap((word) =>
-    // A login has its password behind a name, so the letters may begin anywhere in a group of four.
+    // An encoded login has the password after the user name, so the secret may start at any offset in a base64 group.
     [0, 1, 2, 3].map((from) => Buffer.from(word.slice(from), 'base64').toString('latin1')),
   );
   return [...new Set([text, ...unpacked].flatMap((one) => one.match(mark) ?? []))];
 }
 
 export class PlantedSecrets {
-  /** Where each of them was put. */
+  /** Records where each secret was planted. */
   readonly where = new Map<string, string>();
   readonly files = new Map<string, string>();
   readonly env = new Map<string, string>();
 
-  /** @param tail what makes it hard to find again */
+  /** @param tail Special characters that make the secret harder to redact. */
   secret(where: string, tail = '-Zx9kQ'): string {
     const name = `pl4nted${String(this.where.size).padStart(3, '0')}`;
     this.where.set(name, where);
     return `${name}${tail}`;
   }
 
-  /** The same place for each kind of text from outside is one secret, however often it is said. */
+  /** Each place gets a single secret, however often its text is produced. */
   once(where: string): string {
     const known = [...this.where].find(([, place]) => place === where);
     return known === undefined ? this.secret(where) : `${known[0]}-Zx9kQ`;
@@ -53,13 +53,13 @@ export class PlantedSecrets {
   }
 }
 
-/** As an administrator may choose them: with blanks, quotes and what a page, a URL and a shell write otherwise. */
+/** Real passwords contain spaces, quotes and characters that HTML, URLs and shells escape. */
 const tails = ['-Zx9kQ', ' two words', '"quoted"', "<&'>", '%20+/=', '$(id)`\\n'] as const;
 
 type Way = 'env' | 'file' | 'credential';
 const ways: readonly Way[] = ['env', 'file', 'credential'];
 
-/** A config whose receivers read a secret of each kind in each way. @returns its text */
+/** Returns the text of a configuration whose receivers read every kind of secret from every kind of source. */
 export function buildConfigWithPlantedSecrets(planted: PlantedSecrets): string {
   const put = (way: Way, name: string, value: string): string => {
     if (way === 'env') planted.env.set(name.toUpperCase(), value);
@@ -96,7 +96,7 @@ export function buildConfigWithPlantedSecrets(planted: PlantedSecrets): string {
   return ['receivers:', ...receivers, inText, 'machines:', ...machines, ''].join('\n');
 }
 
-/** Servers that repeat all they were told, as careless ones do. */
+/** Creates servers that echo everything they receive, as careless ones do. */
 export function createEchoingServices(): Readonly<Record<string, SimHttpService>> {
   const repeat = ({ url, headers = {}, body = '' }: HttpRequest): HttpResponse => ({
     status: 403,
@@ -116,13 +116,13 @@ export function createEchoingServices(): Readonly<Record<string, SimHttpService>
     'https://ntfy.example': repeat,
     'https://gotify.example': repeat,
     'https://hook.example': repeat,
-    // Its front page lets everybody in.
+    // The front page needs no login.
     'https://unifi.example': (request) =>
       request.url.endsWith('.example/') ? { status: 200, headers: {}, body: '' } : repeatWords(request),
   };
 }
 
-/** One that repeats the login, in words and as it was sent. */
+/** This mail server echoes the login, both in plain text and as it was encoded. */
 export const echoingMail: Mailer = {
   send: (_letter, way) => Promise.reject(new MailError('refused', loginOf(way))),
   probe: (way) => Promise.reject(new MailError('login', loginOf(way))),
@@ -133,12 +133,12 @@ function loginOf(way: Parameters<Mailer['probe']>[0]): string {
   return `535 not ${password}: AUTH PLAIN ${Buffer.from(`\0${user}\0${password}`).toString('base64')}, ${Buffer.from(password).toString('base64')}`;
 }
 
-/** Nobody answers, and the reason names what was asked for. */
+/** This service never answers, and its error message quotes the request. */
 export const unreachableService: SimHttpService = () => {
   throw new HttpRequestError('unreachable', 'https://ntfy.example', 'connect ECONNREFUSED');
 };
 
-/** Ways in which tools, scripts and libraries let a secret slip, each with one of its own for each place. */
+/** Returns the forms in which tools, scripts and libraries leak a secret, with a separate secret for each form and place. */
 const slips: readonly (readonly [string, (secret: string) => string])[] = [
   ['address', (secret) => `E: Failed to fetch https://me:${secret}@repo.example/dists/InRelease  401  Unauthorized`],
   ['user of an address', (secret) => `W: http://${secret}@download.example redirects`],
@@ -157,7 +157,7 @@ export function slipsAt(planted: PlantedSecrets, where: string): readonly string
   return slips.map(([what, say]) => say(planted.once(`${where}: ${what}`)));
 }
 
-/** Lets every host say more than it should, wherever a real one may. */
+/** Makes every simulated host leak secrets wherever a real one might. */
 export function createLeakingShellHooks(planted: PlantedSecrets): ShellHooks {
   return {
     after: ({ host, commands }, answers) => ({
@@ -173,15 +173,15 @@ function leaky(planted: PlantedSecrets, host: string, argv: readonly string[], a
   if (words.startsWith('journalctl --dmesg')) return { ...answer, stdout: answer.stdout + said('kernel log') };
   if (argv.includes('unit-log')) return { ...answer, stdout: said('log of a unit') + answer.stdout };
   if (words.startsWith('grep -rsH')) return { ...answer, stdout: withGuestSecrets(planted, answer.stdout) };
-  // Then pvesh is asked.
+  // This makes proxroll fall back to pvesh.
   if (words === 'cat /var/log/pve/tasks/active') return { ...answer, exitCode: 1, stdout: '', stderr: said('cat') };
   if (argv[0] === 'pvesh' || argv[0] === 'ceph')
     return { ...answer, stdout: withPasswords(planted, `${words.slice(0, 40)}`, answer.stdout) };
-  // What failed says why; elsewhere a warning goes by.
+  // A failed command leaks in its error message, and a successful one in a warning.
   return argv[0] === 'head' ? answer : { ...answer, stderr: answer.stderr + said(argv[0] ?? '') };
 }
 
-/** Cloud-init keeps passwords in the config, people keep them in descriptions. */
+/** Cloud-init stores passwords in the guest's configuration, and people store them in descriptions. */
 function withGuestSecrets(planted: PlantedSecrets, text: string): string {
   const files = [...new Set([...text.matchAll(/^(\/etc\/pve\/nodes\/\S+?\.conf):/gm)].map(([, file = '']) => file))];
   const lines = files.flatMap((file) => {
@@ -193,7 +193,7 @@ function withGuestSecrets(planted: PlantedSecrets, text: string): string {
       `${file}:args: -vnc 0.0.0.0:1,password=${planted.once(`args of ${id}`)}`,
     ];
   });
-  // They must stand above the snapshots of their file, so each goes in front of what is there.
+  // The lines are prepended, because they must come before the snapshot sections of the file.
   return [...lines, text].join('\n');
 }
 

@@ -1,4 +1,4 @@
-/** Every place in which a secret can be, and everything that is written, printed, sent or started: none may pass from one to the other. */
+/** Tests that no planted secret reaches anything that is written, printed, sent or passed to a program. */
 import assert from 'node:assert/strict';
 import { gunzipSync } from 'node:zlib';
 import { test } from 'node:test';
@@ -18,7 +18,7 @@ import {
   slipsAt,
 } from './planted-secrets.ts';
 
-/** Everything that people or other programs can read afterwards, by where it stands. */
+/** Collects everything that people or other programs can read afterwards, keyed by its location. */
 class Outputs {
   readonly texts = new Map<string, string>();
 
@@ -51,7 +51,7 @@ function setting(planted: PlantedSecrets): SimulatedProgramOptions {
   };
 }
 
-/** All that tells of a run, a site or the config; `RUN` is the run. */
+/** These commands report on a run, the cluster or the configuration. `RUN` stands for the run's id. */
 const everyCommand: readonly (readonly string[])[] = [
   ['status'],
   ['status', '--json'],
@@ -132,10 +132,11 @@ test('two hundred secrets, in every place there is for one, must be in nothing t
   assert.ok(planted.where.size >= 200, `only ${planted.where.size} were planted`);
   assert.ok(outputs.texts.size >= 40, [...outputs.texts.keys()].join('\n'));
 
-  // They were in use, or nothing would be proved: what went out had them, and what came in did.
+  // The secrets must really have been used in requests and responses, or the test would prove nothing.
   const sent = findPlantedSecrets(service.http.sent.map(({ request }) => JSON.stringify(request)).join('\n'));
   assert.equal(sent.filter((name) => /token|topic|webhook/.test(planted.where.get(name) ?? '')).length >= 90, true, sent.join(' '));
-  // Nobody is told the secret of another, or of a host; a topic is the address of ntfy and stands in what is sent to it, a password in a login.
+  // No receiver gets the secret of a host or of another receiver. Its own ntfy topic or login password is necessarily part of the
+  // request.
   const bodies = service.http.sent.flatMap(({ request }) => (request.body === undefined ? [] : [request.body])).join('\n');
   assert.deepEqual(
     findPlantedSecrets(bodies).filter((name) => !/topic|template|password of a controller/.test(planted.where.get(name) ?? '')),
@@ -167,7 +168,7 @@ test('a leak that is planted must be seen, wherever it leaks from', async () => 
     /^proxroll notify test: .*token of Gotify/m,
   ])
     assert.match(leaks, leak);
-  // What shows itself to be a secret is gone even so.
+  // Text that looks like a secret is still redacted.
   assert.doesNotMatch(leaks, /kernel log|log of a unit|repository|cipassword/);
 });
 

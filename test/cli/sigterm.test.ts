@@ -1,4 +1,4 @@
-/** The program as a process of its own, on a node whose commands hang. */
+/** Tests the real program on a node whose commands hang. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,6 +1,6 @@
 /**
- * The whole program on a simulated cluster, put together as `main.ts` does: the service with its log, its receivers and its figures, and the
- * commands of an operator. What is printed, written, sent and started is kept, to be looked at.
+ * Runs the whole program on a simulated cluster, wired as in `main.ts`: the service with its log, notifications and metrics,
+ * and the operator's commands. Everything that it prints, writes, sends or starts is recorded for the test.
  */
 import { createClusterShell } from '../../src/adapters/shell/cluster-shell.ts';
 import { createBugLogger, createCommandLogger } from '../../src/logging/debug-log.ts';
@@ -49,21 +49,21 @@ export const configFile = '/etc/proxroll/config.yaml';
 export interface SimulatedProgramOptions {
   readonly world: WorldSpec;
   readonly ownNode: string;
-  /** Text of the config file. */
+  /** This is the text of the configuration file. */
   readonly config: string;
   readonly places?: SecretSourceAccess;
-  /** What answers on the net, by origin. */
+  /** The simulated web servers are keyed by origin. */
   readonly services?: Readonly<Record<string, SimHttpService>>;
   readonly mail?: Mailer;
   readonly hooks?: readonly ShellHooks[];
   readonly debug?: boolean;
-  /** The product's own unless given. */
+  /** The product's own stages are used by default. */
   readonly stages?: Stages;
-  /** As of `VirtualClock`. */
+  /** This is passed on to `VirtualClock`. */
   readonly pace?: number;
 }
 
-/** What one call of the program printed. */
+/** Holds the exit code and the output of one command. */
 export interface CommandOutput {
   readonly exit: ExitCode;
   readonly out: string;
@@ -75,7 +75,7 @@ const noMail: Mailer = {
   probe: () => Promise.reject(new Error('there is no mail in this test')),
 };
 
-/** A person at a terminal, who is asked. */
+/** Simulates a terminal at which a user answers prompts. */
 export type InteractiveTerminal = Pick<CliEnvironment, 'out' | 'err' | 'prompt' | 'onInterrupt'>;
 
 export class SimulatedProgram {
@@ -83,31 +83,31 @@ export class SimulatedProgram {
   readonly world: World;
   readonly disk: SimDisk;
   readonly http: SimHttp;
-  /** The service's journal. */
+  /** Collects what the service logs. */
   log = '';
-  /** What was written for node_exporter, one after the other, and when. */
+  /** Collects each version of the metrics file, with the time at which it was written. */
   readonly figures: { readonly atMs: number; readonly text: string }[] = [];
-  /** Every command on every host. */
+  /** Collects every command that was run on any host. */
   readonly commands: { readonly host: string; readonly command: ShellCommand }[] = [];
-  /** Files of operators, by name. */
+  /** Holds the files that the operator's commands have written, by name. */
   readonly written = new Map<string, string | Uint8Array>();
-  /** What `systemctl status` shows. */
+  /** Collects the texts that `systemctl status` would show. */
   readonly status: string[] = [];
-  /** Every message that was to be told, and how it went. */
+  /** Called for every notification that is sent to a receiver. */
   onTold: (receiver: string, message: NotificationMessage) => void = () => undefined;
-  /** Planted by a test that wants to see leaks found: it reads its secrets and forgets that they are any. */
+  /** Turns off redaction, so that a test can show that leaks are detected. */
   forgetful = false;
-  /** Who types commands on the own node. */
+  /** Names the user who types commands on the local node. */
   caller: string | undefined;
-  /** Whether the service is started by its timer from now on. */
+  /** If true, later starts of the service count as timer starts. */
   startedByTimer = false;
-  /** The service is killed at that write to the state folder, counted from 1, and started again. */
+  /** The service is killed at this write to the state folder, counted from 1, and then started again. */
   killedAtWrite: number | undefined;
-  /** When the timer starts it next; nothing while it is off. */
+  /** The timer starts the service at this time. It is `undefined` while the timer is off. */
   nextStartMs: number | undefined;
   readonly #setting: SimulatedProgramOptions;
   readonly #read: ResolvedSecrets;
-  /** Text of the config file, with what was added. */
+  /** Holds the text of the configuration file, including what commands have appended. */
   #config: string;
   #carried: SimAgent<ExitCode> | undefined;
 
@@ -139,7 +139,7 @@ export class SimulatedProgram {
     return this.#read.receivers;
   }
 
-  /** What is wrong with the receivers. */
+  /** Returns the problems with the receivers' secrets. */
   get problems(): ResolvedSecrets['problems'] {
     return this.#read.problems;
   }
@@ -148,7 +148,7 @@ export class SimulatedProgram {
     return this.#config;
   }
 
-  /** `systemctl start proxroll`, and all that comes of it: until the run is over, or waits for a person. */
+  /** Simulates `systemctl start proxroll`, and waits until the run ends or needs the operator. */
   async runs(argv?: readonly string[]): Promise<ExitCode> {
     const agent = this.#start(argv);
     try {
@@ -183,7 +183,7 @@ export class SimulatedProgram {
           out: (text) => (this.log += text),
           err: (text) => (this.log += text),
         });
-        // It has ordered the reboot of its own node.
+        // The service has scheduled the reboot of its own node.
         return (await findUnfinishedRun(ports.store))?.phase === 'running' ? new Promise<never>(() => undefined) : exit;
       },
     });
@@ -196,7 +196,7 @@ export class SimulatedProgram {
     return agent;
   }
 
-  /** What an operator types on the own node. */
+  /** Runs a command as the operator on the local node. */
   async calls(argv: readonly string[], person?: InteractiveTerminal, page = unusedPageHooks): Promise<CommandOutput> {
     let [out, err] = ['', ''];
     const { world, clock } = this;
@@ -208,7 +208,7 @@ export class SimulatedProgram {
     return { exit, out, err };
   }
 
-  /** What a person with this ACL in Proxmox VE asks for on the page, as its unit hears it. */
+  /** Performs a page action as a user with this Proxmox VE ACL, in the way that the root helper's unit would. */
   async wishes(wish: PageAction, acl: Acl = { '/': administrator }, name = 'anna@pam'): Promise<PageActionResult> {
     const page: CliEnvironment['page'] = {
       ...unusedPageHooks,
@@ -219,7 +219,7 @@ export class SimulatedProgram {
     return parsePageActionResult(out);
   }
 
-  /** The unit that carries a run and its timer, for those who start it and look after it. */
+  /** Simulates systemd's answers about `proxroll.service` and its timer. */
   #systemd(): ShellHooks {
     const answer = (stdout: string) => ({ do: 'answer', answers: [{ exitCode: 0, stdout, stderr: '' }] }) as const;
     return {
@@ -235,7 +235,7 @@ export class SimulatedProgram {
     };
   }
 
-  /** Commands load what they need when they need it, which takes real time while none passes in the world. */
+  /** Commands load modules on demand, which takes real time while no simulated time passes. */
   async #driven<T>(work: Promise<T>): Promise<T> {
     let stuck = { since: Date.now(), at: -1 };
     for (;;) {

@@ -1,4 +1,4 @@
-/** What the timer does when something is in its way, through the whole program on a simulated cluster. */
+/** Tests what the timer does when something blocks it, using the whole program on a simulated cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { publishPackages } from '../../sim/packages/apt.ts';

@@ -1,4 +1,4 @@
-/** Every example of the configuration, in the docs and in what is said to people, can be pasted. */
+/** Tests that every configuration example in the docs and in messages is valid when pasted. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -43,7 +43,7 @@ test('every line that is offered to be pasted must be accepted', () => {
 });
 
 const keys = Object.keys(configSchema.shape).join('|');
-/** Some show only an entry of the group that their page is about. */
+/** Some examples show only one entry of the group that their page is about. */
 const groups: Readonly<Record<string, string>> = { 'certificates.md': 'certificates', 'notifications.md': 'receivers' };
 
 function examples(page: string): readonly string[] {

@@ -44,7 +44,7 @@ test('a secret must be read from a file, from the environment and from a credent
       '{ credential: ntfy }',
       { credentialsFolder: '/run/credentials/proxroll.service', files: { '/run/credentials/proxroll.service/ntfy': 'tk_1\n' } },
     ],
-    // Called by hand: from where systemd would take it.
+    // Outside the service, a credential is read from the folders that systemd would search.
     ['{ credential: ntfy }', { files: { '/etc/credstore/ntfy': 'tk_1' } }],
   ];
   for (const [where, setting] of ways) {
@@ -212,7 +212,7 @@ test('where nobody is named, root must get a mail by the sendmail of the node be
   assert.deepEqual([...wanted].sort(), ['blocked', 'failed', 'finished', 'not-back', 'paused', 'planned', 'reboot']);
   assert.ok(isTold({ kind: 'reboot', severity: 'info' }));
   assert.ok(!isTold({ kind: 'finished', severity: 'info' }));
-  // Whoever has just asked for the pause knows of it.
+  // A user who has just requested the pause needs no mail about it.
   assert.ok(!isTold({ kind: 'paused', severity: 'info' }));
   assert.deepEqual((await readSecrets(configSchema.parse({ receivers: {} }), none)).receivers, []);
 });

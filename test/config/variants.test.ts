@@ -1,4 +1,4 @@
-/** The same configuration means the same however it is saved, and a mistake in it is reported at its line. */
+/** Tests that a configuration means the same however it is saved, and that a mistake is reported at its line. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -16,7 +16,7 @@ function meaning(text: string): unknown {
   return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
-/** As editors, spreadsheets and programs save it. */
+/** Editors, spreadsheets and programs save files in these ways. */
 function savedAgain(text: string, random: RandomStream): Uint8Array {
   const layout = stringify(parse(text), {
     indent: random.pick([2, 3, 4, 8]),
@@ -29,7 +29,7 @@ function savedAgain(text: string, random: RandomStream): Uint8Array {
   const rewritten = random.pick([text, layout, JSON.stringify(parse(text)), JSON.stringify(parse(text), null, '\t')]);
   const rows = rewritten.split('\n').flatMap((row) => {
     const behind = random.pick(['', '', ' ', '\t', '  # why']);
-    // A comment within a text that goes on would be part of it.
+    // A comment inside a multi-line text would become part of that text.
     const isWhole = /^[^'"|>]*$/.test(row) && rewritten === text;
     return [isWhole ? row + behind : row, ...(isWhole && random.chance(0.2) ? [random.pick(['', '   ', '# more'])] : [])];
   });
@@ -61,7 +61,7 @@ function keysIn(text: string): readonly { readonly from: number; readonly key: s
   return found;
 }
 
-/** As fingers slip. */
+/** These are typical typing mistakes. */
 const slips: readonly ((key: string, at: number) => string)[] = [
   (key, at) => key.slice(0, at) + key.slice(at + 1),
   (key, at) => key.slice(0, at) + key.slice(at, at + 1) + key.slice(at),

@@ -1,4 +1,4 @@
-/** What becomes of whoever follows a run while systemd, the service or the whole node goes away under it. */
+/** Tests following a run while systemd, the service or the whole node goes away. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { FollowResult } from '../../../src/cli/interfaces.ts';
@@ -16,7 +16,7 @@ const complains = (stderr: string): CommandResult => ({ exitCode: 1, stdout: '',
 const service = (state: string, more = '') => says(`ActiveState=${state}\nExecMainStatus=0\nInvocationID=1\n${more}`);
 const closed = complains('Failed to get properties: Connection closed');
 
-/** pve2 carries the run, and is about to reboot. */
+/** In this journal pve2 executes the run and is about to reboot. */
 const atOwnReboot = untilReboot.map(([seconds, event]): TimedEvent => [
   seconds,
   event.type === 'run.began' ? { ...event, node: 'pve2', bootId: 'b2' } : event,
@@ -24,11 +24,11 @@ const atOwnReboot = untilReboot.map(([seconds, event]): TimedEvent => [
 
 interface Setting {
   readonly told: readonly TimedEvent[];
-  /** systemd's answer about the service at each second, and from then on the last one. */
+  /** systemd gives one of these answers each second, and then keeps repeating the last one. */
   readonly states: readonly CommandResult[];
-  /** When the order to reboot has been given. */
+  /** The reboot is scheduled at this time. */
   readonly orderedAtMs?: number;
-  /** Written into the journal at the end of that second. */
+  /** These entries are written to the journal at the end of the given second. */
   readonly later?: readonly [second: number, line: string];
 }
 

@@ -1,4 +1,4 @@
-/** What a person asks for on the page must be done as the command line does it, in their name, and only with their rights in Proxmox VE. */
+/** Tests that page actions work like the commands, are recorded under the user's name, and need that user's Proxmox VE privileges. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
@@ -46,7 +46,7 @@ for (const wish of all)
   test(`${wish.wish}: touches nothing without a confirmed login`, async () => {
     const ask = async (login: Awaited<ReturnType<typeof unusedPageHooks.login>>) => {
       const readLine = () => Promise.resolve(JSON.stringify({ ticket: 'TICKET', from: '192.0.2.7', wish }));
-      // An action of any kind fails the call.
+      // No action is provided, so using any of them fails the call.
       const { out, exit } = await runFakeCli(['page', 'act'], {
         environment: { page: { ...unusedPageHooks, readLine, login: () => Promise.resolve(login) } },
       });
@@ -156,7 +156,7 @@ test('a plan must be looked at, started and carried out in the name of who press
   assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, { '/': administrator }, 'bob@pve'), {
     said: 'The run continues',
   });
-  // It may be over by then.
+  // The run may have ended by then.
   assert.match(JSON.stringify(await service.wishes({ wish: 'resume', run, pausedAtMs })), /The run is already in progress|is over/);
   await service.ends();
   assert.match(service.log, /run resumed by bob@pve: /);
@@ -185,10 +185,10 @@ test('outside of the windows a plan for later must be fresh, and not start now',
 });
 
 test('a run must be paused between two nodes, and ended, by a tap', async () => {
-  // A tap takes real time, in which the run must not come to its end.
+  // A page action takes real time, and the run must not end in the meantime.
   const service = await make('{}', { pace: 200 });
   assert.deepEqual(await service.wishes({ wish: 'start', plan: await lookedAt(service) }), { said: 'The run is starting' });
-  // It has begun as soon as its journal is there. Modules are loaded meanwhile, which takes real time.
+  // The run has started once its journal exists. Until then modules are being loaded, which takes real time.
   let run: string | undefined;
   for (const endMs = Date.now() + 30_000; run === undefined && Date.now() < endMs;) {
     await service.clock.drive(service.clock.sleep(100), 1000);

@@ -1,4 +1,4 @@
-/** `proxroll page`: the page is on only where it answers, and whoever turns it on is told all that others need. */
+/** Tests that `proxroll page on` leaves the page on only if it answers, and prints what others need to reach it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SimHttpService } from '../../../sim/runtime/http.ts';
@@ -7,7 +7,7 @@ import { SimulatedProgram } from '../simulated-program.ts';
 
 const page: SimHttpService = () => ({ status: 401, headers: {}, body: '' });
 
-/** @param refusal of systemd, when the sockets are to be started */
+/** @param refusal The error with which systemd refuses to start the sockets. */
 async function node(
   services: Readonly<Record<string, SimHttpService>>,
   { firewall = 'disabled', refusal = '', config = '{}', ipsets = '[]', localnet = '' } = {},

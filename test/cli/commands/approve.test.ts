@@ -1,4 +1,4 @@
-/** With `timer: approved-plans` the timer carries out what a person has approved, and nothing else. */
+/** Tests that with `timer: approved-plans` the timer runs only an approved plan. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
@@ -85,7 +85,7 @@ test('an approval must count for one run, wherever the first one was killed as i
     service.killedAtWrite = service.disk.writes + place;
     await service.runs();
     assert.equal(isPatched(service), true, `write ${place}`);
-    // The next week has a plan like it.
+    // The following week produces a similar plan.
     for (const { apt } of service.world.nodes) apt.unseen.push(...(pending.get(apt) ?? []));
     assert.equal(await service.runs(), Exit.blocked, `write ${place}`);
   }

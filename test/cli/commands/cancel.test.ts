@@ -1,4 +1,4 @@
-/** Cancelling is the service's work: it goes on without whoever asked for it, and a second wish joins the first. */
+/** Tests that the service finishes a cancellation without the user who requested it, and that a second request joins the first. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SimDisk } from '../../../sim/runtime/store.ts';
@@ -56,7 +56,7 @@ test('a wish to cancel must be carried on after a reboot, from the moment when t
     hooks: [
       {
         before: ({ commands: [{ argv } = { argv: [] }] }) => {
-          // `proxroll-resume.service` looks for it after a boot.
+          // `proxroll-resume.service` looks for this marker after a boot.
           if (argv.join(' ') === 'systemctl start proxroll.service') marks.push(service.disk.files.has('unfinished'));
           return undefined;
         },

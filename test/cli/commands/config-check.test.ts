@@ -1,4 +1,4 @@
-/** What `config check` finds of machines that the configuration names: on a node exactly, elsewhere as far as it can. */
+/** Tests how `config check` verifies the machines that the configuration names, both on a node and elsewhere. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { loadConfig } from '../../../src/config/load.ts';

@@ -1,4 +1,4 @@
-/** `proxroll devices`, and how a controller gets to be trusted. */
+/** Tests `proxroll devices`, and trusting a UniFi controller. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

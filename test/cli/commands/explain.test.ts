@@ -7,7 +7,7 @@ import { preflightChecks } from '../../../src/stages/pve/checks/preflight.ts';
 import { runFakeCli } from '../fake-environment.ts';
 
 test('every code of a check, a pause and an exit must be explained, and none may mean two things', async () => {
-  // The approval is asked for by the timer, before the checks.
+  // `approval` is not a preflight check, because the timer requires it before the checks run.
   const codes = ['approval', ...preflightChecks.map(([word]) => word), ...pauseCodes, ...Object.values(Exit).map(String)];
   assert.deepEqual([...getExplanationsByCode().keys()].sort(), codes.sort());
 });

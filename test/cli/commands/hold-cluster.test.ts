@@ -1,4 +1,4 @@
-/** A file on the node that carries proxroll keeps the timer from starting anything, whoever wrote it. */
+/** Tests that the cluster's hold file keeps the timer from starting a run, whoever wrote it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';

@@ -8,7 +8,7 @@ import { configSchema } from '../../../src/config/schema.ts';
 import { Sshd, withoutSshd } from '../../adapters/ssh/sshd.ts';
 import { runFakeCli, type FakeCliResult, type FakeCliOptions } from '../fake-environment.ts';
 
-/** Each test goes on where the one before ended, as a person does who lets proxroll into a machine. */
+/** These tests build on each other, in the order in which a user gives proxroll access to a machine. */
 describe('a machine that is reached over ssh', { skip: withoutSshd }, () => {
   let sshd: Sshd;
   before(async () => {

@@ -1,4 +1,4 @@
-/** A day before the timer starts a run, people get its plan: once, and only where there is something to know. */
+/** Tests that the plan is sent once, a day before the timer starts the run, and only if there is something to report. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
@@ -11,7 +11,7 @@ const hourMs = 3_600_000;
 
 interface Told {
   readonly service: SimulatedProgram;
-  /** What was told since the last call. */
+  /** Returns the notifications that were sent since the last call. */
   readonly look: () => Promise<{ readonly said: string; readonly messages: readonly NotificationMessage[] }>;
 }
 

@@ -1,4 +1,4 @@
-/** What a person decides on is made from fresh package lists, and what was approved is what is done. */
+/** Tests that plans are built from fresh package lists, and that a run does exactly what was approved. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';
@@ -10,7 +10,7 @@ const nginx = { name: 'nginx', from: '1.26.3-3', to: '1.26.3-3+deb13u1', origin:
 const redis = { name: 'redis', from: '8.0.2-1', to: '8.0.2-2' };
 const valkey = { name: 'valkey', from: '8.1.1-1', to: '8.1.1-2' };
 
-/** Its lists are older than the second package. */
+/** The guest's package lists do not know the second package yet. */
 async function cluster(): Promise<SimulatedProgram> {
   const inside = { pending: [nginx], services: ['nginx.service'] };
   const service = await SimulatedProgram.make({

@@ -37,9 +37,9 @@ test('a rehearsal must look at the cluster once, and end with how a run would en
 const exits: readonly (readonly [argv: string, setting: FakeCliOptions, exit: number])[] = [
   ['rehearse --fail pve2\u00a0never-returns', cluster(threeNodeWorld), 4],
   ['rehearse --fail pve1\u00a0never-returns', cluster(threeNodeWorld), 4],
-  // Two nodes cannot do without each other.
+  // A cluster of two nodes loses quorum when one of them reboots.
   ['rehearse', cluster(presetWorlds['two-nodes'] ?? threeNodeWorld), 3],
-  // A guest with a device of its node cannot leave.
+  // A guest with a passed-through device cannot be migrated.
   ['rehearse', cluster({ ...threeNodeWorld, guests: { 101: { on: 'pve2', config: { hostpci0: '0000:01:00.0' } } } }), 3],
   ['rehearse', cluster({ ...threeNodeWorld, nodes: { pve1: {}, pve2: {}, pve3: {} } }), 0],
   ['rehearse --scenario x.yaml', file(scenario), 4],
@@ -47,7 +47,7 @@ const exits: readonly (readonly [argv: string, setting: FakeCliOptions, exit: nu
   ['rehearse --scenario x.yaml', file(scenario.replace('run: paused, pause: reboot.deadline', 'run: finished')), 1],
   ['rehearse --scenario x.yaml', file(scenario.replace('three-nodes', 'nowhere')), 2],
   ['rehearse --scenario x.yaml', file(`${scenario}config: { foo: 1 }\n`), 2],
-  // What was to go wrong has not, so a run that finishes proves nothing.
+  // The requested fault never occurred, so a finished run proves nothing.
   ['rehearse --scenario x.yaml', file(finishing.replace('WHEN', 'guest 102 was not moved')), 1],
   ['rehearse --scenario x.yaml', file(finishing.replace('WHEN', '+5h after start')), 1],
   ['rehearse --scenario x.yaml', file(finishing.replace('WHEN', 'pve2 goes down')), 0],

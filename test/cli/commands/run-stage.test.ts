@@ -1,4 +1,4 @@
-/** `--stage`, and what is told of guests between runs. */
+/** Tests `--stage`, and what is reported about guests between runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Exit } from '../../../src/cli/exit-codes.ts';

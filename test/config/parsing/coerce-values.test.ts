@@ -1,4 +1,4 @@
-/** What means one thing is taken, however it is written; what could mean two, or nothing, is told with what to write. */
+/** Tests that unambiguous notations are accepted, and that ambiguous or meaningless ones are rejected with a suggestion. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
@@ -35,7 +35,7 @@ limits: { root_used_percent: 95, replica_age_minutes: 60, copied_disks_gib: 2048
 deadlines: { drain: 90 }
 `;
 
-/** Each takes the place of a text in the household and means the same. */
+/** Each alternative replaces a text in the example configuration, and must mean the same. */
 const sameMeaning: readonly (readonly [text: string, ...others: readonly string[]])[] = [
   [
     "windows: ['sun 03:00-07:00']",
@@ -141,7 +141,7 @@ for (const [plain, ...others] of sameMeaning)
     }
   });
 
-/** Could mean two things or nothing. Each is told at its line with what to write. */
+/** These values are ambiguous or meaningless. Each must be reported at its line, with a suggestion. */
 const told: readonly (readonly [plain: string, other: string, problem: string])[] = [
   [
     '[systemctl, reload, nginx]',

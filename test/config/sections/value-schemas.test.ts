@@ -1,4 +1,4 @@
-/** What people write and means one thing is taken; what names nothing is a problem, said with what stands there and the form that is right. */
+/** Tests that unambiguous values are accepted, and that an invalid value is reported together with its correct form. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatConfigProblem, loadConfig } from '../../../src/config/load.ts';
@@ -10,7 +10,7 @@ function meaning(text: string): unknown {
   return 'config' in loaded ? omitConfigSource(loaded.config) : loaded.problems.map(formatConfigProblem);
 }
 
-/** Each pair means the same. */
+/** The texts in each row mean the same. */
 const same: readonly [what: string, written: readonly string[], plain: string][] = [
   [
     'the hardware address of a device',
