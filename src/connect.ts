@@ -118,9 +118,7 @@ async function createRunListener(runtime: Runtime, loaded: LoadedReceivers, log:
   if (existsSync(textfile_folder)) {
     const { createMetricsListener } = await import('./metrics/export.ts');
     const write = async (text: string) => (await writeMetricsTextfile(textfile_folder, text)) !== undefined;
-    listeners.push(
-      createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the metrics file could not be written') }),
-    );
+    listeners.push(createMetricsListener(runtime, { write, onError: (err) => log.warn({ err }, 'the metrics file could not be written') }));
   }
   for (const problem of loaded.problems) log.warn(formatSecretProblem(problem));
   if (loaded.receivers.length > 0) {

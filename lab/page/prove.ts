@@ -66,7 +66,10 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: Request):
   const says = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
   const verdicts = [
     verdict('what faces the network reads runs and plans alone, and writes nothing', says(power, /^reads runs; 9 refused; 0 open$/)),
-    verdict('the sandboxed root process sets and ends a hold', says(holds, /^The timer starts no runs .*; The hold on the cluster was released/)),
+    verdict(
+      'the sandboxed root process sets and ends a hold',
+      says(holds, /^The timer starts no runs .*; The hold on the cluster was released/),
+    ),
     verdict('an account with one node sees only that node, and cannot start', [
       ...says(partialPlan, /<b>pve1<\/b>/),
       ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|<form/g) ?? []),

@@ -42,7 +42,7 @@ export function createProxmoxTooOldError(node: string, version: string): Command
 
 export function createUnknownNodeError(names: readonly string[], known: readonly string[]): CommandRefusedError {
   const headline = names.length === 1 ? `there is no node ${names.join('')}` : `there are no nodes ${names.join(', ')}`;
-  return new CommandRefusedError(headline, `nodes of this cluster: ${known.join(', ')}`, 'use the node\'s short name');
+  return new CommandRefusedError(headline, `nodes of this cluster: ${known.join(', ')}`, "use the node's short name");
 }
 
 export function createUnknownRunError(run: string): CommandRefusedError {

@@ -43,11 +43,7 @@ function toFileRefusal(error: unknown, file: string, verb: 'read' | 'written', n
       return new CommandRefusedError(`${file} cannot be ${verb}: permission denied`, '', `${next}, or run the command as root`);
     case 'ENOSPC':
     case 'EDQUOT':
-      return new CommandRefusedError(
-        `${file} is incomplete: the disk is full`,
-        message,
-        'free some space, or write the file elsewhere',
-      );
+      return new CommandRefusedError(`${file} is incomplete: the disk is full`, message, 'free some space, or write the file elsewhere');
     default:
       return new CommandRefusedError(`${file} could not be ${verb}`, message, next);
   }

@@ -79,7 +79,10 @@ const keysSchema = z.strictObject({
         .describe(
           'The policy for guests with a given tag, with the same values as `guests.default`. `by_vmid` overrides a tag, and a tag overrides the default. A guest whose tags disagree blocks its node until `by_vmid` decides.',
         ),
-      by_vmid: z.record(vmidKeySchema, z.enum(guestPolicies)).default({}).describe('The policy for individual guests, by VMID, with the same values as `guests.default`.'),
+      by_vmid: z
+        .record(vmidKeySchema, z.enum(guestPolicies))
+        .default({})
+        .describe('The policy for individual guests, by VMID, with the same values as `guests.default`.'),
       patch: z
         .record(vmidKeySchema, guestPatchSchema)
         .default({})
@@ -89,7 +92,9 @@ const keysSchema = z.strictObject({
       patch_tags: z
         .array(tagSchema)
         .default([])
-        .describe('Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`, their names are not checked.'),
+        .describe(
+          'Guests with one of these tags are patched as well, including ones tagged later. Unlike with `guests.patch`, their names are not checked.',
+        ),
       never_patch_tags: z
         .array(tagSchema)
         .default([])
@@ -280,7 +285,12 @@ const keysSchema = z.strictObject({
     .describe('Metrics for Prometheus; see `docs/notifications.md` for the list.'),
   limits: z
     .strictObject({
-      root_used_percent: integerKey(90, 1, 100, 'The maximum usage of the root file system, in percent. A machine that is above it is not patched.'),
+      root_used_percent: integerKey(
+        90,
+        1,
+        100,
+        'The maximum usage of the root file system, in percent. A machine that is above it is not patched.',
+      ),
       boot_free_mib: integerKey(200, 0, unlimited, 'Free space needed in `/boot` and on the EFI partition for a new kernel, in MiB.'),
       memory_reserve_percent: integerKey(10, 0, 90, 'Memory of a node that must stay free when it receives guests, in percent.'),
       copied_disks_gib: integerKey(
@@ -334,7 +344,10 @@ const keysSchema = z.strictObject({
       fetch: minutesKey(60, 'Timeout for downloading packages'),
       maintenance: minutesKey(10, 'Timeout for the HA manager to put a node into maintenance mode, or take it out'),
       drain: minutesKey(120, 'Timeout for emptying a node, and for a backup or other task to end when it holds up a node or a timer start'),
-      guest: minutesKey(30, 'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)'),
+      guest: minutesKey(
+        30,
+        'Timeout for moving, stopping or starting one guest (extended to at least 50 s per GB of memory, and likewise for its disks)',
+      ),
       upgrade: minutesKey(120, 'Timeout for `apt-get dist-upgrade`'),
       reboot: minutesKey(30, 'Timeout for a node to reboot and respond again'),
       run: minutesKey(1440, 'Time after which a run starts no further node (pauses are not counted)'),
@@ -349,13 +362,18 @@ const keysSchema = z.strictObject({
     .strictObject({
       refresh: attemptsKey(3, 'Attempts for `apt-get update`'),
       fetch: attemptsKey(3, 'Attempts for downloading packages'),
-      guest: attemptsKey(2, 'Attempts for moving a guest off its node (to another node each time, if possible), and for moving it back live'),
+      guest: attemptsKey(
+        2,
+        'Attempts for moving a guest off its node (to another node each time, if possible), and for moving it back live',
+      ),
       upgrade: attemptsKey(3, 'Attempts for `apt-get dist-upgrade` while dpkg is locked; a failed upgrade is never repeated'),
       reboot: attemptsKey(3, 'Attempts for the reboot command, if the node did not reboot'),
       other: attemptsKey(3, 'Attempts for every other step; all of them are safe to repeat'),
     })
     .prefault({})
-    .describe('How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step already took effect. Retries are logged.'),
+    .describe(
+      'How many times a step is tried before the run pauses. Before each retry, proxroll checks whether the step already took effect. Retries are logged.',
+    ),
 });
 
 /** These checks involve more than one key. */
@@ -363,7 +381,9 @@ const crossCheckedSchema = keysSchema.superRefine((config, context) => {
   const { upgrade, upgrade_also, reboot } = config;
   for (const { path, to } of listNodeAndGuestReferences(resolveMachineReferences(config))) {
     const isPublic = path[2] === 'ca' && isPublicCaName(String(to));
-    const why = isPublic ? 'names a public CA, but must be the machine that runs your own CA: write ca: 113' : explainInvalidMachineName(String(to));
+    const why = isPublic
+      ? 'names a public CA, but must be the machine that runs your own CA: write ca: 113'
+      : explainInvalidMachineName(String(to));
     if (why !== undefined && path[0] !== 'excluded_nodes' && path[0] !== 'reboot_by_node') addSchemaIssue(context, path, why);
   }
   if (upgrade === 'none' && reboot === 'never')

@@ -103,7 +103,7 @@ class SecretReader {
     }
     const found = await readFile(file, this.access);
     if ('text' in found && found.text.includes('-----BEGIN CERTIFICATE-----')) return { trusts: found.text };
-    this.#markUnusable(key, 'text' in found ? `${file} does not contain a PEM certificate` : found.missing);
+    this.#markUnusable(key, 'text' in found ? `${file} has no certificate in PEM form` : found.missing);
     return {};
   }
 
@@ -282,7 +282,9 @@ async function readCredential(name: string, access: SecretSourceAccess): Promise
     if (!('missing' in found) || found.isAbsent !== true) return found;
   }
   return access.credentialsFolder === undefined
-    ? { missing: `there is no credential ${name} in ${credentialStores.join(', ')}; credentials from other places are only available to the service` }
+    ? {
+        missing: `there is no credential ${name} in ${credentialStores.join(', ')}; credentials from other places are only available to the service`,
+      }
     : { missing: `the service has no credential ${name}: add LoadCredential=${name} to it with: systemctl edit proxroll` };
 }
 

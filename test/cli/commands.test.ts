@@ -528,12 +528,7 @@ test('status --follow must tell every event and end as the run ended', async () 
 
 const follows: readonly [obligation: string, followed: Awaited<ReturnType<CliActions['followRun']>>, exit: number, err: RegExp][] = [
   ['a run that pauses must exit 4', { kind: 'ended', state: paused }, 4, /^$/],
-  [
-    'a service that died must not be taken for a success',
-    { kind: 'ended', state: running },
-    1,
-    /the service exited during the run/,
-  ],
+  ['a service that died must not be taken for a success', { kind: 'ended', state: running }, 1, /the service exited during the run/],
   [
     'a service that was blocked must show its words and its exit code',
     { kind: 'no-run', log: ['nothing was started'], exit: 3 },
@@ -874,10 +869,7 @@ test('hold must refuse a time that is none, and pass on a reason and a time', as
   const until = (time: string) =>
     runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', time], { actions: { hold, ...holding() } });
   const { exit, err } = await until('2027-02-30');
-  assert.match(
-    err,
-    /^proxroll: pve2 was not put on hold: there is no 2027-02-30\n {4}seen: the time on this node is 2026-11-22 04:26\n/,
-  );
+  assert.match(err, /^proxroll: pve2 was not put on hold: there is no 2027-02-30\n {4}seen: the time on this node is 2026-11-22 04:26\n/);
   assert.deepEqual([exit, (await until('soon')).exit, held], [2, 2, []]);
   assert.equal((await until('2026-12-01T06:00Z')).exit, 0);
   assert.equal((await until('2h')).exit, 0);

@@ -42,7 +42,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
   [
     createUnknownNodeError(['pve9'], ['pve1', 'pve2']),
     2,
-    ['proxroll: there is no node pve9', '    seen: nodes of this cluster: pve1, pve2', '    next: use the node\'s short name'],
+    ['proxroll: there is no node pve9', '    seen: nodes of this cluster: pve1, pve2', "    next: use the node's short name"],
   ],
   [createUnknownRunError('r'), 2, ['proxroll: there is no run r', '    next: see the runs with: proxroll history']],
   [

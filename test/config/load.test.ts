@@ -14,7 +14,7 @@ function problems(text: string): readonly string[] {
   return 'problems' in loaded ? loaded.problems.map(formatConfigProblem) : [];
 }
 
-const uneven = 'this line is not indented like the lines that it belongs to';
+const uneven = 'this line is not indented like the other lines of its block';
 const rejected: readonly [obligation: string, text: string, problems: readonly string[]][] = [
   ['an empty file', '', ['/c.yaml is empty: remove it to run with the defaults, or write at least one key']],
   ['a file of white space', ' \n\n', ['/c.yaml is empty: remove it to run with the defaults, or write at least one key']],
@@ -33,7 +33,7 @@ const rejected: readonly [obligation: string, text: string, problems: readonly s
   [
     'a key like nothing we know',
     'guests:\n  colour: red\n',
-    ['/c.yaml:2:3: unknown key guests.colour: known are default, by_tag, by_vmid, patch, patch_tags, never_patch_tags, clean_up'],
+    ['/c.yaml:2:3: unknown key guests.colour: valid keys are default, by_tag, by_vmid, patch, patch_tags, never_patch_tags, clean_up'],
   ],
   [
     'machines without a way in, with two, of an unknown kind, and named twice',
@@ -218,7 +218,7 @@ machines:
     ['/c.yaml:3:1: drain is defined twice (lines 1 and 3): remove one of them'],
   ],
   ['a tab as indent', 'limits:\n\tboot_free_mib: 1\n', ['/c.yaml:2:1: YAML cannot be indented with tabs: use spaces']],
-  ['more nesting than anybody writes', `guests: ${'['.repeat(5000)}\n`, ['/c.yaml:1:107: is nested too deeply here to be read']],
+  ['more nesting than anybody writes', `guests: ${'['.repeat(5000)}\n`, ['/c.yaml:1:107: the YAML is nested too deeply here']],
   ['a file that is none of ours', `a: ${'x'.repeat(1024 * 1024)}`, ['/c.yaml is larger than 1 MiB: is it the right file?']],
   [
     'a key without an end',
@@ -232,7 +232,7 @@ machines:
     'several problems: all of them, in the order of the file',
     'foo: 1\nlimits:\n  root_used_percent: no\ndrain: sometimes\ndrain: auto\nhold_paths: [a, b]\n',
     [
-      `/c.yaml:1:1: unknown key foo: known are ${Object.keys(configSchema.shape).join(', ')}`,
+      `/c.yaml:1:1: unknown key foo: valid keys are ${Object.keys(configSchema.shape).join(', ')}`,
       '/c.yaml:3:22: limits.root_used_percent must be a number, in percent, not "no"',
       '/c.yaml:5:1: drain is defined twice (lines 4 and 5): remove one of them',
       '/c.yaml:6:14: hold_paths must be an absolute path, not "a"',
@@ -340,8 +340,8 @@ test('the default file may be missing: then all defaults must hold', async () =>
 
 const unreadable: readonly [file: string | undefined, code: string, text: string][] = [
   ['/my.yaml', 'ENOENT', '/my.yaml does not exist'],
-  ['/my.yaml', 'EACCES', '/my.yaml may not be read by this user; try as root'],
-  [undefined, 'EACCES', `${defaultConfigFile} may not be read by this user; try as root`],
+  ['/my.yaml', 'EACCES', '/my.yaml cannot be read: permission denied; try as root'],
+  [undefined, 'EACCES', `${defaultConfigFile} cannot be read: permission denied; try as root`],
   ['/my.yaml', 'EISDIR', '/my.yaml is a folder, not a file'],
   [undefined, 'EIO', `${defaultConfigFile} cannot be read: EIO: something`],
 ];

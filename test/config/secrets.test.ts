@@ -108,7 +108,7 @@ test('a file of certificates that holds none must be named', async () => {
     files: { '/ca': 'nothing' },
   });
   assert.equal(receivers.length, 0);
-  assert.match(problems[0]?.what ?? '', /does not contain a PEM certificate/);
+  assert.match(problems[0]?.what ?? '', /has no certificate in PEM form/);
 });
 
 test('what is no address must be named without repeating it', async () => {
@@ -193,7 +193,9 @@ for (const yaml of withoutTls)
   test(`certificates to trust without TLS must be named, as nothing could be sent: ${yaml}`, async () => {
     const { receivers, problems } = await read(`  ${yaml}`, { files: { '/ca': '-----BEGIN CERTIFICATE-----\n' }, env: { T: 'tk_1' } });
     assert.deepEqual(receivers, []);
-    assert.deepEqual(problems, [{ path: ['receivers', 'home', 'ca_file'], what: 'only applies to https, but the address begins with http:' }]);
+    assert.deepEqual(problems, [
+      { path: ['receivers', 'home', 'ca_file'], what: 'only applies to https, but the address begins with http:' },
+    ]);
   });
 
 test('where nobody is named, root must get a mail by the sendmail of the node before a run, before a reboot and when a person is wanted, and nobody where that is turned off', async () => {

@@ -114,7 +114,11 @@ async function resume(session: CliSession, { run, pausedAtMs }: Extract<PageActi
   const state = await getUnfinishedRunById(session, run);
   if (isServiceActive) return { said: 'The run is already in progress' };
   if (state.phase === 'paused' && state.paused?.atMs !== pausedAtMs)
-    throw new CommandRefusedError('the run has paused again since you loaded the page', state.paused?.what ?? '', 'read the new reason before you resume it');
+    throw new CommandRefusedError(
+      'the run has paused again since you loaded the page',
+      state.paused?.what ?? '',
+      'read the new reason before you resume it',
+    );
   await actions.startService({ nodes: [] });
   return { said: ['The run continues', ...describeWhatResumeAccepts(state)].join('. ') };
 }
@@ -148,7 +152,8 @@ async function approve(session: CliSession, plan: string): Promise<PageActionRes
   const actions = await session.connectForRecords();
   await approveSavedPlan(actions, plan);
   const [{ timer }, next] = await Promise.all([session.config(), actions.getNextTimerStart()]);
-  if (timer === 'any-plan') return { said: 'The plan is approved, but the timer does not require an approval: see the timer setting in the configuration' };
+  if (timer === 'any-plan')
+    return { said: 'The plan is approved, but the timer does not require an approval: see the timer setting in the configuration' };
   if (next === undefined) return { said: 'The plan is approved, but the timer is off: systemctl enable --now proxroll.timer' };
   return { said: `The plan is approved, and the timer runs it at ${formatDateTime(next.startsMs)}` };
 }

@@ -33,7 +33,11 @@ export async function performIfAuthorized(
     const missingOnCluster = findMissingPrivileges(permissions, wish.wish, 'cluster');
     const missing = missingOnCluster.length === 0 ? [] : findMissingPrivileges(permissions, wish.wish, await loadScope(session, wish));
     if (missing.length > 0)
-      return { refused: `${name} does not have permission for this action`, seen: `the action requires ${formatMissingPrivileges(missing)}`, next: 'ask an administrator' };
+      return {
+        refused: `${name} does not have permission for this action`,
+        seen: `the action requires ${formatMissingPrivileges(missing)}`,
+        next: 'ask an administrator',
+      };
     answer = await perform();
   } catch (error) {
     answer = toRefusal(error);

@@ -93,7 +93,10 @@ async function checkReferences(session: CliSession, config: Config): Promise<Ref
   const file = globals.configFile ?? defaultConfigFile;
   const clusterNames = await readClusterNames(environment);
   if (clusterNames === undefined)
-    return { problems, notes: [{ file, what: 'refers to nodes, guests or tags: run this command as root on a node to check that they exist' }] };
+    return {
+      problems,
+      notes: [{ file, what: 'refers to nodes, guests or tags: run this command as root on a node to check that they exist' }],
+    };
   const toConfigProblem = ({ path, what }: { readonly path: readonly string[]; readonly what: string }): ConfigProblem => {
     return {
       file,

@@ -141,11 +141,7 @@ async function getMachineTarget(name: string, config: Config, keys: MachineKeys)
     );
   const sshAddress = formatKnownHostsName(machine);
   if (found.some((candidate) => formatKnownHostsName(candidate) !== sshAddress))
-    throw new CommandRefusedError(
-      `${name} matches ${found.length} machines`,
-      found.map(({ id }) => id).join(', '),
-      'name one of these',
-    );
+    throw new CommandRefusedError(`${name} matches ${found.length} machines`, found.map(({ id }) => id).join(', '), 'name one of these');
   const { shown: presented, trusted } = await keys.scanHostKeys(sshAddress).catch((error: Error) => {
     throw new CommandRefusedError(
       `${machine.name} did not present a host key`,

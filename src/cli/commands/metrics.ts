@@ -19,7 +19,8 @@ export function addMetricsCommand(program: Command, session: CliSession): void {
     )
     .action(async ({ textfile, listen }: MetricsOptions) => {
       const actions = await session.connect();
-      if (listen !== undefined) return actions.listen(listen, (address) => session.printNotice(`Serving metrics at http://${address}/metrics`));
+      if (listen !== undefined)
+        return actions.listen(listen, (address) => session.printNotice(`Serving metrics at http://${address}/metrics`));
       if (textfile !== true) return session.print(await actions.metrics());
       const file = await actions.writeMetrics();
       if (file !== undefined) return session.print(file);

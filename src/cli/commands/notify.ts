@@ -70,7 +70,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
       if (json) session.printJson(results);
       else
         for (const { receiver, kind, delivered, why = '' } of results)
-          session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
+          session.print(`${receiver} (${kind}): ${delivered ? 'took the message' : `failed: ${why}`}`);
       session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
     });
 }
@@ -124,5 +124,5 @@ const noOpenWindowFinding = {
   subject: 'cluster',
   what: 'no maintenance window is open when the timer starts the run',
   seen: '',
-  next: 'change windows in the configuration, or change the timer\'s schedule: systemctl edit proxroll.timer',
+  next: "change windows in the configuration, or change the timer's schedule: systemctl edit proxroll.timer",
 } as const;

@@ -66,7 +66,11 @@ function formatPageOnMessage({ address, silence: failure, rule }: PageStatus, is
         : []),
     ...(rule === undefined
       ? []
-      : ['', 'The Proxmox VE firewall is on. This rule opens the page to your management network (change --source for another network):', `  ${rule}`]),
+      : [
+          '',
+          'The Proxmox VE firewall is on. This rule opens the page to your management network (change --source for another network):',
+          `  ${rule}`,
+        ]),
     '',
     'To link to the page from Proxmox VE, add this to the Notes of the datacenter:',
     `  [Updates of this cluster](${address})`,

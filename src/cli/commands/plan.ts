@@ -79,7 +79,8 @@ async function loadPlanArgument(session: CliSession, name: string): Promise<Plan
   const plan = parsePlanFile(
     await readFileArgument(session.environment, name, 'the digest of a plan, "now", or a file written by: proxroll plan --json'),
   );
-  if (plan === undefined) throw new CommandRefusedError(`${name} does not contain a plan`, '', 'write one with: proxroll plan --json > FILE');
+  if (plan === undefined)
+    throw new CommandRefusedError(`${name} does not contain a plan`, '', 'write one with: proxroll plan --json > FILE');
   return plan;
 }
 

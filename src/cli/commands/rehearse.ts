@@ -108,7 +108,11 @@ export async function runRehearseCommand(
     }
   } catch (error) {
     if (error instanceof InvalidFaultError)
-      throw new CommandRefusedError('this failure cannot be rehearsed', error.message, 'see the list of failures in: man proxroll, or docs/rehearsing.md');
+      throw new CommandRefusedError(
+        'this failure cannot be rehearsed',
+        error.message,
+        'see the list of failures in: man proxroll, or docs/rehearsing.md',
+      );
     if (error instanceof ScenarioFileError)
       throw new CommandRefusedError(
         `${scenario ?? 'the scenario'} is not a valid scenario`,

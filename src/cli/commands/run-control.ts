@@ -31,10 +31,7 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
   const answer = await actions.sendControlRequest(request);
   if (answer !== 'idle') {
     if (json) session.printJson({ wish: request, told: answer === 'told' });
-    else
-      session.print(
-        answer === 'told' ? confirmation : 'The run is already being cancelled. Watch it: proxroll status --follow',
-      );
+    else session.print(answer === 'told' ? confirmation : 'The run is already being cancelled. Watch it: proxroll status --follow');
     return;
   }
   const state = await findNewestUnfinishedRun(actions);
@@ -46,9 +43,7 @@ async function requestPauseOrStop(session: CliSession, request: ControlRequest, 
     });
   if (state === undefined) session.printNotice('No run is in progress.');
   else {
-    session.printNotice(
-      `proxroll: run ${state.run} was interrupted; continue it: proxroll resume, or cancel it: proxroll cancel`,
-    );
+    session.printNotice(`proxroll: run ${state.run} was interrupted; continue it: proxroll resume, or cancel it: proxroll cancel`);
     session.exit = Exit.paused;
   }
 }

@@ -44,7 +44,7 @@ const unifiControllerSchema = z
     port: portSchema.default(443),
     site: z
       .string()
-      .regex(/^[A-Za-z0-9_-]+$/, 'must be the short name of a site, as it appears in the controller\'s URL')
+      .regex(/^[A-Za-z0-9_-]+$/, "must be the short name of a site, as it appears in the controller's URL")
       .default('default'),
     key: secretSourceSchema.optional(),
     login: z.strictObject({ user: z.string().min(1), password: secretSourceSchema }).optional(),

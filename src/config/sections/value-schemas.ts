@@ -61,7 +61,11 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
   addIssue(
     found === undefined || user?.includes(':') === true
       ? { code: 'custom', message: 'must be an address or a host name' }
-      : { code: 'custom', message: `contains a ${key} that differs from the ${key} setting: write host: ${found.host}`, params: completeMessageParams },
+      : {
+          code: 'custom',
+          message: `contains a ${key} that differs from the ${key} setting: write host: ${found.host}`,
+          params: completeMessageParams,
+        },
   );
   return z.NEVER;
 });

@@ -109,7 +109,10 @@ test('checks the privileges on the nodes and guests that a plan or run affects, 
   await assertRefused({ wish: 'approve', plan });
   await assertRefused({ wish: 'start', plan });
   assert.equal(service.log, '');
-  assert.equal(refusal(await service.wishes({ wish: 'start', plan: '0123456789ab' }, allowed)), 'anna@pam does not have permission for this action');
+  assert.equal(
+    refusal(await service.wishes({ wish: 'start', plan: '0123456789ab' }, allowed)),
+    'anna@pam does not have permission for this action',
+  );
   assert.deepEqual(await service.wishes({ wish: 'start', plan }, allowed), { said: 'The run is starting' });
   await service.ends();
   const { run, paused } = await runOf(service);
@@ -151,7 +154,10 @@ test('a plan must be looked at, started and carried out in the name of who press
   assert.equal(phase, 'paused');
   const pausedAtMs = paused?.atMs ?? 0;
   assert.equal(refusal(await service.wishes({ wish: 'start', plan })), `nothing was started: run ${run} is paused`);
-  assert.equal(refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })), 'the run has paused again since you loaded the page');
+  assert.equal(
+    refusal(await service.wishes({ wish: 'resume', run, pausedAtMs: pausedAtMs - 1 })),
+    'the run has paused again since you loaded the page',
+  );
   assert.equal(refusal(await service.wishes({ wish: 'pause', run })), 'the run is not active: it is paused or was interrupted');
   assert.deepEqual(await service.wishes({ wish: 'resume', run, pausedAtMs }, { '/': administrator }, 'bob@pve'), {
     said: 'The run continues',

@@ -61,7 +61,12 @@ to skip it: proxroll hold --cluster --until 2026-03-03`,
 
 const silent: readonly [why: string, config: string, change: (service: SimulatedProgram) => unknown, said: RegExp][] = [
   ['the timer is off', '', (service) => (service.nextStartMs = undefined), /is off/],
-  ['it is more than a day away', '', (service) => (service.nextStartMs = service.clock.now() + 25 * hourMs), /you get the plan a day ahead/],
+  [
+    'it is more than a day away',
+    '',
+    (service) => (service.nextStartMs = service.clock.now() + 25 * hourMs),
+    /you get the plan a day ahead/,
+  ],
   ['the configuration says so', 'announce_runs: false', () => undefined, /announce_runs/],
   ['the cluster is on hold', '', (service) => service.calls(['hold', '--cluster', '--until', '2026-03-03']), /on hold/],
   ['nothing is to be done', '', (service) => service.runs(), /nothing to do/],
