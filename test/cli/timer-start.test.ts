@@ -96,7 +96,11 @@ test('needs no approval for a week with nothing to do', async () => {
 });
 
 for (const [what, fault, logged] of [
-  ['a backup', operatorFaults.startsBackup(102, 40 * minuteMs), /the timer waits up to 2 h for this to pass: a backup of 102 runs on pve2/],
+  [
+    'a backup',
+    operatorFaults.startsBackup(102, 40 * minuteMs),
+    /the timer waits up to 2 h for this to pass: a backup of 102 is running on pve2/,
+  ],
   ['apt', aptFaults.locked('pve2', 40 * minuteMs, 'nano'), /the timer waits up to 2 h for this to pass: another program is changing/],
 ] as const)
   for (const config of ['timer: any-plan\n', approvedPlans])
@@ -131,7 +135,7 @@ for (const [limit, config, minutes] of [
     assert.equal(await service.runs(), 3);
     assert.equal(Math.floor(service.clock.elapsed() / minuteMs), minutes);
     assert.deepEqual(journals(service), []);
-    assert.match(service.log, /blocker: a backup of 102 runs on pve2/);
+    assert.match(service.log, /blocker: a backup of 102 is running on pve2/);
   });
 
 test('refuses a start by an operator at once when a backup runs', async () => {
@@ -159,7 +163,7 @@ test('shows a waiting start in status, refuses a second start, and lets cancel e
   await passTime(service, 5 * minuteMs);
   assert.match(
     oneLine((await service.calls(['status'])).out),
-    /The timer fired on 2026-03-01 04:00 and waits.*a backup of 102 runs on pve2/,
+    /The timer fired on 2026-03-01 04:00 and waits.*a backup of 102 is running on pve2/,
   );
   assert.equal((await readStatus(service)).lastStart?.state, 'waiting');
   const second = await service.calls(['run', '--yes', '--node', 'pve3']);
