@@ -76,7 +76,7 @@ const cases: readonly [error: unknown, exit: number, text: readonly string[]][] 
     3,
     [
       'proxroll: pve2 cannot be reached over ssh',
-      '    seen: pve2: uname -r: no route to host',
+      '    seen: cannot reach pve2: no route to host',
       '    next: check that it is up, that sshd is running, and that no firewall blocks this node',
     ],
   ],

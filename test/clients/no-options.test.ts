@@ -210,9 +210,9 @@ for (const { exported } of everyClient) {
   for (const [name, value] of Object.entries(exported)) {
     if (typeof value !== 'function') continue;
     const [, isAsync, words = ''] = /^(async )?function \w+\((.*?)\) ?\{/s.exec(String(value)) ?? [];
-    const asks = isAsync !== undefined && /^(hostShell|shell|at|on|own|node)\b/.test(words);
+    const asks = isAsync !== undefined && /^(hostShell|shell|target|local|at|on|own|node)\b/.test(words);
     const builds = /(Query|Command|Commands|Argv)$/.test(name) || /\b(readOnlyCommand|mutatingCommand)\(/.test(String(value));
-    if ((asks || builds) && !/^(hostShell|shell|at|on|own|node)?$/.test(words)) builders.add(name);
+    if ((asks || builds) && !/^(hostShell|shell|target|local|at|on|own|node)?$/.test(words)) builders.add(name);
   }
 }
 

@@ -16,7 +16,7 @@ export function createMailClient(sendmail = sendmailPath): Mailer {
       if (transportConfig.kind === 'smtp') return withTransport(transportConfig, deadlineMs, (transport) => transport.verify());
       const { access, constants } = await import('node:fs/promises');
       await access(sendmail, constants.X_OK).catch(() => {
-        throw new MailError('refused', `${sendmail} is not installed on this node`);
+        throw new MailError('refused', `there is no ${sendmail} on this node`);
       });
     },
   };
@@ -122,7 +122,7 @@ async function sendWithSendmail(program: string, mail: MailMessage, deadlineMs: 
 }
 
 function toMailFailure({ kind, detail }: LocalProgramError, program: string, timeoutMs: number): MailError {
-  if (kind === 'not-found') return new MailError('refused', `${program} is not installed on this node`);
+  if (kind === 'not-found') return new MailError('refused', `there is no ${program} on this node`);
   if (kind === 'timeout') return new MailError('no-answer', `sendmail did not finish within ${Math.round(timeoutMs / 1000)} s`);
   return new MailError('later', kind === 'killed' ? `sendmail was ${detail}` : `sendmail ${detail}`);
 }
