@@ -38,12 +38,13 @@ const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expec
   140: { spec: { ...vm, on: 'pve2', name: 'wiki', ha: { state: 'started' } }, expected: { release: 'v1', boots: 1 } },
 };
 
-const config = `guests:
+/** A guest that may be rolled back automatically gets a restart of its own. With `keep`, it shares the restart of its node. */
+const buildConfig = (mailSnapshot: 'true' | 'keep'): string => `guests:
   by_vmid: { 130: shutdown }
   patch:
     110: { name: dns1, checks: ['http://:${shopPort}/'] }
     120: { name: web, snapshot: true, checks: ['http://:${shopPort}/'] }
-    130: { name: mail, snapshot: true, checks: ['http://:${shopPort}/'] }
+    130: { name: mail, snapshot: ${mailSnapshot}, checks: ['http://:${shopPort}/'] }
 `;
 
 interface Setup {
@@ -55,7 +56,7 @@ interface Setup {
 
 export async function provePatchedGuests(labRun: LabRun, { deb, suite }: Request): Promise<readonly Verdict[]> {
   heading(`nodes and guests in one run, ${suite}`);
-  const setup = await setUp(labRun, suite, deb);
+  const setup = await setUp(labRun, suite, deb, buildConfig('keep'));
   const { phase } = await serviceRun(setup.cluster);
   return judgeRun(setup, phase, []);
 }
@@ -63,7 +64,8 @@ export async function provePatchedGuests(labRun: LabRun, { deb, suite }: Request
 /** The previous release pauses while a node is drained and a guest is upgraded but not yet restarted. */
 export async function proveHandover(labRun: LabRun, { deb, suite, previous }: Request): Promise<readonly Verdict[]> {
   heading(`a run that the previous release paused, ${suite}`);
-  const setup = await setUp(labRun, suite, previous ?? (await previousPackage()));
+  // 0.3.0 shared the restart with either setting, and its plan is kept.
+  const setup = await setUp(labRun, suite, previous ?? (await previousPackage()), buildConfig('true'));
   const { cluster } = setup;
   const carrier = cluster.node('pve1');
   await startService(cluster);
@@ -98,7 +100,7 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: Re
   ]);
 }
 
-async function setUp(labRun: LabRun, suite: Suite, deb: string): Promise<Setup> {
+async function setUp(labRun: LabRun, suite: Suite, deb: string, config: string): Promise<Setup> {
   const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
   await cluster.start();
   const world = await giveWorld(cluster, Object.fromEntries(Object.entries(guests).map(([vmid, { spec }]) => [vmid, spec])));
