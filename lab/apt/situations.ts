@@ -175,7 +175,7 @@ async function postinst(stage: AptStage): Promise<readonly Verdict[]> {
     ...found,
     ...(await judge(stage, 'resumed after dpkg was mended as the pause says', after, {
       phase: 'finished',
-      says: /upgrade: found already done/,
+      says: /had already finished installing updates/,
       versions: { 'pve-container': version },
     })),
   ];
@@ -199,7 +199,7 @@ async function removal(stage: AptStage): Promise<readonly Verdict[]> {
     ...found,
     ...(await judge(stage, 'the same, with the package in allow_removals', after, {
       phase: 'finished',
-      says: /upgrade: started.*lab-tool will be removed/,
+      says: /installing updates .*lab-tool will be removed/,
       versions: { 'pve-container': version, 'lab-tool': '-' },
     })),
   ];
@@ -306,7 +306,7 @@ async function killed(stage: AptStage): Promise<readonly Verdict[]> {
   return [
     ...(await judge(stage, 'SIGKILL inside the script of a package', tried, {
       phase: 'finished',
-      says: /upgrade: trying again/,
+      says: /installing updates, trying again/,
       versions: { 'pve-container': version },
     })),
     verdict('killed: dpkg was brought to its end by the run, and its log is kept', /pve-container/.test(repair) ? [] : [repair]),
@@ -329,7 +329,7 @@ async function cleanUp(stage: AptStage): Promise<readonly Verdict[]> {
     verdict('clean-up: apt would remove the kernel before too', unused.includes(`Remv ${before}`) ? [] : [unused]),
     ...(await judge(stage, 'packages that nobody needs any more, with clean_up: autoremove', tried, {
       phase: 'finished',
-      says: /clean-up: done.*lab-library/,
+      says: /finished removing unused packages.*lab-library/,
       versions: { 'pve-container': version, 'lab-library': '-', [before]: kept },
     })),
   ];

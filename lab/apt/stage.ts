@@ -163,7 +163,6 @@ function sentenceOf(text: string, says: RegExp): string | undefined {
     .replace(/^run paused at \S+ /, '')
     .replace(/^run paused /, '')
     .replace(/^\[[a-z.-]+\]: /, '')
-    .replace(/^pve\/pve1\//, '')
     .replace(/; (next|left): .*$/, '')
     .replace(/: \(Reading database .*$/, ')')
     .replaceAll(/\d\S*(\+round\d+)/g, 'VERSION$1')

@@ -12,10 +12,17 @@ import { getTemporaryChangeLabel } from '../model/run/temporary-change.ts';
 import { formatDuration, pluralize, formatList } from '../model/text/format.ts';
 import { toSingleLine } from '../model/text/untrusted-text.ts';
 import { formatGuestDowntimes } from '../report/run-report/guest-downtime.ts';
-import { formatRemainingWork, getFinalMachineResult, formatMachineResult, formatChangedSettings } from '../report/status/results.ts';
+import {
+  formatRemainingWork,
+  getFinalMachineResult,
+  formatMachineResult,
+  formatChangedSettings,
+  formatStepName,
+} from '../report/status/results.ts';
 import { formatFindingTitle, sortBySeverity } from '../report/plan/findings.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
 import { formatDateTime, formatTimeWithSeconds } from '../report/terminal/time-format.ts';
+import { describeStepEvent, formatDetail } from './step-lines.ts';
 
 /** These are the syslog priorities that `journalctl -p` filters by. */
 export type RunLogLevel = 'info' | 'warning' | 'err';
@@ -38,12 +45,26 @@ export function formatRunEvent(event: RunEvent, state: RunState): RunLogLine {
 /**
  * Formats an event for the log. The run's settings follow its first line, and are repeated on resume if they have changed.
  *
- * @param debug - Whether to include redundant events.
+ * @param debug - Whether to show step ids and include redundant events.
  */
 export function formatRunLogLines(event: RunEvent, state: RunState, debug = false): readonly RunLogLine[] {
   if (!debug && isRedundantLogEvent(event)) return [];
   const settings = event.type === 'run.began' || event.type === 'run.resumed' ? event.settings : undefined;
-  return [formatRunEvent(event, state), ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))])];
+  const line = debug ? formatRunEvent(event, state) : formatPlainRunEvent(event, state);
+  return [line, ...(settings === undefined ? [] : [info(toSingleLine(formatChangedSettings(settings)))])];
+}
+
+/** Formats one event without step ids. */
+function formatPlainRunEvent(event: RunEvent, state: RunState): RunLogLine {
+  if (event.type === 'step.started' || event.type === 'step.retried' || event.type === 'step.done')
+    return { level: event.type === 'step.retried' ? 'warning' : 'info', text: toSingleLine(describeStepEvent(event)) };
+  if (event.type === 'steps.planned') {
+    const { level, text } = describeWave(event, formatStepName);
+    return { level, text: toSingleLine(text) };
+  }
+  if (event.type !== 'run.paused') return formatRunEvent(event, state);
+  const machine = event.step === undefined ? undefined : state.steps.get(event.step)?.step.node;
+  return { level: 'err', text: toSingleLine(describePause(event, machine)) };
 }
 
 /** A step that finishes without details needs no line, because the start of the next step implies it. */
@@ -58,7 +79,7 @@ export function addJournaldPriority({ level, text }: RunLogLine): string {
 }
 
 function formatBaseline({ title, probes }: GuestBaseline): string {
-  return probes.length === 0 ? `${title} does not answer, and will not be waited for` : `${title} answers on ${formatList(probes)}`;
+  return probes.length === 0 ? `${title} does not respond, so the run will not wait for it` : `${title} answers on ${formatList(probes)}`;
 }
 
 function describeEvent(event: RunEvent, state: RunState): RunLogLine {
@@ -70,9 +91,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'run.resumed':
       return info(`run resumed${formatCaller(event)}: ${formatStepProgress(state)}`);
     case 'steps.planned':
-      if (event.failed !== undefined)
-        return warning(`${formatWaveName(event.wave)}: ${formatWaveSteps(event.steps, false)}; why: ${event.failed.why}`);
-      return info(`${formatWaveName(event.wave)}: ${formatWaveSteps(event.steps, !event.wave.includes(':') && event.wave !== 'put-back')}`);
+      return describeWave(event, getShortStepKind);
     case 'plan.made':
       return info(`plan: ${formatPlanOrder(event.plan)}`);
     case 'step.started':
@@ -105,13 +124,8 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     case 'warned':
       if (event.takesBack !== undefined) return { level: 'info', text: `${event.subject}: ${event.what}` };
       return warning(`${event.subject}: ${event.what}${event.next === '' ? '' : `; next: ${event.next}`}`);
-    case 'run.paused': {
-      const where = event.step === undefined ? '' : ` at ${event.step}`;
-      return {
-        level: 'err',
-        text: `run paused${where} [${event.code}]${formatCaller(event)}: ${event.what}; seen: ${event.seen}; next: ${event.next}`,
-      };
-    }
+    case 'run.paused':
+      return { level: 'err', text: describePause(event, event.step) };
     case 'run.finished': {
       const patched =
         event.patched.length === 0
@@ -119,7 +133,7 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
           : `${state.rebootOnly !== undefined ? 'rebooted' : 'patched'} ${event.patched.join(', ')}`;
       const remarks = event.after === undefined ? [] : listFinalGuestRemarks(event.after);
       const results = [patched, ...formatGuestDowntimes(state)].join('; ');
-      const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; good to know: ${remarks.join('; ')}`}`;
+      const text = `run finished: ${results}${formatRemainingWork(event.left)}${remarks.length === 0 ? '' : `; note: ${remarks.join('; ')}`}`;
       // Machines that could not be patched were logged earlier. This line is a warning only if something is not back to normal.
       const needsAttention =
         event.unhealthy !== undefined ||
@@ -136,6 +150,19 @@ function describeEvent(event: RunEvent, state: RunState): RunLogLine {
     default:
       return event satisfies never;
   }
+}
+
+function describePause(event: Extract<RunEvent, { type: 'run.paused' }>, location: string | undefined): string {
+  const where = location === undefined ? '' : ` at ${location}`;
+  return `run paused${where} [${event.code}]${formatCaller(event)}: ${event.what}; seen: ${event.seen}; next: ${event.next}`;
+}
+
+function describeWave(
+  { wave, steps, failed }: Extract<RunEvent, { type: 'steps.planned' }>,
+  formatKind: (kind: string) => string,
+): RunLogLine {
+  if (failed !== undefined) return warning(`${formatWaveName(wave)}: ${formatWaveSteps(steps, false, formatKind)}; why: ${failed.why}`);
+  return info(`${formatWaveName(wave)}: ${formatWaveSteps(steps, !wave.includes(':') && wave !== 'put-back', formatKind)}`);
 }
 
 function formatCaller({ by }: { readonly by?: string }): string {
@@ -156,19 +183,19 @@ export function formatStepProgress(state: RunState): string {
 function describeGuestOperation({ how, from, to }: Extract<RunEvent, { type: 'guest.leaving' }>): string {
   switch (how) {
     case 'live-migration':
-      return `leaves ${from} for ${to} (live migration)`;
+      return `migrating from ${from} to ${to} (live migration)`;
     case 'disk-migration':
-      return `leaves ${from} for ${to} (live migration with its local disks)`;
+      return `migrating from ${from} to ${to} (live migration with its local disks)`;
     case 'restart-migration':
-      return `leaves ${from} for ${to} (restart migration)`;
+      return `migrating from ${from} to ${to} (restart migration)`;
     case 'halt':
-      return `is shut down on ${from}, to be started elsewhere`;
+      return `shutting down on ${from}, to be started on another node`;
     case 'offline-migration':
-      return `leaves ${from} for ${to} while it is down`;
+      return `migrating from ${from} to ${to} (offline migration)`;
     case 'shutdown':
-      return `is shut down on ${from}`;
+      return `shutting down on ${from}`;
     case 'start':
-      return `is started on ${to}`;
+      return `starting on ${to}`;
     default:
       return how satisfies never;
   }
@@ -183,38 +210,34 @@ function leavesGuestStopped(operation: GuestOperation | undefined): boolean {
 }
 
 function describeFailedOperation(operation: GuestOperation | undefined): string {
-  if (operation === 'shutdown' || operation === 'halt') return 'does not shut down';
-  return operation === 'start' ? 'does not start' : 'stays';
+  if (operation === 'shutdown' || operation === 'halt') return 'did not shut down';
+  return operation === 'start' ? 'did not start' : 'stays';
 }
 
 function formatWaveName(wave: Wave): string {
   const node = wave.slice(wave.indexOf(':') + 1);
   if (wave.startsWith('before:')) return `${node}, before its upgrade`;
   if (wave.startsWith('after:')) return `${node}, after its upgrade`;
-  if (wave.startsWith('again:')) return `${node}, once more`;
-  if (wave.startsWith('undo:')) return `${node}, going back`;
+  if (wave.startsWith('again:')) return `${node}, second attempt`;
+  if (wave.startsWith('undo:')) return `${node}, rolling back`;
   return wave.startsWith('turn:') ? node : wave;
 }
 
 /**
  * Lists the nodes of a wave that is shared by the cluster, even if there is only one. For the turn of a single node, it lists the steps.
  */
-function formatWaveSteps(steps: readonly Step[], shared: boolean): string {
+function formatWaveSteps(steps: readonly Step[], shared: boolean, formatKind: (kind: string) => string): string {
   if (steps.length === 0) return 'nothing to do';
   const nodes = new Set(steps.map((step) => step.node));
   const kinds = new Set(steps.map((step) => step.kind));
   return (shared || nodes.size > 1) && (kinds.size === 1 || nodes.size === steps.length)
     ? [...nodes].join(', ')
-    : steps.map((step) => getShortStepKind(step.kind)).join(', ');
+    : steps.map((step) => formatKind(step.kind)).join(', ');
 }
 
 function formatPlanOrder(plan: Plan): string {
   const order = [...plan.tracks, ...(plan.machines ?? [])].map((nodePlan) => nodePlan.node);
   return `${order.length === 0 ? 'nothing to do' : order.join(', then ')}${plan.left.length === 0 ? '' : `; not planned: ${plan.left.map((skipped) => `${skipped.subject} (${skipped.why})`).join(', ')}`}`;
-}
-
-function formatDetail(detail: string | undefined): string {
-  return detail === undefined || detail === '' ? '' : ` (${detail})`;
 }
 
 function info(text: string): RunLogLine {

@@ -28,35 +28,39 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
       nodes.map((node) => [getValue(node), { node: node.node }]),
     );
 
-  gauge('info', 'The proxroll that wrote these figures.', [[1, { version, ...omitUndefined({ web }) }]]);
-  single('look_timestamp_seconds', 'When the nodes were last looked at.', toSeconds(metrics.lookedAtMs));
+  gauge('info', 'The version of proxroll that exported these metrics.', [[1, { version, ...omitUndefined({ web }) }]]);
+  single('look_timestamp_seconds', 'When the nodes were last checked.', toSeconds(metrics.lookedAtMs));
   single(
     'last_success_timestamp_seconds',
-    'When a run last finished without a machine that failed or a node that was skipped.',
+    'When a run last finished with no failed machine and no skipped node.',
     toSeconds(metrics.lastSuccessMs),
   );
   single(
     'start_refused_timestamp_seconds',
-    'When a run was last asked for and not begun, blocked or busy.',
+    'When a run last failed to start because of a blocker or another run.',
     toSeconds(metrics.refusedAtMs),
   );
   single('last_run_start_timestamp_seconds', 'When the last run began.', toSeconds(lastRun?.beganAtMs));
-  single('last_run_duration_seconds', 'From the beginning of the last run to its last event.', toSeconds(lastRun?.tookMs));
-  gauge('last_run_result', 'How the last run stands: 1 for the result that it has.', [
+  single('last_run_duration_seconds', 'Time from the start of the last run to its latest event.', toSeconds(lastRun?.tookMs));
+  gauge('last_run_result', 'The result of the last run: 1 for the matching label, 0 for the others.', [
     ...(lastRun === undefined ? [] : runResults.map((result) => [lastRun.result === result ? 1 : 0, { result }] as const)),
   ]);
-  single('run_in_progress', 'Whether a run is going on.', lastRun?.result === 'running' ? 1 : 0);
-  single('run_paused', 'Whether a run is paused and needs you.', lastRun?.result === 'paused' ? 1 : 0);
-  single('run_paused_timestamp_seconds', 'Since when it waits.', toSeconds(lastRun?.pausedAtMs));
-  single('last_run_guest_memory_moved_bytes', 'Memory of the guests that the last run moved, each move counted.', lastRun?.movedBytes);
+  single('run_in_progress', 'Whether a run is in progress.', lastRun?.result === 'running' ? 1 : 0);
+  single('run_paused', 'Whether a run is paused.', lastRun?.result === 'paused' ? 1 : 0);
+  single('run_paused_timestamp_seconds', 'When the current run was paused.', toSeconds(lastRun?.pausedAtMs));
+  single(
+    'last_run_guest_memory_moved_bytes',
+    'Total memory of the guests that the last run migrated, counted once per migration.',
+    lastRun?.movedBytes,
+  );
   single('last_run_guests_interrupted', 'Guests that the last run stopped or restarted.', lastRun?.guestsInterrupted);
   gauge(
     'loans_outstanding',
-    'Settings that proxroll has changed and not put back yet.',
+    'Temporary changes that proxroll has not undone yet.',
     temporaryChangeKinds.map((kind) => [lastRun?.loans.filter((change) => change.kind === kind).length ?? 0, { kind }]),
   );
   const oldestChangeMs = findOldest(lastRun?.loans.map(({ takenAtMs }) => takenAtMs));
-  single('loan_oldest_timestamp_seconds', 'When the oldest of them was taken.', toSeconds(oldestChangeMs));
+  single('loan_oldest_timestamp_seconds', 'When the oldest outstanding temporary change was made.', toSeconds(oldestChangeMs));
 
   const apt = (name: string, help: string, getValue: (item: AptMetrics) => number | undefined): void =>
     gauge(
@@ -64,11 +68,11 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
       help,
       (lastRun?.apt ?? []).map((item) => [getValue(item), { stage: item.stage, machine: item.machine, action: item.action }] as const),
     );
-  apt('packages', 'Packages that apt installs now, or files while it downloads them.', ({ of }) => of);
-  apt('packages_done', 'How many of them it has come to.', ({ count }) => count);
-  apt('package_since_timestamp_seconds', 'Since when it is at the same package.', ({ sinceMs }) => toSeconds(sinceMs));
+  apt('packages', 'Number of packages that apt is installing, or of files that it is downloading.', ({ of }) => of);
+  apt('packages_done', 'Number of packages or files that apt has processed so far.', ({ count }) => count);
+  apt('package_since_timestamp_seconds', 'When apt started working on the current package.', ({ sinceMs }) => toSeconds(sinceMs));
 
-  perNode('answers', 'Whether the node answered when it was last looked at.', ({ answers }) => toFlag(answers));
+  perNode('answers', 'Whether the node was reachable at the last check.', ({ answers }) => toFlag(answers));
   gauge(
     'node_reboot_due',
     'Whether the node should reboot, by reason.',
@@ -76,19 +80,21 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
       rebootDue === undefined ? [] : rebootReasons.map((reason) => [rebootDue[reason] ? 1 : 0, { node, reason }] as const),
     ),
   );
-  perNode('reboot_due_since_timestamp_seconds', 'Since when a reboot was seen to be due.', ({ rebootDueSinceMs }) =>
+  perNode('reboot_due_since_timestamp_seconds', 'When the node was first seen to need a reboot.', ({ rebootDueSinceMs }) =>
     toSeconds(rebootDueSinceMs),
   );
   perNode('packages_pending', 'Packages that an upgrade would change.', ({ packages }) => packages);
-  perNode('security_packages_pending', 'Those of them that come from a security repository.', ({ security }) => security);
-  perNode('security_pending_since_timestamp_seconds', 'Since when security packages were seen to be pending.', ({ securitySinceMs }) =>
-    toSeconds(securitySinceMs),
+  perNode('security_packages_pending', 'Pending packages that come from a security repository.', ({ security }) => security);
+  perNode(
+    'security_pending_since_timestamp_seconds',
+    'When the node was first seen to have pending security updates.',
+    ({ securitySinceMs }) => toSeconds(securitySinceMs),
   );
-  perNode('hold', 'Whether somebody wants the node left alone.', ({ held }) => toFlag(held));
+  perNode('hold', 'Whether the node is on hold.', ({ held }) => toFlag(held));
   perNode('last_patched_timestamp_seconds', 'When a run last patched or rebooted the node.', ({ patchedAtMs }) => toSeconds(patchedAtMs));
   perNode(
     'exposure_seconds',
-    'Longest time from the publication of a security fix until the node ran with it, in its last patching.',
+    'Longest time between the release of a security fix and its taking effect, when the node was last patched.',
     ({ exposureMs }) => toSeconds(exposureMs),
   );
   const perMachine = (name: string, help: string, value: (machine: MachineMetrics) => number | undefined): void =>
@@ -97,28 +103,28 @@ export async function formatPrometheusMetrics(metrics: ClusterMetrics): Promise<
       help,
       machines.map((item) => [value(item), { stage: item.stage, machine: item.machine }] as const),
     );
-  perMachine('last_patched_timestamp_seconds', 'When a run last got a machine that is no node through its turn.', ({ patchedAtMs }) =>
+  perMachine('last_patched_timestamp_seconds', 'When a machine other than a node was last patched successfully.', ({ patchedAtMs }) =>
     toSeconds(patchedAtMs),
   );
-  perMachine('failed', 'Whether such a machine did not get through its last turn.', ({ failed }) => toFlag(failed));
-  perMachine('packages_pending', 'Packages that an upgrade of such a machine would change.', ({ packages }) => packages);
-  perMachine('security_packages_pending', 'Those of them that are for security.', ({ security }) => security);
-  perMachine('restart_due', 'Whether a restart of such a machine is due, whatever is pending.', ({ restartDue }) => toFlag(restartDue));
-  perMachine('start_timestamp_seconds', 'When a device of a network has last started.', ({ startedAtMs }) => toSeconds(startedAtMs));
+  perMachine('failed', 'Whether the last attempt to patch the machine failed.', ({ failed }) => toFlag(failed));
+  perMachine('packages_pending', 'Packages that an upgrade of the machine would change.', ({ packages }) => packages);
+  perMachine('security_packages_pending', 'Security updates that are pending on the machine.', ({ security }) => security);
+  perMachine('restart_due', 'Whether the machine needs a restart, regardless of pending updates.', ({ restartDue }) => toFlag(restartDue));
+  perMachine('start_timestamp_seconds', 'When the network device last booted.', ({ startedAtMs }) => toSeconds(startedAtMs));
   gauge(
     'machine_certificate_expiry_timestamp_seconds',
-    'Until when the certificate is valid that clients are shown, by name.',
+    'When the certificate that is served for each name expires.',
     machines.flatMap(({ stage, machine, expires = [] }) =>
       expires.map(({ name, atMs }) => [toSeconds(atMs), { stage, machine, name }] as const),
     ),
   );
-  gauge('reboot_unplanned', 'Whether a reboot is due that no coming run will do.', [
+  gauge('reboot_unplanned', 'Whether a reboot is needed that no scheduled run will perform.', [
     ...nodes.map(({ node, rebootLeft }) => [toFlag(rebootLeft), { stage: 'pve', machine: node }] as const),
     ...machines.map(({ machine, stage, restartLeft }) => [toFlag(restartLeft), { stage, machine }] as const),
   ]);
   gauge(
     'machine_info',
-    'The firmware that a device of a network runs.',
+    'The firmware version of the network device.',
     machines.flatMap(({ stage, machine, version }) => (version === undefined ? [] : [[1, { stage, machine, version }] as const])),
   );
   return registry.metrics();

@@ -131,8 +131,8 @@ export async function probeReceiver(receiver: NotificationReceiver, { http, mail
 function findProbeProblem(receiver: NotificationReceiver, response: HttpResponse): string | undefined {
   if (receiver.kind === 'webhook' || (response.status >= 200 && response.status < 300)) return undefined;
   if (receiver.kind === 'discord' && (response.status === 401 || response.status === 404))
-    return `${describeHttpResponse(response)}: there is no such webhook any more`;
-  if (receiver.kind === 'ntfy' && response.status === 401) return `${describeHttpResponse(response)}: the server does not know this token`;
+    return `${describeHttpResponse(response)}: this webhook no longer exists`;
+  if (receiver.kind === 'ntfy' && response.status === 401) return `${describeHttpResponse(response)}: the server rejected the access token`;
   return describeHttpResponse(response);
 }
 
@@ -142,16 +142,16 @@ function getMailTransport({ smtp }: MailReceiver): MailTransport {
 
 const httpFailureTexts: Readonly<Record<HttpRequestError['kind'], string>> = {
   unreachable: 'cannot be reached',
-  certificate: 'has a certificate that is not trusted',
-  'no-answer': 'does not answer',
-  'dry-run': 'was not asked',
+  certificate: 'has an untrusted TLS certificate',
+  'no-answer': 'does not respond',
+  'dry-run': 'was not contacted (dry run)',
 };
 
 const mailFailureTexts: Readonly<Record<MailError['kind'], string>> = {
   unreachable: 'cannot be reached',
-  'no-answer': 'does not answer',
-  later: 'cannot take mail now',
-  certificate: 'offers no TLS that can be trusted',
+  'no-answer': 'does not respond',
+  later: 'is temporarily not accepting mail',
+  certificate: 'does not offer TLS with a trusted certificate',
   login: 'refused the login',
   refused: 'refused the mail',
 };

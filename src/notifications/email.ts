@@ -33,7 +33,7 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original
       ? ''
       : bytes <= maxAttachmentBytes
         ? 'the report is attached'
-        : `the report is too large for a mail (${formatBytes(bytes)})`;
+        : `the report is too large to attach (${formatBytes(bytes)})`;
   return {
     from: receiver.from ?? `proxroll <root@${message.host}>`,
     to: receiver.to,
@@ -51,8 +51,8 @@ export function buildEmail(receiver: Pick<MailReceiver, 'to' | 'from'>, original
 /** These background colours are dark enough for white text. */
 const severityColours: Readonly<Record<NotificationSeverity, string>> = { info: '#1f6f43', warning: '#8a4b00', error: '#a3201d' };
 const severityLabels: Readonly<Record<NotificationSeverity, string>> = {
-  info: 'for information',
-  warning: 'worth a look',
+  info: 'information',
+  warning: 'warning',
   error: 'action needed',
 };
 
@@ -86,7 +86,7 @@ function renderEmailHtml(message: NotificationMessage, attachmentNote: string): 
 }
 
 function formatFooter({ host, atMs, run }: NotificationMessage, attachmentNote: string): string {
-  const more = run === undefined ? [] : [`more with: proxroll status, proxroll report ${run}`];
+  const more = run === undefined ? [] : [`for details: proxroll status, proxroll report ${run}`];
   return [`proxroll on ${host}, ${formatDateTime(atMs)}`, ...(attachmentNote === '' ? [] : [attachmentNote]), ...more].join('; ');
 }
 

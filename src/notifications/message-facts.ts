@@ -73,7 +73,10 @@ export function summarizeTemporaryChangeFacts(state: RunState): readonly NameVal
   const others = listTemporaryChangeFacts({ ...state, loans: state.loans.filter((change) => !('vmid' in change)) });
   return [
     ...others,
-    ['temporary change', `${pluralize(titles.length, 'guest')}: ${formatTruncatedList(titles)}; how each comes back: proxroll loans`],
+    [
+      'temporary change',
+      `${pluralize(titles.length, 'guest')}: ${formatTruncatedList(titles)}; to restore them by hand, see: proxroll loans`,
+    ],
   ];
 }
 
@@ -106,7 +109,7 @@ export function addMessageLinks(message: NotificationMessage, web: string | unde
     ...(hasPage ? [{ label, url: `${getWebUiUrl(web)}/${path}` }] : []),
     ...(code === undefined ? [] : [{ label: 'What to do', url: `${web}${problemsPage}#${encodeURIComponent(code)}` }]),
     // This URL fragment opens the node's Shell tab. Source: StateProvider.js in pve-manager.
-    ...(run === undefined ? [] : [{ label: `Shell of ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
+    ...(run === undefined ? [] : [{ label: `Shell on ${host}`, url: `${web}/#v1:0:=${encodeURIComponent(`node/${host}`)}:4:=jsconsole` }]),
   ];
   return links.length === 0 ? message : { ...message, links };
 }

@@ -87,7 +87,7 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
     notify(message) {
       for (const queue of queues.filter(({ receiver }) => receiverAcceptsMessage(receiver, message))) {
         if (queue.waiting.length >= maxQueueLength) {
-          onLost({ receiver: queue.receiver, message, why: `${maxQueueLength} messages wait for it already` });
+          onLost({ receiver: queue.receiver, message, why: `${maxQueueLength} messages are already queued for this receiver` });
           continue;
         }
         queue.waiting.push(message);
@@ -101,7 +101,7 @@ export function createNotifier({ receivers, clock, deliver, onUndelivered: onLos
       shutdown.abort();
       for (const { receiver, current, waiting } of queues)
         for (const message of [...(current === undefined ? [] : [current]), ...waiting.splice(0)])
-          onLost({ receiver, message, why: 'it was not told in time' });
+          onLost({ receiver, message, why: 'delivery timed out' });
     },
   };
 }

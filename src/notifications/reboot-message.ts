@@ -24,7 +24,7 @@ export function buildRebootMessage(state: RunState, step: RebootStep, atMs: numb
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to reboot${step.by === undefined ? '' : `, as a ${fastRebootLabels[step.by]}`}`,
-    text: step.node === state.node ? 'proxroll runs on it and continues by itself when it is back.' : '',
+    text: step.node === state.node ? 'proxroll runs on this node and will resume automatically after the reboot.' : '',
     ...buildFullAndBriefFacts(
       [
         ['why', step.why],
@@ -62,7 +62,7 @@ function listVersionFacts(
 /** Formats a version as `6.14.11-4-pve → 6.17.4-2-pve`, or notes that it is unchanged. */
 function describeVersionChange(name: string, before: string | undefined, after: string | undefined): readonly NameValuePair[] {
   if (before === undefined && after === undefined) return [];
-  return [[name, before === after ? `${before ?? ''}, as before` : `${before ?? 'unknown'} → ${after ?? 'unknown'}`]];
+  return [[name, before === after ? `${before ?? ''}, unchanged` : `${before ?? 'unknown'} → ${after ?? 'unknown'}`]];
 }
 
 function getInstalledPackages({ steps }: RunState, node: string): { readonly text: string; readonly set: PackageSet } {
@@ -105,13 +105,13 @@ function listAffectedGuests(state: RunState, node: string): readonly AffectedGue
     ...changes.map((change) => ({ ...change, ...managed.find(({ vmid }) => vmid === change.vmid) })),
     ...managed
       .filter(({ vmid }) => !changes.some((change) => change.vmid === vmid))
-      .map(({ title, on }) => ({ title, on, text: `${title} is away from ${node}, on ${on}, moved by the HA manager` })),
+      .map(({ title, on }) => ({ title, on, text: `${title} was moved from ${node} to ${on} by the HA manager` })),
   ];
 }
 
 /** Counts the moved guests per target node, and names the guests that are down during the reboot. */
 function summarizeAffectedGuests(affected: readonly AffectedGuest[]): readonly NameValuePair[] {
-  if (affected.length === 0) return [['guests', 'none were on it']];
+  if (affected.length === 0) return [['guests', 'none on this node']];
   const targets = [...new Set(affected.flatMap(({ on }) => on ?? []))].sort(compareNamesNaturally);
   const moved = targets.map((target) => {
     const titles = affected.filter(({ on }) => on === target).map(({ title }) => title);
@@ -120,7 +120,7 @@ function summarizeAffectedGuests(affected: readonly AffectedGuest[]): readonly N
   const down = affected.filter(({ on }) => on === undefined).map(({ title }) => title);
   return [
     ...(moved.length === 0 ? [] : [['moved', moved.join('; ')] as const]),
-    ...(down.length === 0 ? [] : [['not running meanwhile', formatTruncatedList(down)] as const]),
+    ...(down.length === 0 ? [] : [['down during the reboot', formatTruncatedList(down)] as const]),
   ];
 }
 

@@ -48,7 +48,7 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
         kind: 'paused',
         severity: getPauseTraits(event.code).severity ?? 'error',
         outcome: formatRunOutcome(state),
-        text: `The run is paused and waits for ${describePauseWaitsFor(event.code)}. What it means: proxroll explain ${event.code}`,
+        text: `The run is paused and is waiting for ${describePauseWaitsFor(event.code)}. For details, run: proxroll explain ${event.code}`,
         code: event.code,
         ...buildFullAndBriefFacts(
           [
@@ -108,7 +108,7 @@ export function buildEventMessage({ event, at }: JournalEntry, state: RunState):
           event.outstanding.length === 0
             ? 'cancelled, temporary changes undone'
             : `cancelled, ${pluralize(event.outstanding.length, 'change')} to undo by hand`,
-        text: 'Nodes that are patched stay patched.',
+        text: 'Nodes that were already patched stay patched.',
         facts: toMessageFacts(...event.outstanding.map((text): NameValuePair => ['undo by hand', text]), ...listMachineFacts(state)),
       };
     case 'run.resumed':
@@ -156,7 +156,7 @@ export function buildRunBlockedMessage(
     ...base,
     severity: 'error',
     outcome: `not started: ${blockers[0]?.what ?? ''}${blockers.length < 2 ? '' : `, and ${blockers.length - 1} more`}`,
-    text: 'Nothing was touched. See all of it with: proxroll check',
+    text: 'Nothing was changed. For the full list, run: proxroll check',
     code: blockers[0]?.check ?? '3',
     facts: toMessageFacts(
       ...blockers
@@ -168,7 +168,7 @@ export function buildRunBlockedMessage(
 
 /** Builds the notification that the timer started no run because the previous one is still paused. */
 export function buildStillPausedMessage(state: RunState, atMs: number): NotificationMessage {
-  const { what = 'no reason is known', seen = '', next = '' } = state.paused ?? {};
+  const { what = 'unknown reason', seen = '', next = '' } = state.paused ?? {};
   return {
     ...getMessageOrigin(state, atMs),
     kind: 'blocked',
@@ -197,9 +197,9 @@ export function buildRunFailedMessage(
     kind: 'failed',
     severity: 'error',
     outcome: 'the run was interrupted by an error',
-    text: 'What was under way on the nodes goes on there; the journal knows how far the run got.',
+    text: 'Operations that were already started keep running on the nodes. The run can be resumed where it stopped.',
     code: '1',
-    facts: toMessageFacts(['seen', why], ['next', 'journalctl -u proxroll, then: proxroll resume']),
+    facts: toMessageFacts(['seen', why], ['next', 'check the log (journalctl -u proxroll), then run: proxroll resume']),
   };
 }
 
@@ -212,9 +212,9 @@ export function buildNodeDownMessage(state: RunState, peer: string, waitedMs: nu
     kind: 'not-back',
     severity: 'error',
     outcome: `${state.node} is not back`,
-    text: `${state.node}, on which proxroll runs, has not come back from its reboot within ${formatDuration(waitedMs)}. ${peer} now undoes the temporary changes made for it.`,
+    text: `${state.node}, the node that runs proxroll, has not come back from its reboot within ${formatDuration(waitedMs)}. ${peer} is now undoing the temporary changes made for that reboot.`,
     facts: toMessageFacts(
-      ['next', `look at the console of ${state.node}; once it is up the run goes on by itself`],
+      ['next', `check the console of ${state.node}; the run continues automatically once it is up`],
       ...changes.map((change): NameValuePair => ['temporary change', describeTemporaryChange(change)]),
       ...listMachineFacts(state),
     ),
@@ -244,7 +244,7 @@ function buildStartMessage(state: RunState, atMs: number): NotificationMessage {
       node,
       [
         packages,
-        rebootReasons.length === 0 ? 'no reboot foreseen' : `reboot: ${rebootReasons.join('; ')}`,
+        rebootReasons.length === 0 ? 'no reboot expected' : `reboot: ${rebootReasons.join('; ')}`,
         ...(note === undefined ? [] : [note]),
       ].join('; '),
     ];
@@ -279,7 +279,7 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to restart`,
-    text: 'Nothing gets out of the network until it is back, which takes some minutes. The run goes on by itself.',
+    text: 'The internet connection will be down for a few minutes until it is back. The run continues automatically.',
     facts: toMessageFacts(['why', step.why]),
   };
 }
@@ -305,7 +305,7 @@ function summarizeWarnings({ warnings: { length } }: RunState): readonly string[
 }
 
 function listRemarkFacts(after: FinalGuestState | undefined): readonly NameValuePair[] {
-  return after === undefined ? [] : listFinalGuestRemarks(after).map((text): NameValuePair => ['good to know', text]);
+  return after === undefined ? [] : listFinalGuestRemarks(after).map((text): NameValuePair => ['note', text]);
 }
 
 /** Lists the remaining work, except for items that the lines of the individual machines already mention. */

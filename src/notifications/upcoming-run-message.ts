@@ -43,7 +43,7 @@ export function buildUpcomingRunMessage(
   const lines = [...listPlanFacts(plan, earlier), skip];
   if (blocker !== undefined) {
     const isOnlyBlocker = findings.every((finding) => !isBlockingFinding(finding) || finding.check === blocker.check);
-    const advice = [blocker.seen, blocker.next, ...(isOnlyBlocker ? [] : ['and more, see: proxroll check'])]
+    const advice = [blocker.seen, blocker.next, ...(isOnlyBlocker ? [] : ['for the other blockers, run: proxroll check'])]
       .filter((part) => part !== '')
       .join('; ');
     return {
@@ -52,7 +52,7 @@ export function buildUpcomingRunMessage(
       outcome: `will not start on ${when}: ${blocker.what}`,
       text: '',
       code: blocker.check,
-      facts: toMessageFacts(['in the way', advice], ...lines),
+      facts: toMessageFacts(['blocked by', advice], ...lines),
     };
   }
   if (approval === undefined)
@@ -67,8 +67,8 @@ export function buildUpcomingRunMessage(
   return {
     ...base,
     severity: 'warning',
-    outcome: `${approvedPlan === undefined ? 'to approve' : 'changed, to approve again'} before ${what}`,
-    text: difference === undefined ? '' : `Since a plan was ${approved}, the cluster has changed. ${difference}`,
+    outcome: `${approvedPlan === undefined ? 'approval needed' : 'plan changed, new approval needed'} before ${what}`,
+    text: difference === undefined ? '' : `The cluster has changed since the plan was ${approved}. ${difference}`,
     code: 'approval',
     facts: toMessageFacts(...listPlanFacts(plan, earlier), ['to approve it', `proxroll approve ${computePlanDigest(plan)}`], skip),
   };
@@ -96,13 +96,13 @@ function listPlanFacts(plan: Plan, earlierRuns: readonly RunState[]): readonly N
 export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunState[]): string {
   const titles = new Map<string, string[]>();
   for (const { title, for: time } of estimateGuestDowntimes(plan, earlierRuns)) {
-    const labels = { restart: 'briefly', unknown: 'for some minutes' };
+    const labels = { restart: 'briefly', unknown: 'for several minutes' };
     const duration = typeof time === 'string' ? labels[time] : `for about ${formatRoundedMinutes(time)}`;
     titles.set(duration, [...(titles.get(duration) ?? []), title]);
   }
   // With `drain: when-rebooting`, the plan does not list the guests of a node.
   const undecided = plan.tracks.some(({ drained, rebootReasons }) => !drained && rebootReasons.length > 0)
-    ? ['others are known once a node reboots']
+    ? ['which other guests go down is decided when their node reboots']
     : [];
   return [...[...titles].map(([duration, names]) => `${formatTruncatedList(names)} ${duration}`), ...undecided].join('; ') || 'none';
 }

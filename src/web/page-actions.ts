@@ -80,5 +80,5 @@ export function parsePageActionResult(line: string): PageActionResult {
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
   }
-  return { refused: 'the part of proxroll that acts gave no answer', next: 'look at: journalctl -u "proxroll-page*"' };
+  return { refused: 'the root helper of the web page did not respond', next: 'check its log: journalctl -u "proxroll-page*"' };
 }

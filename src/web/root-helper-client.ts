@@ -38,7 +38,7 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
   /** Planning takes up to a minute on a large cluster, so it continues in the background, and only one request runs at a time. */
   const requestPlan = async (request: PageActionRequest, account: WebAccount): Promise<PageActionResult> => {
     if (planRequest !== undefined && planRequest.failed === undefined)
-      return { refused: `proxroll looks at the cluster already, as ${planRequest.by} has asked for`, next: 'wait for the plan' };
+      return { refused: `a check for updates is already running (started by ${planRequest.by})`, next: 'wait for it to finish' };
     const current = { sinceMs: clock.now(), by: account.name, isRedacted: getVisibility(account.permissions) !== 'full' };
     planRequest = current;
     const pending = sendAction(request);
@@ -50,17 +50,18 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
     void pending.then((result) => {
       planRequest = 'refused' in result ? { ...current, failed: result } : undefined;
     });
-    const nextStep = request.wish.wish === 'look' ? 'The plan will be here in a minute' : 'The run starts if the plan has not changed';
-    return { said: `Looking at the cluster. ${nextStep}` };
+    const nextStep =
+      request.wish.wish === 'look' ? 'The plan will be ready in about a minute' : 'The run starts if the plan has not changed';
+    return { said: `Checking for updates. ${nextStep}` };
   };
 
   let rehearsal: RehearsalStatus | undefined;
   const rehearse = (request: PageActionRequest, node: string): PageActionResult => {
     if (rehearsal !== undefined && rehearsal.result === undefined)
-      return { refused: 'proxroll rehearses already', next: 'wait until that is over' };
+      return { refused: 'a rehearsal is already running', next: 'wait for it to finish' };
     rehearsal = { node };
     void sendAction(request).then((result) => (rehearsal = { node, result }));
-    return { said: 'What would happen will be here in a moment' };
+    return { said: 'Rehearsal started. The result will appear in a moment' };
   };
 
   return {

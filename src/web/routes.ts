@@ -172,11 +172,14 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
     const passesCsrfCheck = headers['origin'] === `https://${headers['host'] ?? ''}` && isSameSecret(token, viewer.token);
     const action = passesCsrfCheck ? parsePageAction(fields) : undefined;
     if (action === undefined || action.wish === 'facts' || action.wish === 'resources')
-      return buildActionResponse(viewer, 400, { refused: 'this did not come from a button of this page', next: 'go back and reload it' });
+      return buildActionResponse(viewer, 400, {
+        refused: 'the request did not come from a form on this page',
+        next: 'go back, reload the page and try again',
+      });
     const missing = viewer.findMissing(action.wish);
     if (missing.length > 0) {
-      const seen = `it needs ${formatMissingPrivileges(missing)}`;
-      return buildActionResponse(viewer, 403, { refused: `${viewer.name} may not do that`, seen, next: 'ask an administrator' });
+      const seen = `missing privileges: ${formatMissingPrivileges(missing)}`;
+      return buildActionResponse(viewer, 403, { refused: `${viewer.name} is not allowed to do that`, seen, next: 'ask an administrator' });
     }
     const result = await root.perform({ ticket, from, wish: action }, viewer);
     cachedData = undefined;
@@ -185,8 +188,8 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
 
   function openLiveStream(ticket: string, from: string, account: WebAccount): PageResponse {
     if (liveStreams >= maxLiveStreams) {
-      const text = markup`<h1>${maxLiveStreams} others watch already</h1><p>Reload the page to see what is new.</p>`;
-      return buildHtmlResponse(503, renderAccountPage('Too many watch', account, text), { 'retry-after': '60' });
+      const text = markup`<h1>Too many live connections</h1><p>The limit is ${maxLiveStreams}. Reload the page to see the current status.</p>`;
+      return buildHtmlResponse(503, renderAccountPage('Too many connections', account, text), { 'retry-after': '60' });
     }
     return {
       live: async (send, disconnected) => {
@@ -268,7 +271,7 @@ function renderAccountPage(title: string, { name }: WebAccount, content: SafeHtm
 }
 
 function renderNotFound(viewer: PageViewer): string {
-  return renderAccountPage('Not found', viewer, markup`<h1>There is no such page</h1><p><a href="/">To the run</a></p>`);
+  return renderAccountPage('Not found', viewer, markup`<h1>Page not found</h1><p><a href="/">Back to the overview</a></p>`);
 }
 
 function buildActionResponse(viewer: PageViewer, status: number, result: PageActionResult): PageResponse {
@@ -283,7 +286,7 @@ function buildActionResponse(viewer: PageViewer, status: number, result: PageAct
       viewer,
       markup`<h1 id="answer">${title}</h1>
         <p>${text}</p>
-        <p><a href="/">Back to the run</a></p>`,
+        <p><a href="/">Back to the overview</a></p>`,
     ),
   );
 }
@@ -308,5 +311,5 @@ function renderRunList({ run }: StoredPageData, headline: Views['headline']): Sa
         (state) => markup`<li><time>${formatDateTime(state.beganAtMs)}</time><a href="/runs/${state.run}">${headline(state)}</a></li>`,
       )}
     </ol>
-    <p class="soft">Older ones: <code>proxroll history</code></p>`;
+    <p class="soft">For older runs, use <code>proxroll history</code></p>`;
 }

@@ -187,7 +187,7 @@ test('plan diff must name by node what is only in one of two plans, kept, in a f
     actions: { readSavedPlan: () => Promise.resolve(plan) },
     environment: { readText: () => Promise.resolve(file) },
   });
-  assert.equal(same.out, 'Both plans do the same.\n');
+  assert.equal(same.out, 'The plans are identical.\n');
 });
 
 test('plan diff must refuse what is no plan', async () => {
@@ -456,7 +456,7 @@ test('the service must write every event with its priority and tell systemd wher
   const written = out.split('\n');
   assert.equal(written[0], '<4>warning: pve2: a pool is full [zfs]; seen: 91 %; next: free space');
   assert.match(written[1] ?? '', /^<6>run 20261122-0400-3fa9 began on pve1/);
-  assert.match(out, /\n<3>run paused at pve\/pve2\/rejoin/);
+  assert.match(out, /\n<3>run paused at pve2 \[rejoin/);
   assert.equal(told[0], 'inspecting the cluster');
   assert.ok(told.includes('0 of 2 nodes done; pve2: upgrade (2 packages pending)'));
 });

@@ -36,7 +36,7 @@ test('a long config must stay a few lines, and say where the rest is', () => {
   assert.ok(settings.every((setting) => setting.length < 120));
   const text = formatChangedSettings(settings);
   assert.ok(text.length < 450, text);
-  assert.match(text, /; and \d+ more, see: proxroll config show$/);
+  assert.match(text, /; and \d+ more \(see proxroll config show\)$/);
 });
 
 function configOf(text: string): Config {

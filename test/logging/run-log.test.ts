@@ -58,7 +58,7 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
         ],
       },
       'info',
-      'pve2: before their restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 does not answer, and will not be waited for',
+      'pve2: before their restart: vm 101 (db) answers on guest-agent and tcp://:5432; vm 102 does not respond, so the run will not wait for it',
     ],
   ],
   'plan.made': [
@@ -101,22 +101,22 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [
       { type: 'guest.leaving', vmid: 101, kind: 'qemu', title: 'vm 101 (db)', from: 'pve2', to: 'pve3', how: 'live-migration' },
       'info',
-      'vm 101 (db): leaves pve2 for pve3 (live migration)',
+      'vm 101 (db): migrating from pve2 to pve3 (live migration)',
     ],
     [
       { type: 'guest.leaving', vmid: 200, kind: 'lxc', title: 'ct 200', from: 'pve2', to: 'pve3', how: 'restart-migration' },
       'info',
-      'ct 200: leaves pve2 for pve3 (restart migration)',
+      'ct 200: migrating from pve2 to pve3 (restart migration)',
     ],
     [
       { type: 'guest.leaving', vmid: 7, kind: 'qemu', title: 'vm 107', from: 'pve2', to: 'pve2', how: 'shutdown' },
       'info',
-      'vm 107: is shut down on pve2',
+      'vm 107: shutting down on pve2',
     ],
     [
       { type: 'guest.leaving', vmid: 7, kind: 'qemu', title: 'vm 107', from: 'pve2', to: 'pve2', how: 'start' },
       'info',
-      'vm 107: is started on pve2',
+      'vm 107: starting on pve2',
     ],
   ],
   'guest.arrived': [
@@ -136,12 +136,12 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [
       { type: 'guest.stays', vmid: 300, title: 'vm 300', on: 'pve2', detail: 'it ignores ACPI' },
       'warning',
-      'vm 300: does not shut down on pve2 (it ignores ACPI)',
+      'vm 300: did not shut down on pve2 (it ignores ACPI)',
     ],
     [
       { type: 'guest.stays', vmid: 301, title: 'vm 301', on: 'pve2', detail: 'no disk' },
       'warning',
-      'vm 301: does not start on pve2 (no disk)',
+      'vm 301: did not start on pve2 (no disk)',
     ],
   ],
   'node.done': [
@@ -194,12 +194,12 @@ const cases: { readonly [T in RunEvent['type']]: readonly Case<T>[] } = {
     [
       { type: 'run.finished', patched: ['pve2', 'pve1'], left: [] },
       'warning',
-      'run finished: patched pve2, pve1; down meanwhile: ct 200 (web) for 9 s',
+      'run finished: patched pve2, pve1; downtime: ct 200 (web) for 9 s',
     ],
     [
       { type: 'run.finished', patched: [], left: ['pve3: nothing pending'] },
       'warning',
-      'run finished: nothing was patched; down meanwhile: ct 200 (web) for 9 s; remaining: pve3: nothing pending',
+      'run finished: nothing was patched; downtime: ct 200 (web) for 9 s; remaining: pve3: nothing pending',
     ],
   ],
   'run.abandoned': [
@@ -256,7 +256,7 @@ test('the first lines of a run must name its settings, and say so again when the
   assert.deepEqual(below({ ...began[1], settings: ['reboot: always', 'limits.failed_nodes: 1'] }), [
     'changed settings: reboot: always; limits.failed_nodes: 1',
   ]);
-  assert.deepEqual(below({ ...began[1], settings: [] }), ['all settings have their defaults']);
+  assert.deepEqual(below({ ...began[1], settings: [] }), ['all settings are at their defaults']);
   assert.deepEqual(below(began[1]), []);
   assert.deepEqual(below({ ...resumed, settings: ['reboot: never'] }), ['changed settings: reboot: never']);
   assert.deepEqual(below(resumed), []);

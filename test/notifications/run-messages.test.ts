@@ -125,7 +125,7 @@ test('with hundreds of guests it must fit on a phone and into a channel, whole, 
   );
   for (const text of [ntfy.kept[0]?.text ?? '', JSON.stringify(discord.kept[0]?.body)]) {
     assert.match(text, /301 guests on pve3/);
-    assert.match(text, /not running meanwhile.*vm 108 \(license\)/);
+    assert.match(text, /down during the reboot.*vm 108 \(license\)/);
     assert.doesNotMatch(text, /…/);
   }
   assert.ok((ntfy.kept[0]?.text.length ?? 0) < 600);
@@ -158,7 +158,7 @@ test('a pause must say where, what was seen, what is next and what is on loan', 
     `${formatNotificationSubject(paused)}\n\n${formatPlainTextBody(paused)}`,
     `paused: pve2 has not rejoined the cluster (homelab)
 
-The run is paused and waits for you. What it means: proxroll explain rejoin.deadline
+The run is paused and is waiting for you. For details, run: proxroll explain rejoin.deadline
 
 seen: 2 of 3 members present after 20 min
 next: look at the console of pve2, then: proxroll resume

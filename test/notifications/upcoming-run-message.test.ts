@@ -29,7 +29,7 @@ const message = (earlier: readonly ReturnType<typeof toRunState>[], findings: re
 const told = (earlier: readonly ReturnType<typeof toRunState>[]) => formatPlainTextBody(message(earlier));
 
 test('each guest that is interrupted must be named once, with how long it is down as far as that was ever measured', () => {
-  assert.match(told([]), /^guests down: vm 108 \(license\) for some minutes; ct 200 \(web\) briefly$/m);
+  assert.match(told([]), /^guests down: vm 108 \(license\) for several minutes; ct 200 \(web\) briefly$/m);
   assert.match(told([toRunState(untilFinished)]), /^guests down: vm 108 \(license\) for about \d+ min; ct 200 \(web\) briefly$/m);
 });
 

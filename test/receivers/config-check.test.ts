@@ -124,15 +124,15 @@ test('config check must name a receiver that is unreachable, not trusted, gone, 
   assert.equal(exit, 2);
   const named = new Map(lines.map((line) => [/receivers\.(\w+)/.exec(line)?.[1] ?? line, line]));
   const wanted: readonly (readonly [string, RegExp])[] = [
-    ['stranger', /answered 401: the server does not know this token/],
+    ['stranger', /answered 401: the server rejected the access token/],
     ['away', /^6:3: .*cannot be reached: http:\/\/127\.0\.0\.1:\d+: .*ECONNREFUSED/],
     ['noname', /cannot be reached: https:\/\/ntfy\.invalid: .*(ENOTFOUND|EAI_AGAIN)/],
-    ['sealed', /has a certificate that is not trusted: .*self.signed/],
+    ['sealed', /has an untrusted TLS certificate: .*self.signed/],
     ['noca', /^9:\d+: receivers\.noca\.ca_file: .*no\.pem has no certificate in PEM form/],
-    ['gone', /answered 404: there is no such webhook any more/],
-    ['office', /offers no TLS that can be trusted: .*self.signed/],
+    ['gone', /answered 404: this webhook no longer exists/],
+    ['office', /does not offer TLS with a trusted certificate: .*self.signed/],
     ['wrong', /refused the login/],
-    ['plain', /offers no TLS that can be trusted/],
+    ['plain', /does not offer TLS with a trusted certificate/],
     ['nobody', /cannot be reached/],
   ];
   for (const [name, what] of wanted) assert.match(named.get(name) ?? '', what, printed);

@@ -111,7 +111,7 @@ describe('Discord', async () => {
     assert.deepEqual(await deliverNotification(receiver, message, post), { kind: 'later', why: 'answered 500' });
     const gone = { ...receiver, url: `${service.origin}/api/webhooks/1/other` };
     assert.deepEqual(await deliverNotification(gone, message, post), { kind: 'refused', why: 'answered 404: Unknown Webhook, code 10015' });
-    assert.equal(await probeReceiver(gone, post), 'answered 404: there is no such webhook any more');
+    assert.equal(await probeReceiver(gone, post), 'answered 404: this webhook no longer exists');
     assert.equal(await probeReceiver(receiver, post), undefined);
   });
 });
@@ -188,7 +188,7 @@ describe('ntfy', async () => {
     assert.equal((await deliverNotification(distrustful, message, post)).kind, 'refused');
     assert.match(
       (await probeReceiver(distrustful, post)) ?? '',
-      /^has a certificate that is not trusted: https:\/\/127\.0\.0\.1:\d+: self.signed certificate/,
+      /^has an untrusted TLS certificate: https:\/\/127\.0\.0\.1:\d+: self.signed certificate/,
     );
     assert.equal(service.asked.length, before);
     assert.equal(await probeReceiver(receiver, post), undefined);
@@ -312,7 +312,7 @@ describe('mail', () => {
     const delivery = await deliverNotification(receiver(server.port, 'starttls'), message, post);
     await server.close();
     assert.equal(delivery.kind, 'refused');
-    assert.match(delivery.why, /offers no TLS that can be trusted/);
+    assert.match(delivery.why, /does not offer TLS with a trusted certificate/);
     assert.equal(server.letters.length, 0);
   });
 
@@ -322,7 +322,7 @@ describe('mail', () => {
       ...receiver(server.port, 'starttls'),
       smtp: { host: '127.0.0.1', port: server.port, tls: 'starttls', login },
     } as const;
-    assert.match((await probeReceiver(distrustful, post)) ?? '', /offers no TLS that can be trusted: .*self.signed certificate/);
+    assert.match((await probeReceiver(distrustful, post)) ?? '', /does not offer TLS with a trusted certificate: .*self.signed certificate/);
     await server.close();
   });
 
@@ -387,7 +387,7 @@ describe('the sendmail of the node', () => {
     assert.match(letter.replaceAll(/=\n/g, ''), /the report is attached/);
     const large = await letterWith(message, 'x'.repeat(5 * 1024 ** 2 + 1));
     assert.doesNotMatch(large, /attachment/);
-    assert.match(large.replaceAll(/=\n/g, ''), /the report is too large for a mail \(5 MiB\)/);
+    assert.match(large.replaceAll(/=\n/g, ''), /the report is too large to attach \(5 MiB\)/);
     assert.doesNotMatch(await letterWith(message, undefined), /attach/);
     assert.doesNotMatch(await letterWith({ ...message, kind: 'reboot' }, page), /attach/);
   });

@@ -113,7 +113,7 @@ test('a remark that holds for several nodes must be said once, and only where no
 
       info     a reboot of pve1 is due [reboot-due]
                seen: kernel 6.17.4-2-pve is installed
-               same: pve10, pve3
+               also: pve10, pve3
 
       info     a reboot of pve2 is due [reboot-due]
                seen: kernel 6.17.9-1-pve is installed
@@ -164,7 +164,7 @@ test('a plan must show order, packages, affected guests, reboots and what is lef
               moved with a short restart: ct 200 (web)
               reboot: kernel 6.14.8-pve will be installed, 6.14.5-pve is running
       pve1    2 packages, 1 of them security
-              reboot: the same reason
+              reboot: same reason as above
               last, because proxroll runs here
     not planned
       pve4    on hold: new disk
@@ -205,7 +205,7 @@ test('a guest that is stopped meanwhile must be named, and memory that nobody kn
     plain,
   );
   assert.match(text, /1 guest, memory unknown\n/);
-  assert.match(text, /stopped meanwhile: vm 107 \(old\)\n/);
+  assert.match(text, /stopped during the update: vm 107 \(old\)\n/);
 });
 
 test('a guest that is stopped because its disks are on a machine must be named', () => {
@@ -217,7 +217,7 @@ test('a guest that is stopped because its disks are on a machine must be named',
     { takenAtMs: 0, tracks: [], machines: [{ stage: 'machines', node: 'nas', steps, gets: ['2 packages'] }], left: [] },
     plain,
   );
-  assert.match(text, /^ {2}nas +2 packages; stopped meanwhile: vm 140 \(shop\)$/m);
+  assert.match(text, /^ {2}nas +2 packages; stopped during the update: vm 140 \(shop\)$/m);
 });
 
 test('a plan without work must say so', () => {
@@ -298,9 +298,9 @@ test('guests that were down must be named with their times, and counted where th
   };
   const down = (...told: readonly TimedEvent[]) => formatGuestDowntimes(toRunState([began, ...told]));
   assert.deepEqual(down(), []);
-  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['down meanwhile: vm 8 for 1 min 30 s, vm 7 for 1 min']);
+  assert.deepEqual(down(...stops(7, 60), ...stops(8, 90)), ['downtime: vm 8 for 1 min 30 s, vm 7 for 1 min']);
   assert.deepEqual(down(...[60, 70, 80, 95].flatMap((seconds, vmid) => stops(vmid, seconds))), [
-    'down meanwhile: 4 guests, the longest vm 3 for 1 min 35 s',
+    'downtime: 4 guests, the longest vm 3 for 1 min 35 s',
   ]);
 });
 
@@ -312,13 +312,13 @@ test('the summary must tell what each machine got, why it rebooted, who moved, w
       began 2026-11-22 04:00, finished 2026-11-22 04:06, on pve1, proxroll 0.1.0
 
       pve2  done, 2 packages, rebooted, 6 min 30 s
-            rebooted because: kernel 6.14.8-pve is installed, 6.14.5-pve is running
+            reboot reason: kernel 6.14.8-pve is installed, 6.14.5-pve is running
             3 of 3 guests moved, the slowest in 30 s
       pve1  done, 2 packages, not rebooted; remaining: a reboot is due and was left,
             because reboot is set to never
 
     nothing to do: pve3
-    down meanwhile: ct 200 (web) for 9 s
+    downtime: ct 200 (web) for 9 s
 
     warnings
       pve1: postfix.service has failed since the upgrade; next: journalctl -u
@@ -335,7 +335,7 @@ test('the summary of a run that is not over must list what is on loan', () => {
 });
 
 const statusLines: readonly [obligation: string, told: Parameters<typeof toRunState>[0], text: string][] = [
-  ['before there is a plan', [began], 'looking at the cluster'],
+  ['before there is a plan', [began], 'checking the cluster'],
   ['with a step in flight', untilReboot, '0 of 2 nodes done; pve2: reboot (kernel 6.14.8-pve is installed, 6.14.5-pve is running)'],
   ['of a paused run', untilPaused, 'paused: pve2 has not rejoined the cluster; next: look at the console of pve2, then: proxroll resume'],
   ['of a finished run', untilFinished, '2 nodes patched'],

@@ -68,9 +68,9 @@ test('the page must outlive the reboot of its own node, whether nothing answers 
     await otherNodes.waitFor({ state: 'attached' });
     assert.equal(await otherNodes.isVisible(), false);
     await page.leave();
-    await waitForText(tab, '#said', /continues by itself/);
+    await waitForText(tab, '#said', /will reconnect automatically/);
     await otherNodes.waitFor();
-    await waitForText(tab, '#since', /^gone for 0:/);
+    await waitForText(tab, '#since', /^offline for 0:/);
     assert.equal(await tab.evaluate(`document.querySelector('.elsewhere a').href`), 'https://192.0.2.13:8006/');
     const refused = tab.waitForResponse((response) => response.url().endsWith('/live') && response.status() === 503);
     await page.busy();
@@ -88,7 +88,7 @@ test('a login that has run out must be said, and a new one must lead back', { sk
   await opened(page, async (tab) => {
     await tab.locator('#now h1').waitFor();
     page.skip(3 * 3_600_000);
-    await waitForText(tab, 'h1', /^Your login is too old$/);
+    await waitForText(tab, 'h1', /^Your session has expired$/);
     await logIn(tab, page.url, page.cookie());
     await tab.locator('#now h1').waitFor();
   });

@@ -16,9 +16,9 @@ test('a second person must hear of the look that goes on, and both of its end', 
   const root = createRootHelperClient({ clock, sendAction: () => new Promise((resolve) => ends.push(resolve)) });
   const first = root.perform(look, anna);
   await clock.pass(5000);
-  assert.match(JSON.stringify(await first), /Looking at the cluster/);
+  assert.match(JSON.stringify(await first), /Checking for updates/);
   assert.equal(root.planRequest?.by, 'anna@pam');
-  assert.match(JSON.stringify(await root.perform(look, bob)), /already, as anna@pam has asked for/);
+  assert.match(JSON.stringify(await root.perform(look, bob)), /already running \(started by anna@pam\)/);
   const failed = { refused: 'pve2 does not answer', next: 'look at its console' };
   ends[0]?.(failed);
   await clock.pass(1);

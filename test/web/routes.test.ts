@@ -36,9 +36,9 @@ test('whoever is not let in must be told why and what to do, and nothing else', 
     const cases = {
       '': 'You are not logged in',
       'PVE:!tfa!%7B%7D:6B2C656C::SIGNATURE==': 'Your login is not complete',
-      [createTicket('root@pam', now() - 3 * 3_600_000)]: 'Your login is too old',
-      [createTicket('root@pam', now(), 'FORGED')]: 'Proxmox VE refuses your login',
-      [createTicket('<b>x@pam', now())]: 'Proxmox VE refuses your login',
+      [createTicket('root@pam', now() - 3 * 3_600_000)]: 'Your session has expired',
+      [createTicket('root@pam', now(), 'FORGED')]: 'Proxmox VE rejected your login',
+      [createTicket('<b>x@pam', now())]: 'Proxmox VE rejected your login',
     };
     for (const [ticket, words] of Object.entries(cases))
       for (const path of ['/', '/plan', '/live', '/runs/20261122-0400-3fa9', '/wish']) {
@@ -83,7 +83,7 @@ test('a form that is not ours, or asks for what there is not, must change nothin
     ];
     for (const answer of await Promise.all(wrong)) {
       assert.equal(answer.status, 400);
-      assert.match(textOf(answer.body), /did not come from a button of this page/);
+      assert.match(textOf(answer.body), /did not come from a form on this page/);
     }
     assert.deepEqual(asked, []);
     assert.equal((await press(pause)).status, 200);
@@ -130,7 +130,7 @@ test('whoever watches when too many do must be told so, and the others must go o
     for (let watcher = 0; watcher < 100; watcher++) {
       const answer = await answers({ method: 'GET', path: '/live', headers, body: '', from: '' });
       if ('live' in answer) watching.push(answer.live(() => undefined, gone.signal));
-      else if (answer.status === 503 && answer.body.includes('20 others watch already')) refused += 1;
+      else if (answer.status === 503 && answer.body.includes('Too many live connections')) refused += 1;
     }
     gone.abort();
     await Promise.all(watching);
@@ -172,20 +172,32 @@ test('each state of a run must say what is down, whether it can wait, what happe
     [
       toJournalEntries(untilPaused),
       {},
-      /needs you homelab Down now pve2, or not healthy yet Can it wait\? yes .* pve2 has not rejoined the cluster .* Resume/,
+      /action needed homelab Down now pve2 \(down or not healthy yet\) Action needed yes, but not urgent .* pve2 has not rejoined the cluster .* Resume/,
     ],
-    [running, {}, /running homelab Down now pve2 Can it wait\? yes .* 0 of 2 nodes done .* Pause after pve2 Cancel run/],
+    [running, {}, /running homelab Down now pve2 Action needed none 0 of 2 nodes done .* Pause after pve2 Cancel run/],
     [running, { isServiceActive: false }, /interrupted homelab .* The run was interrupted after 2026-11-22 04:03 .* Resume/],
     [
       toJournalEntries(untilFinished),
       {},
       /finished homelab Down now nothing To do 1, see below 2 nodes patched in 6 min 43 s pve1: postfix.service has failed/,
     ],
-    [[], {}, /no run yet .* Look for updates/],
+    [[], {}, /no run yet .* Check for updates/],
   ];
   for (const [entries, options, words] of stories)
     await on(entries, async ({ get }) => assert.match(textOf((await get('/')).body), words), options);
 });
+
+test('names who approved the plan, with a space before the name', () =>
+  on(
+    toJournalEntries(untilFinished),
+    async ({ get, store, now, skip }) => {
+      await savePlanByDigest(store, { ...plan, takenAtMs: now() }, []);
+      await get('/plan');
+      skip(2000);
+      assert.match(textOf((await get('/plan')).body), /Approved by anna@pam for the timer\./);
+    },
+    { root: { holds: [], approved: { digest: computePlanDigest(plan), by: 'anna@pam' } } },
+  ));
 
 test('a plan must say what it does, what keeps it from starting, and which plan is approved', () =>
   on(
@@ -202,12 +214,12 @@ test('a plan must say what it does, what keeps it from starting, and which plan 
       const text = textOf((await get('/plan')).body);
       assert.match(
         text,
-        /2 nodes, 4 packages, 2 reboots.* Another plan is approved, and not this one. \d+ differences from the approved plan of/,
+        /2 nodes, 4 packages, 2 reboots.* The approval is for a different plan. \d+ differences from the approved plan of/,
       );
       assert.match(text, /A run cannot start: 1 reason One vote is missing \[quorum\] 2 of 3 bring pve3 back.* Guests down none/);
       assert.match(
         text,
-        /Approve for Sun 04:00 Look again Nodes, one at a time pve2 about 7 min 2 packages, 1 of them security Moves 3 guests/,
+        /Approve for Sun 04:00 Check again Nodes, one at a time pve2 about 7 min 2 packages, 1 of them security Moves 3 guests/,
       );
       assert.doesNotMatch(text, /Start now/);
       assert.equal((await press({ wish: 'approve', plan: digest })).status, 200);
@@ -225,7 +237,7 @@ test('while a run is not over, the plan must be that of the run, and nothing els
   on(running, async ({ get, store, now }) => {
     await savePlanByDigest(store, { ...plan, takenAtMs: now() }, []);
     const { body } = await get('/plan');
-    assert.match(textOf(body), /2 nodes, 4 packages, 2 reboots.* The plan of the run that is not over yet.* Nodes, one at a time pve2/);
+    assert.match(textOf(body), /2 nodes, 4 packages, 2 reboots.* This is the plan of the current run.* Nodes, one at a time pve2/);
     assert.doesNotMatch(body, /<button/);
   }));
 
@@ -237,7 +249,7 @@ test('what somebody has asked of the run must be told with the name, and not be 
       await get('/');
       skip(1000);
       const { body } = await get('/');
-      assert.match(textOf(body), /The run pauses after pve2, as anna@pam has asked/);
+      assert.match(textOf(body), /The run pauses after pve2 \(requested by anna@pam\)/);
       assert.doesNotMatch(body, /value="pause"/);
       assert.match(body, /value="cancel"/);
     },

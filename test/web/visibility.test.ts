@@ -143,7 +143,7 @@ test('refuses a form that the account was not offered, without asking the root p
   const page = await open(context, toJournalEntries(untilReboot), { '/': pauser });
   const { status, body } = await page.press({ wish: 'cancel', run }, {}, user);
   assert.equal(status, 403);
-  assert.match(body, /it needs Sys.Modify on \/nodes\/pve2; Sys.Modify on \/nodes\/pve1; VM.Migrate on \/vms\/101; and 2 more/);
+  assert.match(body, /missing privileges: Sys.Modify on \/nodes\/pve2; Sys.Modify on \/nodes\/pve1; VM.Migrate on \/vms\/101; and 2 more/);
   assert.deepEqual(page.asked, []);
 });
 

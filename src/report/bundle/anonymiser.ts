@@ -15,14 +15,14 @@ import {
 
 /** These categories appear in the placeholders and in the list of what was removed. */
 export type RedactionCategory =
-  | 'secret of the configuration'
+  | 'configured secret'
   | 'password or token'
   | 'address'
   | 'e-mail address'
   | 'login'
-  | 'name of a guest'
-  | 'text of a person'
-  | 'value of the configuration';
+  | 'guest name'
+  | 'user-written text'
+  | 'configuration value';
 
 export interface RedactionCount {
   readonly what: RedactionCategory;
@@ -51,7 +51,7 @@ export function createAnonymiser(files: Files, config: Config, redact: (text: st
   const placeholders = new Placeholders();
   const steps: readonly ((text: string) => string)[] = [
     createHoldTextRemover(files, config.hold_paths, placeholders),
-    (text) => redact(text).replaceAll('[secret]', () => placeholders.replace('secret of the configuration', '')),
+    (text) => redact(text).replaceAll('[secret]', () => placeholders.replace('configured secret', '')),
     (text) => removeGuestNames(text, placeholders),
     (text) => removePrivatePatterns(text, placeholders),
     createHostRemover(files, config, placeholders),
@@ -107,7 +107,7 @@ function createHoldTextRemover(
   return (text) =>
     text.replaceAll(
       holdText,
-      (_, head: string, words: string) => head + placeholders.replace('text of a person', collapseWhitespace(words)),
+      (_, head: string, words: string) => head + placeholders.replace('user-written text', collapseWhitespace(words)),
     );
 }
 
@@ -123,10 +123,10 @@ function removeGuestNames(text: string, placeholders: Placeholders): string {
   return text
     .replaceAll(
       /\b((?:vm|ct)\s+\d{3,9}\s+\()([^()"\\]+)(?=\))/g,
-      (_, head: string, name: string) => head + placeholders.replace('name of a guest', name),
+      (_, head: string, name: string) => head + placeholders.replace('guest name', name),
     )
     .replaceAll(/\b([a-z]{1,20}-(?:vm|ct)-\d{3,9})-([A-Za-z0-9.-]{1,255})\.log\b/g, (_, head: string, name: string) => {
-      placeholders.replace('name of a guest', name);
+      placeholders.replace('guest name', name);
       return `${head}.log`;
     });
 }
@@ -177,7 +177,7 @@ const privatePatterns: readonly (readonly [what: RedactionCategory, shape: RegEx
     /(?<![\w.+~-])(?=[A-Za-z0-9_+/=-]{0,200}[A-Z])(?=[A-Za-z0-9_+/=-]{0,200}[a-z])(?=[A-Za-z0-9_+/=-]{0,200}\d)[A-Za-z0-9_+/=]{20,}(?![\w.])/g,
   ],
   // Findings quote the text that a user wrote into a hold file.
-  ['text of a person', /(?<=\/hold(?: says)?: )(?!\[)[^"\\\n]+/g],
+  ['user-written text', /(?<=\/hold(?: says)?: )(?!\[)[^"\\\n]+/g],
   ['e-mail address', /(?<![\w.+-])[\w.+-]+@[\w-]+(?:\.[\w-]+)+/g],
   ['address', /\b(?:\d{1,3}\.){3}\d{1,3}\b/g],
   ['address', /\b(?:[0-9a-f]{1,4}:){4,7}[0-9a-f]{1,4}\b|\b(?:[0-9a-f]{1,4}:){1,6}:(?:[0-9a-f]{1,4}:?){0,6}[0-9a-f]{1,4}\b/gi],
@@ -212,8 +212,8 @@ function cleanJson(text: string, clean: (text: string) => string, placeholders: 
 function cleanValue(value: unknown, clean: (text: string) => string, placeholders: Placeholders, key = ''): unknown {
   if (typeof value === 'string') {
     if (value === '') return value;
-    if (freeTextKeys.has(key)) return placeholders.replace('text of a person', value);
-    return guestNameKeys.has(key) ? placeholders.replace('name of a guest', value) : clean(value);
+    if (freeTextKeys.has(key)) return placeholders.replace('user-written text', value);
+    return guestNameKeys.has(key) ? placeholders.replace('guest name', value) : clean(value);
   }
   if (Array.isArray(value)) return value.map((item) => cleanValue(item, clean, placeholders, key));
   if (typeof value !== 'object' || value === null) return value;
@@ -221,7 +221,7 @@ function cleanValue(value: unknown, clean: (text: string) => string, placeholder
   const isRunEvent = 'type' in value && String(value.type).startsWith('run.');
   const cleanField = (name: string, item: unknown): unknown => {
     if (typeof item !== 'string') return cleanValue(item, clean, placeholders, name);
-    if (isGuest && name === 'name') return placeholders.replace('name of a guest', item);
+    if (isGuest && name === 'name') return placeholders.replace('guest name', item);
     if (name !== 'user' && !(isRunEvent && name === 'by')) return cleanValue(item, clean, placeholders, name);
     const [login = '', ...origin] = item.split(' from ');
     return [login === '' || isCommonLogin(login) ? login : placeholders.replace('login', login), ...origin.map(clean)].join(' from ');
@@ -254,7 +254,7 @@ function anonymiseConfig(config: Config, placeholders: Placeholders): unknown {
 }
 
 function replaceStrings(value: unknown, placeholders: Placeholders): unknown {
-  if (typeof value === 'string') return value === '' ? value : placeholders.replace('value of the configuration', value);
+  if (typeof value === 'string') return value === '' ? value : placeholders.replace('configuration value', value);
   if (Array.isArray(value)) return value.map((item) => replaceStrings(item, placeholders));
   if (typeof value !== 'object' || value === null) return value;
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, replaceStrings(item, placeholders)]));

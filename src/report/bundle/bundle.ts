@@ -36,11 +36,8 @@ export function buildSupportBundle({ run, files, config, version, redact }: Supp
 }
 
 export function formatRedactionCounts(counts: SupportBundle['taken']): string {
-  if (counts.length === 0) return 'Nothing had to be taken out.\n';
+  if (counts.length === 0) return 'No private data was found.\n';
   return counts
-    .map(
-      ({ what, times, different }) =>
-        `taken out: ${what}, ${pluralize(different, 'different one', 'different ones')}, in ${pluralize(times, 'place')}\n`,
-    )
+    .map(({ what, times, different }) => `removed: ${what}, ${pluralize(different, 'distinct value')} in ${pluralize(times, 'place')}\n`)
     .join('');
 }

@@ -80,8 +80,8 @@ export function formatNodePatchHistory(
   const [last, ...older] = records;
   if (last === undefined)
     return isKnownNode
-      ? `No run that is kept has patched ${node}. What was done to it by hand is not known here.\n`
-      : `No run that is kept knows a node ${node}.\n`;
+      ? `No stored run has patched ${node}. Manual upgrades are not recorded.\n`
+      : `No stored run mentions a node named ${node}.\n`;
   const kernels = last.kernelAfter === undefined ? [] : [`kernel ${last.kernelBefore ?? 'unknown'} → ${last.kernelAfter}`];
   const rows = last.packages.map((change) => ({
     cells: [change.name, change.from ?? 'new', change.to, isSecurityUpdate(change) ? 'security' : ''],
@@ -96,8 +96,8 @@ export function formatNodePatchHistory(
     ...kernels.map((line) => `  ${line}`),
     ...(rows.length === 0 ? [] : formatTable(columns, rows, width - 2).map((line) => `  ${line}`)),
     ...(last.removed.length === 0 ? [] : wrapWithIndent('  removed: ', last.removed.join(', '), width)),
-    ...last.left.flatMap((left) => wrapWithIndent('  left: ', left, width)),
-    ...(older.length === 0 ? [] : ['', 'before that']),
+    ...last.left.flatMap((left) => wrapWithIndent('  remaining: ', left, width)),
+    ...(older.length === 0 ? [] : ['', 'earlier runs']),
     ...older.flatMap((record) =>
       wrapWithIndent(`  ${formatDateTime(record.atMs)}  `, `run ${record.run}: ${formatNodePatchRecord(record)}`, width),
     ),

@@ -135,7 +135,7 @@ export function formatRunComparison({ runs: [a, b], nodes, times: changed }: Run
       ...(records[1] === undefined || only[0].length === 0 ? [] : wrapWithIndent('  - only: ', only[0].join(', '), width)),
       ...(records[0] === undefined || only[1].length === 0 ? [] : wrapWithIndent('  + only: ', only[1].join(', '), width)),
     ]),
-    ...(changed.length === 0 ? [] : ['', colourize('bold', 'middle time of a step')]),
+    ...(changed.length === 0 ? [] : ['', colourize('bold', 'median step time')]),
     ...changed.map(({ kind, ms }) => `  ${kind.padEnd(name)}${formatDuration(ms[0])}, then ${formatDuration(ms[1])}`),
     '',
   ].join('\n');

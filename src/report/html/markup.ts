@@ -20,7 +20,7 @@ function renderValue(value: Value): string {
   return 'source' in value ? value.source : value.map(({ source }) => source).join('');
 }
 
-/** Escapes a value for use as text or in a double-quoted attribute. Control characters are removed. */
+/** Escapes a value for use as text or in a double-quoted attribute. Control characters and outer spaces are removed. */
 function escapeHtml(text: string): string {
   const entities: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
   return toSingleLine(text).replaceAll(/[&<>"']/g, (mark) => entities[mark] ?? '');

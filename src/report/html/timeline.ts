@@ -11,7 +11,7 @@ import { markup, emptyHtml, renderHtmlSection, type SafeHtml } from './markup.ts
 /** The kinds of steps share a few colours, so that the timeline is easy to read. */
 const colourClasses: readonly [name: string, what: string, work: readonly StepCategory[]][] = [
   ['lists', 'lists and downloads', ['lists and downloads']],
-  ['settings', 'settings of the cluster', []],
+  ['settings', 'cluster settings', []],
   ['moves', 'guests moving', ['moving guests away', 'moving guests back']],
   ['upgrade', 'installing packages', ['installing packages']],
   ['reboot', 'rebooting', ['reboots']],

@@ -88,7 +88,7 @@ function formatFinding(finding: Finding, similar: readonly Finding[], options: T
     ...more,
     ...(seen === '' ? [] : wrapWithIndent(`${indent}seen: `, seen, width)),
     ...formatFixes(finding, indent, options),
-    ...(similar.length === 0 ? [] : wrapWithIndent(`${indent}same: `, similar.map((other) => other.subject).join(', '), width)),
+    ...(similar.length === 0 ? [] : wrapWithIndent(`${indent}also: `, similar.map((other) => other.subject).join(', '), width)),
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -127,7 +127,7 @@ export function formatSkipReasons(
   target: string | undefined,
   { width, colour }: TextOutputOptions,
 ): string {
-  if (reasons.length === 0) return `Nothing is in the way${target === undefined ? '' : ` of ${target}`}.\n`;
+  if (reasons.length === 0) return `Nothing prevents ${target === undefined ? 'a run' : `${target} from being patched`}.\n`;
   const formatReason = ({ why, lift }: SkipExplanation) => [
     ...wrapWithIndent('  ', why, width),
     ...(lift === '' ? [] : wrapWithIndent('    fix: ', lift, width)),

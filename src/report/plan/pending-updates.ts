@@ -14,7 +14,7 @@ import { wrapWithIndent } from '../terminal/text-layout.ts';
 import { formatTable } from '../terminal/table.ts';
 
 export function formatGuestUpdateTable(guests: readonly ListedGuest[], options: TextOutputOptions): string {
-  if (guests.length === 0) return 'There is no such guest.\n';
+  if (guests.length === 0) return 'No matching guests.\n';
   const { width } = options;
   const columns = ['guest', 'node', 'system', 'pending', 'patched', 'last patched'].map((title) => ({ title }));
   const rows = guests.map((guest) => ({

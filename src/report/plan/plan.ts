@@ -93,7 +93,7 @@ export function describeMachineTurn({ node, steps, gets, note }: MachinePlan): T
     .map(({ title }) => title);
   return {
     node,
-    facts: [...gets, ...formatLabelledNames('stopped meanwhile: ', stopped), ...(note === undefined ? [] : [note])],
+    facts: [...gets, ...formatLabelledNames('stopped during the update: ', stopped), ...(note === undefined ? [] : [note])],
   };
 }
 
@@ -115,7 +115,7 @@ function listNodeFacts(nodePlan: NodePlan, previous: NodePlan | undefined, stats
   return [
     describePackages(nodePlan),
     ...describeGuests(nodePlan, describeMigrationTargets(nodePlan)),
-    ...(reasons === '' ? [] : [`reboot: ${previous?.rebootReasons.join('; ') === reasons ? 'the same reason' : reasons}`]),
+    ...(reasons === '' ? [] : [`reboot: ${previous?.rebootReasons.join('; ') === reasons ? 'same reason as above' : reasons}`]),
     ...describeRebootMethod(nodePlan, stats),
     ...(nodePlan.note === undefined ? [] : [nodePlan.note]),
   ];
@@ -158,11 +158,11 @@ function describeGuests({ guests, steps }: NodePlan, targets: readonly string[])
     ...formatLabelledNames('moved with a short restart: ', restarted),
     ...formatLabelledNames('moved with their local disks: ', titles('disk-migration')),
     ...formatLabelledNames(
-      `stopped ${steps.some(({ kind }) => kind === 'stop-guests') ? 'for the reboot' : 'meanwhile'}: `,
+      `stopped ${steps.some(({ kind }) => kind === 'stop-guests') ? 'for the reboot' : 'during the update'}: `,
       titles('shutdown', 'ha-stop'),
     ),
     ...formatLabelledNames('may go down with the node: ', titles('leave')),
-    ...formatLabelledNames('keeps the node up: ', titles('block')),
+    ...formatLabelledNames('prevents the reboot: ', titles('block')),
   ];
 }
 
@@ -175,7 +175,7 @@ function formatGuestMemory(guests: readonly GuestEvacuation[]): string {
   const known = guests.flatMap((guest) => guest.memoryBytes ?? []);
   if (known.length === 0) return 'memory unknown';
   const bytes = formatBytes(known.reduce((sum, item) => sum + item, 0));
-  return known.length === guests.length ? bytes : `${bytes} and more`;
+  return known.length === guests.length ? bytes : `at least ${bytes}`;
 }
 
 /**
@@ -209,13 +209,13 @@ export function formatPackageChangelogs(changes: readonly PackageChangeWithChang
 
 /** Keeps the line breaks and the indentation of the changelog. */
 function formatChangelogEntry(text: string): readonly string[] {
-  if (text === '') return ['    nothing is written about it'];
+  if (text === '') return ['    no changelog entries'];
   return text.split('\n').map((line) => (line.trim() === '' ? '' : `    ${/^ */.exec(line)?.[0] ?? ''}${toSingleLine(line)}`));
 }
 
 /** Marks what is only in the first plan with `-`, and what is only in the second with `+`. The text ends with a newline. */
 export function formatPlanDifferences(differences: readonly PlanDifference[], { width, colour }: TextOutputOptions): string {
-  if (differences.length === 0) return 'Both plans do the same.\n';
+  if (differences.length === 0) return 'The plans are identical.\n';
   const formatDifference = ({ change, what }: PlanDifference) => wrapWithIndent(change === 'gone' ? '  - ' : '  + ', what, width);
   return formatGroupedByHeading(differences, ({ about }) => about, formatDifference, colour);
 }
@@ -230,19 +230,19 @@ export function describePlannedMigrations(moves: MigrationPlanSummary | undefine
     if (moves.movedBytes === 0) return [];
     return [`${formatBytes(moves.movedBytes)} of guest memory`, ...describeSpareCapacity(moves)];
   }
-  const missing = `${formatBytes(moves.missingBytes)} of memory are missing when ${moves.node} is emptied`;
+  const missing = `${formatBytes(moves.missingBytes)} more memory is needed to evacuate ${moves.node}`;
   return [
     moves.kind === 'impossible'
       ? `impossible: ${missing}`
-      : `no way was found: ${missing}${moves.guests.length === 0 ? '' : `, no place for ${formatLimitedList(moves.guests)}`}`,
+      : `no placement found: ${missing}${moves.guests.length === 0 ? '' : `; no node can take ${formatLimitedList(moves.guests)}`}`,
   ];
 }
 
 function describeSpareCapacity({ spare }: Extract<MigrationPlanSummary, { kind: 'planned' }>): readonly string[] {
-  if (spare.length === 0) return ['if another node fails meanwhile, its guests still fit'];
+  if (spare.length === 0) return ['if another node fails during the run, there is still capacity for its guests'];
   const away = `${spare.length === 1 ? '' : 'one of '}${formatLimitedList(spare.map(({ node }) => node))}`;
   const missing = formatBytes(Math.max(...spare.map(({ missingBytes }) => missingBytes)));
-  return [`if another node fails while ${away} is away, up to ${missing} of guest memory has no place`];
+  return [`if another node fails while ${away} is down, the remaining nodes are short of up to ${missing} of memory`];
 }
 
 /** Describes which nodes take this node's guests, and which other guests are moved to free capacity for them. */
@@ -255,7 +255,7 @@ export function describeMigrationTargets({ node, out = [] }: NodePlan): readonly
     ...(targets.length === 0 ? [] : [`to ${formatLimitedList(targets)}`]),
     ...(displaced.length === 0
       ? []
-      : [`room is made by ${formatLimitedList(displaced.map(({ title, from, to }) => `${title} (${from} to ${to})`))}`]),
+      : [`frees capacity by moving ${formatLimitedList(displaced.map(({ title, from, to }) => `${title} (${from} to ${to})`))}`]),
   ];
 }
 

@@ -33,13 +33,17 @@ function formatHeader(
   const what =
     takenAtMs === undefined
       ? `rehearsal of a scenario on ${cluster}`
-      : `rehearsal on the twin of ${cluster}, as it was seen at ${formatDateTime(takenAtMs)}`;
+      : `rehearsal of ${cluster} on a simulated copy taken at ${formatDateTime(takenAtMs)}`;
   return [
     colourize('bold', what),
     ...(beginsAtMs === undefined
       ? []
-      : wrapWithIndent('', `No maintenance window is open; it begins as the next one opens, at ${formatDateTime(beginsAtMs)}.`, width)),
-    ...(missing.length === 0 ? [] : ['not in the twin', ...missing.flatMap((text) => wrapWithIndent('  ', text, width))]),
+      : wrapWithIndent(
+          '',
+          `No maintenance window is open; the rehearsal starts when the next one opens, at ${formatDateTime(beginsAtMs)}.`,
+          width,
+        )),
+    ...(missing.length === 0 ? [] : ['not simulated', ...missing.flatMap((text) => wrapWithIndent('  ', text, width))]),
     '',
   ];
 }
@@ -67,7 +71,7 @@ function formatMargin({ node, votes, memory }: SafetyMargin): string {
     ...(votes === undefined ? [] : [`${pluralize(votes.left, 'vote')} ${votes.left === 1 ? 'is' : 'are'} left, ${votes.needed} needed`]),
     ...(memory === undefined ? [] : [formatFreeMemory(memory)]),
   ];
-  return parts.length === 0 ? `while ${node} is away nothing else is there` : `while ${node} is away: ${parts.join('; ')}`;
+  return parts.length === 0 ? `while ${node} is down, no other node is running` : `while ${node} is down: ${parts.join('; ')}`;
 }
 
 function formatFreeMemory({ node, freeBytes }: NonNullable<SafetyMargin['memory']>): string {
@@ -82,7 +86,7 @@ function formatTurnTable({ turns, margins }: RehearsalResult, width: number): re
       turn.node,
       formatDuration(turn.beganMs),
       formatDuration(turn.tookMs),
-      margin === undefined ? 'stays' : margin.votes === undefined ? '' : `${margin.votes.left} (${margin.votes.needed} needed)`,
+      margin === undefined ? 'stays up' : margin.votes === undefined ? '' : `${margin.votes.left} (${margin.votes.needed} needed)`,
       margin?.memory === undefined ? '' : `${formatBytes(margin.memory.freeBytes)} on ${margin.memory.node}`,
     ];
   });
@@ -101,16 +105,19 @@ function formatConclusion({ rehearsed, problems }: RehearsalReport, options: Tex
   const { width } = options;
   return [
     ...formatOutcome(rehearsed, options, colourize),
-    ...rehearsed.unstruck.flatMap((text) => wrapWithIndent(colourize('yellow', 'not struck: '), text, width)),
+    ...rehearsed.unstruck.flatMap((text) => wrapWithIndent(colourize('yellow', 'fault not triggered: '), text, width)),
     ...(problems.length === 0
       ? []
-      : [colourize('red', 'Not as the scenario expects:'), ...problems.flatMap((text) => wrapWithIndent('  ', text, width))]),
+      : [
+          colourize('red', 'The result differs from what the scenario expects:'),
+          ...problems.flatMap((text) => wrapWithIndent('  ', text, width)),
+        ]),
     ...(rehearsed.broken.length === 0
       ? []
       : [
           colourize(
             'red',
-            `SOMETHING IS LOST: ${pluralize(rehearsed.broken.length, 'invariant')} broken. That is a defect of proxroll: do not start a run, report it.`,
+            `SAFETY VIOLATION: ${pluralize(rehearsed.broken.length, 'invariant')} broken. This is a bug in proxroll. Do not start a run, and please report it.`,
           ),
           ...rehearsed.broken.flatMap((text) => wrapWithIndent('  ', text, width)),
         ]),
@@ -147,7 +154,7 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
     case 'away':
       return [
         ...inRed(`After about ${after} the run would stop: ${end.node} is off and does not come back by itself.`),
-        ...wrapWithIndent('  next: ', `switch ${end.node} on; the run continues by itself after its boot`, width),
+        ...wrapWithIndent('  next: ', `switch ${end.node} on; the run continues automatically once it has booted`, width),
       ];
     case 'abandoned':
       return [`The run was cancelled after ${after}.`];
@@ -156,10 +163,10 @@ function formatOutcome({ end, tookMs }: RehearsalResult, options: TextOutputOpti
     case 'failed':
       return [
         ...inRed(`proxroll would end with an error after about ${after}: ${end.why}`),
-        '  next: fix what it names, then: proxroll resume',
+        '  next: fix the error, then run: proxroll resume',
       ];
     case 'stuck':
-      return inRed(`The run hangs, which is a defect of proxroll: ${end.why}`);
+      return inRed(`The run hangs, which is a bug in proxroll: ${end.why}`);
     default:
       return end satisfies never;
   }

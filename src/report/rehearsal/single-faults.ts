@@ -43,7 +43,7 @@ export function formatSingleFaultResults(
     '',
     ...wrapWithIndent(
       '',
-      `${pluralize(outcomes.length, 'rehearsal')}, one fault each${sampled.length === 0 ? '' : ', of which some stand for others'}.`,
+      `${pluralize(outcomes.length, 'rehearsal')}, one fault each${sampled.length === 0 ? '' : '; similar faults were sampled'}.`,
       width,
     ),
     ...sampled.flatMap((text) => wrapWithIndent('  ', text, width)),
@@ -51,14 +51,14 @@ export function formatSingleFaultResults(
       ? []
       : wrapWithIndent(
           '',
-          colourize('yellow', `NOT REHEARSED: ${unreached.join(', ')}. Without any fault the run does not come to them.`),
+          colourize('yellow', `NOT REHEARSED: ${unreached.join(', ')}. A run without faults never reaches these steps.`),
           width,
         )),
     ...(rows[0] === undefined
       ? []
       : wrapWithIndent(
           '',
-          `One of them from beginning to end: proxroll rehearse ${scenario === undefined ? '' : `--scenario ${scenario} `}--fail '${rows[0].words[0] ?? ''}'`,
+          `To see one of them in full: proxroll rehearse ${scenario === undefined ? '' : `--scenario ${scenario} `}--fail '${rows[0].words[0] ?? ''}'`,
           width,
         )),
     '',
@@ -76,17 +76,24 @@ function formatLosses(outcomes: readonly FaultOutcome[], width: number, colouriz
       ? []
       : wrapWithIndent(
           '',
-          `In ${down.length} of them a node loses power with guests on it, and they stop with it: that is the fault's own doing.`,
+          `In ${down.length} of them a node loses power and its guests stop with it. The fault causes that, not proxroll.`,
           width,
         );
-  if (broken.length + stuck.length === 0) return [...interrupted, colourize('green', 'proxroll itself loses nothing in any of them.')];
+  if (broken.length + stuck.length === 0) return [...interrupted, colourize('green', 'proxroll itself causes no damage in any of them.')];
   return [
     ...interrupted,
     ...(broken.length === 0
       ? []
-      : [colourize('red', `SOMETHING IS LOST in ${broken.length} of them. That is a defect of proxroll: do not start a run, report it.`)]),
+      : [
+          colourize(
+            'red',
+            `SAFETY VIOLATION in ${broken.length} of them. This is a bug in proxroll. Do not start a run, and please report it.`,
+          ),
+        ]),
     ...broken.flatMap(({ words, broken: texts }) => texts.flatMap((text) => wrapWithIndent(`  '${words}': `, text, width))),
-    ...(stuck.length === 0 ? [] : [colourize('red', `The run hangs in ${stuck.length} of them. That is a defect of proxroll: report it.`)]),
+    ...(stuck.length === 0
+      ? []
+      : [colourize('red', `The run hangs in ${stuck.length} of them. This is a bug in proxroll; please report it.`)]),
     ...stuck.flatMap(({ words }) => wrapWithIndent('  ', `'${words}'`, width)),
   ];
 }
@@ -141,23 +148,23 @@ function describeOutcome(outcome: FaultOutcome): readonly [run: string, next: st
     case 'finished':
     case 'goes-on':
     case 'nothing-to-do':
-      return ['goes on', ''];
+      return ['continues', ''];
     case 'paused': {
       const at = end.step?.split('/').at(-1);
       const where = at === undefined ? 'before the next node' : at === step ? 'there' : `at ${at}`;
       return [`pauses ${where} [${end.code}]`, generalizeAdvice(end.next, outcome)];
     }
     case 'blocked':
-      return ['does not begin', generalizeAdvice(end.findings.map((finding) => finding.next).join('; '), outcome)];
+      return ['does not start', generalizeAdvice(end.findings.map((finding) => finding.next).join('; '), outcome)];
     case 'away':
-      return ['stops until it is back', 'switch that node on; the run goes on by itself after its boot'];
+      return ['stops until it is back', 'switch that node on; the run continues automatically once it has booted'];
     case 'abandoned':
     case 'busy':
       return [end.kind, 'proxroll status'];
     case 'stuck':
-      return ['hangs, a defect', 'report it'];
+      return ['hangs (a bug)', 'report it'];
     case 'failed':
-      return ['ends with an error', `fix what it names, then: proxroll resume (${end.why})`];
+      return ['ends with an error', `fix the error, then run: proxroll resume (${end.why})`];
     default:
       return end satisfies never;
   }

@@ -39,7 +39,7 @@ export function formatGuestDowntimes(state: RunState): readonly string[] {
   if (times.length === 0) return [];
   const texts = times.map(({ title, ms }) => `${title} for ${formatDuration(ms)}`);
   return [
-    `down meanwhile: ${times.length > maxListedGuests ? `${pluralize(times.length, 'guest')}, the longest ${texts[0] ?? ''}` : texts.join(', ')}`,
+    `downtime: ${times.length > maxListedGuests ? `${pluralize(times.length, 'guest')}, the longest ${texts[0] ?? ''}` : texts.join(', ')}`,
   ];
 }
 

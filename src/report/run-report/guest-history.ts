@@ -232,7 +232,7 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
   const took = historyEntry.tookMs === undefined ? '' : `, ${formatDuration(historyEntry.tookMs)}`;
   const stayed =
     historyEntry.end === 'stayed'
-      ? `, refused: ${historyEntry.detail ?? 'no reason was given'}`
+      ? `, refused: ${historyEntry.detail ?? 'no reason given'}`
       : historyEntry.end === 'under-way'
         ? ', under way'
         : '';
@@ -243,9 +243,9 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
     case 'disk-migration':
       return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, live with its disks${took}${stayed}`;
     case 'offline-migration':
-      return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, while it was down${took}${stayed}`;
+      return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, offline${took}${stayed}`;
     case 'halt':
-      return `${when} shut down on ${historyEntry.from}, to be started elsewhere${took}${stayed}`;
+      return `${when} shut down on ${historyEntry.from}, to be started on another node${took}${stayed}`;
     case 'restart-migration':
       return `${when} ${historyEntry.from} → ${historyEntry.to ?? '?'}, with a restart${took}${stayed}`;
     case 'shutdown':
@@ -255,11 +255,11 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
     case 'restart':
       return `${when} restarted on ${historyEntry.from}${took}`;
     case 'with-its-node':
-      return `${when} down with ${historyEntry.from}`;
+      return `${when} went down with ${historyEntry.from}`;
     case 'up-again':
-      return `${when} runs again on ${historyEntry.to ?? historyEntry.from}`;
+      return `${when} running again on ${historyEntry.to ?? historyEntry.from}`;
     case 'ha-manager':
-      if (historyEntry.to === undefined) return `${when} left ${historyEntry.from} by the HA manager`;
+      if (historyEntry.to === undefined) return `${when} moved off ${historyEntry.from} by the HA manager`;
       return `${when} ${historyEntry.from} → ${historyEntry.to}, by the HA manager${historyEntry.restarted === true ? ' with a restart' : ''}`;
     default:
       return historyEntry.how satisfies never;
@@ -268,15 +268,15 @@ export function formatGuestHistoryEntry(historyEntry: GuestHistoryEntry): string
 
 export function formatGuestLocation({ home, on, legs: historyEntries }: GuestHistory): string {
   const last = historyEntries.at(-1);
-  if (on === undefined) return last?.end === 'left-to-ha' ? `away from ${home}, where the HA manager has it` : 'removed during the run';
+  if (on === undefined) return last?.end === 'left-to-ha' ? `moved off ${home} by the HA manager` : 'removed during the run';
   if (last?.end === 'under-way') return describeActiveEntry(last);
   if (last?.end === 'arrived' && ['shutdown', 'halt', 'offline-migration', 'with-its-node'].includes(last.how)) return `stopped on ${on}`;
-  return on === home ? `at home on ${on}` : `on ${on}, away from ${home}`;
+  return on === home ? `on ${on}, its original node` : `on ${on}, originally on ${home}`;
 }
 
 function describeActiveEntry({ how, from, to = from }: GuestHistoryEntry): string {
   if (how === 'shutdown' || how === 'halt') return `shutting down on ${from}`;
-  return how === 'start' ? `starting on ${to}` : `on its way from ${from} to ${to}`;
+  return how === 'start' ? `starting on ${to}` : `migrating from ${from} to ${to}`;
 }
 
 /** Describes the guest's downtime, or returns `undefined` if it kept running. */

@@ -133,7 +133,7 @@ export interface PlannedTurn {
  */
 export function buildRunReport(entries: readonly JournalEntry[], earlierRuns: readonly RunState[] = []): RunReport {
   const state = replayJournalEntries(entries);
-  if (state === undefined) throw new Error('a run without a beginning has nothing to tell');
+  if (state === undefined) throw new Error('cannot build a report from an empty journal');
   const spans = buildRunTimeSpans(entries);
   const guests = buildGuestHistories(state, entries);
   const nodes = buildMachineStatusRows(state).map((row) => buildNodeReport(state, row, spans.steps, earlierRuns));

@@ -72,7 +72,7 @@ export function buildUrgentReportSections(report: RunReport): readonly ReportSec
     ...oldQemu.map((guest) => ({ subject: guest.title, why: formatOldQemuNotice(guest) })),
     ...silent.map(({ node, why }) => ({ subject: node, why: formatUnreachableNode(why) })),
     ...unresponsive.map(({ subject, problem }) => ({ subject, why: problem })),
-    ...(unseen === undefined ? [] : [{ subject: 'not seen', why: unseen }]),
+    ...(unseen === undefined ? [] : [{ subject: 'not checked', why: unseen }]),
   ];
   const section = (id: string, title: string, caption: string, rows: readonly UnfinishedWork[]): ReportSection => ({
     id,
@@ -85,7 +85,7 @@ export function buildUrgentReportSections(report: RunReport): readonly ReportSec
   });
   return [
     section('undone', 'Not done', 'What was not done, and why', listUnfinishedWork(report)),
-    section('guests-after', 'Guests that are not as planned, or not on the new QEMU', 'Which guests, and why', guests),
+    section('guests-after', 'Guests that need attention', 'Guests that need attention, and why', guests),
   ];
 }
 
@@ -115,7 +115,7 @@ function buildNodesSection(report: RunReport): ReportSection {
   ]);
   const note = [
     ...(upToDate === '' ? [] : [`${capitalizeSentence(upToDate)}.`]),
-    ...(hasEstimates ? [`The expected times were learned from ${pluralize(learnedFrom, 'earlier run')}.`] : []),
+    ...(hasEstimates ? [`The expected times are based on ${pluralize(learnedFrom, 'earlier run')}.`] : []),
   ].join(' ');
   const columns = [
     { title: capitalizeSentence(chooseMachineNoun(nodes)) },
@@ -297,7 +297,7 @@ function buildTimeSection({ shares, lost, beganAtMs, lastAtMs }: RunReport): Rep
   const whole = Math.max(1, lastAtMs - beganAtMs);
   const spent: ReportTable = {
     caption: 'Where the time went',
-    columns: [{ title: 'Spent on' }, { title: 'Part', kind: 'figures' }, { title: 'Time', kind: 'figures' }],
+    columns: [{ title: 'Spent on' }, { title: 'Share', kind: 'figures' }, { title: 'Time', kind: 'figures' }],
     rows: shares.map(({ what, ms }) => [what, formatPercentage(ms, whole), formatDuration(ms)]),
   };
   const losses: ReportTable = {
@@ -316,17 +316,12 @@ export function buildStepsTable({ nodes, shared, phase }: RunReport): ReportTabl
     endedAtMs !== undefined ? formatDuration(tookMs) : phase === 'running' && leftAtMs === undefined ? 'running' : 'not done';
   return {
     caption: 'Steps',
-    columns: [{ title: 'Step' }, { title: 'Began' }, { title: 'Took', kind: 'figures' }, { title: 'Why, and result', kind: 'long' }],
+    columns: [{ title: 'Step' }, { title: 'Began' }, { title: 'Took', kind: 'figures' }, { title: 'Reason and result', kind: 'long' }],
     rows: spans.map((span) => [
       `${span.node} ${formatStepName(span.kind)}`,
       formatTimeOfDay(span.startedAtMs),
       took(span),
-      [
-        span.why,
-        span.detail ?? '',
-        span.foundDone ? 'found already done' : '',
-        ...span.retries.map(({ detail }) => `tried again: ${detail}`),
-      ]
+      [span.why, span.detail ?? '', span.foundDone ? 'found already done' : '', ...span.retries.map(({ detail }) => `retried: ${detail}`)]
         .filter((text) => text !== '')
         .join('; '),
     ]),

@@ -106,7 +106,7 @@ function findRetryDelay({ id, startedAtMs, retries }: StepTimeSpan, pauses: RunT
   const last = retries.at(-1);
   return last === undefined
     ? []
-    : [{ what: `${id} had to be tried again`, why: last.detail, ms: getActiveDurationMs(startedAtMs, last.atMs, pauses) }];
+    : [{ what: `${id} had to be retried`, why: last.detail, ms: getActiveDurationMs(startedAtMs, last.atMs, pauses) }];
 }
 
 function findSlowStepDelay(
@@ -120,8 +120,8 @@ function findSlowStepDelay(
   const typicalMs = findTypicalDurationMs(state, span, steps, earlierRuns);
   const excessMs = typicalMs === undefined ? 0 : tookMs - typicalMs;
   if (typicalMs === undefined || excessMs < Math.max(minSlowdownMs, typicalMs)) return [];
-  const what = span.endedAtMs === undefined ? `${span.id} did not end` : `${span.id} was slow`;
-  const took = span.endedAtMs === undefined ? 'it was waited for' : 'it took';
+  const what = span.endedAtMs === undefined ? `${span.id} did not finish` : `${span.id} was slow`;
+  const took = span.endedAtMs === undefined ? 'the run waited' : 'it took';
   return [{ what, why: `${took} ${formatDuration(tookMs)}, usually ${formatDuration(typicalMs)}`, ms: excessMs }];
 }
 

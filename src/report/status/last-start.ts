@@ -16,20 +16,20 @@ export interface LastStartAttempt {
 export function formatLastStartAttempt({ state, trigger, atMs, findings }: LastStartAttempt, { width }: TextOutputOptions): string {
   const when = formatDateTime(atMs);
   const headline = {
-    waiting: `The timer fired on ${when} and waits for this to pass (to give up: proxroll cancel):`,
-    interrupted: `The timer fired on ${when}, but the service ended while it waited for this to pass (to start now: proxroll run):`,
+    waiting: `The timer fired on ${when} and is waiting for the following to clear (to stop waiting: proxroll cancel):`,
+    interrupted: `The timer fired on ${when}, but the service ended while waiting for the following to clear (to start now: proxroll run):`,
     refused: `The start ${trigger === 'timer' ? 'by the timer ' : ''}on ${when} was refused:`,
   }[state];
   const lines = groupSimilarFindings(findings).flatMap(([finding, ...same]) => [
     ...wrapWithIndent('  ', formatFindingTitle(finding), width),
     ...(finding.seen === '' ? [] : wrapWithIndent('    seen: ', finding.seen, width)),
     ...(finding.next === '' ? [] : wrapWithIndent('    next: ', finding.next, width)),
-    ...(same.length === 0 ? [] : wrapWithIndent('    same: ', same.map(({ subject }) => subject).join(', '), width)),
+    ...(same.length === 0 ? [] : wrapWithIndent('    also: ', same.map(({ subject }) => subject).join(', '), width)),
   ]);
   return [...wrapText(headline, width), ...lines].join('\n');
 }
 
 export function formatTimerWait(findings: readonly Finding[], remainingMs: number): string {
   const limit = formatDuration(Math.ceil(remainingMs / 60_000) * 60_000);
-  return `the timer waits up to ${limit} for this to pass: ${findings.map(({ what }) => what).join('; ')}`;
+  return `waiting up to ${limit} for the following to clear before starting: ${findings.map(({ what }) => what).join('; ')}`;
 }

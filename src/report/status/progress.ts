@@ -106,7 +106,7 @@ function formatByteFraction(part: number, whole: number): string {
 
 /** Formats a phrase such as `expected end 04:20, at the latest 04:31`. */
 export function formatExpectedEnd({ end }: RunProgress): string {
-  if (end === undefined) return 'no estimate of the end yet';
+  if (end === undefined) return 'end time not estimated yet';
   const [median, latest] = [formatTimeOfDay(end.p50), formatTimeOfDay(end.p95)];
   return `expected end ${median}${median === latest ? '' : `, at the latest ${latest}`}`;
 }
@@ -119,7 +119,7 @@ export function formatCurrentActivity(state: RunState, nowMs: number): string {
     return `waiting for you (${formatStopwatch(nowMs - (state.paused?.atMs ?? state.lastAtMs))}): ${state.paused?.next ?? ''}`;
   const inFlight = [...state.steps.values()].filter((step): step is InFlight => step.status === 'in-flight');
   const [first] = inFlight;
-  if (first === undefined) return 'looking at the cluster';
+  if (first === undefined) return 'checking the cluster';
   const doing = inFlight.flatMap((step) => describeAptProgress(step, state, nowMs));
   if (doing.length > 0) return toSingleLine(doing.join('; '));
   const since = Math.min(...inFlight.map((step) => nowMs - getActiveDurationMs(step.startedAtMs, nowMs, state.pauses)));
@@ -140,7 +140,7 @@ function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, paus
   const idleMs = getActiveDurationMs(sinceMs, nowMs, pauses);
   if (action !== 'downloading' && idleMs >= stalledAfterMs)
     return [
-      `${step.node}: ${action} ${name}, nothing new for ${formatDuration(idleMs)}; its script may hang, see there: journalctl -u ${upgradeUnitName(run)}`,
+      `${step.node}: ${action} ${name}, no progress for ${formatDuration(idleMs)}; a package script may be stuck; check on that machine: journalctl -u ${upgradeUnitName(run)}`,
     ];
   const part = count === undefined ? '' : `${count} of ${getValue ?? count}, `;
   return [`${step.node}: upgrading, ${part}${action} ${name} (${formatStopwatch(getActiveDurationMs(startedAtMs, nowMs, pauses))})`];
@@ -148,7 +148,7 @@ function describeAptProgress({ step, startedAtMs }: InFlight, { run, doing, paus
 
 function describeAwaitedEvent({ step }: InFlight): string {
   if (isMachineStep(step)) return step.awaited;
-  return getFastRebootMethod(step) === 'soft' ? 'its programs to start again' : traitsByStepKind[step.kind].awaited;
+  return getFastRebootMethod(step) === 'soft' ? 'its services to restart' : traitsByStepKind[step.kind].awaited;
 }
 
 /** Lists the guests that are being moved, stopped or started, each with its elapsed time. */

@@ -134,9 +134,9 @@ export function formatRunOutcome(state: RunState): string {
   const rows = buildMachineStatusRows(state);
   switch (state.phase) {
     case 'running':
-      return rows.length === 0 ? 'looking at the cluster' : formatDoneCounts(rows);
+      return rows.length === 0 ? 'checking the cluster' : formatDoneCounts(rows);
     case 'paused':
-      return `paused: ${state.paused?.what ?? 'no reason is known'}`;
+      return `paused: ${state.paused?.what ?? 'unknown reason'}`;
     case 'abandoned':
       return `cancelled${rows.length === 0 ? '' : `, ${formatDoneCounts(rows)}`}`;
     case 'finished': {
@@ -168,8 +168,7 @@ function describeCompletedWork(rows: readonly MachineStatusRow[], { rebootOnly }
 /** Formats the first line of the status and the report, for example `2 nodes patched in 6 min 43 s`. */
 export function formatRunHeadline(state: RunState, nowMs = state.lastAtMs): string {
   const { phase, beganAtMs, lastAtMs, pauses, paused, cancelling } = state;
-  if (cancelling !== undefined && !isRunOver(state))
-    return `being cancelled${cancelling.by === undefined ? '' : `, as ${cancelling.by} asked`}`;
+  if (cancelling !== undefined && !isRunOver(state)) return `being cancelled${cancelling.by === undefined ? '' : ` by ${cancelling.by}`}`;
   if (phase === 'running') return `running for ${formatActiveDuration(beganAtMs, nowMs, pauses)}`;
   if (phase === 'paused') return `paused since ${formatDateTime(paused?.atMs ?? lastAtMs)}`;
   const took = formatActiveDuration(beganAtMs, lastAtMs, pauses);
@@ -201,6 +200,12 @@ export function formatRunMetadata({
 const stepLabels: Readonly<Record<string, string>> = {
   'maintenance-on': 'HA maintenance on',
   'maintenance-off': 'HA maintenance off',
+  'balancer-off': 'stop balancer',
+  'balancer-on': 'start balancer',
+  protect: 'set Ceph noout',
+  'protect-off': 'unset Ceph noout',
+  'guard-on': 'set reboot alert',
+  'guard-off': 'remove reboot alert',
   return: 'move guests back',
   look: 'inspect',
   quiet: 'wait until idle',
@@ -218,7 +223,7 @@ export function formatStepName(kind: string): string {
 }
 
 export function formatPauseTitle({ code }: RecordedPause): string {
-  return describePauseWaitsFor(code) === 'you' ? 'Your action is needed' : `The run waits for ${describePauseWaitsFor(code)}`;
+  return describePauseWaitsFor(code) === 'you' ? 'Your action is needed' : `The run is waiting for ${describePauseWaitsFor(code)}`;
 }
 
 /**
@@ -245,9 +250,9 @@ export function formatPauseDetails(paused: RecordedPause, guestsDown: readonly s
 }
 
 export function formatQuorumStatus({ present, needed, afterOneMore }: QuorumVotes): string {
-  if (afterOneMore >= needed) return 'it holds even if one more node fails';
+  if (afterOneMore >= needed) return 'safe even if one more node fails';
   const counts = `${pluralize(present, 'vote')} now, ${needed} needed`;
-  return present >= needed ? `it would be lost if one more node failed: ${counts}` : `it is lost, and no guest can be started: ${counts}`;
+  return present >= needed ? `will be lost if one more node fails: ${counts}` : `lost, so no guest can be started: ${counts}`;
 }
 
 type GuestChangeState = Pick<RunState, 'loans' | 'guests' | 'steps'>;
@@ -270,8 +275,8 @@ const maxSettingsLength = 320;
 
 /** Formats the settings that differ from their defaults, for example `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */
 export function formatChangedSettings(settings: readonly string[]): string {
-  if (settings.length === 0) return 'all settings have their defaults';
+  if (settings.length === 0) return 'all settings are at their defaults';
   const shown = settings.filter((_, index) => settings.slice(0, index + 1).join('; ').length <= maxSettingsLength);
   const more = settings.length - shown.length;
-  return `changed settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more, see: proxroll config show`}`;
+  return `changed settings: ${shown.join('; ')}${more === 0 ? '' : `; and ${more} more (see proxroll config show)`}`;
 }

@@ -130,7 +130,7 @@ function listMachineDetails(
   const slowest = Math.max(0, ...listEvacuationMoves(state, node).flatMap((move) => (move.end === 'arrived' ? [move.tookMs ?? 0] : [])));
   return [
     ...(reboot?.status === 'done'
-      ? [`rebooted because: ${previousReboot?.step.why === reboot.step.why ? 'the same reason' : reboot.step.why}`]
+      ? [`reboot reason: ${previousReboot?.step.why === reboot.step.why ? 'same as above' : reboot.step.why}`]
       : []),
     ...(guestsMoved === 0
       ? []

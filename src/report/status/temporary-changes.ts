@@ -26,23 +26,22 @@ export function getTemporaryChangeStatus(change: TemporaryChange, state: GuestMo
   const defaults = { what: describeTemporaryChange(change), byHand: formatRevertCommand(change) };
   if (!('vmid' in change)) return defaults;
   const move = state.guests.filter(({ vmid }) => vmid === change.vmid).at(-1);
-  if (move?.end === 'under-way') return { what: describeMoveInProgress(change, move), byHand: `when that is over: ${defaults.byHand}` };
+  if (move?.end === 'under-way')
+    return { what: describeMoveInProgress(change, move), byHand: `once that has finished: ${defaults.byHand}` };
   const { title, home, guest, vmid } = change;
   const on = move === undefined ? home : getNodeAfterMove(move);
   if (move !== undefined && hasIgnoredShutdown(move))
     return {
-      what: `${title} of ${home} runs on ${on}: it was asked to shut down and has not`,
+      what: `${title} of ${home} runs on ${on}: it ignored the shutdown request`,
       byHand:
         change.kind === 'ha-stopped'
           ? defaults.byHand
-          : `nothing while it runs; should it go down yet: ${formatStartCommand(on, guest, vmid)}`,
+          : `nothing while it is running; if it stops later, start it ${formatStartCommand(on, guest, vmid)}`,
     };
   if (move !== undefined && change.kind === 'guest-moved' && isStoppedAfterMove(move))
     return { what: `${title} of ${home} is down on ${on}`, byHand: formatStartCommand(on, guest, vmid) };
   const observed = change.kind === 'ha-moved' ? findLastHaLocation(vmid, state) : undefined;
-  return observed === undefined
-    ? defaults
-    : { ...defaults, what: `${title} is away from ${home}, on ${observed}, moved by the HA manager` };
+  return observed === undefined ? defaults : { ...defaults, what: `${title} was moved from ${home} to ${observed} by the HA manager` };
 }
 
 /** A guest that ignored a shutdown request may still shut down later, so the temporary change stays in place. */
@@ -68,7 +67,7 @@ function formatStartCommand(node: string, guest: 'qemu' | 'lxc', vmid: number): 
 function describeMoveInProgress({ title, home }: TemporaryGuestChange, { how, from, to }: GuestMove): string {
   if (how === 'shutdown' || how === 'halt') return `${title} of ${home} is shutting down on ${from}`;
   if (how === 'start') return `${title} of ${home} is starting on ${to}`;
-  return to === home ? `${title} is on its way home to ${home} from ${from}` : `${title} is on its way from ${from} to ${to}`;
+  return to === home ? `${title} is migrating back from ${from} to ${home}` : `${title} is migrating from ${from} to ${to}`;
 }
 
 /** Returns the node on which an HA-managed guest was last observed by a finished step. */

@@ -13,7 +13,7 @@ const say = (text, kind = '') => {
 said.addEventListener('click', () => say(''));
 const partsOf = (text) => new DOMParser().parseFromString(text, 'text/html');
 
-// Only what differs, so that the focus stays and what is open stays open.
+// Only nodes that differ are updated, so that the focus and expanded sections are preserved.
 const fill = (old, now) => {
   if (old.isEqualNode(now)) return;
   if (old.nodeName !== now.nodeName || old.id !== now.id || !old.attributes) return old.replaceWith(now);
@@ -45,7 +45,7 @@ const lose = () => {
   lostAt = heardAt;
   document.body.classList.add('away');
   const leaves = document.querySelector('[data-leaves]');
-  say((leaves ? leaves.dataset.leaves + ' reboots.' : 'No answer from ' + location.hostname + '.') + ' This page continues by itself.');
+  say((leaves ? leaves.dataset.leaves + ' is rebooting.' : 'No response from ' + location.hostname + '.') + ' This page will reconnect automatically.');
 };
 const watch = () => {
   source = new EventSource('/live');
@@ -62,7 +62,7 @@ const watch = () => {
   source.addEventListener('login', () => location.reload());
   source.onerror = async ({ target }) => {
     if (target.readyState !== EventSource.CLOSED) return lose();
-    // It tries no more: ask as a reload would.
+    // The browser has stopped reconnecting, so the page is fetched again.
     if (await reload().catch(() => false)) hear(); else lose();
     if (target === source) setTimeout(() => { if (target === source) watch(); }, 3000);
   };
@@ -76,17 +76,17 @@ if (document.querySelector('[data-live]')) {
     if (!document.hidden) watch();
   });
   setInterval(() => {
-    // Without power a node does not say goodbye.
+    // A node that loses power does not close the connection, so a long silence counts as a disconnect.
     if (!document.hidden && !lostAt && Date.now() - heardAt > 30000) { source.close(); lose(); watch(); }
     if (!lostAt) return;
     const s = Math.round((Date.now() - lostAt) / 1000);
-    put('since', 'gone for ' + Math.floor(s / 60) + ':' + String(s % 60).padStart(2, '0'));
+    put('since', 'offline for ' + Math.floor(s / 60) + ':' + String(s % 60).padStart(2, '0'));
   }, 1000);
 }
 
-// A plan is being made.
+// Pages without a live stream poll while a plan or a rehearsal is pending.
 if (!document.querySelector('[data-live]')) setInterval(() => { if (document.querySelector('[data-again]')) reload(); }, 2000);
-// Somebody logs in beside it, in Proxmox VE.
+// The login page polls until the user has logged in to Proxmox VE in another tab.
 if ('waits' in main.dataset) {
   const ask = async () => { if (![401, 503].includes((await fetch(location.href)).status)) location.reload(); };
   setInterval(ask, 5000);
@@ -105,7 +105,7 @@ document.addEventListener('submit', async (event) => {
     if (answer.ok) form.closest('details')?.removeAttribute('open');
     if (!source) await reload();
   } catch {
-    say('No answer. Nothing may have happened: look at the run before you try again.', 'bad');
+    say('No response. The action may or may not have been carried out: check the status before you try again.', 'bad');
   }
   button.disabled = false;
 });

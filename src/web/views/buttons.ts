@@ -35,7 +35,7 @@ export function createStartButton(digest: string): Button {
 
 export function createCancelButton({ run, phase }: RunState): Button {
   const when = phase === 'running' ? 'The run ends at the next safe point. ' : '';
-  const confirmation = `${when}Its temporary changes are undone, and guests move back. Machines that are done stay patched, all others stay as they are.`;
+  const confirmation = `${when}Its temporary changes are undone, and guests move back. Machines that are already patched stay patched; the rest are left unchanged.`;
   return createButton('cancel', 'Cancel run', { run }, { confirmation });
 }
 

@@ -39,7 +39,7 @@ export function renderHomeSections(data: PageViewData, viewer: PageViewer): Home
     return {
       now: markup`${renderBadge('bad', 'damaged')}<h1>The journal of run ${damaged.run} cannot be used</h1>
         <p>${damaged.why}</p>
-        <p class="do">See which temporary changes are left, and what to do: <code>proxroll status</code></p>`,
+        <p class="do">To see the remaining temporary changes and how to recover, run <code>proxroll status</code></p>`,
       machines: emptyHtml,
       events: emptyHtml,
     };
@@ -80,7 +80,7 @@ const maxListedNames = 3;
 function summarizeDowntime(state: RunState): SummaryItem {
   const nodes = [...state.steps.values()].flatMap(({ status, step }) => {
     if (status !== 'in-flight') return [];
-    if (step.kind === 'rejoin' && state.phase === 'paused') return [`${step.node}, or not healthy yet`];
+    if (step.kind === 'rejoin' && state.phase === 'paused') return [`${step.node} (down or not healthy yet)`];
     return step.kind === 'reboot' ? [step.node] : [];
   });
   const guests = listGuestsDown(state);
@@ -91,24 +91,24 @@ function summarizeDowntime(state: RunState): SummaryItem {
 }
 
 function summarizeUrgency({ code, votes }: RecordedPause, down: readonly string[]): SummaryItem {
-  const question = 'Can it wait?';
-  if (describePauseWaitsFor(code) !== 'you') return [question, 'yes', `it waits for ${describePauseWaitsFor(code)}`];
-  const quorum = votes === undefined ? 'nothing happens until you decide' : `quorum: ${formatQuorumStatus(votes)}`;
+  const question = 'Action needed';
+  if (describePauseWaitsFor(code) !== 'you') return [question, 'none', `the run is waiting for ${describePauseWaitsFor(code)}`];
+  const quorum = votes === undefined ? 'the run stays paused until you resume it' : `quorum: ${formatQuorumStatus(votes)}`;
   const isLost = votes !== undefined && votes.present < votes.needed;
-  return [question, isLost || down.length > 0 ? 'no' : 'yes', quorum];
+  return [question, isLost || down.length > 0 ? 'now' : 'yes, but not urgent', quorum];
 }
 
 function renderPausedRun(state: RunState, pause: RecordedPause, viewer: PageViewer): SafeHtml {
   const { run, cluster } = state;
   const { what, seen: data, next, atMs, by, code } = pause;
   const needsUser = describePauseWaitsFor(code) === 'you';
-  return markup`${needsUser ? renderBadge('bad', 'needs you', cluster) : renderBadge('warn', 'paused', cluster)}
+  return markup`${needsUser ? renderBadge('bad', 'action needed', cluster) : renderBadge('warn', 'paused', cluster)}
     ${renderSummary(summarizeDowntime(state), summarizeUrgency(pause, listGuestsDown(state)))}
     <h1>${toSentence(what, state)}</h1>
     <p>${toSentence(data, state)}</p>
     <p class="do">${toSentence(next, state)}</p>
     ${renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs: String(atMs) }, needsUser ? { isPrimary: true } : {}), createCancelButton(state))}
-    <p class="soft">Paused since ${formatDateTime(atMs)}${by === undefined ? '' : ` by ${by}`}. ${capitalizeSentence(formatMachinesDone(state))}.</p>`;
+    <p class="soft">Paused since ${formatDateTime(atMs)}${by === undefined ? emptyHtml : markup` by ${by}`}. ${capitalizeSentence(formatMachinesDone(state))}.</p>`;
 }
 
 /** Formats how many machines are done, even if the run is paused or interrupted. */
@@ -122,13 +122,13 @@ function renderInterruptedRun(state: RunState, { nowMs }: PageViewData, viewer: 
   // After this node reboots, the web page is up shortly before `proxroll-resume.service` continues the run.
   if (reboot?.status === 'in-flight' && nowMs - reboot.startedAtMs < rebootGraceMs)
     return markup`${renderBadge('live', 'running', cluster)}
-      ${renderSummary(['Down now', 'nothing'], ['Can it wait?', 'yes', 'it continues by itself'])}
+      ${renderSummary(['Down now', 'nothing'], ['Action needed', 'none'])}
       <h1>${node} is back from its reboot</h1>
       <p>The run continues in a moment.</p>`;
   return markup`${renderBadge('bad', 'interrupted', cluster)}
-    ${renderSummary(summarizeDowntime(state), ['Can it wait?', listGuestsDown(state).length === 0 ? 'yes' : 'no', 'nothing works on the run now'])}
+    ${renderSummary(summarizeDowntime(state), ['Action needed', listGuestsDown(state).length === 0 ? 'yes, but not urgent' : 'now', 'the proxroll service is not running'])}
     <h1>The run was ${formatInterruptedHeadline(state)}</h1>
-    <p>${capitalizeSentence(formatMachinesDone(state))}. It continues where it stopped.</p>
+    <p>${capitalizeSentence(formatMachinesDone(state))}. Resume the run to continue where it stopped.</p>
     ${renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs: String(lastAtMs) }, { isPrimary: true }), createCancelButton(state))}`;
 }
 
@@ -144,12 +144,12 @@ function renderActiveRun(displayedRun: DisplayedRun, data: PageViewData, viewer:
   const request = findPendingControlRequest(data, state);
   const after = working?.node ?? 'this step';
   return markup`${renderBadge('live', 'running', cluster)}
-    ${renderSummary(summarizeDowntime(state), ['Can it wait?', 'yes', 'it works by itself'])}
+    ${renderSummary(summarizeDowntime(state), ['Action needed', 'none'])}
     <h1>${capitalizeSentence(formatRunOutcome(state))}</h1>
     <progress max="${Math.max(1, progress.steps)}" value="${progress.stepsDone}" aria-label="Steps done"></progress>
     <p>${toSentence(formatCurrentActivity(state, nowMs), state)}</p>
     <p class="soft">${rows.length === 0 ? emptyHtml : [formatExpectedEnd(progress), ...formatMigrationProgress(progress)].map((text) => markup`${capitalizeSentence(text)}. `)}</p>
-    ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${request.by === undefined ? '' : `, as ${request.by} has asked`}.</p>`}
+    ${request === undefined ? emptyHtml : markup`<p class="note warn">${request.wish === 'pause' ? `The run pauses after ${after}` : 'The run is being cancelled'}${request.by === undefined ? emptyHtml : markup` (requested by ${request.by})`}.</p>`}
     ${renderOwnRebootNotice(state, rows)}${renderOtherNodeLinks(data)}
     ${request?.wish === 'cancel' ? emptyHtml : renderButtons(viewer, ...(request === undefined ? [createButton('pause', `Pause after ${after}`, { run })] : []), createCancelButton(state))}`;
 }
@@ -180,7 +180,7 @@ function renderOwnRebootNotice({ node, steps }: RunState, rows: readonly Machine
   const next = rows.find(({ done }) => done === undefined);
   const reboot = next?.node === node ? next.steps.find(({ kind }) => kind === 'reboot') : undefined;
   if (reboot === undefined || steps.get(reboot.id)?.status === 'done') return emptyHtml;
-  return markup`<p class="note warn" data-leaves="${node}">This page runs on ${node}. It goes away while ${node} reboots, and comes back by itself.</p>`;
+  return markup`<p class="note warn" data-leaves="${node}">This page runs on ${node}. It will be unavailable while ${node} reboots, and will reconnect automatically.</p>`;
 }
 
 /** The browser script reveals these links while this node is unreachable. */
@@ -190,7 +190,7 @@ function renderOtherNodeLinks({ rootFacts }: PageViewData): SafeHtml {
   const links = others
     .slice(0, 4)
     .map(({ name, address }) => markup` <a href="https://${address.includes(':') ? `[${address}]` : address}:8006/">${name}</a>`);
-  return markup`<p class="elsewhere">Meanwhile, Proxmox VE on the other nodes:${links}</p>`;
+  return markup`<p class="elsewhere">Proxmox VE is still available on:${links}</p>`;
 }
 
 function renderEndedRun(state: RunState, data: PageViewData, viewer: PageViewer): SafeHtml {
@@ -206,9 +206,9 @@ function renderEndedRun(state: RunState, data: PageViewData, viewer: PageViewer)
     <h1>${toSentence(formatRunHeadline(state), state)}</h1>
     ${todo.length === 0 ? emptyHtml : markup`<ul class="do">${todo.map((text) => markup`<li>${text}</li>`)}</ul>`}
     ${formatGuestDowntimes(state).map((text) => markup`<p>${capitalizeSentence(text)}.</p>`)}
-    <p class="soft">Ended ${formatDateTime(lastAtMs)}. <a href="/runs/${run}">Its report</a></p>
+    <p class="soft">Ended ${formatDateTime(lastAtMs)}. <a href="/runs/${run}">View the report</a></p>
     ${renderSchedule(data)}
-    ${renderButtons(viewer, createButton('look', 'Look for updates', {}), createHoldButton(data))}`;
+    ${renderButtons(viewer, createButton('look', 'Check for updates', {}), createHoldButton(data))}`;
 }
 
 /** Renders the home page for the time between runs. */
@@ -225,8 +225,8 @@ function renderIdleState(data: PageViewData, viewer: PageViewer): SafeHtml {
   if (planned === undefined)
     return markup`${renderBadge('good', 'no run yet')}
       <h1>Nothing has been patched from here yet</h1>
-      <p>proxroll looks at the cluster and shows what a run would do. That changes nothing.</p>
-      ${renderSchedule(data)}${renderButtons(viewer, createButton('look', 'Look for updates', {}, { isPrimary: true }), createHoldButton(data))}`;
+      <p>Check for updates to see what a run would do. The check does not change anything.</p>
+      ${renderSchedule(data)}${renderButtons(viewer, createButton('look', 'Check for updates', {}, { isPrimary: true }), createHoldButton(data))}`;
   const reasons = groupBlockingFindings(planned.findings);
   const { plan } = planned;
   const isReady = reasons.length === 0;
@@ -247,17 +247,17 @@ function renderIdleState(data: PageViewData, viewer: PageViewer): SafeHtml {
     <h1>${capitalizeSentence(formatPlanSummary(plan, earlierRuns))}</h1>
     ${renderSchedule(data)}
     <p class="buttons"><a class="button main" href="/plan">See the plan</a></p>
-    ${renderButtons(viewer, createButton('look', 'Look again', {}), createHoldButton(data))}
-    <p class="soft">Seen ${formatDateTime(plan.takenAtMs)}.</p>${lastRunLink}`;
+    ${renderButtons(viewer, createButton('look', 'Check again', {}), createHoldButton(data))}
+    <p class="soft">Last checked ${formatDateTime(plan.takenAtMs)}.</p>${lastRunLink}`;
 }
 
 function createHoldButton({ rootFacts }: PageViewData) {
-  if ((rootFacts?.holds ?? []).length > 0) return createButton('unhold', 'End the hold', {});
+  if ((rootFacts?.holds ?? []).length > 0) return createButton('unhold', 'Release the hold', {});
   return createButton(
     'hold',
     'Put on hold',
     {},
-    { confirmation: 'The timer starts no run until you end the hold. A run that works already goes on.' },
+    { confirmation: 'The timer will not start a run until you release the hold. A run in progress continues.' },
   );
 }
 

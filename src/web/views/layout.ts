@@ -50,13 +50,13 @@ export function renderAccessDeniedPage(
 ): string {
   const proxmox = markup`<a href="https://${host}:8006/" target="_blank">Proxmox VE</a>`;
   const texts: Readonly<Record<typeof login, readonly [title: string, text: SafeHtml]>> = {
-    none: ['You are not logged in', markup`Log in to ${proxmox} on this address. This page continues by itself.`],
-    half: ['Your login is not complete', markup`Enter your second factor in ${proxmox}. This page continues by itself.`],
-    over: ['Your login is too old', markup`Open ${proxmox} again. This page continues by itself.`],
-    refused: ['Proxmox VE refuses your login', markup`Log in to ${proxmox} again, then reload this page.`],
+    none: ['You are not logged in', markup`Log in to ${proxmox} using this same host name. This page will reload automatically.`],
+    half: ['Your login is not complete', markup`Enter your second factor in ${proxmox}. This page will reload automatically.`],
+    over: ['Your session has expired', markup`Open ${proxmox} again. This page will reload automatically.`],
+    refused: ['Proxmox VE rejected your login', markup`Log in to ${proxmox} again, then reload this page.`],
     silent: [
-      'Proxmox VE does not answer',
-      markup`It checks your login. Seen: ${detail}. Next: <code>systemctl status pvedaemon</code>. This page continues by itself.`,
+      'Proxmox VE is not responding',
+      markup`Your login cannot be verified: ${detail}. Check <code>systemctl status pvedaemon</code>. This page will reload automatically.`,
     ],
     'no-right': ['You may not audit any node or guest', markup`${detail} needs Sys.Audit on a node or VM.Audit on a guest in Proxmox VE.`],
   };

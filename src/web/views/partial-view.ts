@@ -48,13 +48,13 @@ export function renderPartialReport(state: RunState, { permissions }: PageViewer
 export function renderPartialPlan(data: PageViewData, viewer: PageViewer): SafeHtml {
   const { run, planned } = data.facts;
   if (run !== undefined && !isRunOver(run.state))
-    return markup`<h1>The plan of the current run</h1>
-      <p><a href="/">To the run</a></p>
+    return markup`<h1>Plan of the current run</h1>
+      <p><a href="/">Back to the overview</a></p>
       ${notice}${run.state.plan === undefined ? emptyHtml : renderPlanMachines(run.state.plan, viewer.permissions)}`;
   if (planned === undefined) return markup`<h1>There is no plan</h1><p>None has been made since the last run.</p>${notice}`;
   // The root helper has already removed the details from its answers to this account, but not from those to other accounts.
   const ownRequest = data.planRequest?.by === viewer.name && data.planRequest.isRedacted ? renderPlanRequestNotice(data) : emptyHtml;
-  return markup`<h1>The plan of ${formatDateTime(planned.plan.takenAtMs)}</h1>
+  return markup`<h1>Plan from ${formatDateTime(planned.plan.takenAtMs)}</h1>
     ${notice}${ownRequest}${renderPlanButtons(planned, data.nowMs, viewer)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
 }
 
@@ -76,7 +76,8 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: PageV
   if (phase === 'running' && !isInterrupted)
     return renderButtons(viewer, createButton('pause', 'Pause', { run }), createCancelButton(state));
   const pausedAtMs = String(phase === 'paused' ? (paused?.atMs ?? lastAtMs) : lastAtMs);
-  const confirmation = 'Resuming accepts what the run has paused for, and you cannot see the details. If in doubt, ask an administrator.';
+  const confirmation =
+    'Resuming accepts the problem that paused the run, and you cannot see the details. If in doubt, ask an administrator.';
   return renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs }, { confirmation }), createCancelButton(state));
 }
 
@@ -112,7 +113,7 @@ function renderPlanMachines({ tracks, machines = [] }: Plan, permissions: Accoun
       ...guests.map(({ vmid, title, way }) => ({ vmid, name: title, text: describeEvacuation(way) })),
       ...out
         .filter(({ vmid }) => !guests.some((guest) => guest.vmid === vmid))
-        .map(({ vmid, title }) => ({ vmid, name: title, text: 'is migrated to make room' })),
+        .map(({ vmid, title }) => ({ vmid, name: title, text: 'is migrated to free capacity' })),
     ])
     .filter(({ vmid }) => mayAuditGuest(permissions, vmid));
   const patched = machines.flatMap((machine) => {
@@ -162,7 +163,7 @@ function describeRow({ status, step, done }: MachineStatusRow, state: RunState):
   if (done?.failed === true) return 'failed';
   if (done !== undefined) {
     const result = `${pluralize(done.packages, 'package')} installed${done.rebooted ? ', restarted' : ''}`;
-    return done.left.length === 0 ? result : `${result}; something is left to do`;
+    return done.left.length === 0 ? result : `${result}; some work remains`;
   }
   if (status === 'waiting') return isRunOver(state) ? 'not started' : 'waiting';
   return `${status === 'left' ? 'stopped' : status}${step === undefined ? '' : ` at ${formatStepName(step.kind)}`}`;
@@ -177,6 +178,6 @@ function listMovedGuests(state: RunState, permissions: AccountPermissions): read
       if (listGuestsDown({ ...state, loans: changes }).length > 0) return { name, text: 'is down', status: 'left' };
       if (state.guests.some((move) => move.vmid === vmid && move.end === 'under-way'))
         return { name, text: 'is being moved, stopped or started', status: 'working' };
-      return { name, text: changes.length > 0 ? 'has not been put back yet' : 'was moved or restarted' };
+      return { name, text: changes.length > 0 ? 'has not been restored yet' : 'was moved or restarted' };
     });
 }

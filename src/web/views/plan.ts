@@ -37,15 +37,15 @@ export function renderPlanView(data: PageViewData, viewer: PageViewer, baseline?
   } = data;
   if (run !== undefined && !isRunOver(run.state)) {
     const { plan } = run.state;
-    return markup`<h1>${plan === undefined ? 'The run looks at the cluster' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
-      <p>The plan of the run that is not over yet. <a href="/">To the run</a></p>
+    return markup`<h1>${plan === undefined ? 'The run is checking the cluster' : capitalizeSentence(formatPlanSummary(plan, run.earlierRuns))}</h1>
+      <p>This is the plan of the current run. <a href="/">Back to the overview</a></p>
       ${plan === undefined ? emptyHtml : renderTurns(plan, run.earlierRuns)}`;
   }
   if (planned === undefined)
     return markup`<h1>There is no plan</h1>
       <p>None has been made since the last run.</p>
       ${renderPlanRequestNotice(data)}
-      ${renderButtons(viewer, createButton('look', 'Look for updates', {}, { isPrimary: true }))}`;
+      ${renderButtons(viewer, createButton('look', 'Check for updates', {}, { isPrimary: true }))}`;
   const { plan, digest, findings } = planned;
   const earlierRuns = run === undefined ? [] : [...run.earlierRuns, run.state];
   const reasons = groupBlockingFindings(findings);
@@ -55,11 +55,11 @@ export function renderPlanView(data: PageViewData, viewer: PageViewer, baseline?
   const down = estimateGuestDowntimes(plan, earlierRuns).length;
   const isReady = reasons.length === 0 && !isEmptyPlan(plan);
   return markup`<h1>${capitalizeSentence(formatPlanSummary(plan, earlierRuns))}</h1>
-    <p class="soft">The plan of ${formatDateTime(plan.takenAtMs)}</p>
+    <p class="soft">Plan from ${formatDateTime(plan.takenAtMs)}</p>
     ${renderPlanRequestNotice(data)}
-    ${isOld ? markup`<p class="note warn">It is ${formatDuration(nowMs - plan.takenAtMs)} old: other packages may be pending now.</p>` : emptyHtml}
-    ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? '' : ` by ${approved.by}`} for ${when}.</p>`}
-    ${rootFacts?.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">Another plan is approved, and not this one.</p>`}
+    ${isOld ? markup`<p class="note warn">This plan is ${formatDuration(nowMs - plan.takenAtMs)} old, so other updates may be pending by now.</p>` : emptyHtml}
+    ${approved === undefined ? emptyHtml : markup`<p class="note good">Approved${approved.by === undefined ? emptyHtml : markup` by ${approved.by}`} for ${when}.</p>`}
+    ${rootFacts?.approved === undefined || approved !== undefined ? emptyHtml : markup`<p class="note warn">The approval is for a different plan.</p>`}
     ${baseline === undefined ? emptyHtml : renderDifferences(baseline, plan, rootFacts?.approved !== undefined)}
     ${renderFindings(reasons, `A run cannot start: ${pluralize(reasons.length, 'reason')}`)}
     ${isEmptyPlan(plan) ? emptyHtml : markup`<dl class="answers"><div><dt>Guests down</dt><dd>${down <= maxListedGuests ? formatExpectedDowntime(plan, earlierRuns) : markup`${pluralize(down, 'guest')} <small>${formatExpectedDowntime(plan, earlierRuns)}</small>`}</dd></div></dl>`}
@@ -73,9 +73,9 @@ export function renderPlanView(data: PageViewData, viewer: PageViewer, baseline?
               ? createButton('approve', `Approve for ${when}`, { plan: digest })
               : createButton('withdraw', 'Withdraw the approval', {}),
           ]),
-      createButton('look', 'Look again', {}, isOld ? { isPrimary: true } : {}),
+      createButton('look', 'Check again', {}, isOld ? { isPrimary: true } : {}),
     )}
-    ${rootFacts === undefined ? markup`<p class="soft" data-again>Whether it is approved will be here in a moment.</p>` : emptyHtml}
+    ${rootFacts === undefined ? markup`<p class="soft" data-again>Loading the approval status&hellip;</p>` : emptyHtml}
     ${renderTurns(plan, earlierRuns)}
     ${renderWarnings(findings)}
     ${renderRehearsalForm(data, plan, viewer)}`;
@@ -90,7 +90,7 @@ export function renderPlanRequestNotice({ planRequest }: PageViewData): SafeHtml
   if (planRequest === undefined) return emptyHtml;
   const { sinceMs, by, failed } = planRequest;
   if (failed === undefined)
-    return markup`<p class="note live" data-again>Looking at the cluster since ${formatTimeOfDay(sinceMs)}, as ${by} has asked for.</p>`;
+    return markup`<p class="note live" data-again>Checking for updates&hellip; (started by ${by} at ${formatTimeOfDay(sinceMs)})</p>`;
   const { refused, seen: data = '', next } = failed;
   return markup`<div class="note bad"><b>${capitalizeSentence(refused)}</b>${[data, next].filter((text) => text !== '').map((text) => markup`<p>${capitalizeSentence(text)}</p>`)}</div>`;
 }
@@ -115,7 +115,7 @@ function renderFindings(groups: ReturnType<typeof groupSimilarFindings>, title: 
       return markup`<li class="${severity === 'warning' ? 'waiting' : 'left'}"><b>${capitalizeSentence(formatFindingTitle(finding))}</b>
         ${data === '' ? emptyHtml : markup`<p>${data}</p>`}
         ${advice.map(({ how, lines = [] }) => markup`<p class="do">${how}${lines.map((line) => markup`<br><code>${line}</code>`)}</p>`)}
-        ${similar.length === 0 ? emptyHtml : markup`<p class="soft">The same: ${similar.map(({ subject }) => subject).join(', ')}</p>`}</li>`;
+        ${similar.length === 0 ? emptyHtml : markup`<p class="soft">Also affects: ${similar.map(({ subject }) => subject).join(', ')}</p>`}</li>`;
     })}</ul>`;
 }
 
@@ -157,7 +157,7 @@ const maxListedDifferences = 40;
 function renderDifferences(baseline: Plan, plan: Plan, isApproved: boolean): SafeHtml {
   const all = diffPlans(baseline, plan);
   const since = `${isApproved ? 'the approved plan' : 'the plan'} of ${formatDateTime(baseline.takenAtMs)}`;
-  if (all.length === 0) return markup`<p class="soft">It does the same as ${since}.</p>`;
+  if (all.length === 0) return markup`<p class="soft">No changes since ${since}.</p>`;
   return markup`<details class="fold" id="new"><summary>${pluralize(all.length, 'difference')} from ${since}</summary>
     <ul class="machines">${all.slice(0, maxListedDifferences).map(({ about, change, what }) => markup`<li><b>${about}</b>${change}: ${what}</li>`)}</ul>
     ${all.length > maxListedDifferences ? markup`<p class="soft">And ${all.length - maxListedDifferences} more.</p>` : emptyHtml}</details>`;
@@ -169,7 +169,7 @@ function renderRehearsalForm({ rehearsal: last }: PageViewData, { tracks }: Plan
   if (nodes.length === 0 || viewer.findMissing('what-if').length > 0) return emptyHtml;
   const options = nodes.map((node) => markup`<option${node === last?.node ? markup` selected` : emptyHtml}>${node}</option>`);
   return markup`<h2>What if a node does not come back?</h2>
-    <p class="soft">A rehearsal on a copy of this cluster. It changes nothing.</p>
+    <p class="soft">Rehearse it on a simulated copy of this cluster. The real cluster is not touched.</p>
     ${renderActionForm(viewer, 'what-if', 'Rehearse', markup`<label>Node <select name="node">${options}</select></label>`)}
     ${last === undefined ? emptyHtml : renderRehearsalResult(last)}`;
 }

@@ -92,7 +92,7 @@ test('a hold that ends before the run must not keep its plan from being told', a
 test('with timer: approved-plans the command in the message must approve the very plan, and then a few words must do', async () => {
   const { service, look } = await cluster('timer: approved-plans\n');
   const { messages } = await look();
-  assert.match(text(messages), /^to approve before Mon 04:00: 3 nodes/);
+  assert.match(text(messages), /^approval needed before Mon 04:00: 3 nodes/);
   assert.equal(lines(messages), 5);
   const [, digest = ''] = /^to approve it: proxroll approve (\w+)$/m.exec(text(messages)) ?? [];
   assert.equal((await service.calls(['approve', digest])).exit, Exit.ok);
@@ -118,7 +118,7 @@ test('what has changed since the approval must be the news', async () => {
   const { messages } = await look();
   assert.match(
     text(messages),
-    /^changed, to approve again before Mon 04:00.*\n.*approved by alice on .*new: pve3: nano from 8\.4-1 to 8\.4-2/,
+    /^plan changed, new approval needed before Mon 04:00.*\n.*approved by alice on .*new: pve3: nano from 8\.4-1 to 8\.4-2/,
   );
   assert.equal(messages[0]?.severity, 'warning');
 });

@@ -28,8 +28,8 @@ function file(text: string): FakeCliOptions {
 
 test('a rehearsal must look at the cluster once, and end with how a run would end', async () => {
   const { out, err, exit, asked } = await runFakeCli(['rehearse'], cluster(threeNodeWorld));
-  assert.match(out, /^rehearsal on the twin of prod, as it was seen at /);
-  assert.match(out, /\n {22}while pve3 is away: 2 votes are left, 2 needed; least free memory 46 GiB on pve2\n/);
+  assert.match(out, /^rehearsal of prod on a simulated copy taken at /);
+  assert.match(out, /\n {22}while pve3 is down: 2 votes are left, 2 needed; least free memory 46 GiB on pve2\n/);
   assert.match(out, /\nA run would finish after about \d+ min \d+ s\.\n$/);
   assert.deepEqual({ err, exit, asked }, { err: '', exit: 0, asked: ['observe'] });
 });
@@ -94,7 +94,7 @@ test('every single fault of a scenario must end with a command that names its fi
     ['rehearse', '--scenario', 'x.yaml', '--every-single-fault'],
     file('intent: It must finish\nworld: lone-node\nconfig: { guests: { default: shutdown } }\nexpect: { run: finished }\n'),
   );
-  assert.match(out, /^One of them from beginning to end: proxroll rehearse --scenario x\.yaml --fail/m);
+  assert.match(out, /^To see one of them in full: proxroll rehearse --scenario x\.yaml --fail/m);
 });
 
 test('a file that is no scenario at all must be refused in a few lines', async () => {
@@ -157,7 +157,7 @@ test('a rehearsal must not be saved over a file that is none, and say so before 
   assert.deepEqual({ exit, asked }, { exit: 2, asked: [] });
 });
 
-test('a rehearsal as JSON must tell the end, the margins and what is not in the twin', async () => {
+test('a rehearsal as JSON must tell the end, the margins and what is not simulated', async () => {
   const { out, exit } = await runFakeCli(['rehearse', '--json', '--fail', 'pve2 never-returns'], cluster(threeNodeWorld));
   const json = JSON.parse(out) as { end: { code: string }; margins: { node: string }[]; missing: string[] };
   assert.deepEqual([json.end.code, json.margins.map((margin) => margin.node), exit], ['reboot.deadline', ['pve3', 'pve2'], 4]);

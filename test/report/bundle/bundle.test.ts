@@ -92,7 +92,7 @@ test('names of guests, addresses and texts of people must have a mark each, the 
   );
 });
 
-test('a name or a text of a person must be gone also where a line broke in it, or it has quotes', () => {
+test('a name or a user-written text must be gone also where a line broke in it, or it has quotes', () => {
   const why = 'held by /etc/proxroll/hold: until: 2027-02-01, reason: ask "Ada" about the (old) disks; she knows';
   const elsewhere = '/srv/leave-alone says: not before "Bo" has said so';
   const told: readonly TimedEvent[] = [
@@ -103,7 +103,7 @@ test('a name or a text of a person must be gone also where a line broke in it, o
   const broken = [why, elsewhere, 'moved: vm 101 (db)'].map((text) => text.replaceAll(' ', '\n        ')).join('\n');
   const made = bundled(told, { 'report.txt': broken }, { hold_paths: ['/etc/proxroll/hold', '/srv/leave-alone'] });
   assert.doesNotMatch(textOf(made), /Ada|knows|\bBo\b|has said|\(db\)/);
-  assert.equal(made.taken.find(({ what }) => what === 'text of a person')?.different, 2);
+  assert.equal(made.taken.find(({ what }) => what === 'user-written text')?.different, 2);
 });
 
 test('the archive must say itself what was taken out, and what is known as a secret must be gone', () => {
@@ -111,7 +111,7 @@ test('the archive must say itself what was taken out, and what is known as a sec
   assert.doesNotMatch(textOf(made), /is known/);
   assert.match(
     made.files.find(({ path }) => path === `${run}/taken-out.txt`)?.text ?? '',
-    /^taken out: secret of the configuration, 1 different one, in 1 place$/m,
+    /^removed: configured secret, 1 distinct value in 1 place$/m,
   );
 });
 

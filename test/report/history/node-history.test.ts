@@ -28,7 +28,7 @@ of them security, rebooted, 6 min 30 s
   proxmox-kernel-6.14.8-pve  new      6.14.8-1
   openssl                    3.5.1-1  3.5.1-1+deb13u2  security
 
-before that
+earlier runs
   2026-11-22 04:03  run 20261122-0400-3fa9: 2 packages, 1 of them security,
                     rebooted, 6 min 30 s
 `,
@@ -39,7 +39,7 @@ test('a node whose upgrade was not seen to end was not patched', () => {
   assert.deepEqual(getNodePatchHistory([toRunState(untilReboot.slice(0, 13))], 'pve2'), []);
   assert.equal(getNodePatchHistory([toRunState(untilReboot)], 'pve2')[0]?.rebooted, false);
   assert.equal(getNodePatchHistory([toRunState(untilReboot)], 'pve2')[0]?.atMs, at(200));
-  assert.match(formatNodePatchHistory('pve9', [], false, plain), /knows a node pve9/);
+  assert.match(formatNodePatchHistory('pve9', [], false, plain), /mentions a node named pve9/);
 });
 
 test('the difference of two runs must name versions and times that differ, and nothing else', () => {

@@ -58,21 +58,21 @@ test('a rehearsal must read: what the twin lacks, the transcript with its margin
   assert.equal(
     formatRehearsalReport(report(), plain),
     lines(`
-    rehearsal on the twin of homelab, as it was seen at 2026-11-22 04:00
-    not in the twin
+    rehearsal of homelab on a simulated copy taken at 2026-11-22 04:00
+    not simulated
       HA rules and groups: in the twin every HA guest may run everywhere
       how much of its memory a guest really takes: what it may take counts once it moves, which is the
       careful side
 
     T+00:00:01  proxroll  run 20261122-0400-3fa9 began on pve1 (cluster homelab, proxroll 0.1.0)
     T+00:02:02  proxroll  pve/pve2/reboot: started (kernel 6.17 is installed, 6.14 is running)
-                          while pve2 is away: 4 votes are left, 3 needed; least free memory 92 GiB on pve3
+                          while pve2 is down: 4 votes are left, 3 needed; least free memory 92 GiB on pve3
     T+00:02:14  pve2      went down
     T+00:02:14  !         pve2 will not return
 
     NODE  BEGINS AFTER  TAKES       VOTES LEFT    LEAST FREE MEMORY
     pve2  17 s          4 min 50 s  4 (3 needed)  92 GiB on pve3
-    pve3  5 min 7 s     40 s        stays
+    pve3  5 min 7 s     40 s        stays up
 
     A run would finish after about 20 min 47 s.
     `),
@@ -82,7 +82,7 @@ test('a rehearsal must read: what the twin lacks, the transcript with its margin
 test('a rehearsal that waits for the next maintenance window must say so', () => {
   assert.match(
     formatRehearsalReport(report({ beginsAtMs: at(86_400) }), plain),
-    /^rehearsal on .*\nNo maintenance window is open; it begins as the next one opens, at 2026-11-23 04:00\.\nnot in the twin\n/,
+    /^rehearsal of .*\nNo maintenance window is open; the rehearsal starts when the next one opens, at 2026-11-23 04:00\.\nnot simulated\n/,
   );
 });
 
@@ -110,13 +110,10 @@ const ends: readonly (readonly [end: RehearsalEnd, text: string])[] = [
     { kind: 'away', node: 'pve1' },
     `
     After about 20 min 47 s the run would stop: pve1 is off and does not come back by itself.
-      next: switch pve1 on; the run continues by itself after its boot
+      next: switch pve1 on; the run continues automatically once it has booted
     `,
   ],
-  [
-    { kind: 'stuck', why: 'nothing is left to happen' },
-    '\n    The run hangs, which is a defect of proxroll: nothing is left to happen\n    ',
-  ],
+  [{ kind: 'stuck', why: 'nothing is left to happen' }, '\n    The run hangs, which is a bug in proxroll: nothing is left to happen\n    '],
 ];
 for (const [end, text] of ends)
   test(`the end must come last and say what to do: ${end.kind}`, () => {
@@ -131,13 +128,13 @@ test('a broken invariant must be shouted', () => {
   );
   assert.match(
     told,
-    /\nSOMETHING IS LOST: 1 invariant broken\. That is a defect of proxroll: do not start a run, report it\.\n {2}invariant 2 /,
+    /\nSAFETY VIOLATION: 1 invariant broken\. This is a bug in proxroll. Do not start a run, and please report it\.\n {2}invariant 2 /,
   );
 });
 
 test('a single vote that is left must be told as one', () => {
   const acts = [{ atMs: 0, subject: 'proxroll', text: 'x', level: 'info' as const, margin: { ...margin, votes: { left: 1, needed: 1 } } }];
-  assert.match(formatRehearsalReport(report({ rehearsed: { ...rehearsed, acts } }), plain), / away: 1 vote is left, 1 needed; /);
+  assert.match(formatRehearsalReport(report({ rehearsed: { ...rehearsed, acts } }), plain), / down: 1 vote is left, 1 needed; /);
 });
 
 test('a fault that never struck and an expectation that does not hold must be said', () => {
@@ -145,7 +142,10 @@ test('a fault that never struck and an expectation that does not hold must be sa
     report({ rehearsed: { ...rehearsed, unstruck: ["'guest 9 stops' never happened"] }, problems: ['run: the end is finished'] }),
     plain,
   );
-  assert.match(told, /\nnot struck: 'guest 9 stops' never happened\nNot as the scenario expects:\n {2}run: the end is finished\n$/);
+  assert.match(
+    told,
+    /\nfault not triggered: 'guest 9 stops' never happened\nThe result differs from what the scenario expects:\n {2}run: the end is finished\n$/,
+  );
 });
 
 test('as JSON it must be the same facts without the scenario file', () => {

@@ -71,24 +71,24 @@ test('the table must have a row for what comes to the same, whatever the node, a
     a node loses power while another reboots  reboot  pauses before the next node               nothing
                                                       [check.blocked]
         next: start PEER before NODE
-    the node that carries the run returns     reboot  goes on                                   nothing
+    the node that carries the run returns     reboot  continues                                 nothing
     after 40 min
     the node that carries the run loses       drain   stops until it is back                    nothing
     power
-        next: switch that node on; the run goes on by itself after its boot
+        next: switch that node on; the run continues automatically once it has booted
 
-    12 rehearsals, one fault each, of which some stand for others.
+    12 rehearsals, one fault each; similar faults were sampled.
       pve2 stands for pve5, which take the same steps
-    One of them from beginning to end: proxroll rehearse --fail 'pve2 down at drain'
+    To see one of them in full: proxroll rehearse --fail 'pve2 down at drain'
 
-    proxroll itself loses nothing in any of them.
+    proxroll itself causes no damage in any of them.
     `),
   );
 });
 
 test('the command that repeats a fault must name the scenario it was found in', () => {
   const text = formatSingleFaultResults({ outcomes, sampled: [], unreached: [] }, { ...plain, width: 200, scenario: 'x.yaml' });
-  assert.match(text, /^One of them .*: proxroll rehearse --scenario x\.yaml --fail 'pve2 down at drain'$/m);
+  assert.match(text, /^To see one of them in full: proxroll rehearse --scenario x\.yaml --fail 'pve2 down at drain'$/m);
 });
 
 test('a broken invariant must be shouted with the words that repeat it', () => {
@@ -100,10 +100,10 @@ test('a broken invariant must be shouted with the words that repeat it', () => {
     },
     plain,
   );
-  assert.match(text, /goes on {2}SEE BELOW\n/);
+  assert.match(text, /continues {2}SEE BELOW\n/);
   assert.match(
     text,
-    /\nSOMETHING IS LOST in 1 of them\. That is a defect of proxroll: do not start a run, report it\.\n {2}'pve2 down at drain': invariant 1 /,
+    /\nSAFETY VIOLATION in 1 of them\. This is a bug in proxroll. Do not start a run, and please report it\.\n {2}'pve2 down at drain': invariant 1 /,
   );
 });
 
@@ -116,9 +116,9 @@ test('guests that go down with their node and nodes that the run does not come t
     },
     plain,
   );
-  assert.match(text, /goes on {2}guests stop\n/);
-  assert.match(text, /\nNOT REHEARSED: pve1, pve3\. Without any fault the run does not come to them\.\n/);
-  assert.match(text, /\nIn 1 of them a node loses power with guests on it, and they stop with it: that is the fault's own\s+doing\.\n/);
+  assert.match(text, /continues {2}guests stop\n/);
+  assert.match(text, /\nNOT REHEARSED: pve1, pve3\. A run without faults never reaches these steps\.\n/);
+  assert.match(text, /\nIn 1 of them a node loses power and its guests stop with it\. The fault causes that, not\s+proxroll\.\n/);
 });
 
 test('no line of the table must be longer than the width', () => {

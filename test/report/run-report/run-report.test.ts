@@ -161,7 +161,7 @@ test('a guest of the HA manager must be on the node on which it was seen, and a 
   const away = report(untilReboot.map((told) => seen(told, 'pve3')));
   assert.deepEqual(
     away.guests.filter(({ vmid }) => vmid === 102 || vmid === 104).map((guest) => formatGuestLocation(guest)),
-    ['on pve3, away from pve2', 'on pve3, away from pve2'],
+    ['on pve3, originally on pve2', 'on pve3, originally on pve2'],
   );
   const back = report(untilFinished.map((told) => seen(told, 'pve3')));
   assert.deepEqual(
@@ -169,8 +169,8 @@ test('a guest of the HA manager must be on the node on which it was seen, and a 
       .filter(({ vmid }) => vmid === 102 || vmid === 104)
       .map((guest) => [formatGuestLocation(guest), formatGuestInterruption(guest)]),
     [
-      ['at home on pve2', undefined],
-      ['at home on pve2', 'for a restart by the HA manager'],
+      ['on pve2, its original node', undefined],
+      ['on pve2, its original node', 'for a restart by the HA manager'],
     ],
   );
 });
@@ -182,9 +182,9 @@ test('a guest must not count as away while its way only begins', () => {
   );
   const [guest] = report(leaving).guests;
   assert.ok(guest !== undefined);
-  assert.equal(formatGuestLocation(guest), 'on its way from pve2 to pve3');
-  assert.match(formatRunStatus(toRunState(leaving), at(30), wide), /vm 101 \(db\) is on its way from pve2 to pve3\n/);
-  assert.match(report(leaving).loans.at(-1)?.what ?? '', /is on its way/);
+  assert.equal(formatGuestLocation(guest), 'migrating from pve2 to pve3');
+  assert.match(formatRunStatus(toRunState(leaving), at(30), wide), /vm 101 \(db\) is migrating from pve2 to pve3\n/);
+  assert.match(report(leaving).loans.at(-1)?.what ?? '', /is migrating/);
 });
 
 test('the longest trip of a turn must be one that left the node for it, not one that went home from there', () => {

@@ -47,11 +47,11 @@ test('80 columns: each node must show step, elapsed time, guests moved of all an
     'pve1  waiting             -       -         04:11',
     'temporary: pve2 maintenance, vm 101 (db) away from pve2',
     '',
-    '04:00:51  ct 200 (web): leaves pve2 for pve1 (restart migration)',
+    '04:00:51  ct 200 (web): migrating from pve2 to pve1 (restart migration)',
     '04:01:00  ct 200 (web): runs on pve1 after 9 s',
-    '04:01:20  pve/pve2/upgrade: started (2 packages pending)',
-    '04:03:20  pve2, after its upgrade: reboot, rejoin, maintenance-off, return',
-    '04:03:20  pve/pve2/reboot: started (kernel 6.14.8-pve is installed, 6.14.5-pve…',
+    '04:01:20  pve2: installing updates (2 packages pending)',
+    '04:03:20  pve2, after its upgrade: reboot, rejoin, HA maintenance off, move gu…',
+    '04:03:20  pve2: rebooting (kernel 6.14.8-pve is installed, 6.14.5-pve is runni…',
   ]);
 });
 
@@ -69,11 +69,11 @@ test('40 columns: the same facts must fit', () => {
     'pve1 waiting       -      - 04:11',
     'temporary: pve2 maintenance, vm 101 (d…',
     '',
-    '04:00:51  ct 200 (web): leaves pve2 fo…',
+    '04:00:51  ct 200 (web): migrating from…',
     '04:01:00  ct 200 (web): runs on pve1 a…',
-    '04:01:20  pve/pve2/upgrade: started (2…',
+    '04:01:20  pve2: installing updates (2 …',
     '04:03:20  pve2, after its upgrade: reb…',
-    '04:03:20  pve/pve2/reboot: started (ke…',
+    '04:03:20  pve2: rebooting (kernel 6.14…',
   ]);
 });
 
@@ -106,7 +106,7 @@ test('what earlier runs took must decide when this one should end', () => {
   const view = new LiveView(terminal);
   play(view, untilReboot);
   view.tick(at(260));
-  assert.match(terminal.screen().join('\n'), /^no estimate of the end yet$/m);
+  assert.match(terminal.screen().join('\n'), /^end time not estimated yet$/m);
   view.setEarlierRuns([toRunState(slow), toRunState(slow)]);
   // Twenty minutes for each of two reboots, of which one has passed.
   assert.match(terminal.screen().join('\n'), /expected end 04:4\d/);
@@ -222,7 +222,10 @@ test('without a terminal every event must be one plain line, and the end of a st
   play(createRunView(pipe, false), untilReboot);
   play(createRunView(debug, true), untilReboot);
   assert.equal(debug.written.split('\n').length, untilReboot.length + 1);
-  assert.equal(pipe.written, debug.written.replaceAll(/.*: done\n/g, ''));
+  assert.equal(pipe.written.split('\n').length, debug.written.replaceAll(/.*: done\n/g, '').split('\n').length);
+  assert.match(pipe.written, /\n04:01:20 {2}pve2: installing updates \(2 packages pending\)\n/);
+  assert.match(debug.written, /\n04:01:20 {2}pve\/pve2\/upgrade: started \(2 packages pending\)\n/);
+  assert.doesNotMatch(pipe.written, /pve\/pve2/);
   assert.doesNotMatch(pipe.written, /\u001b/);
   assert.match(pipe.written, /^04:00:00 {2}run 20261122-0400-3fa9 began on pve1/);
 });

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { formatRunLogLines } from '../../src/logging/run-log.ts';
+import type { RunEvent } from '../../src/model/run/event.ts';
+import { toRunState, untilReboot } from '../report/run-fixtures.ts';
+
+const state = toRunState(untilReboot);
+
+const cases: readonly (readonly [event: RunEvent, ordinary: string, debug: string])[] = [
+  [
+    { type: 'step.started', step: 'pve/pve2/return', why: 'it is back', remembered: {} },
+    'pve2: moving its guests back',
+    'pve/pve2/return: started (it is back)',
+  ],
+  [
+    { type: 'step.started', step: 'guests/ct 110 (dns)/upgrade', why: '1 package pending', remembered: {} },
+    'ct 110 (dns): installing updates (1 package pending)',
+    'guests/ct 110 (dns)/upgrade: started (1 package pending)',
+  ],
+  [
+    { type: 'step.started', step: 'pve/pve2/polish', why: 'a later release', remembered: {} },
+    'pve2: running step polish (a later release)',
+    'pve/pve2/polish: started (a later release)',
+  ],
+  [
+    { type: 'step.retried', step: 'pve/pve2/upgrade', detail: 'dpkg is locked\n' },
+    'pve2: installing updates, trying again (dpkg is locked )',
+    'pve/pve2/upgrade: trying again (dpkg is locked )',
+  ],
+  [
+    { type: 'step.done', step: 'pve/pve2/reboot', how: 'ran', tookMs: 1000, detail: 'kernel 6.14.8-pve' },
+    'pve2: finished rebooting (kernel 6.14.8-pve)',
+    'pve/pve2/reboot: done (kernel 6.14.8-pve)',
+  ],
+  [
+    { type: 'step.done', step: 'pve/pve2/upgrade', how: 'found-done', tookMs: 0 },
+    'pve2: had already finished installing updates',
+    'pve/pve2/upgrade: found already done',
+  ],
+  [
+    { type: 'run.paused', step: 'pve/pve2/reboot', code: 'reboot.deadline', what: 'pve2 is down', seen: 'no answer', next: 'start it' },
+    'run paused at pve2 [reboot.deadline]: pve2 is down; seen: no answer; next: start it',
+    'run paused at pve/pve2/reboot [reboot.deadline]: pve2 is down; seen: no answer; next: start it',
+  ],
+];
+
+for (const [event, ordinary, debug] of cases)
+  test(`logs "${ordinary}", and the step id only with --debug`, () => {
+    assert.equal(formatRunLogLines(event, state)[0]?.text, ordinary);
+    assert.equal(formatRunLogLines(event, state, true)[0]?.text, debug);
+  });
