@@ -52,7 +52,7 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   // The engine gets its stages as a parameter.
   'src/engine/': foundation,
   // Whether a turn fits into a window is judged by the estimates that users see.
-  'src/stages/': [...foundation, 'src/engine/', 'src/report/estimates/step-durations.ts', 'src/metrics/collect.ts'],
+  'src/stages/': [...foundation, 'src/engine/', 'src/report/estimates/step-durations.ts'],
   // Output sees only the state that a run's journal adds up to.
   'src/report/': [...foundation, runState],
   'src/logging/': [...foundation, runState, 'src/report/'],

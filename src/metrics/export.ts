@@ -19,15 +19,12 @@ import { readMachinePatchStatuses } from '../engine/lifecycle/run-stages.ts';
 import {
   forecastNextRun,
   buildMetrics,
-  readMetricsHistory,
   markRemovedMachines,
   recordFixPublicationTime,
   addRunToHistory,
   addClusterStateToHistory,
   buildRunMetrics,
-  writeMetricsHistory,
   type NextRunForecast,
-  type MetricsHistory,
 } from './collect.ts';
 import { listRuns, readRun } from '../engine/journal/stored-runs.ts';
 import type { Runtime } from '../engine/runtime.ts';
@@ -35,6 +32,7 @@ import type { RunState } from '../engine/journal/run-state.ts';
 import { listGuestsWithUpdates } from '../stages/guests/list-guests.ts';
 import { discoverCluster } from '../stages/pve/discovery/discover.ts';
 import type { RunListener } from '../notifications/run-listener.ts';
+import { readMetricsHistory, writeMetricsHistory, type MetricsHistory } from '../engine/journal/metrics-history.ts';
 
 export interface MetricsOutput {
   /**

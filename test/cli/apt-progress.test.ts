@@ -70,7 +70,8 @@ test('a package whose script hangs must be named while it does, on other machine
     services: ['smbd.service'],
     hanging: ['openmediavault'],
   } as const;
-  const form = /nas: setting up openmediavault, no progress for 10 min; a package script may be stuck; check on that machine: journalctl -u proxroll-upgrade-/;
+  const form =
+    /nas: setting up openmediavault, no progress for 10 min; a package script may be stuck; check on that machine: journalctl -u proxroll-upgrade-/;
   const config = 'machines: { nas: { kind: omv, host: 192.0.2.5 } }\n';
   const [then] = await watched({ world: { nodes: { pve1: {} }, machines: { '192.0.2.5': nas } }, config }, form);
   assert.match(then, form);

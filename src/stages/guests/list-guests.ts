@@ -2,12 +2,12 @@
 import { isGuestConfiguredForPatching } from '../../config/machine-settings.ts';
 import { formatGuestTitle, type ListedGuest } from '../../model/guests/guest.ts';
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
-import { readMetricsHistory } from '../../metrics/collect.ts';
 import type { Runtime } from '../../engine/runtime.ts';
 import { summarizePendingUpdates } from '../os-patching/inspect-machine.ts';
 import { inspectMachineOrSkip } from '../os-patching/create-stage.ts';
 import { guestToMachine } from '../os-patching/machine.ts';
 import { getNotRunningSkipReason } from './select-guests.ts';
+import { readMetricsHistory } from '../../engine/journal/metrics-history.ts';
 
 /** @param only The VMIDs to list. If it is empty, all guests except templates are listed. */
 export async function listGuestsWithUpdates(
