@@ -120,7 +120,10 @@ machines:
     ),
     // Where there is no other node, guests may be shut down.
     isShort
-      ? verdict('a guest with its disk on the NAS is shut down for it', missingIn(refused, /nas .*stopped during the update: vm 140 \(shop\)/))
+      ? verdict(
+          'a guest with its disk on the NAS is shut down for it',
+          missingIn(refused, /nas .*stopped during the update: vm 140 \(shop\)/),
+        )
       : verdict(
           'a NAS with the disk of a guest is refused, and the guest named',
           missingIn(refused, /nas .*stores the disks of vm 140 \(shop\)/),

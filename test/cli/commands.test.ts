@@ -594,7 +594,7 @@ test('resume without an unfinished run must start nothing', async () => {
 
 test('status must say that a run is being cancelled, by whom, and what is still to undo', async () => {
   const { out } = await runFakeCli(['status'], { actions: stored({ ...paused, cancelling: { by: 'bob' } }, true) });
-  assert.match(out, /^run \S+ of \S+: being cancelled, as bob asked\n[^]*pve2 is in HA maintenance/);
+  assert.match(out, /^run \S+ of \S+: being cancelled by bob\n[^]*pve2 is in HA maintenance/);
   assert.doesNotMatch(out, /proxroll resume/);
 });
 

@@ -99,9 +99,13 @@ for (const [what, fault, logged] of [
   [
     'a backup',
     operatorFaults.startsBackup(102, 40 * minuteMs),
-    /the timer waits up to 2 h for this to pass: a backup of 102 is running on pve2/,
+    /waiting up to 2 h for the following to clear before starting: a backup of 102 is running on pve2/,
   ],
-  ['apt', aptFaults.locked('pve2', 40 * minuteMs, 'nano'), /the timer waits up to 2 h for this to pass: another program is changing/],
+  [
+    'apt',
+    aptFaults.locked('pve2', 40 * minuteMs, 'nano'),
+    /waiting up to 2 h for the following to clear before starting: another program is changing/,
+  ],
 ] as const)
   for (const config of ['timer: any-plan\n', approvedPlans])
     test(`waits for ${what} and then patches, with ${config.trim()}`, async () => {

@@ -10,12 +10,12 @@ import {
   recordFixPublicationTime,
   addRunToHistory,
   addClusterStateToHistory,
-  type MetricsHistory,
 } from '../../src/metrics/collect.ts';
 import { knownValue, unknownValue } from '../../src/model/query-result.ts';
 import { node, snapshot } from '../builders.ts';
 import { missing, ran } from '../monitoring/programs.ts';
 import { at, packages, toRunState, untilFinished, untilPaused, untilReboot, type TimedEvent } from '../report/run-fixtures.ts';
+import type { MetricsHistory } from '../../src/engine/journal/metrics-history.ts';
 
 const empty: MetricsHistory = { nodes: {} };
 

@@ -86,7 +86,7 @@ describe('Discord', async () => {
     assert.deepEqual(await deliverNotification(to, addMessageLinks(message, 'https://192.0.2.11:8006'), post), { kind: 'delivered' });
     assert.deepEqual(components()?.[0].components, [
       { type: 2, style: 5, label: 'What to do', url: 'https://192.0.2.11:8006/pve-docs/proxroll.html#rejoin.deadline' },
-      { type: 2, style: 5, label: 'Shell of pve1', url: 'https://192.0.2.11:8006/#v1:0:=node%2Fpve1:4:=jsconsole' },
+      { type: 2, style: 5, label: 'Shell on pve1', url: 'https://192.0.2.11:8006/#v1:0:=node%2Fpve1:4:=jsconsole' },
     ]);
     assert.deepEqual(await deliverNotification(to, addMessageLinks(message, 'https://pve1:8006'), post), { kind: 'delivered' });
     assert.equal(components(), undefined);
@@ -322,7 +322,10 @@ describe('mail', () => {
       ...receiver(server.port, 'starttls'),
       smtp: { host: '127.0.0.1', port: server.port, tls: 'starttls', login },
     } as const;
-    assert.match((await probeReceiver(distrustful, post)) ?? '', /does not offer TLS with a trusted certificate: .*self.signed certificate/);
+    assert.match(
+      (await probeReceiver(distrustful, post)) ?? '',
+      /does not offer TLS with a trusted certificate: .*self.signed certificate/,
+    );
     await server.close();
   });
 

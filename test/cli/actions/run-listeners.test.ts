@@ -68,7 +68,7 @@ for (const [where, webAddress, nodes, origin] of linked)
     outward.onEnd({ kind: 'paused', state });
     assert.deepEqual(told.at(-1)?.links, [
       { label: 'What to do', url: `${origin}/pve-docs/proxroll.html#drain.deadline` },
-      { label: 'Shell of pve1', url: `${origin}/#v1:0:=node%2Fpve1:4:=jsconsole` },
+      { label: 'Shell on pve1', url: `${origin}/#v1:0:=node%2Fpve1:4:=jsconsole` },
     ]);
   });
 
