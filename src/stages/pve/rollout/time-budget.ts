@@ -50,8 +50,7 @@ export async function getMaxWaitBeforeRebootMs(node: string, context: RunContext
 export function estimateNodeTurnDurations(state: RunState, node: string, earlier: readonly RunState[]): readonly TurnTimeEstimate[] {
   const usual = buildStepDurationStats([...earlier, state]);
   const steps = state.plan?.tracks.find((nodePlan) => nodePlan.node === node)?.steps.map(getTimedStepKind) ?? [];
-  if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot'))
-    return [{ what: 'default estimate', ms: defaultTurnDurationMs }];
+  if (!usual.isMeasured('upgrade') && !usual.isMeasured('reboot')) return [{ what: 'default estimate', ms: defaultTurnDurationMs }];
   const bytes = getEvacuatedMemoryBytes(state, node) ?? 0;
   const sum = (kinds: readonly TimedStepKind[]) =>
     kinds.reduce((ms, kind) => ms + (usual.estimate(node, kind, bytes)?.p95 ?? (bytes / slowBytesPerS) * 1000), 0);
