@@ -96,7 +96,7 @@ async function conffile(stage: AptStage): Promise<readonly Verdict[]> {
   return [
     ...(await judge(stage, 'a new release, with a configuration file that the administrator has changed', tried, {
       phase: 'finished',
-      says: /kept as it was, the new version lies beside it: \/etc\/default\/pve-firewall\.dpkg-dist/,
+      says: /with local changes and saved .* new version alongside: \/etc\/default\/pve-firewall\.dpkg-dist/,
       versions,
     })),
     verdict(
@@ -230,7 +230,7 @@ async function moved(stage: AptStage): Promise<readonly Verdict[]> {
     ...found,
     ...(await judge(stage, 'resumed with moved_packages: go-on', after, {
       phase: 'finished',
-      says: /other packages than planned; new/,
+      says: /updates differ from the plan; added/,
       versions: { 'qemu-server': version },
     })),
   ];
