@@ -159,7 +159,7 @@ test('notify test as a program must reach real servers with secrets of all three
     { HOOK: `${c}/api/webhooks/1/Token-of-env`, CREDENTIALS_DIRECTORY: credentials },
   );
   await Promise.all(services.map((service) => service.close()));
-  assert.deepEqual(lines, ['phone (ntfy): took the message', 'own (gotify): took the message', 'channel (discord): took the message']);
+  assert.deepEqual(lines, ['phone (ntfy): message sent', 'own (gotify): message sent', 'channel (discord): message sent']);
   assert.equal(exit, 0);
   assert.deepEqual(
     [ntfy, gotify, discord].map(({ kept }) => kept.length),

@@ -70,7 +70,7 @@ export function addNotifyCommand(program: Command, session: CliSession): void {
       if (json) session.printJson(results);
       else
         for (const { receiver, kind, delivered, why = '' } of results)
-          session.print(`${receiver} (${kind}): ${delivered ? 'took the message' : `failed: ${why}`}`);
+          session.print(`${receiver} (${kind}): ${delivered ? 'message sent' : `failed: ${why}`}`);
       session.exit = results.every(({ delivered }) => delivered) ? Exit.ok : Exit.usage;
     });
 }

@@ -54,13 +54,13 @@ const fine = (): HttpResponse => ({ status: 200, headers: {}, body: '{}' });
 
 test('notify test must say how each receiver took it and exit 0 when all did', async () => {
   const { exit, out } = await runFakeCli(['notify', 'test'], setting({}, fine));
-  assert.equal(out, 'phone (ntfy): took the message\nown (gotify): took the message\n');
+  assert.equal(out, 'phone (ntfy): message sent\nown (gotify): message sent\n');
   assert.equal(exit, 0);
 });
 
 test('notify test must tell only those named', async () => {
   const { out } = await runFakeCli(['notify', 'test', 'own'], setting({}, fine));
-  assert.equal(out, 'own (gotify): took the message\n');
+  assert.equal(out, 'own (gotify): message sent\n');
 });
 
 test('notify test must refuse a name that no receiver has', async () => {
