@@ -33,7 +33,7 @@ const mistakes: readonly (readonly [obligation: string, files: Readonly<Record<s
   ],
   ['an expected.log without a scenario must fail by name', { 'expected.log': '' }, /a has no scenario\.yaml/],
   ['a file that belongs to nothing must fail by name', { 'scenario.yaml': blocked, 'notes.txt': '' }, /notes\.txt belongs to no scenario/],
-  ['an unknown key must fail with its line', { 'scenario.yaml': `${blocked}wrold: x\n` }, /scenario\.yaml:4: unknown word: wrold/],
+  ['an unknown key must fail with its line', { 'scenario.yaml': `${blocked}wrold: x\n` }, /scenario\.yaml:4: unknown key: wrold/],
   ['a node that is not there must fail by name', { 'scenario.yaml': `${blocked}only: [pve9]\n` }, /the scenario has no node pve9/],
   [
     'a trigger that never fired must fail by its words',

@@ -50,7 +50,7 @@ function findUnitlessMemory(document: Document): readonly YamlProblemAtOffset[] 
 function listYamlProblems(read: ParsedYaml, issue: z.core.$ZodIssue): readonly YamlProblem[] {
   const path = issue.path.map(String);
   if (issue.code === 'unrecognized_keys')
-    return issue.keys.map((key) => ({ ...read.findPosition([...path, key], 'key'), what: `unknown word: ${[...path, key].join('.')}` }));
+    return issue.keys.map((key) => ({ ...read.findPosition([...path, key], 'key'), what: `unknown key: ${[...path, key].join('.')}` }));
   // The union member with the fewest problems is probably the one that the author intended.
   if (issue.code === 'invalid_union' && issue.errors.length > 0) {
     const isPresent = (inner: Path): boolean => getValueAtPath(read.value, [...path, ...inner]) !== undefined;

@@ -70,10 +70,10 @@ test('a scenario must be rehearsed without a cluster', async () => {
   assert.deepEqual(asked, []);
 });
 
-test('a scenario with an unknown word must be refused with file and line', async () => {
+test('a scenario with an unknown key must be refused with file and line', async () => {
   const { err } = await runFakeCli(['rehearse', '--scenario', 'x.yaml'], file(`${scenario}wrold: x\n`));
   assert.match(err, /x\.yaml is not a valid scenario/);
-  assert.match(err, /x\.yaml:6: unknown word: wrold/);
+  assert.match(err, /x\.yaml:6: unknown key: wrold/);
 });
 
 test('a scenario that was copied with its Markdown fence must be refused for that alone', async () => {

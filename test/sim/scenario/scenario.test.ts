@@ -8,21 +8,21 @@ import { runProxrollAgent } from '../scenario-agent.ts';
 const end = 'expect: { run: finished }';
 
 const mistakes: readonly (readonly [what: string, text: string, says: RegExp])[] = [
-  ['an unknown key', `intent: A run must end\nworld: three-nodes\nwrold: x\n${end}`, /^a\.yaml:3: unknown word: wrold$/m],
+  ['an unknown key', `intent: A run must end\nworld: three-nodes\nwrold: x\n${end}`, /^a\.yaml:3: unknown key: wrold$/m],
   [
     'an unknown key of a node',
     `intent: A run must end\nworld: three-nodes\nnodes:\n  pve1:\n    memori: 8GiB\n${end}`,
-    /^a\.yaml:5: unknown word: nodes\.pve1\.memori$/m,
+    /^a\.yaml:5: unknown key: nodes\.pve1\.memori$/m,
   ],
   [
     'a missing key of an action, judged by the closest match,',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: start\n    call: slow\n    by: 20\n${end}`,
-    /^a\.yaml:4: do\.0\.factor: .*\na\.yaml:6: unknown word: do\.0\.by$/m,
+    /^a\.yaml:4: do\.0\.factor: .*\na\.yaml:6: unknown key: do\.0\.by$/m,
   ],
   [
     'an unknown key of an action',
     `intent: A run must end\nworld: three-nodes\ndo:\n  - when: start\n    kill: agent\n    restart: 5s\n${end}`,
-    /^a\.yaml:6: unknown word: do\.0\.restart$/m,
+    /^a\.yaml:6: unknown key: do\.0\.restart$/m,
   ],
   [
     'a trigger that means nothing',
