@@ -60,7 +60,7 @@ export async function provePeopleDecide(plan: TroublePlan): Promise<readonly Ver
   const evidence = await showEvidence(stage, startedMs);
   return [
     verdict('a package that was added since the approval is named, and the timer waits', [
-      ...(/not as it was when plan \w+ was approved/.test(waited) && waited.includes(`${late} from `) ? [] : [waited]),
+      ...(/has changed since plan \w+ was approved/.test(waited) && waited.includes(`${late} from `) ? [] : [waited]),
       ...untouched,
     ]),
     verdict(

@@ -101,13 +101,13 @@ export interface MachineStage {
   /** Returns how many machines may be patched at once. The default is four. */
   getMaxConcurrency?(config: Config): number;
   /** Returns a reason to skip a machine because of what happened to earlier machines. */
-  findSkipReason?(track: MachinePlan, context: RunContext): string | undefined;
+  findSkipReason?(machinePlan: MachinePlan, context: RunContext): string | undefined;
   /** Asks the machine of this step why its installed packages need a restart; the list is empty if they do not. */
   readRestartReasons?(step: MachineStep, context: RunContext): Promise<readonly string[]>;
   /** Returns the steps that undo the changes to a machine that failed at this step, or `undefined` to leave it as it is. */
   undo?(step: MachineStep, failure: Pick<PauseError, 'code' | 'reason'>, context: RunContext): UndoPlan | undefined;
   /** Returns how the final health check probes a machine whose turn succeeded. */
-  recoveryTarget?(track: MachinePlan, context: RunContext): RecoveryTarget | undefined;
+  recoveryTarget?(machinePlan: MachinePlan, context: RunContext): RecoveryTarget | undefined;
   /** Returns additional notes for the user about a machine that failed at this step. */
   afterFailure?(step: MachineStep, context: RunContext): readonly string[];
 }

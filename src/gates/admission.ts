@@ -160,9 +160,9 @@ function createApprovalFinding(plan: Plan, approval: StoredApproval | undefined)
     ...(approval === undefined
       ? { what: 'no plan is approved for the timer', seen: '' }
       : {
-          what: `the cluster is not as it was when plan ${approval.digest} was approved`,
+          what: `the cluster has changed since plan ${approval.digest} was approved`,
           seen: describePlanDifferences(approval.digest, approval.plan, plan),
         }),
-    next: `look at the plan: proxroll plan; then: proxroll approve ${computePlanDigest(plan)}`,
+    next: `review the plan: proxroll plan; then: proxroll approve ${computePlanDigest(plan)}`,
   };
 }

@@ -63,7 +63,7 @@ export function createBackupChecker(state: BackupState, config: Pick<Config, 'ba
 }
 
 function findUnreadableStorage({ backupListings }: BackupState): string | undefined {
-  if (backupListings === undefined) return 'the storages were not asked';
+  if (backupListings === undefined) return 'the storages were not queried';
   return backupListings.flatMap(({ backups }) => (backups.known ? [] : [backups.why]))[0];
 }
 

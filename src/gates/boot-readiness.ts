@@ -72,7 +72,7 @@ function checkFstabDisks({ node, facts: { neededDisks, diskUuids, fileSystems } 
       check: 'next-boot',
       severity: 'blocker',
       what: `${node} would stop in emergency mode at its next boot`,
-      seen: `/etc/fstab has it mount ${place} from UUID ${uuid}, which is not there`,
+      seen: `/etc/fstab mounts ${place} from UUID ${uuid}, but no such file system exists`,
       next: `on ${node}: take ${place} out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload`,
     }));
 }
@@ -86,8 +86,8 @@ function checkOwnNameResolves({ node, facts: { addressesOfName } }: BootReadines
       check: 'next-boot',
       severity: 'blocker',
       what: `/etc/pve would be missing on ${node} after its next boot`,
-      seen: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, and pve-cluster does not start without another one`,
-      next: `on ${node}: put its address and its name into /etc/hosts, and see that getent ahosts ${node} prints it`,
+      seen: `its own name resolves to ${addressesOfName.value.join(', ') || 'no address'} there, but pve-cluster needs a non-loopback address`,
+      next: `on ${node}: add its IP address and name to /etc/hosts, and verify with: getent ahosts ${node}`,
     },
   ];
 }
@@ -160,8 +160,8 @@ function createUnknownObstacle(node: string, question: string, why: string): Obs
   return {
     check: 'next-boot',
     severity: 'unknown',
-    what: `it is unknown ${question}`,
+    what: `cannot determine ${question}`,
     seen: why,
-    next: `make that command work on ${node}, then: proxroll check`,
+    next: `fix the failing command on ${node}, then: proxroll check`,
   };
 }

@@ -68,7 +68,7 @@ function findObjections(dependency: Dependency): readonly DisruptionObjection[] 
     }
     case 'backup-server': {
       if (dependency.runningTasks === 0) return [];
-      const why = `its backup server works on ${pluralize(dependency.runningTasks, 'task')}`;
+      const why = `its backup server is running ${pluralize(dependency.runningTasks, 'task')}`;
       return [{ why, fix: 'wait until that has ended', transient: true }];
     }
     case 'network':

@@ -24,7 +24,7 @@ const plainDeviceTypes: readonly string[] = ['disk', 'part', 'rom', 'loop'];
 /** Returns the reason why the node needs a full boot, or `undefined` if a soft reboot is both sufficient and safe. */
 export function findSoftRebootObstacle(input: SoftRebootInput): string | undefined {
   const { fastRestarts, zfs } = input.facts;
-  if (fastRestarts === undefined) return 'its set-up was not checked for one';
+  if (fastRestarts === undefined) return 'the requirements for a soft reboot were not checked';
   return (
     findReasonForFullBoot(input) ?? findServiceObstacle(fastRestarts, zfs) ?? findStorageObstacle(fastRestarts.blockDevices, input.cephOsds)
   );
@@ -37,7 +37,7 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
   if (newKernel !== undefined) return `kernel ${newKernel} is new`;
   const others = duePackages.value.filter((name) => !softPackages.includes(name));
   if (others.length > 0) return `${others.join(', ')} only take${others.length === 1 ? 's' : ''} effect with a boot`;
-  if (duePackages.value.length === 0) return 'no program is the reason';
+  if (duePackages.value.length === 0) return 'the reboot is not caused by an updated package';
   return rebootRequired.value.length > 0 ? '/run/reboot-required asks for a boot' : undefined;
 }
 
@@ -47,10 +47,10 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
  */
 function findServiceObstacle(facts: FastRestartFacts, zfs: HostFacts['zfs']): string | undefined {
   const conditions = [
-    [facts.isCounted, true, 'its systemd does not count soft reboots, Proxmox VE 9 does'],
+    [facts.isCounted, true, 'its systemd is too old to report soft reboots (Proxmox VE 9 is required)'],
     [facts.watchdogStays, false, 'its watchdog cannot be switched off'],
-    [facts.newNetwork, false, 'new network settings wait for its next boot'],
-    [facts.sdn, false, 'its software-defined networks are set up by a boot'],
+    [facts.newNetwork, false, 'it has pending network changes'],
+    [facts.sdn, false, 'its software-defined networks need a full boot'],
   ] as const;
   for (const [result, required, refusal] of conditions) {
     if (!result.known) return result.why;

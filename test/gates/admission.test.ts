@@ -120,7 +120,7 @@ test('says how to approve, and what has changed since an approval', () => {
     check: 'approval',
     severity: 'blocker',
     subject: 'cluster',
-    next: 'look at the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
+    next: 'review the plan: proxroll plan; then: proxroll approve e1ff2239af0f',
   };
   assert.deepEqual(decide({ config: approvedPlans, findings: [warning] }), {
     kind: 'blocked',
@@ -128,9 +128,7 @@ test('says how to approve, and what has changed since an approval', () => {
   });
   assert.deepEqual(decide({ config: approvedPlans, approval: { digest: '0123456789ab', plan: otherPackages } }), {
     kind: 'blocked',
-    findings: [
-      { ...refusal, what: 'the cluster is not as it was when plan 0123456789ab was approved', seen: 'gone: pve2: removes libold1' },
-    ],
+    findings: [{ ...refusal, what: 'the cluster has changed since plan 0123456789ab was approved', seen: 'gone: pve2: removes libold1' }],
   });
 });
 

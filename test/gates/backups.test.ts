@@ -62,7 +62,7 @@ testVerdicts('2d', [
   ['does not take the end of a backup for a failure', { listings: [holds(backup(3))], facts: logs(log(2, true)) }, 'ok'],
   ['is unknown when a storage is unreadable', { listings: [holds(backup(90)), offline] }, 'unknown: usb is off'],
   ['ignores an unreadable storage when another has the backup', { listings: [offline, holds(backup(3))] }, 'ok'],
-  ['is unknown when no storage was asked', { facts: logs(log(3, true)) }, 'unknown: the storages were not asked'],
+  ['is unknown when no storage was asked', { facts: logs(log(3, true)) }, 'unknown: the storages were not queried'],
   ['does not count a running backup', { listings: [holds()], vm: { lock: 'backup' } }, 'running: one is being made'],
   [
     'does not take a running backup for a failure',

@@ -119,7 +119,7 @@ const moduleCases: readonly (readonly [title: string, facts: Facts, expected: re
   [
     'refuses if the kernel is unknown',
     { dkms: dkms(), kernel: unknownValue('timeout') },
-    ['unknown: it is unknown for which kernel pve2 needs its DKMS modules'],
+    ['unknown: cannot determine for which kernel pve2 needs its DKMS modules'],
   ],
 ];
 for (const [title, facts, expected, options] of moduleCases) test(title, () => assert.deepEqual(summary(facts, options), expected));
@@ -191,9 +191,9 @@ test('refuses if dkms is installed but cannot be read', () => {
     finding(
       'next-boot',
       'unknown',
-      'it is unknown whether the DKMS modules of pve2 exist for its next kernel',
+      'cannot determine whether the DKMS modules of pve2 exist for its next kernel',
       'timeout',
-      'make that command work on pve2, then: proxroll check',
+      'fix the failing command on pve2, then: proxroll check',
     ),
   );
 });
@@ -238,18 +238,18 @@ const otherCases: typeof moduleCases = [
   [
     'refuses an unreadable fstab',
     { neededDisks: unknownValue('timeout') },
-    ['unknown: it is unknown which file systems pve2 needs to boot'],
+    ['unknown: cannot determine which file systems pve2 needs to boot'],
   ],
   [
     'refuses unreadable disk UUIDs',
     { neededDisks: data, diskUuids: unknownValue('timeout') },
-    ['unknown: it is unknown whether the disks in /etc/fstab of pve2 are present'],
+    ['unknown: cannot determine whether the disks in /etc/fstab of pve2 are present'],
   ],
   ['accepts a name with a real address', { addressesOfName: knownValue(['127.0.1.1', '10.0.0.127']) }, []],
   [
     'refuses if the name cannot be looked up',
     { addressesOfName: unknownValue('timeout') },
-    ['unknown: it is unknown whether pve2 can resolve its own name'],
+    ['unknown: cannot determine whether pve2 can resolve its own name'],
   ],
 ];
 for (const [title, facts, expected, options] of otherCases) test(title, () => assert.deepEqual(summary(facts, options), expected));
@@ -280,7 +280,7 @@ test('refuses a missing disk of fstab', () => {
       'next-boot',
       'blocker',
       'pve2 would stop in emergency mode at its next boot',
-      '/etc/fstab has it mount /data from UUID AB-cd, which is not there',
+      '/etc/fstab mounts /data from UUID AB-cd, but no such file system exists',
       'on pve2: take /data out of /etc/fstab, or add nofail to its options; then: systemctl daemon-reload',
     ),
   );
@@ -297,8 +297,8 @@ for (const [addresses, text] of [
         'next-boot',
         'blocker',
         '/etc/pve would be missing on pve2 after its next boot',
-        `its own name resolves to ${text} there, and pve-cluster does not start without another one`,
-        'on pve2: put its address and its name into /etc/hosts, and see that getent ahosts pve2 prints it',
+        `its own name resolves to ${text} there, but pve-cluster needs a non-loopback address`,
+        'on pve2: add its IP address and name to /etc/hosts, and verify with: getent ahosts pve2',
       ),
     );
   });

@@ -43,7 +43,7 @@ const cases: readonly (readonly [title: string, Dependency, DisruptionVerdict])[
   [
     'waits for a busy backup server',
     { kind: 'backup-server', runningTasks: 2 },
-    { kind: 'wait', why: 'its backup server works on 2 tasks', fix: 'wait until that has ended' },
+    { kind: 'wait', why: 'its backup server is running 2 tasks', fix: 'wait until that has ended' },
   ],
   ['allows a switch that cuts nothing off', { kind: 'network' }, proceed],
   [
@@ -71,7 +71,7 @@ test('names every objection, and refuses if one of them is lasting', () => {
     assessDisruption([knownValue({ kind: 'backup-server', runningTasks: 1 }), knownValue({ kind: 'storage', consumers: ['vm 101'] })]),
     {
       kind: 'refuse',
-      why: 'its backup server works on 1 task; it serves the disks of vm 101',
+      why: 'its backup server is running 1 task; it serves the disks of vm 101',
       fix: 'wait until that has ended; shut those guests down or move their disks',
     },
   );

@@ -73,12 +73,15 @@ test('a machine that was taken out must leave the metrics, though journals still
 });
 
 for (const [bulb, told] of [
-  ['odd at a look', /attic a bug in proxroll, while it worked on attic: RangeError: attic gives a damaged date/],
+  ['odd at a look', /attic proxroll hit an internal error while working on attic: RangeError: attic gives a damaged date/],
   [
     'odd in its turn',
-    /attic a bug in proxroll, while it worked on attic \(RangeError: attic gives a damaged date\); next: report it to the maintainer/,
+    /attic proxroll hit an internal error while working on attic \(RangeError: attic gives a damaged date\); next: report it to the maintainer/,
   ],
-  ['odd afterwards', /attic does not light .* its changes could not be undone: a bug in proxroll, while it worked on attic: RangeError/],
+  [
+    'odd afterwards',
+    /attic does not light .* its changes could not be undone: proxroll hit an internal error while working on attic: RangeError/,
+  ],
 ] as const)
   test(`an error that nobody expected must end the turn of its machine only, and be called a bug there: ${bulb}`, async () => {
     bulbs.set('attic', bulb).set('hall', 'old');

@@ -124,7 +124,7 @@ export function parseJournal(run: string, text: string): ParsedJournal {
     }
     lastHash = hashLine(line);
   }
-  if (state === undefined) throw new JournalDamagedError(run, 'it has no beginning');
+  if (state === undefined) throw new JournalDamagedError(run, 'it has no first entry');
   lastRead = { run, text: text.slice(0, end), state, entries, lastHash };
   return { state, entries, lastHash, tornBytes: text.length - end };
 }

@@ -53,7 +53,7 @@ export async function acquireClusterLock(
 ): Promise<LockAttemptResult> {
   const { shell, clock } = runtime.ports;
   const localShell: HostShell = { shell, host: { name: cluster.ownNode, own: true } };
-  const what = 'the cluster cannot be locked for this run';
+  const what = 'cannot acquire the cluster lock';
   return retryTransientErrors(
     { ...retry, clock, what, diagnose: async () => describeMissingQuorum(await runQuery(localShell, quorumQuery)) },
     async () => {
@@ -74,7 +74,7 @@ function describeMissingQuorum({ quorate, totalVotes, expectedVotes, threshold, 
   if (quorate) return undefined;
   const needed =
     totalVotes >= threshold && flags.includes('WaitForAll')
-      ? 'and after all nodes were down all must see each other once'
+      ? 'but after a full cluster shutdown all nodes must be online once (wait_for_all)'
       : `${threshold} are needed`;
   return `no quorum: ${totalVotes} of ${expectedVotes} votes are present, ${needed}`;
 }
@@ -115,7 +115,7 @@ async function tryAcquire(localShell: HostShell, clock: Clock): Promise<string |
   await expireStaleClusterLock(localShell);
   await clock.sleep(expiryDelayMs);
   if ((await takeFolder(localShell)) === 'taken') return undefined;
-  return holder === 'free' ? 'another node, which has not written its name yet' : formatLockHolder(holder);
+  return holder === 'free' ? 'another node that has not identified itself yet' : formatLockHolder(holder);
 }
 
 /** A holder writes its name shortly after it creates the lock directory. */
@@ -141,7 +141,7 @@ async function tryRefresh(localShell: HostShell): Promise<boolean> {
 function createLockHandle(localShell: HostShell, run: string): ClusterLock {
   const otherHolder = async () => {
     const holder = await runQuery(localShell, lockHolderQuery);
-    if (holder === 'free') return 'no other run, although this one has lost it';
+    if (holder === 'free') return 'nobody, but this run no longer holds it';
     return holder.run === run && holder.node === localShell.host.name ? undefined : formatLockHolder(holder);
   };
   return {

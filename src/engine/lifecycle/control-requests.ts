@@ -80,7 +80,7 @@ export async function pauseBetweenTurnsIfRequested(
   next: string,
   { readControlRequest: read }: { readonly readControlRequest: () => Promise<ControlRequest | 'nothing'> },
 ): Promise<void> {
-  if ((await read()) === 'pause-between') throw createRequestedPause(`no machine is in the middle of its turn; the next one is ${next}`);
+  if ((await read()) === 'pause-between') throw createRequestedPause(`no machine is being patched; the next one is ${next}`);
 }
 
 const callerPath = 'asked-by';

@@ -121,7 +121,7 @@ async function closeRefusedRun({ verdict }: AdmissionRefusedError, context: RunC
 
 function createLockLostPause(holder: string): PauseError {
   return new PauseError('lock.lost', {
-    what: 'another run took the cluster while this one went on',
+    what: 'this run lost the cluster lock to another run',
     seen: `the lock is held by ${holder}`,
     next: 'wait until that run is over, then: proxroll resume',
   });
@@ -166,9 +166,9 @@ async function finishCancellation(context: RunContext, refusal?: string): Promis
     await context.record({
       type: 'run.paused',
       code: 'asked',
-      what: 'cancelling the run was stopped',
+      what: 'the cancellation was interrupted',
       seen: cluster,
-      next: 'proxroll cancel goes on',
+      next: 'to finish it: proxroll cancel',
     });
     return { kind: 'paused', state: context.state() };
   }

@@ -49,7 +49,7 @@ async function removeFinishedUnits(context: RunContext): Promise<void> {
       await context.record({
         type: 'warned',
         subject: node.name,
-        what: `units of this run may be left on ${node.name}: ${error.message}`,
+        what: `systemd units of this run may be left on ${node.name}: ${error.message}`,
         next: `on ${node.name}: systemctl stop 'proxroll-*${run}*'`,
       });
     }

@@ -122,7 +122,7 @@ function listEmptyStages({ stages, config }: Runtime, cluster: ClusterState): re
   return stages.later
     .filter((stage) => stage.listConfiguredMachines?.(config, cluster)?.length === 0)
     .map(({ name, configHintCommand: linesFrom = 'man proxroll-config' }) => {
-      return { subject: name, why: `none are in the configuration; the lines for it: ${linesFrom}`, lift: linesFrom };
+      return { subject: name, why: `none are configured; for example settings, run: ${linesFrom}`, lift: linesFrom };
     });
 }
 

@@ -72,8 +72,8 @@ async function startOrResumeLocked(runtime: Runtime, options: RunOptions): Promi
 }
 
 function createBusyFinding(holder: string): Finding {
-  const next = 'wait for the end of that run, then start again';
-  return { check: 'lock', severity: 'blocker', subject: 'cluster', what: `${holder} holds the cluster`, seen: '', next };
+  const next = 'wait until that run has finished, then try again';
+  return { check: 'lock', severity: 'blocker', subject: 'cluster', what: `the cluster lock is held by ${holder}`, seen: '', next };
 }
 
 /** An interrupted run with a `stop` request is not cancelled yet, because it has to finish its current step first. */

@@ -17,7 +17,7 @@ export async function planRestartAfterUpgrade(machinePlan: MachinePlan, stage: M
   const hasRestBegun = rest.some(({ id }) => state.steps.get(id)?.status !== 'waiting');
   if (lateRestart === undefined || isTurnReplanned(node, state) || hasRestBegun) return false;
   const reasons = await readReasons(machinePlan, stage, context);
-  // The verification deals with a machine that does not answer, and it is asked again afterwards.
+  // An unreachable machine is left to the verification step, and is queried again afterwards.
   if ('why' in reasons) return false;
   if (reasons.length === 0) return true;
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: [{ ...lateRestart, why: reasons.join('; ') }, ...rest] });

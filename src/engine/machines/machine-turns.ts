@@ -49,7 +49,7 @@ export async function runMachineTurns(stage: MachineStage, context: RunContext, 
     else break;
   }
   if (errors.length > 0) throw errors[0];
-  const why = `too many have failed: ${listFailedMachines(machinePlans, context).join(', ')}; next: fix them, then: proxroll run`;
+  const why = `too many machines have failed: ${listFailedMachines(machinePlans, context).join(', ')}; next: fix them, then: proxroll run`;
   if (phase === 'after-nodes')
     for (const machinePlan of machinePlans) if (!isMachineTurnOver(machinePlan.node, context)) await skipMachine(machinePlan, why, context);
 }
@@ -156,7 +156,7 @@ async function runTurn(
     const steps = kind === 'split' ? insertPrecheckStep(machinePlan) : machinePlan.steps;
     // About 95 % of turns take no more than twice their usual time.
     const ms = steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);
-    assertEnoughTimeForTurn(node, [{ what: 'by what its steps usually take', ms }], context);
+    assertEnoughTimeForTurn(node, [{ what: 'based on typical step durations:', ms }], context);
     await context.record({ type: 'steps.planned', wave: `turn:${node}`, steps });
   }
   await runSteps(getMachineTurnSteps(node, context.state()).upgrade, restarts, context);

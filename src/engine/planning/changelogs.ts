@@ -24,7 +24,7 @@ export async function fetchPlanChangelogs(shell: HostShell, plan: Plan, clock: C
   const semaphore = createSemaphore(maxConcurrentFetches);
   const addChangelog = async (change: PlannedPackageChange): Promise<PackageChangeWithChangelog> => {
     if (!change.nodes.some((name) => nodes.has(name)))
-      return { ...change, changelog: unknownValue('it is fetched for packages of nodes only') };
+      return { ...change, changelog: unknownValue('changelogs are fetched only for packages on nodes') };
     const release = await semaphore.acquire();
     return { ...change, changelog: await fetchChangelog(shell, change, clock, until).finally(release) };
   };
@@ -37,7 +37,7 @@ async function fetchChangelog(
   clock: Clock,
   until: number,
 ): Promise<QueryResult<string>> {
-  if (clock.elapsed() >= until) return unknownValue('there was no time left to fetch it');
+  if (clock.elapsed() >= until) return unknownValue('fetching the changelogs timed out');
   try {
     return knownValue(await runQuery(shell, changelogQuery(name, to, from)));
   } catch (error) {

@@ -71,8 +71,8 @@ async function createPlanChangedPause(requested: string, plan: Plan, context: Ru
     ...(rebootOnly === 'all' ? { rebootOnly: true as const } : {}),
   };
   return new PauseError('plan.moved', {
-    what: `the cluster is not as it was when plan ${requested} was approved`,
+    what: `the cluster has changed since plan ${requested} was approved`,
     seen: await describeChangesSinceApproval(runtime.ports.store, requested, plan),
-    next: `proxroll cancel; look at what would be done now: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
+    next: `proxroll cancel; review the new plan: ${formatProxrollCommand('plan', request)}; then: ${formatProxrollCommand('run', { ...request, plan: computePlanDigest(plan) })}`,
   });
 }

@@ -51,7 +51,7 @@ async function refreshOneMachine(
       subject: on.name,
       what: `the package lists of ${on.name} could not be refreshed, so more may be pending than is shown`,
       seen: failure.seen,
-      next: `see what it says, on ${on.name}: ${refresh.join(' ')}`,
+      next: `check the error by running on ${on.name}: ${refresh.join(' ')}`,
     },
   ];
 }

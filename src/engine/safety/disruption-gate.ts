@@ -42,12 +42,12 @@ export async function waitForDisruptionGate(
   for (;;) {
     const dependencies: readonly QueryResult<Dependency>[] = await queryBeforeChanges(handler.dependencies(step, remembered, context));
     const verdict = assessDisruption(dependencies);
-    if (verdict.kind === 'proceed') return withdrawWarning(warning, 'it may go down now', context);
+    if (verdict.kind === 'proceed') return withdrawWarning(warning, 'it is now safe to take it down', context);
     const waitedMs = clock.elapsed() - beganMs;
     if (verdict.kind === 'refuse' || waitedMs >= timeoutMs) throw createDisruptionPause(step, verdict);
     if (context.stop.aborted) throw new ProcessStoppedError(step);
     if (warning === undefined && waitedMs >= warnAfterMs) {
-      const what = `the run waits up to ${formatDuration(timeoutMs)} before it goes down: ${verdict.why}`;
+      const what = `the run waits up to ${formatDuration(timeoutMs)} before taking it down: ${verdict.why}`;
       warning = { type: 'warned', subject: step.node, what, next: verdict.fix };
       await context.record(warning);
     }
@@ -59,5 +59,5 @@ export function createDisruptionPause(
   { node }: Pick<Step, 'node'>,
   { why, fix }: { readonly why: string; readonly fix: string },
 ): PauseError {
-  return new PauseError('reboot.unsafe', { what: `${node} must not go down now`, seen: why, next: `${fix}; then: proxroll resume` });
+  return new PauseError('reboot.unsafe', { what: `${node} cannot be taken down safely`, seen: why, next: `${fix}; then: proxroll resume` });
 }

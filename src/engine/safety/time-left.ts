@@ -28,13 +28,13 @@ export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTim
   const window = getConfiguredWindowStatus(config, nowMs);
   if (window.kind === 'closed')
     throw new PauseError('window.closed', {
-      what: `${machine} is not started: no maintenance window is open`,
+      what: `${machine} was not started: no maintenance window is open`,
       seen: `the next one opens in ${formatDuration(window.opensInMinutes * 60_000)}`,
       next: nextWindowHint,
     });
   if (window.kind === 'open' && neededMs > window.leftMinutes * 60_000)
     throw new PauseError('window.closed', {
-      what: `${machine} is not started: it would not finish before the maintenance window closes`,
+      what: `${machine} was not started: it would not finish before the maintenance window closes`,
       seen: `${needed}, ${formatDuration(window.leftMinutes * 60_000)} are left, and it would end ${formatRoughDuration(neededMs - window.leftMinutes * 60_000)} too late`,
       next: `make the window longer, or wait: ${nextWindowHint}`,
     });
@@ -42,7 +42,7 @@ export function assertEnoughTimeForTurn(machine: string, parts: readonly TurnTim
   const lateMs = getActiveDurationMs(state.beganAtMs, nowMs, state.pauses) + neededMs - config.deadlines.run * 60_000;
   if (lateMs > 0)
     throw new PauseError('run.deadline', {
-      what: `${machine} is not started: the run would take longer than it may`,
+      what: `${machine} was not started: the run would exceed its time limit`,
       seen: `${needed}, and would end ${formatRoughDuration(lateMs)} too late (deadlines.run is ${config.deadlines.run} minutes)`,
       next: 'start the rest as a new run (proxroll cancel, then start it again), or raise deadlines.run, then: proxroll resume',
     });

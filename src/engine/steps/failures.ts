@@ -18,12 +18,12 @@ export function convertErrorToPause(error: unknown, context: RunContext): PauseE
   if (error instanceof ProcessStoppedError)
     return createStoppedPause(`${describeInterruptedStep(error, context)}${formatStoppedGuests(context)}`);
   if (!isTransientError(error)) return undefined;
-  if (context.stop.aborted) return createStoppedPause(`it was looking at the cluster (${error.message})`);
+  if (context.stop.aborted) return createStoppedPause(`it was reading the cluster state (${error.message})`);
   if (error instanceof UnparsableOutputError)
     return new PauseError('foreign.unparsable', {
-      what: `${error.host} gave an answer that cannot be understood`,
+      what: `${error.host} returned output that proxroll cannot parse`,
       seen: error.message,
-      next: 'run the command by hand and look at its output, then: proxroll resume',
+      next: 'run the command manually and check its output, then: proxroll resume',
     });
   const host = error instanceof ShellError || error instanceof CommandFailedError ? error.host : context.hosts.own;
   return createUnresponsiveHostPause(host, error, '');
@@ -36,8 +36,8 @@ function createStoppedPause(seen: string): PauseError {
 function describeInterruptedStep({ step: { id, kind }, step }: ProcessStoppedError, { runtime }: RunContext): string {
   if (getStepHandler(step, runtime.stages).traits.runsDetached === true) return `${id} is under way and continues without proxroll`;
   // The reboot step may still have been waiting for its checks.
-  if (kind === 'reboot') return `it is in step ${id}; if the reboot was ordered already, it happens without proxroll`;
-  return `it is in step ${id}; what is under way there ends by itself, and nothing new is started`;
+  if (kind === 'reboot') return `it is in step ${id}; if the reboot was already requested, it will still happen`;
+  return `it is in step ${id}; running tasks will finish, and no new ones are started`;
 }
 
 /** Nothing starts these guests before the run continues. */
@@ -82,11 +82,11 @@ function describeError(machine: string, error: unknown, { onBug }: Pick<Runtime,
   const message = error instanceof Error ? error.message : String(error);
   const seen = message.length > maxMessageLength ? `${message.slice(0, maxMessageLength)}…` : message;
   if (error instanceof WebServiceError) return { what: `a request to ${machine} failed`, seen, next: error.next || `check ${machine}` };
-  if (isTransientError(error)) return { what: `${machine} gives no useful answer`, seen, next: `check ${machine}` };
+  if (isTransientError(error)) return { what: `${machine} did not respond as expected`, seen, next: `check ${machine}` };
   onBug?.(machine, error);
   return {
-    what: `a bug in proxroll, while it worked on ${machine}`,
+    what: `proxroll hit an internal error while working on ${machine}`,
     seen: error instanceof Error ? `${error.name}: ${seen}` : seen,
-    next: 'report it to the maintainer (dpkg -s proxroll), with what the same command says under --debug',
+    next: 'report it to the maintainer (see dpkg -s proxroll) and include the output of the same command with --debug',
   };
 }

@@ -68,15 +68,15 @@ export async function withdrawWarning(
 
 function describeHostFailure(host: string, error: Error): readonly [what: string, next: string] {
   if (error instanceof ShellError && error.kind === 'login')
-    return [`${host} refuses the login over ssh`, `look at the console of ${host} why sshd does so (journalctl -u ssh)`];
+    return [`${host} refuses the SSH login`, `check the SSH log on the console of ${host} (journalctl -u ssh)`];
   if (error instanceof ShellError && error.kind === 'host-key')
     return [
-      `${host} answers with a host key that the cluster does not know`,
-      `find out who answers there; if ${host} was installed anew: pvecm updatecerts`,
+      `${host} presents an SSH host key that the cluster does not know`,
+      `verify that it is the right machine; if ${host} was reinstalled: pvecm updatecerts`,
     ];
-  if (error instanceof ShellError) return [`${host} does not answer any more`, `look at the console of ${host}`];
+  if (error instanceof ShellError) return [`${host} does not answer any more`, `check the console of ${host}`];
   if (error instanceof CommandFailedError) return [`a command failed on ${host}`, `run it by hand on ${host} and fix what it reports`];
-  return [`${host} gives no useful answer any more`, `look at ${host}`];
+  return [`${host} returned an unexpected response`, `check ${host}`];
 }
 
 /** A query may take this much longer after the process was asked to stop. */
@@ -98,7 +98,7 @@ export function abortQueriesAfterStop(inner: Shell, stop: AbortSignal, clock: Cl
       const countDown = (): void => {
         timer = new AbortController();
         void clock.sleep(graceMs, timer.signal).then(() => {
-          reject(new ShellError('no-answer', name, argv, 'not waited for any longer, because the run was asked to stop'));
+          reject(new ShellError('no-answer', name, argv, 'aborted because the run was asked to stop'));
         }, reject);
       };
       if (stop.aborted) countDown();

@@ -143,7 +143,7 @@ export async function retryTransientErrors<T>(wait: RetryOptions, attempt: () =>
         });
       if (!hasReported && waitedMs >= longWaitMs) {
         hasReported = true;
-        await wait.onLongWait({ what, seen: `${await describeCause(error, wait)}; it is tried for ${formatDuration(timeoutMs)}`, next });
+        await wait.onLongWait({ what, seen: `${await describeCause(error, wait)}; retrying for up to ${formatDuration(timeoutMs)}`, next });
       }
       await clock.sleep(getPollIntervalMs(waitedMs, readyPollMs), stop);
     }

@@ -34,7 +34,7 @@ export function isProxrollHoldFile(text: string): boolean {
 export function formatHoldSummary(text: string): string {
   const lines = text.split('\n').map((line) => line.trim());
   const words = lines.filter((line) => line !== '').join(', ');
-  return parseHoldExpiry(text) === 'strange' ? `${words} (which is no date, so it has no end)` : words;
+  return parseHoldExpiry(text) === 'strange' ? `${words} (not a valid date, so the hold does not expire)` : words;
 }
 
 /** Includes the UTC offset, as in `2026-12-01T06:00+01:00`, so that all nodes read it as the same moment. */
@@ -80,14 +80,14 @@ export type HoldStatus =
   | { readonly node: string; readonly known: false; readonly why: string };
 
 export function formatUnholdHint(node: string | undefined, path: string): string {
-  if (node === undefined) return 'when the timer may start runs again: proxroll unhold --cluster';
-  return `when it may be touched again: ${path === nodeHoldPath ? `proxroll unhold ${node}` : `on ${node}: rm ${path}`}`;
+  if (node === undefined) return 'to let the timer start runs again: proxroll unhold --cluster';
+  return `to release the hold: ${path === nodeHoldPath ? `proxroll unhold ${node}` : `on ${node}: rm ${path}`}`;
 }
 
 /** Describes a hold in one line that quotes the file's content and says how to release it. */
 export function formatHoldStatus(hold: HoldStatus): string {
-  if (!hold.known) return `whether ${hold.node} is on hold is unknown: ${toSingleLine(hold.why)}`;
+  if (!hold.known) return `cannot check whether ${hold.node} is on hold: ${toSingleLine(hold.why)}`;
   const summary = toSingleLine(formatHoldSummary(hold.text));
-  const subject = hold.node ?? 'the timer starts nothing: the cluster';
+  const subject = hold.node ?? 'scheduled runs are suspended: the cluster';
   return `${subject} is on hold (${hold.path}${summary === '' ? '' : `: ${summary}`}); ${formatUnholdHint(hold.node, hold.path)}`;
 }

@@ -91,7 +91,7 @@ export function findGuestsWithoutDiskSpace(
         allowed.map((node) => {
           const capacity = capacities.get(node);
           const text = capacity?.known === true ? capacity.value.text : 'its free space is unknown';
-          return `${node}: its disks need ${formatBytes(bytes)} on storage ${storage} besides those of other guests, and ${text}`;
+          return `${node}: its disks need ${formatBytes(bytes)} on storage ${storage} in addition to those of other guests, and ${text}`;
         }),
       );
   }
@@ -113,7 +113,7 @@ function getDiskCapacity(
 ): QueryResult<DiskCapacity> | undefined {
   const row = storages.known ? indexStoragesByNode(storages.value).get(`${node}/${storage}`) : undefined;
   if (row?.available !== true) return undefined;
-  if (row.room === undefined) return unknownValue(`${node} does not broadcast it`);
+  if (row.room === undefined) return unknownValue(`${node} does not report it`);
   const { totalBytes, freeBytes } = row.room;
   const reservedBytes = nearlyFull === 'allow' ? 0 : Math.min(maxReservedBytes, totalBytes * reservedShare);
   const incomingBytes = copying[`${node}/${storage}`] ?? 0;

@@ -110,10 +110,10 @@ function checkPathOnNode({ key, path, kind, optional }: RequiredHostPath, target
   if (result?.known !== true)
     return optional === true
       ? undefined
-      : `it is unknown whether ${path} (${key}) is there (${result?.why ?? 'it was not checked since its config names it'})`;
+      : `it is unknown whether ${path} (${key}) is there (${result?.why ?? 'it was added to the config after the last check'})`;
   const file = result.value;
   // The same block device path is a different disk on another node. Loop devices are exempt, because they hold no data themselves.
-  if (kind === 'system' && file.kind === 'disk' && !/^\/dev\/loop/.test(path)) return `${path} (${key}) is another disk there`;
+  if (kind === 'system' && file.kind === 'disk' && !/^\/dev\/loop/.test(path)) return `${path} (${key}) is a different disk there`;
   if (optional === true) return undefined;
   if (file.kind === 'missing') return `${file.path} (${key}) is not there`;
   return kind === 'script' && !file.executable ? `${file.path} (${key}) is not executable there` : undefined;

@@ -87,7 +87,7 @@ export function findTargetNodeObstacles(node: NodeFacts, cluster: ClusterState, 
   if (ha === undefined) return [];
   if (options.haMaintenance === 'allow' && (ha.state === 'online' || ha.state === 'maintenance')) return [];
   if (ha.maintenanceRequested || ha.state === 'maintenance') return ['it is in HA maintenance'];
-  return ha.state === 'online' ? [] : [`the HA manager calls it ${ha.state}`];
+  return ha.state === 'online' ? [] : [`its HA state is ${ha.state}`];
 }
 
 /** Proxmox VE refuses a migration unless the target has exactly one address in the migration network. */
@@ -95,7 +95,7 @@ function checkMigrationNetwork({ addresses }: HostFacts, { migrationNetwork }: C
   if (migrationNetwork === undefined || addresses === undefined) return undefined;
   if (!addresses.known) return `it is unknown whether it has an address in the migration network ${migrationNetwork} (${addresses.why})`;
   const onTarget = filterAddressesInNetwork(migrationNetwork, addresses.value);
-  if (onTarget === undefined) return `the migration network ${migrationNetwork} is none (datacenter.cfg)`;
+  if (onTarget === undefined) return `the migration network ${migrationNetwork} in datacenter.cfg is not a valid network`;
   if (onTarget.length === 1) return undefined;
   return onTarget.length === 0
     ? `it has no address in the migration network ${migrationNetwork}`
@@ -120,7 +120,7 @@ export function findReasonsGuestCannotMove(
   if (pins.length > 0) reasons.push(`it uses devices of its node (${pins.join(', ')})`);
   for (const volume of volumes) {
     if (volume.declaredShared) continue;
-    if (volume.use === 'iso' && volume.storage === undefined) reasons.push(`${volume.key} is the drive of its node`);
+    if (volume.use === 'iso' && volume.storage === undefined) reasons.push(`${volume.key} is the physical CD drive of its node`);
     else if (volume.storage === undefined) reasons.push(`${volume.key} is ${volume.volume} on its node, not declared shared`);
     else if (volume.use === 'iso' && !isOnSharedStorage(volume, guest.node, cluster.storages))
       reasons.push(`${volume.key} is the image ${volume.volume} on local storage`);
@@ -128,7 +128,7 @@ export function findReasonsGuestCannotMove(
   reasons.push(...findNodeLocalMounts(guest, cluster), ...findLinkedCloneObstacles(volumes, guest, cluster));
   for (const image of heldImages)
     if (image.storage !== undefined && !isOnSharedStorage(image, guest.node, cluster.storages))
-      reasons.push(`a snapshot of it still names the image ${image.volume} on local storage`);
+      reasons.push(`one of its snapshots still references the ISO image ${image.volume} on local storage`);
   return [...reasons, ...findLocalDiskObstacles(guest, cluster, options)];
 }
 
@@ -162,7 +162,7 @@ function findMappingObstacles(guest: GuestFacts, target: string, cluster: Cluste
     return [`the resource mappings are unknown (${mappings?.known === false ? mappings.why : 'they were not read'})`];
   return mapped
     .filter((device) => findMapping(device, cluster)?.nodes.includes(target) !== true)
-    .map(({ key, mapping }) => `${key} is mapped as ${mapping}, which it does not have`);
+    .map(({ key, mapping }) => `${key} is mapped as ${mapping}, which that node does not have`);
 }
 
 /**
@@ -253,8 +253,8 @@ function findLinkedCloneObstacles(volumes: readonly GuestVolume[], { node }: Gue
 function findCpuCountObstacles({ config }: GuestFacts, { processors: onTarget }: NodeFacts): readonly string[] {
   if (!config.known || onTarget === undefined) return [];
   const { processors = 1, boundFrom = 0 } = config.value;
-  if (processors > onTarget) return [`it has ${processors} virtual processors, and that node ${onTarget}`];
-  return boundFrom >= onTarget ? [`it is bound to processors from number ${boundFrom} on (affinity), and that node has ${onTarget}`] : [];
+  if (processors > onTarget) return [`it has ${processors} vCPUs, but that node has only ${onTarget}`];
+  return boundFrom >= onTarget ? [`its CPU affinity starts at CPU ${boundFrom}, but that node has only ${onTarget}`] : [];
 }
 
 function findPlatformObstacles(
@@ -296,13 +296,13 @@ function getQemuVersion({ versions }: HostFacts): string | undefined {
 function findCpuModelObstacles(guest: GuestFacts, from: HostFacts, to: HostFacts): readonly string[] {
   const asHost = guest.config.known && guest.config.value.cpuType === 'host';
   if (!from.cpuModel.known || !to.cpuModel.known)
-    return asHost ? ['its processor type is host, and the processors cannot be compared'] : [];
+    return asHost ? ['its CPU type is host, but the CPU models of the nodes are unknown'] : [];
   const [onSource, onTarget] = [from.cpuModel.value, to.cpuModel.value];
   if (asHost && onSource !== onTarget)
-    return [`its processor type is host, and there is another processor (${onTarget} instead of ${onSource})`];
+    return [`its CPU type is host, but that node has a different CPU (${onTarget} instead of ${onSource})`];
   const [sourceVendor, targetVendor] = [getCpuVendor(onSource), getCpuVendor(onTarget)];
   return sourceVendor !== undefined && targetVendor !== undefined && sourceVendor !== targetVendor
-    ? [`a running VM cannot go from ${sourceVendor} to ${targetVendor}`]
+    ? [`a running VM cannot be migrated from ${sourceVendor} to ${targetVendor}`]
     : [];
 }
 
@@ -337,7 +337,7 @@ function findClipboardObstacles(guest: GuestFacts, ...hosts: readonly HostFacts[
     const [qemu, major] = [getQemuVersion(host), getPveMajorVersion(host)];
     return major === undefined || major < 9 || qemu === undefined || compareVersions(getUpstreamVersion(qemu), '10.1') < 0;
   });
-  return old ? ['its clipboard is set to vnc, which cannot move live'] : [];
+  return old ? ['its VNC clipboard prevents live migration'] : [];
 }
 
 /** Extracts `9.0.3` from a string such as `pve-manager/9.0.3/025864202ebb6109`. */

@@ -43,7 +43,7 @@ function listNodeFacts({ steps, set, rebootReasons, drained, guests }: NodePlan)
     ...listPackageFacts(set),
     ...(rebootReasons.length === 0 ? [] : [reboots]),
     ...steps.flatMap((step) => (step.kind === 'reboot' ? listRebootFacts(step) : [])),
-    { data: ['drained', drained], what: drained ? 'is emptied before its packages change' : 'is patched with its guests on it' },
+    { data: ['drained', drained], what: drained ? 'is drained before the upgrade' : 'is upgraded without being drained' },
     ...guests.map(({ title, way, memoryBytes }) => ({
       data: ['guest', title, way, memoryBytes],
       what: `${title}: ${way}${memoryBytes === undefined ? '' : `, ${formatBytes(memoryBytes)}`}`,
@@ -158,8 +158,7 @@ const maxDifferencesShown = 5;
  * @param before - The plan with that digest, or `undefined` if it is no longer saved.
  */
 export function describePlanDifferences(digest: string, before: Plan | undefined, plan: Plan): string {
-  if (before === undefined)
-    return `plan ${digest} was not made on this node, or is not kept any more; now it is ${computePlanDigest(plan)}`;
+  if (before === undefined) return `plan ${digest} was not found on this node; the current plan is ${computePlanDigest(plan)}`;
   const differences = diffPlans(before, plan).map(({ about, change, what }) => `${change}: ${about}: ${what}`);
   const omitted = differences.length - maxDifferencesShown;
   return [...differences.slice(0, maxDifferencesShown), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join('; ');

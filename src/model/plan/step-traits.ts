@@ -82,10 +82,10 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
     work: 'installing packages',
     runsDetached: true,
   },
-  'try-kernel': { ...settingStepTraits, awaited: 'the boot loader to accept the new kernel for one boot', usuallyS: 15, work: 'reboots' },
-  'guard-on': { ...settingStepTraits, awaited: 'other nodes to watch its reboot', usuallyS: 5 },
+  'try-kernel': { ...settingStepTraits, awaited: 'the new kernel to be set for a trial boot', usuallyS: 15, work: 'reboots' },
+  'guard-on': { ...settingStepTraits, awaited: 'the reboot alert to be set up', usuallyS: 5 },
   reboot: { deadlineKeys: ['reboot'], attempts: 'reboot', silent: true, awaited: 'it to boot again', usuallyS: 240, work: 'reboots' },
-  'guard-off': { ...settingStepTraits, awaited: 'other nodes to stop watching', usuallyS: 5, restoresNode: true },
+  'guard-off': { ...settingStepTraits, awaited: 'the reboot alert to be removed', usuallyS: 5, restoresNode: true },
   rejoin: {
     deadlineKeys: ['rejoin'],
     attempts: 'other',

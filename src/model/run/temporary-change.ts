@@ -97,8 +97,8 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     byHand: ({ node }) => `on ${node}: systemctl start proxlb.service`,
   },
   rebalance: {
-    name: () => 'rebalancing of the HA manager',
-    text: ({ crs }) => `the HA manager does not rebalance by itself (crs was ${crs})`,
+    name: () => 'HA rebalancing',
+    text: ({ crs }) => `automatic HA rebalancing is disabled (crs was ${crs})`,
     byHand: ({ crs }) => `pvesh set /cluster/options --crs ${crs}`,
   },
   'kernel-trial': {
@@ -107,7 +107,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     byHand: ({ node, by }) => `on ${node}: proxmox-boot-tool kernel unpin${by === 'systemd-boot' ? '; proxmox-boot-tool refresh' : ''}`,
   },
   guard: {
-    name: ({ node }) => `guard on ${node}`,
+    name: ({ node }) => `reboot alert on ${node}`,
     text: ({ node, awaited }) => `${node} sends an alert if ${awaited} does not come back`,
     byHand: ({ node, unit, told }) => `on ${node}: systemctl stop ${unit}.timer${told === true ? `; rm -f /run/${unit}` : ''}`,
   },
@@ -116,7 +116,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     text: ({ title, home, to, askedAtMs }) =>
       askedAtMs === undefined
         ? `${title} is away from ${home}, on ${to}`
-        : `${title} is away from ${home}; it was asked to shut down on ${to}, and may do so yet`,
+        : `${title} is away from ${home}; it was asked to shut down on ${to}, and may still do so`,
     byHand: ({ guest, vmid, home, to, askedAtMs }) =>
       askedAtMs === undefined
         ? `on ${to}: ${getGuestCliTool(guest)} migrate ${vmid} ${home} ${guest === 'lxc' ? '--restart 1' : '--online 1'}`
@@ -127,7 +127,7 @@ const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatt
     text: ({ title, home, askedAtMs, on = home }) =>
       askedAtMs === undefined
         ? `${title} is stopped on ${home}`
-        : `${title} was asked to shut down on ${home}, and may do so yet${on === home ? '' : ` on ${on}`}`,
+        : `${title} was asked to shut down on ${home}, and may still do so${on === home ? '' : ` on ${on}`}`,
     byHand: ({ on, ...change }) =>
       `${change.askedAtMs === undefined ? '' : 'when it is down, '}${formatStartCommand({ ...change, home: on ?? change.home })}`,
   },

@@ -36,7 +36,7 @@ export function normalizeFileReadAsUtf8(text: string): string {
 
 /** Returns a phrase that explains a value's encoding problem. It is meant to follow the name of the value. */
 export function findEncodingProblem(text: string): string | undefined {
-  if (text.includes('\0')) return 'is no text in UTF-8 (UTF-16 without a byte-order mark?): save it as UTF-8';
-  if (text.includes('\ufffd')) return 'holds a letter that is not UTF-8 (Windows-1252 or Latin-1?): save it as UTF-8';
+  if (text.includes('\0')) return 'is not UTF-8 text (UTF-16 without a byte-order mark?): save it as UTF-8';
+  if (text.includes('\ufffd')) return 'contains a character that is not valid UTF-8 (Windows-1252 or Latin-1?): save it as UTF-8';
   return undefined;
 }

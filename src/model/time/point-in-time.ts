@@ -29,9 +29,9 @@ export function parseDateTime(text: string): ParsedTime | undefined {
   if (date === '') return undefined;
   const [year = 0, month = 0, day = 0] = date.split('-').map(Number);
   const noon = new Date(Date.UTC(year, month - 1, day, 12));
-  if (noon.getUTCMonth() !== month - 1 || noon.getUTCDate() !== day) return { wrong: `there is no ${date}` };
+  if (noon.getUTCMonth() !== month - 1 || noon.getUTCDate() !== day) return { wrong: `${date} is not a valid date` };
   const minute = parseTimeOfDay(time);
-  if (minute === undefined || Number(seconds) >= 60) return { wrong: `there is no ${time} on any clock` };
+  if (minute === undefined || Number(seconds) >= 60) return { wrong: `${time} is not a valid time of day` };
   const secondsMs = Number(seconds) * 1000;
   if (zone === undefined) return { ms: toLocalTimeMs(year, month - 1, day, minute) + secondsMs };
   const [, sign = '+', hours = '0', minutes = '0'] = /^([+-])(\d{2}):?(\d{2})?$/.exec(zone) ?? [];

@@ -64,7 +64,7 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
     (lines) => lines.map((line, at) => (at === 1 ? line.replace('"v":1', '"v":2') : line)),
     /line 2 has version 2, this proxroll reads version 1/,
   ],
-  ['no beginning', () => [], /it has no beginning/],
+  ['no beginning', () => [], /it has no first entry/],
 ];
 for (const [what, damage, says] of damages)
   test(`a journal with ${what} must be refused, naming run and line`, async () => {

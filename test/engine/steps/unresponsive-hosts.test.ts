@@ -17,12 +17,12 @@ const failure = (kind: ShellErrorKind) => new ShellError(kind, 'pve2', ['true'],
 const answer = { exitCode: 1, stdout: '', stderr: 'no', tookMs: 1 };
 
 const cases: readonly [error: Error, what: RegExp, next: RegExp][] = [
-  [failure('unreachable'), /^pve2 does not answer any more, in the middle of x$/, /^look at the console of pve2, then: proxroll resume$/],
-  [failure('no-answer'), /^pve2 does not answer any more, /, /^look at the console of pve2, /],
-  [failure('login'), /^pve2 refuses the login over ssh, /, /journalctl -u ssh/],
-  [failure('host-key'), /^pve2 answers with a host key that the cluster does not know, /, /^find out who answers there; /],
+  [failure('unreachable'), /^pve2 does not answer any more, in the middle of x$/, /^check the console of pve2, then: proxroll resume$/],
+  [failure('no-answer'), /^pve2 does not answer any more, /, /^check the console of pve2, /],
+  [failure('login'), /^pve2 refuses the SSH login, /, /journalctl -u ssh/],
+  [failure('host-key'), /^pve2 presents an SSH host key that the cluster does not know, /, /^verify that it is the right machine; /],
   [new CommandFailedError('pve2', ['true'], answer), /^a command failed on pve2, /, /^run it by hand on pve2 /],
-  [new UnreadableStateError('pve2: nothing'), /^pve2 gives no useful answer any more, /, /^look at pve2, then: proxroll resume$/],
+  [new UnreadableStateError('pve2: nothing'), /^pve2 returned an unexpected response, /, /^check pve2, then: proxroll resume$/],
 ];
 for (const [error, what, next] of cases)
   test(`a pause must say in which way a node gives no answer: ${error instanceof ShellError ? error.kind : error.name}`, () => {
@@ -40,7 +40,7 @@ test('a node that gives no answer must be named within a minute, and not for a m
     type: 'warned',
     subject: 'pve2',
     what: 'pve2 does not answer any more, in the middle of x',
-    next: 'look at the console of pve2; the run waits up to 10 min more, then it pauses',
+    next: 'check the console of pve2; the run waits up to 10 min more, then it pauses',
   });
   assert.equal(createUnresponsiveHostWarning(new UnreadableStateError('pve2: nothing'), 600_000, 600_000, ''), undefined);
 });

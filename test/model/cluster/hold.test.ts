@@ -25,7 +25,7 @@ test('the end of a hold must be understood as people write it, and one that is n
 test('what a hold says must stand in one line', () => {
   assert.equal(formatHoldSummary('until: 2027-02-01\r\n\r\nreason: new disk\n'), 'until: 2027-02-01, reason: new disk');
   assert.equal(formatHoldSummary(' \n'), '');
-  assert.equal(formatHoldSummary('new disk\nuntil: saturday'), 'new disk, until: saturday (which is no date, so it has no end)');
+  assert.equal(formatHoldSummary('new disk\nuntil: saturday'), 'new disk, until: saturday (not a valid date, so the hold does not expire)');
 });
 
 test('what proxroll hold has written must be told from what a person wrote', () => {

@@ -89,7 +89,7 @@ const judged: readonly [obligation: string, guest: GuestFacts, way: EvacuationMe
   ],
   ['disks with snapshots are not copied live', guest(101, withSnapshot), 'disk-migration', usual, /it has snapshots \(before\)/],
   ['a fresh replica is followed', guest(101, { ...onLocal, replicas }), 'replica-migration', usual, 'free'],
-  ['an old replica is not', guest(101, { ...onLocal, replicas: old }), 'replica-migration', usual, /2 h old, and 60 min are the limit/],
+  ['an old replica is not', guest(101, { ...onLocal, replicas: old }), 'replica-migration', usual, /2 h old, but the limit is 60 min/],
   [
     'replicas of unknown age are not',
     guest(101, { ...onLocal, replicas: unknownValue('pvesr did not answer') }),
@@ -113,7 +113,7 @@ const judged: readonly [obligation: string, guest: GuestFacts, way: EvacuationMe
     guest(101, gpu),
     'restart-elsewhere',
     gpuOn(['pve1', 'pve3']),
-    /mapped as gpu, which it does not have/,
+    /mapped as gpu, which that node does not have/,
   ],
   ['a raw device holds a VM that is down too', guest(101, { configFacts: { pinnedBy: ['usb0'] } }), 'restart-elsewhere', usual, /usb0/],
   ['encrypted memory holds a running VM', guest(101, { configFacts: { pinnedBy: ['amd-sev'] } }), 'live-migration', usual, /amd-sev/],
@@ -151,7 +151,7 @@ const judged: readonly [obligation: string, guest: GuestFacts, way: EvacuationMe
     guest(101, { configFacts: { heldImages: [volume('ide2', 'local', { use: 'iso' })] } }),
     'live-migration',
     usual,
-    /a snapshot of it still names/,
+    /one of its snapshots still references/,
   ],
 ];
 for (const [obligation, who, way, where, expected] of judged)

@@ -126,13 +126,13 @@ const rows: readonly (readonly [
     'one with more may not',
     vm({ processors: 9 }),
     snapshot({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
-    /it has 9 virtual processors, and that node 8/,
+    /it has 9 vCPUs, but that node has only 8/,
   ],
   [
     'nor one that is bound to processors which are not there',
     vm({ boundFrom: 8 }),
     snapshot({ nodes: [node('pve1'), node('pve2', { processors: 8 })] }),
-    /bound to processors from number 8 on/,
+    /CPU affinity starts at CPU 8/,
   ],
   [
     'a linked clone on local storage stays, in words of its own',

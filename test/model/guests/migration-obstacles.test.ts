@@ -214,7 +214,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
       'a VM with processor type host does not go to another processor',
       guest(101, { configFacts: { cpuType: 'host' } }),
       withNode('pve2', { facts: { cpuModel: knownValue('AMD EPYC 9354 32-Core Processor') } }),
-      /processor type is host/,
+      /CPU type is host/,
     ],
     [
       'a VM with processor type host does not go to an unknown processor',

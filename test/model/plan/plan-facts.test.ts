@@ -65,12 +65,12 @@ test('lists every fact of a plan, machine by machine', () => {
     'new: pve2: reboots: a new kernel; libc6',
     'new: pve2: is currently set to boot kernel 6.17.2-1-pve',
     'new: pve2: reboots as a quick boot',
-    'new: pve2: is emptied before its packages change',
+    'new: pve2: is drained before the upgrade',
     'new: pve2: vm 102 (db): live-migration, 8 GiB',
     'new: pve2: ct 103 (ca): shutdown',
     'new: pve1: steps: upgrade, reboot',
     'new: pve1: nano from 8.4-1 to 8.4-2',
-    'new: pve1: is patched with its guests on it',
+    'new: pve1: is upgraded without being drained',
     'new: ct 201 (dns): steps: upgrade, restart',
     'new: ct 201 (dns): nano from 8.4-1 to 8.4-2',
     'new: ct 201 (dns): removes libold2',
@@ -200,6 +200,6 @@ test('describes up to five differences and counts the rest', () => {
 test('says so when the earlier plan is not kept', () => {
   assert.equal(
     describePlanDifferences('0123456789ab', undefined, planOf()),
-    'plan 0123456789ab was not made on this node, or is not kept any more; now it is e1ff2239af0f',
+    'plan 0123456789ab was not found on this node; the current plan is e1ff2239af0f',
   );
 });

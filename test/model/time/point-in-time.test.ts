@@ -54,12 +54,12 @@ for (const [text, utc] of understood)
   test(`'${text}' must be understood`, () => inZone('Europe/Berlin', () => assert.equal(said(text, wednesday), utc)));
 
 const refused: readonly [text: string, why: RegExp][] = [
-  ['2027-02-30', /^there is no 2027-02-30$/],
-  ['2027-02-29T06:00', /^there is no 2027-02-29$/],
-  ['2027-13-01', /^there is no 2027-13-01$/],
-  ['2027-04-31 06:00', /^there is no 2027-04-31$/],
-  ['2027-04-30 25:00', /^there is no 25:00 on any clock$/],
-  ['2027-04-30 06:60', /^there is no 06:60 on any clock$/],
+  ['2027-02-30', /^2027-02-30 is not a valid date$/],
+  ['2027-02-29T06:00', /^2027-02-29 is not a valid date$/],
+  ['2027-13-01', /^2027-13-01 is not a valid date$/],
+  ['2027-04-31 06:00', /^2027-04-31 is not a valid date$/],
+  ['2027-04-30 25:00', /^25:00 is not a valid time of day$/],
+  ['2027-04-30 06:60', /^06:60 is not a valid time of day$/],
   // Months or minutes, April or December, this Saturday or the one after: nobody can know.
   ...['3m', '04/12/2026', 'next saturday', '5', '', 'soon', 'tomorow', 'today 25:00'].map((text): [string, RegExp] => [
     text,
