@@ -24,7 +24,7 @@ const leaving: RunEvent = {
   how: 'live-migration',
 };
 
-/** How many looks were made for one that is asked for after `act`, which follows a look that was begun ahead. */
+/** Prefetches the cluster state, calls `act`, refreshes the state, and returns how many discoveries that took. */
 async function looksAfter(act: (context: RunContext, sleep: (ms: number) => Promise<void>) => Promise<void>): Promise<number> {
   const { world, clock } = createTestWorld(threeNodeWorld);
   const store = new SimDisk(clock).open();
@@ -60,15 +60,15 @@ async function looksAfter(act: (context: RunContext, sleep: (ms: number) => Prom
   return looks - 1;
 }
 
-test('a look that was begun ahead must serve whoever asks next, also after the end of a move was noted', async () => {
+test('uses a prefetched cluster state, even after a guest has arrived', async () => {
   assert.equal(await looksAfter(() => Promise.resolve()), 1);
   assert.equal(await looksAfter((context) => context.record(arrived)), 1);
 });
 
-test('a look that was begun ahead must not serve once the run has begun something, nor for long', async () => {
+test('discards a prefetched cluster state when the run starts something or too much time passes', async () => {
   assert.equal(await looksAfter((context) => context.record(leaving)), 2);
   assert.equal(await looksAfter((_context, sleep) => sleep(6000)), 2);
 });
 
-test('a look that was begun ahead must serve once', async () =>
+test('uses a prefetched cluster state only once', async () =>
   assert.equal(await looksAfter((context) => context.refreshClusterState().then(() => undefined)), 2));

@@ -28,7 +28,7 @@ async function written(events: readonly RunEvent[]): Promise<string> {
   return disk.files.get(getJournalPath(run)) ?? '';
 }
 
-test('events recorded side by side must form one chain in the order they were recorded', async () => {
+test('chains concurrently recorded events in the order of the calls', async () => {
   const { entries, state } = parseJournal(run, await written([warned('a'), warned('b'), warned('c')]));
   assert.deepEqual(
     entries.map((entry) => entry.seq),
@@ -40,7 +40,7 @@ test('events recorded side by side must form one chain in the order they were re
   );
 });
 
-test('a last line that was torn must be dropped, wherever it was torn', async () => {
+test('drops an incomplete last line, wherever it was cut', async () => {
   const text = await written([warned('a'), warned('b')]);
   const whole = text.slice(0, text.lastIndexOf('\n', text.length - 2) + 1);
   for (let end = whole.length; end < text.length; end += 1) {
@@ -67,7 +67,7 @@ const damages: readonly [what: string, damage: (lines: string[]) => string[], sa
   ['no beginning', () => [], /it has no first entry/],
 ];
 for (const [what, damage, says] of damages)
-  test(`a journal with ${what} must be refused, naming run and line`, async () => {
+  test(`refuses a journal with ${what}, and names the run and the line`, async () => {
     const lines = (await written([warned('a'), warned('b')])).trimEnd().split('\n');
     const text = damage(lines)
       .map((line) => `${line}\n`)
@@ -78,7 +78,7 @@ for (const [what, damage, says] of damages)
     );
   });
 
-test('a journal taken up after a torn line must go on as if that line had never been', async () => {
+test('continues a journal after an incomplete line as if that line did not exist', async () => {
   const text = await written([warned('a')]);
   const clock = new VirtualClock();
   const disk = new SimDisk(clock);
@@ -96,7 +96,7 @@ test('a journal taken up after a torn line must go on as if that line had never 
   );
 });
 
-test('an event that could not be made durable must not be in the state', async () => {
+test('leaves an event out of the state if it could not be written', async () => {
   const clock = new VirtualClock();
   const disk = new SimDisk(clock);
   await clock.drive(

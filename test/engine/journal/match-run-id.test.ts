@@ -16,9 +16,9 @@ const names: readonly [name: string, meant: string | readonly string[]][] = [
   ['20261130', []],
 ];
 for (const [name, meant] of names)
-  test(`'${name}' must mean ${typeof meant === 'string' ? meant : `${meant.length} runs`}`, () => {
+  test(`resolves '${name}' to ${typeof meant === 'string' ? meant : `${meant.length} runs`}`, () => {
     const found = matchRunId(runs, name);
     assert.deepEqual(found.kind === 'one' ? found.run : found.kind === 'none' ? [] : found.runs, meant);
   });
 
-test('latest must mean no run where there is none', () => assert.deepEqual(matchRunId([], 'latest'), { kind: 'none' }));
+test('resolves latest to nothing if there are no runs', () => assert.deepEqual(matchRunId([], 'latest'), { kind: 'none' }));

@@ -6,7 +6,7 @@ import { readFixtures } from '../../journal-fixtures.ts';
 
 const journals = readFixtures().map(({ run, text }) => parseJournal(run, text).entries);
 
-test('a journal that is read at once must tell what its entries tell one by one', () => {
+test('computes the same state from a whole journal as from its entries one by one', () => {
   for (const entries of journals) {
     let state: RunState | undefined;
     for (const entry of entries) state = applyJournalEntry(state, entry);
@@ -14,7 +14,7 @@ test('a journal that is read at once must tell what its entries tell one by one'
   }
 });
 
-test('a state that somebody holds must stay as it is while more is read', () => {
+test('does not modify an earlier state when more entries are read', () => {
   for (const entries of journals) {
     const middle = entries.length >> 1;
     const held = replayJournalEntries(entries.slice(0, middle));

@@ -36,7 +36,7 @@ async function begin(disk: SimDisk, clock: VirtualClock, run: string, over: bool
   await clock.sleep(1000);
 }
 
-test('runs of one minute must be listed in the order they began, whatever their names end with', async () => {
+test('lists runs from the same minute by start time, regardless of their random suffix', async () => {
   const names = ['20260301-0400-ffff', '20260301-0400-0000', '20260301-0400-aaaa', '20260301-0359-9999'];
   await onDisk(async (disk, clock) => {
     for (const run of names) await begin(disk, clock, run, true);
@@ -44,7 +44,7 @@ test('runs of one minute must be listed in the order they began, whatever their 
   });
 });
 
-test('a run that is not over must be found, even behind a later one that is', async () => {
+test('finds an unfinished run even if a later run has finished', async () => {
   await onDisk(async (disk, clock) => {
     await begin(disk, clock, '20260301-0400-bbbb', false);
     await begin(disk, clock, '20260301-0400-aaaa', true);
@@ -52,7 +52,7 @@ test('a run that is not over must be found, even behind a later one that is', as
   });
 });
 
-test('a run whose first line was torn never began and must not be listed', async () => {
+test('omits a run whose first journal line is incomplete', async () => {
   await onDisk(async (disk) => {
     disk.files.set(getJournalPath('20260301-0400-cccc'), '{"v":1,"se');
     assert.deepEqual(await listRuns(disk.open()), []);
@@ -60,7 +60,7 @@ test('a run whose first line was torn never began and must not be listed', async
   });
 });
 
-test('only runs that are over must be forgotten, the oldest first', async () => {
+test('deletes only finished runs, oldest first', async () => {
   await onDisk(async (disk, clock) => {
     await begin(disk, clock, '20260301-0400-aaaa', false);
     await begin(disk, clock, '20260301-0401-aaaa', true);
@@ -70,7 +70,7 @@ test('only runs that are over must be forgotten, the oldest first', async () => 
   });
 });
 
-test('runs must be forgotten by their age too, but never the newest', async () => {
+test('deletes runs by age too, but never the newest', async () => {
   await onDisk(async (disk, clock) => {
     await begin(disk, clock, '20260301-0400-aaaa', true);
     const secondAtMs = clock.now();
@@ -83,7 +83,7 @@ test('runs must be forgotten by their age too, but never the newest', async () =
   });
 });
 
-test('what tells what is usual must be the runs before, not the run itself nor later ones', async () => {
+test('returns only the runs that started before the given one', async () => {
   await onDisk(async (disk, clock) => {
     for (const minute of [0, 1, 2]) await begin(disk, clock, `20260301-040${minute}-aaaa`, true);
     const earlier = async (run: string) => (await readEarlierRuns(disk.open(), run)).map((state) => state.run);
@@ -96,7 +96,7 @@ for (const [over, kept] of [
   [true, false],
   [false, true],
 ] as const)
-  test(`a marker of a run that ${over ? 'has ended is no consent to another, and goes' : 'goes on must stay'}`, async () => {
+  test(over ? 'removes the resume marker of a finished run' : 'keeps the resume marker of a running run', async () => {
     const disk = await onDisk(async (disk, clock) => {
       await begin(disk, clock, '20260301-0400-aaaa', over);
       await writeResumeMarker(disk.open(), '20260301-0400-aaaa');
@@ -105,7 +105,7 @@ for (const [over, kept] of [
     assert.equal(disk.files.has('unfinished'), kept);
   });
 
-test('of years of runs only those that need somebody must be read, and the newest', async () => {
+test('reads only the newest run and those that need attention, even with years of history', async () => {
   await onDisk(async (disk, clock) => {
     const names = Array.from({ length: 30 }, (_, at) => `202603${`${at + 1}`.padStart(2, '0')}-0400-aaaa`);
     for (const run of names) await begin(disk, clock, run, run !== names[3]);
@@ -143,7 +143,7 @@ function bound(store: StateStore): StateStore {
   };
 }
 
-test('a log for which there is no room must end nothing while the journal still has some', async () => {
+test('ignores a full disk when it saves a log file', async () => {
   await onDisk(async (disk) => {
     disk.freeBytes = 200;
     assert.equal(await saveRunFile(disk.open(), '20260301-0400-aaaa', 'upgrade-pve2.log', 'x'.repeat(1000)), false);

@@ -14,7 +14,7 @@ import { presetWorlds } from '../../../sim/world/presets.ts';
 
 const minuteMs = 60_000;
 
-/** Three nodes, of which each may ask for the lock. */
+/** Creates three nodes that can each try to take the lock. */
 function cluster() {
   const clock = new VirtualClock();
   const world = new World(presetWorlds['three-nodes'] ?? { nodes: {} }, clock, new SeededRandom(0));
@@ -30,7 +30,7 @@ function cluster() {
   return { clock, world, take };
 }
 
-/** As after a crash of the holder and a person who has removed its name. */
+/** Simulates a holder that crashed and whose name was then removed by hand. */
 function forgetHolder(world: World): void {
   world.pmxcfs.made.delete('priv/proxroll-holder.json');
 }
@@ -40,7 +40,7 @@ for (const [obligation, jumpMs] of [
   ['a clock that goes back by seconds', -7000],
   ['a clock that goes ahead', 1440 * minuteMs],
 ] as const)
-  test(`a holder must keep its lock over ${obligation}, and lose it two minutes after its last word`, async () => {
+  test(`keeps the lock during ${obligation}, and loses it two minutes after the last refresh`, async () => {
     const { clock, world, take } = cluster();
     await clock.drive(
       (async () => {
@@ -60,7 +60,7 @@ for (const [obligation, jumpMs] of [
     );
   });
 
-test('a node that comes back with a clock of yesterday must take up the lock that it had', async () => {
+test('takes over its own lock after a reboot with a clock that is a day behind', async () => {
   const { clock, world, take } = cluster();
   await clock.drive(
     (async () => {

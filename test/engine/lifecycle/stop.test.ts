@@ -14,7 +14,7 @@ const scenario = parseScenario(
   'ha-guests-follow-maintenance.yaml',
 );
 
-/** @returns how long the process went on after it was told to end at this call, in milliseconds, and how it ended */
+/** Stops the process at the given call, and returns how many milliseconds it kept running and how it ended. */
 async function stoppedAt(call: number, hung?: string): Promise<{ readonly ms: number; readonly end: string } | undefined> {
   let toldMs: number | undefined;
   let elapsed = () => 0;
@@ -49,7 +49,7 @@ for (const [what, hung, stride] of [
   ['whatever the run is doing', undefined, 13],
   ['even when a node hangs at that moment', 'pve2', 7],
 ] as const)
-  test(`systemctl stop must be heard within TimeoutStopSec, ${what}`, async () => {
+  test(`honours systemctl stop within TimeoutStopSec, ${what}`, async () => {
     const slow: string[] = [];
     let heard = 0;
     for (let at = 0; ; at++) {

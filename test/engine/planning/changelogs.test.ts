@@ -22,7 +22,7 @@ const shell = (run: (wanted: string) => CommandResult): Shell => ({
   disconnect: () => Promise.resolve(),
 });
 
-test('a package that several nodes get is listed once, with all of them', () => {
+test('lists a package once, with all nodes that get it', () => {
   const changes = listPlannedPackageChanges(plan(track('pve2', 'bash', 'libc6'), track('pve1', 'libc6')));
   assert.deepEqual(
     changes.map(({ name, nodes }) => [name, nodes]),
@@ -33,7 +33,7 @@ test('a package that several nodes get is listed once, with all of them', () => 
   );
 });
 
-test('a changelog that cannot be had says why, and keeps no other from being told', async () => {
+test('reports why a changelog is unavailable, and still returns the others', async () => {
   const said = shell((wanted) => {
     if (wanted.startsWith('bash=')) throw new ShellError('no-answer', 'pve1', ['apt-get'], 'took longer than 20 s');
     if (wanted.startsWith('dbus='))
@@ -51,7 +51,7 @@ test('a changelog that cannot be had says why, and keeps no other from being tol
   );
 });
 
-test('once the time is up no further changelog is asked for', async () => {
+test('fetches no more changelogs after the timeout', async () => {
   let asked = 0;
   const said = shell(() => ((asked += 1), answer(0, '', '')));
   const found = await fetchPlanChangelogs({ shell: said, host }, plan(track('pve1', 'a', 'b', 'c', 'd', 'e', 'f')), clock(25_000));
@@ -60,7 +60,7 @@ test('once the time is up no further changelog is asked for', async () => {
   assert.match(found.map(({ changelog }) => (changelog.known ? '' : changelog.why)).join(), /no time left/);
 });
 
-test('no word of a guest reaches the apt of the own node', async () => {
+test('never passes package names from a guest to apt on the local node', async () => {
   const asked: string[] = [];
   const said = shell((wanted) => (asked.push(wanted), answer(0, '', '')));
   const guest = { stage: 'guests', node: 'web', steps: [], gets: [], set: packageSet('dbus', 'nginx') };

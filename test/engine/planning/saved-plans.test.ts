@@ -9,7 +9,7 @@ import { buildClusterPlan } from '../../../src/stages/pve/plan/plan.ts';
 import { config, guest, node, packageSet, snapshot } from '../../builders.ts';
 import { kernelPending, buildThreeNodes } from '../../stages/pve/checks/check-table.ts';
 
-/** A state folder whose disk takes no time. */
+/** Creates a state directory on a disk without latency. */
 function folder() {
   return new SimDisk({ now: () => 0, after: (_ms, wake) => (queueMicrotask(wake), () => undefined) }).open();
 }
@@ -17,7 +17,7 @@ function folder() {
 const site = snapshot({ nodes: buildThreeNodes() });
 const plan = buildClusterPlan(site, config(), []);
 
-test('a plan made again of the same cluster must have the same digest, however much memory is free and whenever it is made', () => {
+test('computes the same digest for the same cluster, regardless of free memory and time', () => {
   const fuller = buildThreeNodes().map(({ name }) =>
     node(name, { facts: { pending: kernelPending, memory: knownValue({ totalBytes: 64 * 1024 ** 3, availableBytes: 31 * 1024 ** 3 }) } }),
   );
@@ -50,18 +50,18 @@ const changes: readonly [what: string, plan: Plan, difference: RegExp][] = [
   ['a node that is left out', buildClusterPlan(site, config({ excluded_nodes: ['pve3'] }), []), /^new: pve3: not planned: excluded/m],
 ];
 for (const [what, other, difference] of changes)
-  test(`${what} must change the digest, and be named`, () => {
+  test(`changes the digest for ${what}, and names the difference`, () => {
     assert.notEqual(computePlanDigest(other), computePlanDigest(plan));
     const told = diffPlans(plan, other).map((each) => `${each.change}: ${each.about}: ${each.what}`);
     assert.match(told.join('\n'), difference);
   });
 
-test('finds a kept plan by its digest', async () => {
+test('finds a saved plan by its digest', async () => {
   const store = folder();
   assert.deepEqual(await findPlanByDigest(store, await savePlanByDigest(store, plan)), plan);
 });
 
-test('the fifty newest plans must be kept, one of each', async () => {
+test('keeps the fifty newest distinct plans', async () => {
   const store = folder();
   for (let index = 0; index < 60; index++)
     await savePlanByDigest(store, { ...plan, takenAtMs: index, left: [{ subject: `pve${10 + index}`, why: 'x' }] });
@@ -71,7 +71,7 @@ test('the fifty newest plans must be kept, one of each', async () => {
   assert.equal((await findPlanByDigest(store, newest))?.takenAtMs, 200);
 });
 
-test('the newest plan of everything must be read back with what was found, and no plan of some machines in its place', async () => {
+test('returns the newest full plan with its findings, and skips partial plans', async () => {
   const store = folder();
   assert.equal(await readNewestFullPlan(store), undefined);
   const findings = [{ check: 'quorum', severity: 'blocker', subject: 'cluster', what: 'no quorum', seen: '', next: 'x' }] as const;

@@ -13,7 +13,7 @@ const cases: readonly [obligation: string, waitedMs: number, pauseMs: number][] 
 ];
 for (const [obligation, waited, expected] of cases) test(obligation, () => assert.equal(getPollIntervalMs(waited, 1000), expected));
 
-/** When the commands that begin so are sent in a scenario, in virtual milliseconds: the longest row without a gap of a minute. */
+/** Returns the virtual times of the longest series of commands with this prefix that has no gap of a minute. */
 async function looksIn(name: string, command: string): Promise<readonly number[]> {
   const rows: number[][] = [];
   await runScenario(readSwept(name).scenario, runProxrollAgent, {
@@ -33,12 +33,12 @@ async function looksIn(name: string, command: string): Promise<readonly number[]
   return rows.reduce((longest, row) => (row.length > longest.length ? row : longest), []);
 }
 
-test('a node that is not whole for long must be looked at closely at first, and then with a breath between two looks', async () => {
+test('polls an unhealthy node frequently at first, and then backs off', async () => {
   const looksMs = await looksIn('node-returns-with-a-silent-lrm', 'systemctl is-active');
   const [firstMs = 0] = looksMs;
   const close = looksMs.filter((atMs) => atMs - firstMs < 60_000).length;
   assert.ok(close >= 20, `${close} looks in the first minute`);
-  // The last one comes at the deadline.
+  // The last poll happens at the deadline.
   const late = looksMs.slice(0, -1).filter((atMs) => atMs - firstMs > 6 * 60_000);
   assert.ok(late.length > 30, `${late.length} looks after six minutes`);
   for (const [index, atMs] of late.slice(1).entries()) {
@@ -47,10 +47,10 @@ test('a node that is not whole for long must be looked at closely at first, and 
   }
 });
 
-test('while guests are on their way the whole cluster must not be asked where everybody is', async () => {
+test('does not query the location of all guests while migrations are running', async () => {
   const looksMs = await looksIn('settled-three-nodes', 'grep -rsH  /etc/pve/.members');
   const [firstMs = 0] = looksMs;
   const inTheFirstMinute = looksMs.filter((atMs) => atMs - firstMs < 60_000).length;
-  // Three looks at the site, and one before and one after the guest of the first node has left.
+  // There are three discoveries, plus one query before and one after the first node's guest leaves.
   assert.equal(inTheFirstMinute, 5);
 });

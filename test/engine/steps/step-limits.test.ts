@@ -8,14 +8,14 @@ import { pveStepHandlers } from '../../../src/stages/pve/steps/index.ts';
 
 const kinds = Object.keys(pveStepHandlers) as NodeStepKind[];
 
-test('every step must have a deadline and be begun at least once', () => {
+test('gives every step a timeout and at least one attempt', () => {
   for (const kind of kinds) {
     const { deadlineMs, attempts } = getStepLimits(traitsByStepKind[kind], configSchema.parse({}));
     assert.ok(deadlineMs >= 60_000 && attempts >= 1, kind);
   }
 });
 
-test('a step that its node may be silent in must be a reboot, or only look or set from the own node', () => {
+test('tolerates an unreachable node only in reboots and in steps that run on the local node', () => {
   const heard = kinds.filter((kind) => getStepLimits(traitsByStepKind[kind], configSchema.parse({})).silenceMs !== undefined);
   assert.deepEqual(heard.sort(), ['clean-up', 'drain', 'fetch', 'refresh', 'return', 'stop-guests', 'upgrade']);
 });
@@ -29,7 +29,7 @@ const raised: readonly [config: object, kind: NodeStepKind, deadlineMin: number,
   [{ attempts: { fetch: 7 } }, 'fetch', 60, 7],
 ];
 for (const [config, kind, deadlineMin, attempts] of raised)
-  test(`${JSON.stringify(config)} must be what ${kind} goes by`, () => {
+  test(`applies ${JSON.stringify(config)} to ${kind}`, () => {
     const limits = getStepLimits(traitsByStepKind[kind], configSchema.parse(config));
     assert.deepEqual([limits.deadlineMs, limits.attempts], [deadlineMin * 60_000, attempts]);
   });

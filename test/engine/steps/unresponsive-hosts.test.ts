@@ -25,7 +25,7 @@ const cases: readonly [error: Error, what: RegExp, next: RegExp][] = [
   [new UnreadableStateError('pve2: nothing'), /^pve2 returned an unexpected response, /, /^check pve2, then: proxroll resume$/],
 ];
 for (const [error, what, next] of cases)
-  test(`a pause must say in which way a node gives no answer: ${error instanceof ShellError ? error.kind : error.name}`, () => {
+  test(`explains in the pause how the node failed to respond: ${error instanceof ShellError ? error.kind : error.name}`, () => {
     const { code, reason } = createUnresponsiveHostPause('pve2', error, ', in the middle of x');
     assert.equal(code, 'host.silent');
     assert.match(reason.what, what);
@@ -33,7 +33,7 @@ for (const [error, what, next] of cases)
     assert.equal(reason.seen, error.message);
   });
 
-test('a node that gives no answer must be named within a minute, and not for a moment', () => {
+test('warns about an unreachable node within a minute, but not about a brief interruption', () => {
   const dark = failure('unreachable');
   assert.equal(createUnresponsiveHostWarning(dark, 20_000, 600_000, ', in the middle of x'), undefined);
   assert.deepEqual(createUnresponsiveHostWarning(dark, 45_000, 600_000, ', in the middle of x'), {
@@ -45,7 +45,7 @@ test('a node that gives no answer must be named within a minute, and not for a m
   assert.equal(createUnresponsiveHostWarning(new UnreadableStateError('pve2: nothing'), 600_000, 600_000, ''), undefined);
 });
 
-test('where a guest was not reached its node must be named, and the guest where it does not answer itself', () => {
+test('blames the node if a guest cannot be reached through it, and otherwise the guest', () => {
   const through = new ShellError('unreachable', 'vm 120 (shop)', ['true'], 'on pve2: no route', { cause: failure('unreachable') });
   assert.equal(getUnresponsiveHostName(through), 'pve2');
   assert.equal(createUnresponsiveHostWarning(through, 45_000, 600_000, '')?.subject, 'pve2');
@@ -56,7 +56,7 @@ test('where a guest was not reached its node must be named, and the guest where 
   assert.equal(getUnresponsiveHostName(new UnreadableStateError('nobody can say')), undefined);
 });
 
-test('a warning must be gone from the report once the node answers again, and no other with it', async () => {
+test('withdraws only the matching warning when the node responds again', async () => {
   const dark = createUnresponsiveHostWarning(failure('unreachable'), 45_000, 600_000, '');
   assert.ok(dark);
   const said: RunEvent[] = [dark, { ...dark, what: 'another thing' }];

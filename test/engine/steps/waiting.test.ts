@@ -17,7 +17,7 @@ function waiter(): { readonly clock: VirtualClock; readonly who: WaitContext; re
   return { clock, who: { runtime: { ports: { clock } }, stop: stop.signal, watches: new Map() }, stop: () => stop.abort() };
 }
 
-/** How long a sleep of ten seconds lasts when a unit on pve2 tells `told` after three. */
+/** Measures a ten-second sleep during which a unit on pve2 reports the given result after three seconds. */
 async function sleptMs(told: CompletionWaitResult, host?: string): Promise<readonly number[]> {
   const { clock, who } = waiter();
   let asked = 0;
@@ -35,18 +35,16 @@ async function sleptMs(told: CompletionWaitResult, host?: string): Promise<reado
   return [...lasted, asked];
 }
 
-test('who sleeps must wake as soon as something has ended, and once only', async () =>
-  assert.deepEqual(await sleptMs('ended'), [3000, 10_000, 1]));
+test('wakes a sleeper once, as soon as the work completes', async () => assert.deepEqual(await sleptMs('ended'), [3000, 10_000, 1]));
 
-test('what ends on another host must wake nobody who waits for this one', async () =>
-  assert.deepEqual(await sleptMs('ended', 'pve3'), [10_000, 10_000, 1]));
+test('does not wake a sleeper for work on another host', async () => assert.deepEqual(await sleptMs('ended', 'pve3'), [10_000, 10_000, 1]));
 
-test('a wait that was over too soon must be begun again, and one that is refused must not', async () => {
+test('restarts a watch that timed out, but not one that the host cannot serve', async () => {
   assert.deepEqual(await sleptMs('not-yet'), [10_000, 10_000, 2]);
   assert.deepEqual(await sleptMs('cannot'), [10_000, 10_000, 1]);
 });
 
-test('no more than four ends may be waited for on one host', () => {
+test('watches at most four jobs per host', () => {
   const { who } = waiter();
   const asked: string[] = [];
   const wait = (what: string) => watchForCompletion(what.slice(0, 4), what, () => (asked.push(what), new Promise(() => undefined)), who);
@@ -54,7 +52,7 @@ test('no more than four ends may be waited for on one host', () => {
   assert.deepEqual(asked, ['pve2 a', 'pve2 b', 'pve2 c', 'pve2 d', 'pve3 a']);
 });
 
-test('an end that was seen already must wake nobody later', async () => {
+test('does not wake a sleeper for a completion that was already handled', async () => {
   const { clock, who } = waiter();
   watchForCompletion('pve2', 'upgrade', () => Promise.resolve('ended'), who);
   stopWatchingCompletion('pve2', 'upgrade', who);
@@ -62,7 +60,7 @@ test('an end that was seen already must wake nobody later', async () => {
   assert.equal(clock.elapsed(), 10_000);
 });
 
-test('who is asked to stop must wake at once', async () => {
+test('wakes a sleeper immediately when the process is stopped', async () => {
   const { clock, who, stop } = waiter();
   watchForCompletion('pve2', 'upgrade', () => new Promise(() => undefined), who);
   const sleeping = sleepUntilCompletion(10_000, who);
@@ -71,7 +69,7 @@ test('who is asked to stop must wake at once', async () => {
   assert.equal(clock.elapsed(), 2000);
 });
 
-test('that something has ended must be known once its host has said so, to whoever asks first', async () => {
+test('reports a completion only to the first caller that asks', async () => {
   const { clock, who } = waiter();
   watchForCompletion('pve2', 'upgrade', () => clock.sleep(3000).then(() => 'ended'), who);
   const known = [consumeCompletion('pve2', 'upgrade', who)];
@@ -80,7 +78,7 @@ test('that something has ended must be known once its host has said so, to whoev
   assert.deepEqual([...known, consumeCompletion('pve2', 'upgrade', who)], [false, true, false, false]);
 });
 
-test('a run of more than ten nodes must be no reason for a warning', async () => {
+test('causes no listener warning in a run of more than ten nodes', async () => {
   const warnings: string[] = [];
   const heard = ({ name }: Error) => void warnings.push(name);
   process.on('warning', heard);

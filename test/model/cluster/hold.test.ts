@@ -6,14 +6,14 @@ const nowMs = Date.parse('2026-03-01T04:00:00Z');
 const over = { path: '/etc/proxroll/hold', text: 'until: 2026-02-01T06:00Z\nreason: new disk' };
 const site = { path: '/srv/maintenance', text: '' };
 
-test('a hold whose time is over holds no more, and hides no other file that does', () => {
+test('ignores an expired hold, but still finds another active one', () => {
   assert.equal(findActiveHold([], nowMs), 'none');
   assert.equal(findActiveHold([over], nowMs), 'none');
   assert.equal(findActiveHold([over, site], nowMs), site);
   assert.equal(findActiveHold([site, over], nowMs), site);
 });
 
-test('the end of a hold must be understood as people write it, and one that is none must hold on', () => {
+test('parses common expiry formats, and treats an invalid expiry as no expiry', () => {
   const ended = ['until: 2026-02-01 06:00', 'Until: 2026-02-01', 'reason: disk\r\nuntil:2026-02-01T06:00:00Z\r\n'];
   const holding = ['until: 2026-03-01 23:59', 'until: 2026-02-30', 'until: yesterday', 'until:', 'until then', ''];
   assert.deepEqual(
@@ -22,13 +22,13 @@ test('the end of a hold must be understood as people write it, and one that is n
   );
 });
 
-test('what a hold says must stand in one line', () => {
+test('summarizes a hold in one line', () => {
   assert.equal(formatHoldSummary('until: 2027-02-01\r\n\r\nreason: new disk\n'), 'until: 2027-02-01, reason: new disk');
   assert.equal(formatHoldSummary(' \n'), '');
   assert.equal(formatHoldSummary('new disk\nuntil: saturday'), 'new disk, until: saturday (not a valid date, so the hold does not expire)');
 });
 
-test('what proxroll hold has written must be told from what a person wrote', () => {
+test('distinguishes files written by proxroll hold from hand-written ones', () => {
   for (const own of [
     formatHoldFile({ reason: 'new disk' }),
     formatHoldFile({ reason: '' }),

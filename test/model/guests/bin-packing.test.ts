@@ -10,13 +10,13 @@ const bins = [
 const parcels = (...sizes: readonly number[]): readonly PackingItem[] =>
   sizes.map((bytes, id) => ({ id, bytes, allowed: ['a', 'b', 'c'] }));
 
-test('a packing that no rule of thumb finds is found by searching', () => {
+test('finds a packing by search when the greedy heuristics fail', () => {
   const { placed, unplaced } = packIntoBins(parcels(10, 10, 9, 8, 7, 5), bins);
   assert.deepEqual(unplaced, []);
   assert.deepEqual([placed.get(0) === placed.get(3) || placed.get(1) === placed.get(3), placed.get(4), placed.get(5)], [true, 'c', 'c']);
 });
 
-test('a parcel goes only where it is allowed', () => {
+test('places an item only in an allowed bin', () => {
   const { placed, unplaced } = packIntoBins(
     [
       { id: 1, bytes: 1, allowed: ['c'] },
@@ -27,7 +27,7 @@ test('a parcel goes only where it is allowed', () => {
   assert.deepEqual([placed.get(1), placed.get(2), unplaced.length], ['c', 'a', 0]);
 });
 
-test('what finds no room is named, largest first, and the rest is placed', () => {
+test('returns the unplaced items largest first, and places the rest', () => {
   const { placed, unplaced } = packIntoBins(parcels(20, 30, 5), bins);
   assert.deepEqual(
     unplaced.map((parcel) => parcel.bytes),
@@ -36,8 +36,8 @@ test('what finds no room is named, largest first, and the rest is placed', () =>
   assert.equal(placed.size, 1);
 });
 
-test('a search that would take for ever is given up and says so', () => {
-  // Even parcels into odd rooms of exactly their sum: hopeless, but only trying everything would show it.
+test('gives up a search that would take too long, and reports that', () => {
+  // Even sizes cannot fill odd capacities exactly, but only an exhaustive search would prove that.
   const many = Array.from({ length: 40 }, (_, id) => ({ id, bytes: 1000 + 14 * id, allowed: ['a', 'b'] }));
   const half = many.reduce((sum, parcel) => sum + parcel.bytes, 0) / 2;
   const odd = half % 2 === 0 ? half + 1 : half;
@@ -49,4 +49,4 @@ test('a search that would take for ever is given up and says so', () => {
   assert.ok(unplaced.length > 0);
 });
 
-test('nothing to pack is packed', () => assert.deepEqual(packIntoBins([], bins).unplaced, []));
+test('packs an empty list', () => assert.deepEqual(packIntoBins([], bins).unplaced, []));

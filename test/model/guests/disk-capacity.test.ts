@@ -46,7 +46,7 @@ for (const [obligation, there, options, against] of cases)
     assert.deepEqual(findDiskCapacityObstacles(guest(100, { configFacts }), 'pve2', seen, options), against);
   });
 
-test('a replica that is there already needs no room again', () => {
+test('needs no extra space for an existing replica', () => {
   const seen = snapshot({
     nodes: [node('pve1'), node('pve2')],
     storages: knownValue([storage('pve1', 'thin'), storage('pve2', 'thin', free(0))]),

@@ -47,19 +47,19 @@ const ways: readonly [obligation: string, policy: GuestPolicy, guest: GuestFacts
 for (const [obligation, policy, who, where, way] of ways)
   test(obligation, () => assert.equal(chooseMethodForPolicy(policy, who, where), way));
 
-test('a guest that may go down with its node need not leave it, and goes nowhere', () => {
+test('neither evacuates nor migrates a guest whose policy is leave', () => {
   assert.equal(mustLeaveBeforeReboot(guest(101), usual, config({ guests: { default: 'leave' } })), false);
   assert.equal(mustLeaveBeforeReboot(guest(101), usual, config()), true);
   assert.equal(needsTargetNode('leave'), false);
 });
 
-test('a tag that no policy is for says nothing, whatever word it is', () => {
+test('ignores any tag that has no policy', () => {
   const by_tag = { pinned: 'block' } as const;
   for (const tag of ['constructor', 'valueof', 'toString', '__proto__'])
     assert.equal(getGuestPolicy(guest(101, { tags: [tag] }), config({ guests: { by_tag } })), 'migrate', tag);
 });
 
-test('tags that contradict each other are no policy: the node stays up', () => {
+test('blocks the reboot if tags have conflicting policies', () => {
   const by_tag = { a: 'migrate', b: 'leave' };
   assert.equal(getGuestPolicy(guest(101, { tags: ['a', 'b'] }), config({ guests: { by_tag } })), 'block');
   assert.equal(getGuestPolicy(guest(101, { tags: ['b'] }), config({ guests: { by_tag } })), 'leave');

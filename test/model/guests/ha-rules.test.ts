@@ -29,12 +29,12 @@ const wishes: readonly (readonly [string, readonly HaRule[], Readonly<Record<str
   ['the rule of another service is none of its business', [rule({ services: ['vm:102'] })], { pve1: 0, pve2: 0, pve3: 0 }],
 ];
 for (const [obligation, rules, wish] of wishes)
-  test(`what the manager wants: ${obligation}`, () => assert.deepEqual(getHaNodePriorities(who, site(rules)), wish));
+  test(`HA node priorities: ${obligation}`, () => assert.deepEqual(getHaNodePriorities(who, site(rules)), wish));
 
-test('what the manager wants: a node that is not online is no choice', () =>
+test('HA node priorities: excludes a node that is not online', () =>
   assert.deepEqual(getHaNodePriorities(who, site([], [here()], 'maintenance')), { pve1: 0, pve2: 0 }));
 
-test('services that count for a node run there or are on their way there', () => {
+test('counts the services that run on a node or are migrating to it', () => {
   const services = [
     here(),
     here({ sid: 'vm:102', node: 'pve2', target: 'pve1', state: 'migrate' }),
@@ -44,5 +44,5 @@ test('services that count for a node run there or are on their way there', () =>
   assert.deepEqual(listHaServicesOnNode('pve1', site([], services)), ['vm:101', 'vm:102']);
 });
 
-test('a service comes back to its node unless it is told to stay', () =>
+test('assumes failback unless it is disabled', () =>
   assert.deepEqual([hasHaFailback(who, site([])), hasHaFailback(who, site([], [here({ failback: false })]))], [true, false]));

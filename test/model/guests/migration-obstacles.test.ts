@@ -249,7 +249,8 @@ for (const [obligation, who, where, expected, options] of held)
     assert.match(found[0] ?? '', expected);
   });
 
-test('a guest is not sent where it is', () => assert.equal(findMigrationObstacles(guest(101, { node: 'pve2' }), 'pve2', usual).length, 1));
+test('refuses to migrate a guest to its own node', () =>
+  assert.equal(findMigrationObstacles(guest(101, { node: 'pve2' }), 'pve2', usual).length, 1));
 
 const copying: readonly [obligation: string, guest: GuestFacts, copies: boolean][] = [
   ['disks on shared storage are not copied', guest(101), false],

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { parseServiceCheck } from '../../../src/model/network/service-check.ts';
 import { SeededRandom } from '../../../sim/runtime/random.ts';
 
-test('a check must be understood as it is meant, with what is usual where it says nothing', () => {
+test('parses checks and fills in the default port and path', () => {
   const read = (text: string) => {
     const { text: _, ...rest } = parseServiceCheck(text) ?? { text };
     return rest;
@@ -14,7 +14,7 @@ test('a check must be understood as it is meant, with what is usual where it say
   assert.deepEqual(read('dns:///example.org'), { kind: 'dns', port: 53, wanted: 'example.org' });
 });
 
-test('what is no check must not be taken for one', () => {
+test('rejects invalid checks', () => {
   const wrong = [
     '',
     'http',
@@ -32,7 +32,7 @@ test('what is no check must not be taken for one', () => {
   for (const text of wrong) assert.equal(parseServiceCheck(text), undefined, text);
 });
 
-test('whatever is typed, a check must have a port, and keep what was written', () => {
+test('always returns a port and the original text for a valid check', () => {
   const random = new SeededRandom(11).stream('checks');
   const parts = ['http', 'https', 'tcp', 'dns', '://', ':', '/', '[', ']', '8080', '99999', 'a.example', '::1', ' ', '\n', '?x=1'];
   let understood = 0;

@@ -23,7 +23,7 @@ for (const name of forbidden)
 for (const name of ['libfoo1', 'proxmox-kernel-6.8.12-1-pve-signed', 'python3-ceph-argparse'])
   test(`${name} may be removed`, () => assert.deepEqual(findForbiddenRemovals({ ...emptySet, removals: [name] }, '6.14.8-2-pve'), []));
 
-test('where the running kernel is unknown, the rest of the list still counts', () =>
+test('still protects essential packages if the running kernel is unknown', () =>
   assert.deepEqual(findForbiddenRemovals({ ...emptySet, removals: ['corosync', 'proxmox-kernel-6.14.8-2-pve-signed'] }, undefined), [
     'corosync',
   ]));

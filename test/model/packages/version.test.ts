@@ -6,7 +6,7 @@ import { compareVersions, getMajorVersion, getUpstreamVersion } from '../../../s
 import { assertProperty } from '../../property.ts';
 import { without } from '../../installed.ts';
 
-/** Each pair was asked of `dpkg --compare-versions A lt B`. */
+/** Each pair was verified with `dpkg --compare-versions A lt B`. */
 const older: readonly [a: string, b: string][] = [
   ['9.0.3', '9.0.10'],
   ['10.0.2-4', '10.0.2-5'],
@@ -28,8 +28,8 @@ for (const [a, b] of older)
     assert.equal(compareVersions(a, a), 0);
   });
 
-test('the upstream part of a version leaves the revision out', () => assert.equal(getUpstreamVersion('10.0.2-4'), '10.0.2'));
-test('the major of a version is its first number, epoch aside', () => {
+test('removes the revision to get the upstream version', () => assert.equal(getUpstreamVersion('10.0.2-4'), '10.0.2'));
+test('returns the first number after the epoch as the major version', () => {
   assert.equal(getMajorVersion('9.0.3'), 9);
   assert.equal(getMajorVersion('1:8.2'), 8);
   assert.equal(getMajorVersion('unknown'), undefined);

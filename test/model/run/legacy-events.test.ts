@@ -9,7 +9,7 @@ const kernels: readonly [step: string, detail: string | undefined, kernel: strin
   ['pve/pve2/upgrade', 'kernel modules', undefined],
 ];
 for (const [step, detail, kernel] of kernels)
-  test(`a journal of 0.1.0 must tell the kernel after ${step}: ${detail ?? 'nothing'}`, () =>
+  test(`reads the kernel from a journal of 0.1.0 after ${step}: ${detail ?? 'nothing'}`, () =>
     assert.equal(getBootedKernel({ type: 'step.done', step, how: 'ran', tookMs: 1, ...(detail === undefined ? {} : { detail }) }), kernel));
 
 const warnings: readonly [what: string, stays: string | undefined][] = [
@@ -19,10 +19,10 @@ const warnings: readonly [what: string, stays: string | undefined][] = [
   ['3 configuration files kept as they were', undefined],
 ];
 for (const [what, stays] of warnings)
-  test(`a journal of 0.1.0 must tell why a guest stays: ${what}`, () =>
+  test(`reads why a guest stays from a journal of 0.1.0: ${what}`, () =>
     assert.equal(getGuestStayReason({ type: 'warned', subject: 'vm 101 (web)', what, next: '' }), stays));
 
-test('a journal of 0.1.0 must tell which nodes were given up', () => {
+test('reads which nodes were given up from a journal of 0.1.0', () => {
   const done = { type: 'node.done', node: 'pve2', packages: 0, rebooted: false } as const;
   assert.equal(wasNodeGivenUp({ ...done, left: ['given up: vm 101 cannot leave'] }), true);
   assert.equal(wasNodeGivenUp({ ...done, left: ['a reboot is due'] }), false);

@@ -15,7 +15,7 @@ const saved: readonly [how: string, bytes: Uint8Array][] = [
   ['UTF-16 with lines that end as in Windows', utf16(`\ufeff${text.replaceAll('\n', '\r\n')}`)],
 ];
 for (const [how, bytes] of saved)
-  test(`a text saved as ${how} must be read as it was written`, () => {
+  test(`decodes text saved as ${how}`, () => {
     assert.equal(decodeTextFile(bytes), text);
     assert.equal(findEncodingProblem(decodeTextFile(bytes)), undefined);
   });
@@ -26,9 +26,9 @@ const unreadable: readonly [how: string, bytes: Uint8Array, said: RegExp][] = [
   ['UTF-16 that ends in the middle of a letter', utf16(`\ufeff${text}`).subarray(0, -1), /^holds a letter/],
 ];
 for (const [how, bytes, said] of unreadable)
-  test(`a text saved as ${how} must not be taken at its word`, () => assert.match(findEncodingProblem(decodeTextFile(bytes)) ?? '', said));
+  test(`detects an encoding problem in text saved as ${how}`, () => assert.match(findEncodingProblem(decodeTextFile(bytes)) ?? '', said));
 
-test('a file that a command has printed must be read as it was written, whatever its editor made of it', () => {
+test('normalizes a file printed by a command, whatever its encoding and line endings', () => {
   const hold = 'until: 2026-12-01\nreason: disk';
   for (const bytes of [
     Buffer.from(hold),

@@ -14,4 +14,4 @@ const cases: readonly [bytes: number, text: string][] = [
   [1.5 * 1024 * gib, '1.5 TiB'],
   [-2 * gib, '-2 GiB'],
 ];
-for (const [bytes, text] of cases) test(`${bytes} bytes read ${text}`, () => assert.equal(formatBytes(bytes), text));
+for (const [bytes, text] of cases) test(`formats ${bytes} bytes as ${text}`, () => assert.equal(formatBytes(bytes), text));

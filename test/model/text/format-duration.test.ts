@@ -14,4 +14,4 @@ const cases: readonly [ms: number, text: string][] = [
   [273_600_000, '3 d 4 h'],
   [-90_000, '-1 min 30 s'],
 ];
-for (const [ms, text] of cases) test(`${ms} ms read ${text}`, () => assert.equal(formatDuration(ms), text));
+for (const [ms, text] of cases) test(`formats ${ms} ms as ${text}`, () => assert.equal(formatDuration(ms), text));

@@ -33,7 +33,7 @@ const NASTY = [
 ];
 const OTHERS = ['-n', '--', '=', 'a=b', '%', '^', 'é', '€', '𝄞', '\u0001', '\u007f', 'x'.repeat(5000), '/plain/path-1.2:3,4', '@', '+'];
 
-/** What a real shell makes of these words. */
+/** Returns the arguments that a real shell parses from the text. */
 function readBack(shell: string, words: readonly string[]): readonly string[] {
   const output = execFileSync(shell, ['-c', `printf '%s\\0' ${posixQuoteAll(words)}`], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -43,7 +43,7 @@ function readBack(shell: string, words: readonly string[]): readonly string[] {
   return output.split('\0').slice(0, -1);
 }
 
-/** Words drawn by a fixed rule, so that a failure repeats (a linear congruential generator, Numerical Recipes). */
+/** Generates words deterministically, so that failures repeat. The linear congruential generator is from Numerical Recipes. */
 function drawnWords(count: number): readonly string[] {
   let state = 1;
   const draw = (below: number): number => {
@@ -73,6 +73,6 @@ test('plain words stay readable', () => {
   );
 });
 
-test('a word with a NUL byte is a bug', () => {
+test('throws for a word with a NUL byte', () => {
   assert.throws(() => posixQuote('a\0b'), TypeError);
 });

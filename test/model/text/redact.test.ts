@@ -16,9 +16,9 @@ const slips: readonly [text: string, left: string][] = [
   ['-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----\nnext', '[secret]\nnext'],
 ];
 for (const [text, left] of slips)
-  test(`a text from outside must lose its secret and keep the rest: ${left.replaceAll('\n', ' ')}`, () => {
+  test(`redacts only the secret in external text: ${left.replaceAll('\n', ' ')}`, () => {
     assert.equal(redactLikelySecrets(text), left);
-    // What has gone through it once goes through it again: a log is quoted in a report.
+    // Redaction must be idempotent, because a report may quote a log that is already redacted.
     assert.equal(redactLikelySecrets(left), left);
   });
 
@@ -28,7 +28,7 @@ const harmless: readonly string[] = [
   'dpkg: error processing package qemu-server (--configure):',
   'corosync 3.1.9-pve1: link https://[fd00::1]:8006/ is down, write to admin@example.org',
 ];
-for (const text of harmless) test(`what is no secret must stay: ${text}`, () => assert.equal(redactLikelySecrets(text), text));
+for (const text of harmless) test(`keeps text that is not a secret: ${text}`, () => assert.equal(redactLikelySecrets(text), text));
 
 const ours: readonly string[] = [
   'receivers.phone.token: /etc/proxroll/ntfy does not exist',
@@ -36,9 +36,9 @@ const ours: readonly string[] = [
   'receivers.office.smtp.password: the environment variable PASSWORD is not set',
   'phone: { kind: ntfy, token: { file: /etc/proxroll/ntfy } }',
 ];
-for (const text of ours) test(`words of our own about secrets must stay: ${text}`, () => assert.equal(createRedactor([])(text), text));
+for (const text of ours) test(`keeps proxroll's own messages about secrets: ${text}`, () => assert.equal(createRedactor([])(text), text));
 
-test('a known secret must be found in every dress: quoted, in an address, in a page, and broken into lines', () => {
+test('redacts a known secret when it is quoted, URL-encoded, HTML-escaped or wrapped', () => {
   const redact = createRedactor(['two "words" & <more>', 'x']);
   for (const text of [
     'two "words" & <more>',

@@ -15,20 +15,20 @@ const codes: Readonly<Record<string, string>> = {
 };
 
 for (const [what, code] of Object.entries(codes))
-  test(`${what} is no part of a line, and is told by its number where nothing may be lost`, () => {
+  test(`strips ${what} from a line, or escapes it on request`, () => {
     assert.equal(toSingleLine(`${code}pve${code}${code}2${code}`), 'pve 2');
     const written = escapeControlCharacters(JSON.stringify({ seen: `a${code}b` }));
     assert.match(written, /^[\x20-\x7e]+$/);
     assert.deepEqual(JSON.parse(written), { seen: `a${code}b` });
   });
 
-test('a long text is cut to what was asked for, and shows it', () => {
+test('truncates long text with an ellipsis', () => {
   assert.equal(toSingleLine('x'.repeat(5_000_000), 10), `${'x'.repeat(9)}…`);
   assert.equal(toSingleLine('0123456789', 10), '0123456789');
   assert.equal(toSingleLine('Grüße, 東京 ⚠️', 20), 'Grüße, 東京 ⚠️');
 });
 
-test('what is no text at all is named and not quoted, and words around it stay', () => {
+test('replaces binary data with a placeholder and keeps the words around it', () => {
   const bytes = Buffer.from(Array.from({ length: 3_000 }, (_, at) => (at * at * 31 + at * 7) % 256)).toString('utf8');
   assert.match(toSingleLine(bytes), /^[ -~]{0,10}\(no text\)[ -~]{0,10}$/);
   assert.equal(toSingleLine(`tar: ${'\ufffd'.repeat(200)} is no archive`), 'tar: (no text) is no archive');

@@ -134,7 +134,7 @@ const spelled = {
   to: ['02:00', '2:00', '2', '2am', '2:00 am'],
 } as const;
 
-test('a window must mean the same however its days, its times and its dash are spelled', () => {
+test('parses different spellings of days, times and dashes as the same window', () => {
   const canonical = parseMaintenanceWindow('sat,sun 22:00-02:00');
   assert.ok(canonical !== undefined);
   for (const days of spelled.days)

@@ -13,13 +13,13 @@ function inZone<T>(zone: string, work: () => T): T {
   }
 }
 
-/** @returns the moment in UTC, or why there is none */
+/** Returns the parsed time in UTC, or the error message. */
 function said(text: string, now: string): string {
   const point = parsePointInTime(text, Date.parse(now));
   return 'ms' in point ? `${new Date(point.ms).toISOString().slice(0, 16)}Z` : point.wrong;
 }
 
-// A Wednesday, half past ten in Berlin.
+// This is a Wednesday at 10:30 in Berlin.
 const wednesday = '2026-12-02T09:30Z';
 const understood: readonly [text: string, utc: string][] = [
   ['2026-12-04', '2026-12-03T23:00Z'],
@@ -51,7 +51,7 @@ const understood: readonly [text: string, utc: string][] = [
   ['1d 12h', '2026-12-03T21:30Z'],
 ];
 for (const [text, utc] of understood)
-  test(`'${text}' must be understood`, () => inZone('Europe/Berlin', () => assert.equal(said(text, wednesday), utc)));
+  test(`parses '${text}'`, () => inZone('Europe/Berlin', () => assert.equal(said(text, wednesday), utc)));
 
 const refused: readonly [text: string, why: RegExp][] = [
   ['2027-02-30', /^2027-02-30 is not a valid date$/],
@@ -60,13 +60,13 @@ const refused: readonly [text: string, why: RegExp][] = [
   ['2027-04-31 06:00', /^2027-04-31 is not a valid date$/],
   ['2027-04-30 25:00', /^25:00 is not a valid time of day$/],
   ['2027-04-30 06:60', /^06:60 is not a valid time of day$/],
-  // Months or minutes, April or December, this Saturday or the one after: nobody can know.
+  // These are ambiguous: months or minutes, April or December, this Saturday or the next.
   ...['3m', '04/12/2026', 'next saturday', '5', '', 'soon', 'tomorow', 'today 25:00'].map((text): [string, RegExp] => [
     text,
     /is not understood$/,
   ]),
 ];
-for (const [text, why] of refused) test(`'${text}' must be refused`, () => assert.match(said(text, wednesday), why));
+for (const [text, why] of refused) test(`rejects '${text}'`, () => assert.match(said(text, wednesday), why));
 
 const changes: readonly [obligation: string, text: string, now: string, utc: string][] = [
   ['a day must end at the same time of day although the clock goes forward', '1d', '2026-03-28T09:30Z', '2026-03-29T08:30Z'],
