@@ -8,7 +8,7 @@ const run = '20260301-0400-0a84';
 
 /** Resumes a journal of 0.3.0 in which vm 121 has its snapshot and its upgrade, in a world where that upgrade breaks the VM. */
 async function resumeWithBrokenGuest(name: string) {
-  const read = (suffix: string) => readFileSync(new URL(`../journals/0.3.0/${name}.${suffix}`, import.meta.url), 'utf8');
+  const read = (suffix: string) => readFileSync(new URL(`../../journals/0.3.0/${name}.${suffix}`, import.meta.url), 'utf8');
   const yaml = read('yaml').replace('to: 6.12.57-1 }] }', 'to: 6.12.57-1 }], loses-services: [cron.service] }');
   const { rehearsal } = await play(parseScenario(yaml, name), { life: 2, run, text: read('jsonl') });
   assert.equal(rehearsal.ending.kind, 'finished');

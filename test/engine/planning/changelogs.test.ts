@@ -57,7 +57,7 @@ test('fetches no more changelogs after the timeout', async () => {
   const found = await fetchPlanChangelogs({ shell: said, host }, plan(track('pve1', 'a', 'b', 'c', 'd', 'e', 'f')), clock(25_000));
   assert.equal(asked, 2);
   assert.equal(found.length, 6);
-  assert.match(found.map(({ changelog }) => (changelog.known ? '' : changelog.why)).join(), /no time left/);
+  assert.match(found.map(({ changelog }) => (changelog.known ? '' : changelog.why)).join(), /timed out/);
 });
 
 test('never passes package names from a guest to apt on the local node', async () => {

@@ -33,12 +33,12 @@ const rows: readonly (readonly [
 ])[] = [
   ['a device that the target has too ties no container', ct(device('/dev/net/tun')), on({ '/dev/net/tun': 'device' })],
   ['one that it lacks does', ct(device('/dev/ttyUSB0')), on({ '/dev/ttyUSB0': 'missing' }), /^\/dev\/ttyUSB0 \(dev0\) is not there$/],
-  ['a disk of the same name is another disk', ct(device('/dev/sdb')), on({ '/dev/sdb': 'disk' }), /another disk/],
+  ['a disk of the same name is another disk', ct(device('/dev/sdb')), on({ '/dev/sdb': 'disk' }), /a different disk/],
   [
     'and so it is where the config calls it optional',
     ct({ ...device('/dev/sdb'), optional: true }),
     on({ '/dev/sdb': 'disk' }),
-    /another disk/,
+    /a different disk/,
   ],
   ['a loop device is as good as another', ct(device('/dev/loop0')), on({ '/dev/loop0': 'disk' })],
   ['what is optional ties nothing', ct({ ...device('/dev/ttyUSB0'), optional: true }), on({ '/dev/ttyUSB0': 'missing' })],

@@ -124,7 +124,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
       'a node that HA fences takes nobody',
       guest(101),
       snapshot({ ha: knownValue(ha([], { pve2: { state: 'fence' } })) }),
-      /calls it fence/,
+      /HA state is fence/,
     ],
     ['a node that is not there takes nobody', guest(101), snapshot({ nodes: [node('pve1')] }), /no such node/],
     [
@@ -184,7 +184,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
       'a VM with the drive of its node stays',
       guest(101, { configFacts: { volumes: [{ key: 'ide2', volume: 'cdrom', use: 'iso', declaredShared: false }] } }),
       usual,
-      /ide2 is the drive/,
+      /ide2 is the physical CD drive/,
     ],
     [
       'a storage that is not enabled on the target holds a guest',
