@@ -220,7 +220,7 @@ const held: readonly [obligation: string, guest: GuestFacts, snapshot: ClusterSt
       'a VM with processor type host does not go to an unknown processor',
       guest(101, { configFacts: { cpuType: 'host' } }),
       withNode('pve2', { facts: { cpuModel: unknownValue('unreadable') } }),
-      /cannot be compared/,
+      /CPU models of the nodes are unknown/,
     ],
     [
       'a running VM does not go from AMD to Intel',

@@ -23,7 +23,7 @@ for (const [how, bytes] of saved)
 const unreadable: readonly [how: string, bytes: Uint8Array, said: RegExp][] = [
   ['Latin-1', Buffer.from(text, 'latin1'), /^contains a character that is not valid UTF-8/],
   ['UTF-16 without a byte-order mark', utf16(text), /^is not UTF-8 text \(UTF-16/],
-  ['UTF-16 that ends in the middle of a letter', utf16(`\ufeff${text}`).subarray(0, -1), /^holds a letter/],
+  ['UTF-16 that ends in the middle of a letter', utf16(`\ufeff${text}`).subarray(0, -1), /^contains a character/],
 ];
 for (const [how, bytes, said] of unreadable)
   test(`detects an encoding problem in text saved as ${how}`, () => assert.match(findEncodingProblem(decodeTextFile(bytes)) ?? '', said));
