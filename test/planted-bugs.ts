@@ -9,7 +9,8 @@ import type { StepMemo } from '../src/model/run/event.ts';
 import type { Step } from '../src/model/plan/step.ts';
 import type { CommandResult, Argv, ShellCommand, Host, Shell } from '../src/ports/shell.ts';
 import type { Ports } from '../src/ports/ports.ts';
-import { getHostShell, type RunContext, type StepHandler, type NodeStepHandlers } from '../src/engine/run-context.ts';
+import { getHostShell, type RunContext } from '../src/engine/run-context.ts';
+import type { StepHandler, NodeStepHandlers } from '../src/engine/steps/step-handler.ts';
 import type { AgentProcessContext } from '../sim/scenario/runner.ts';
 
 export interface PlantedBug {
