@@ -128,9 +128,9 @@ machines:
   [
     'a letter of another encoding in a key or a value',
     'guests:\n  by_tag:\n    b\ufffdro: restart\n',
-    ['/c.yaml:3:5: this holds a letter that is not UTF-8 (Windows-1252 or Latin-1?): save it as UTF-8'],
+    ['/c.yaml:3:5: this contains a character that is not valid UTF-8 (Windows-1252 or Latin-1?): save it as UTF-8'],
   ],
-  ['UTF-16 that does not say so', 'd\0r\0a\0i\0n\0', ['/c.yaml is no text in UTF-8 (UTF-16 without a byte-order mark?): save it as UTF-8']],
+  ['UTF-16 that does not say so', 'd\0r\0a\0i\0n\0', ['/c.yaml is not UTF-8 text (UTF-16 without a byte-order mark?): save it as UTF-8']],
   [
     'a blank that nobody sees',
     'drain:\u200balways\nreboot: never\n',

@@ -316,7 +316,7 @@ testCheck('guest-moves', [
   [
     'an old replica is none to rely on',
     replicated([replica('pve2', 7200), replica('pve3')]),
-    ['blocker', /pve2: its replica there is 2 h old, and 60 min are the limit/, /on pve1: pvesr status/],
+    ['blocker', /pve2: its replica there is 2 h old, but the limit is 60 min/, /on pve1: pvesr status/],
   ],
   [
     'nor is one that is switched off',
