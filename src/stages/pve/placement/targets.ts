@@ -15,12 +15,8 @@ import {
 import { packIntoBins, type PackingBin, type PackingItem } from '../../../model/guests/bin-packing.ts';
 import { knownValue, unknownValue, valueOrDefault, type QueryResult } from '../../../model/query-result.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
-import {
-  findGuestsWithoutDiskSpace,
-  findDiskCapacityObstacles,
-  type DiskCopyCandidate,
-  type DiskMigrationLimits,
-} from '../../../model/guests/disks.ts';
+import { findGuestsWithoutDiskSpace, findDiskCapacityObstacles, type DiskCopyCandidate } from '../../../model/guests/disk-capacity.ts';
+import type { DiskMigrationLimits } from '../../../model/guests/disks.ts';
 import { chooseEvacuationMethod, type GuestPolicyConfig } from '../../../model/guests/evacuation-method.ts';
 
 export { hasLocalDisks } from '../../../model/guests/disks.ts';
