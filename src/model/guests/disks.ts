@@ -70,7 +70,7 @@ export function findDiskCopyObstacles(
   );
   return [
     ...disks.filter((disk) => disk.bytes === undefined).map((disk) => `the size of ${disk.key} is unknown`),
-    ...(bytes > limit * gib ? [`its local disks total ${formatBytes(bytes)}, but the limit for copying is ${limit} GiB`] : []),
+    ...(bytes > limit * gib ? [`its local disks total ${formatBytes(bytes)}, and the copy limit is ${limit} GiB`] : []),
     ...(snapshots.length > 0 && live ? [`it has snapshots (${snapshots.join(', ')}) of disks on local storage`] : []),
     ...uncopyable
       .filter(() => snapshots.length === 0 || !live)
