@@ -8,7 +8,8 @@ import { repairUnitName } from '../../clients/linux/unit-names.ts';
 import type { Config } from '../../config/schema.ts';
 import { stripArchitecture, type PackageSet } from '../../model/packages/package-set.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';
-import { getHostShell, type RunContext, type StepProbeResult } from '../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
 import {
   removeSystemdJob,
   readSystemdJobState,

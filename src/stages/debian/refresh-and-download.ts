@@ -3,7 +3,8 @@ import { distUpgradeArgv, aptUpdateArgv } from '../../clients/apt/apt-get.ts';
 import { downloadUnitName, refreshUnitName } from '../../clients/linux/unit-names.ts';
 import { PauseError, type PauseCode } from '../../model/run/pause.ts';
 import type { FetchStep, Step } from '../../model/plan/step.ts';
-import { getHostShell, type RunContext, type StepHandler, type StepProbeResult } from '../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { removeSystemdJob, pollSystemdJob, retryAfterPackageLock, startSystemdJob } from './systemd-job.ts';
 
 /** A handler calls this when its job has succeeded, just before the result is journaled. */

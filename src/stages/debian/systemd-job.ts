@@ -20,7 +20,8 @@ import {
 import type { AptProgress } from '../../model/run/progress.ts';
 import type { Argv } from '../../ports/shell.ts';
 import { watchForCompletion, consumeCompletion, stopWatchingCompletion, type CompletionWaitResult } from '../../engine/steps/waiting.ts';
-import { getHostShell, type RunContext, type StepProbeResult } from '../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../engine/run-context.ts';
+import type { StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { isTransientError, unwrapOrThrow } from '../../engine/steps/transient-errors.ts';
 import { saveRunFile } from '../../engine/journal/stored-runs.ts';
 import { ignoreDiskFull } from '../../ports/store.ts';

@@ -34,7 +34,8 @@ import {
 import { PauseError } from '../../model/run/pause.ts';
 import { valueOrDefault, type QueryResult } from '../../model/query-result.ts';
 import type { UpgradeStep } from '../../model/plan/step.ts';
-import { getHostShell, getStepElapsedMs, type RunContext, type StepHandler, type StepProbeResult } from '../../engine/run-context.ts';
+import { getHostShell, getStepElapsedMs, type RunContext } from '../../engine/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../engine/steps/step-handler.ts';
 import { saveStepProgress } from '../../engine/journal/progress.ts';
 import { SingleUseStepCache } from '../../engine/per-run-state.ts';
 import { unwrapOrThrow } from '../../engine/steps/transient-errors.ts';

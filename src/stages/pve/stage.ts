@@ -1,6 +1,6 @@
 /** Defines the stage that patches the Proxmox VE nodes. */
 import { aptUpdateArgv } from '../../clients/apt/apt-get.ts';
-import { HostRegistry } from '../../engine/run-context.ts';
+import { HostRegistry } from '../../engine/host-registry.ts';
 import type { NodeStage } from '../../engine/runtime.ts';
 import { runPreflightChecks } from './checks/preflight.ts';
 import { discoverCluster } from './discovery/discover.ts';

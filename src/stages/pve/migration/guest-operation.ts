@@ -13,7 +13,7 @@ import { clusterMembersQuery } from '../../../clients/proxmox/cluster/pmxcfs.ts'
 import { runQuery } from '../../../clients/core/query.ts';
 import { guestUnitName } from '../../../clients/linux/unit-names.ts';
 import { omitUndefined } from '../../../model/omit-undefined.ts';
-import { getBytesToCopyByStorage } from '../../../model/guests/disks.ts';
+import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
 import type { GuestOperation } from '../../../model/run/event.ts';
 import { type GuestFacts, formatGuestTitle } from '../../../model/guests/guest.ts';
 import type { TemporaryGuestChange } from '../../../model/run/temporary-change.ts';

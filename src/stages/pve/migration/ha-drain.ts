@@ -15,7 +15,8 @@ import {
 import { PauseError } from '../../../model/run/pause.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type DrainStep, type StepId } from '../../../model/plan/step.ts';
-import { getHostShell, getLocalShell, type RunContext, type StepProbeResult } from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 import { findFailedHaServices, explainPendingMaintenance, listHaServices } from '../discovery/ha-settled.ts';
 import type { ClusterWithGuests } from '../discovery/refresh.ts';

@@ -1,5 +1,5 @@
 /** Calculates the memory and storage that active and planned moves will use on their target nodes. */
-import { getBytesToCopyByStorage } from '../../../model/guests/disks.ts';
+import { getBytesToCopyByStorage } from '../../../model/guests/disk-capacity.ts';
 import { getRequiredMemoryBytes, needsEvacuation, getHaServiceId, type GuestFacts } from '../../../model/guests/guest.ts';
 import type { PlannedMove } from '../../../model/plan/plan.ts';
 import { valueOrDefault } from '../../../model/query-result.ts';

@@ -5,7 +5,8 @@ import { isProxlbActiveQuery, startProxlb, stopProxlb } from '../clients/proxlb.
 import { runQuery } from '../../../clients/core/query.ts';
 import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { BalancerOffStep, BalancerOnStep } from '../../../model/plan/step.ts';
-import { getHostShell, getLocalShell, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 
 export const balancerOffHandler: StepHandler<BalancerOffStep> = {
   run: async ({ node, balancer }, _remembered, context) => {

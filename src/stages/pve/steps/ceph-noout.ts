@@ -4,7 +4,8 @@ import { runQuery } from '../../../clients/core/query.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { CephFacts } from '../../../model/cluster/cluster-state.ts';
 import type { UnsetNooutStep, SetNooutStep } from '../../../model/plan/step.ts';
-import { getLocalShell, pauseOnTimeout, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError, UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 
 export const setCephNooutHandler: StepHandler<SetNooutStep, { osds: readonly string[]; wasSet: boolean }> = {

@@ -4,7 +4,8 @@ import { type GuestFacts, formatGuestTitle, needsEvacuation, formatUnlockCommand
 import { PauseError } from '../../../model/run/pause.ts';
 import type { ClusterState } from '../../../model/cluster/cluster-state.ts';
 import type { DrainStep, StopGuestsStep } from '../../../model/plan/step.ts';
-import { pauseOnTimeout, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { createRequestedPause, CancelRequestedError, type ControlRequest } from '../../../engine/lifecycle/control-requests.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';

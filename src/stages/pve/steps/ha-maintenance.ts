@@ -7,7 +7,8 @@ import { chooseEvacuationMethod } from '../../../model/guests/evacuation-method.
 import { hasHaFailback } from '../../../model/guests/ha-rules.ts';
 import type { HaFacts } from '../../../model/cluster/cluster-state.ts';
 import { type MaintenanceOffStep, type MaintenanceOnStep } from '../../../model/plan/step.ts';
-import { getLocalShell, pauseOnTimeout, type RunContext, type StepHandler, type StepProbeResult } from '../../../engine/run-context.ts';
+import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type StepHandler, type StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { observeHa } from '../discovery/discover.ts';
 import { listActiveGuests } from '../discovery/node-selectors.ts';

@@ -1,6 +1,7 @@
 import { getNodeBootId } from '../../../model/cluster/cluster-state.ts';
 import type { Step } from '../../../model/plan/step.ts';
-import type { RunContext, NodeStepHandlers } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import type { NodeStepHandlers } from '../../../engine/steps/step-handler.ts';
 import { createPackageDownloadHandler, createAptRefreshHandler } from '../../debian/refresh-and-download.ts';
 import { balancerOffHandler, balancerOnHandler } from './balancer.ts';
 import { createPackageCleanUpHandler } from '../../debian/clean-up.ts';

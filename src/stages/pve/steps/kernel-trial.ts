@@ -10,7 +10,8 @@ import type { KernelTrial } from '../../../model/cluster/node.ts';
 import { formatRevertCommand, type TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import { buildNodeStepId, type KeepKernelStep, type TryKernelStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { UnreadableStateError } from '../../../engine/steps/transient-errors.ts';
 
 type KernelTrialChange = Extract<TemporaryChange, { kind: 'kernel-trial' }>;

@@ -8,7 +8,8 @@ import { proxrollUnitsQuery, stopUnit } from '../../../clients/linux/systemd.ts'
 import { guardUnitName } from '../../../clients/linux/unit-names.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import type { DisarmRebootAlertStep, ArmRebootAlertStep } from '../../../model/plan/step.ts';
-import { getHostShell, pauseOnTimeout, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { getHostShell, type RunContext } from '../../../engine/run-context.ts';
+import { pauseOnTimeout, type StepHandler } from '../../../engine/steps/step-handler.ts';
 import { isTransientError } from '../../../engine/steps/transient-errors.ts';
 
 type GuardChange = Extract<TemporaryChange, { kind: 'guard' }>;

@@ -22,7 +22,8 @@ import { mapQueryResult, type QueryResult } from '../../../model/query-result.ts
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { mustLeaveBeforeReboot, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 import { fastRebootLabels, type FastRebootMethod, type RebootStep } from '../../../model/plan/step.ts';
-import { getHostShell, getLocalShell, type RunContext, type StepHandler } from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, type RunContext } from '../../../engine/run-context.ts';
+import type { StepHandler } from '../../../engine/steps/step-handler.ts';
 import { migrationTaskTypes } from '../checks/nodes/tasks.ts';
 import { freshStateMaxAgeMs, waitForNodeChecksToPass } from './wait-for-checks.ts';
 import { SingleUseStepCache, maxCachedResultAgeMs } from '../../../engine/per-run-state.ts';

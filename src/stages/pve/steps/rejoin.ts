@@ -17,14 +17,8 @@ import { formatDuration } from '../../../model/text/format.ts';
 import { PauseError } from '../../../model/run/pause.ts';
 import type { QueryResult } from '../../../model/query-result.ts';
 import type { RejoinStep, StepId } from '../../../model/plan/step.ts';
-import {
-  getHostShell,
-  getLocalShell,
-  getStepElapsedMs,
-  type RunContext,
-  type StepHandler,
-  type StepProbeResult,
-} from '../../../engine/run-context.ts';
+import { getHostShell, getLocalShell, getStepElapsedMs, type RunContext } from '../../../engine/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 import { observeHa } from '../discovery/discover.ts';
 import { filterConfiguredLinks } from '../discovery/node-selectors.ts';

@@ -6,7 +6,8 @@ import { PauseError, type PauseReason } from '../../../model/run/pause.ts';
 import { findMigrationObstacles, getMigrationOptions } from '../placement/targets.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { buildNodeStepId, type ReturnGuestsStep } from '../../../model/plan/step.ts';
-import type { RunContext, StepHandler, StepProbeResult } from '../../../engine/run-context.ts';
+import type { RunContext } from '../../../engine/run-context.ts';
+import type { StepHandler, StepProbeResult } from '../../../engine/steps/step-handler.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import {
   hasIdleGuest,
