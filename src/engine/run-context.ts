@@ -12,10 +12,6 @@ import { readControlRequest, type ControlRequest } from './lifecycle/control-req
 import type { Runtime } from './runtime.ts';
 import type { CompletionWatches } from './steps/waiting.ts';
 
-export { HostRegistry } from './host-registry.ts';
-export * from './steps/step-handler.ts';
-export * from './steps/step-ids.ts';
-
 /** Each process that executes a run creates one context. */
 export interface RunContext {
   readonly runtime: Runtime;

@@ -4,8 +4,6 @@ import type { GuestFacts, GuestVolume, ReplicaFacts } from './guest.ts';
 import type { QueryResult } from '../query-result.ts';
 import type { ClusterState, StorageFacts } from '../cluster/cluster-state.ts';
 
-export * from './disk-capacity.ts';
-
 /** The configured limits for migrating local disks. A missing limit takes its default. */
 export interface DiskMigrationLimits {
   /** The largest total of one guest's local disks that may be copied, in GiB. */
