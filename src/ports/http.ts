@@ -48,7 +48,7 @@ export interface Http {
 export type HttpErrorKind = 'unreachable' | 'certificate' | 'no-answer' | 'dry-run';
 
 export class HttpRequestError extends Error {
-  override readonly name = 'HttpFailure';
+  override readonly name = 'HttpRequestError';
   constructor(
     readonly kind: HttpErrorKind,
     readonly origin: string,

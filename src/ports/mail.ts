@@ -35,7 +35,7 @@ export interface Mailer {
 export type MailErrorKind = 'unreachable' | 'no-answer' | 'later' | 'certificate' | 'login' | 'refused';
 
 export class MailError extends Error {
-  override readonly name = 'MailFailure';
+  override readonly name = 'MailError';
   /** The detail may contain secrets that the server echoed, so it must be redacted before it is shown. */
   constructor(
     readonly kind: MailErrorKind,

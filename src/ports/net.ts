@@ -40,5 +40,5 @@ export interface DnsAnswer {
 }
 
 export class NetworkProbeError extends Error {
-  override readonly name = 'NetFailure';
+  override readonly name = 'NetworkProbeError';
 }

@@ -126,7 +126,7 @@ function formatShellError(kind: ShellErrorKind, host: string, argv: Argv, detail
 }
 
 export class ShellError extends Error {
-  override readonly name = 'ShellFailure';
+  override readonly name = 'ShellError';
   readonly detail: string;
   constructor(
     readonly kind: ShellErrorKind,

@@ -39,7 +39,7 @@ export interface StoreLock {
 
 /** The disk is full, and nothing was written. */
 export class DiskFullError extends Error {
-  override readonly name = 'StoreFull';
+  override readonly name = 'DiskFullError';
 }
 
 /** This error has a `code` and a `path` like Node's file system errors, so it is reported the same way. */

@@ -134,7 +134,7 @@ let lastRead: (Omit<ParsedJournal, 'tornBytes'> & { readonly run: string; readon
 
 /** The journal cannot be trusted, so no action may be based on it. */
 export class JournalDamagedError extends Error {
-  override readonly name = 'JournalDamaged';
+  override readonly name = 'JournalDamagedError';
   constructor(
     readonly run: string,
     readonly detail: string,

@@ -105,7 +105,7 @@ function parseUserName(line: string | undefined): string | undefined {
 
 /** The process was stopped during a step. Whatever the step started keeps running, and a later process picks it up. */
 export class ProcessStoppedError extends Error {
-  override readonly name = 'StopAsked';
+  override readonly name = 'ProcessStoppedError';
   constructor(readonly step: Step) {
     super(`stopped while ${step.id} was in flight`);
   }
@@ -113,7 +113,7 @@ export class ProcessStoppedError extends Error {
 
 /** A user asked to cancel the run. The code that catches this error reverts the temporary changes. */
 export class CancelRequestedError extends Error {
-  override readonly name = 'StopWished';
+  override readonly name = 'CancelRequestedError';
 }
 
 /**

@@ -11,7 +11,7 @@ import { listPendingRestartNotes, planRestartAfterUpgrade } from './late-restart
 import { getMachineTurnSteps, isSplitTurn, insertPrecheckStep } from './turn-steps.ts';
 import type { MachineStage, UndoPlan } from '../runtime.ts';
 import { assertEnoughTimeForTurn } from '../safety/time-left.ts';
-import type { PauseError, PauseReason } from '../../model/run/pause.ts';
+import { toPauseReason, type PauseError, type PauseReason } from '../../model/run/pause.ts';
 import { revertTemporaryChanges } from '../lifecycle/revert-changes.ts';
 import type { PlannedWave } from '../journal/run-state.ts';
 
@@ -208,9 +208,10 @@ export function isMachineTurnOver(machine: string, context: RunContext): boolean
 }
 
 /** Ends a failed turn. The machine's stage decides whether its changes are undone, and the run continues without it. */
-export async function handleMachineFailure(step: MachineStep, { code, reason }: PauseError, context: RunContext): Promise<void> {
+export async function handleMachineFailure(step: MachineStep, { code, draft }: PauseError, context: RunContext): Promise<void> {
   // There is nothing to resume, because this run continues and the next run tries the machine again.
-  const failure = { code, reason: { ...reason, next: reason.next.replace('proxroll resume', 'proxroll run') } };
+  const reason = toPauseReason(draft, 'proxroll run');
+  const failure = { code, reason };
   const undo = await catchAsSkipReason<UndoPlan | undefined>(step.node, context.runtime, () =>
     findStage(step, context)?.undo?.(step, failure, context),
   );

@@ -59,5 +59,9 @@ export function createDisruptionPause(
   { node }: Pick<Step, 'node'>,
   { why, fix }: { readonly why: string; readonly fix: string },
 ): PauseError {
-  return new PauseError('reboot.unsafe', { what: `${node} cannot be taken down safely`, seen: why, next: `${fix}; then: proxroll resume` });
+  return new PauseError('reboot.unsafe', {
+    what: `${node} cannot be taken down safely`,
+    seen: why,
+    next: (retry) => `${fix}; then: ${retry}`,
+  });
 }

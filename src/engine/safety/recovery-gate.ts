@@ -93,7 +93,7 @@ export async function waitForRecoveryGate(turn: string, context: RunContext): Pr
   throw new PauseError('guest.unresponsive', {
     what: `${formatShortList(silent.map(({ title }) => title))} ${does} not answer after the restart for ${turn}`,
     seen: problems.map(formatHealthProblem).join('; '),
-    next: `bring ${it} back first, because proxroll resume continues with or without ${it}`,
+    next: (retry) => `bring ${it} back first, because ${retry} continues with or without ${it}`,
     guestsDown: silent.map(({ vmid }) => vmid),
   });
 }

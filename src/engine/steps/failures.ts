@@ -23,7 +23,7 @@ export function convertErrorToPause(error: unknown, context: RunContext): PauseE
     return new PauseError('foreign.unparsable', {
       what: `${error.host} returned output that proxroll cannot parse`,
       seen: error.message,
-      next: 'run the command manually and check its output, then: proxroll resume',
+      next: (retry) => `run the command manually and check its output, then: ${retry}`,
     });
   const host = error instanceof ShellError || error instanceof CommandFailedError ? error.host : context.hosts.own;
   return createUnresponsiveHostPause(host, error, '');

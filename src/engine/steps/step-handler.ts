@@ -5,7 +5,7 @@ import type { StepTraits } from '../../model/plan/step-traits.ts';
 import type { MachineStep, NodeStep, NodeStepKind, Step } from '../../model/plan/step.ts';
 import type { QueryResult } from '../../model/query-result.ts';
 import type { HaManagedGuest, StepMemo } from '../../model/run/event.ts';
-import type { PauseCode, PauseReason } from '../../model/run/pause.ts';
+import type { PauseCode, PauseDraft } from '../../model/run/pause.ts';
 import type { RunContext } from '../run-context.ts';
 import { buildMachineStepId } from './step-ids.ts';
 
@@ -42,7 +42,7 @@ export interface StepHandler<S, R extends StepMemo = StepMemo> {
    * @param seen - The last probe result or error.
    * @param next - The advice from `probe`, if it gave any.
    */
-  onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseReason };
+  onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseDraft };
 }
 
 export type StepProbeResult =
@@ -58,9 +58,12 @@ export type StepProbeResult =
 export function pauseOnTimeout(
   code: PauseCode,
   what: (node: string) => string,
-  next: string | ((node: string) => string),
+  next: string | ((node: string, retryCommand: string) => string),
 ): StepHandler<Pick<Step, 'node'>>['onTimeout'] {
-  return ({ node }, seen) => ({ code, reason: { what: what(node), seen, next: typeof next === 'string' ? next : next(node) } });
+  return ({ node }, seen) => ({
+    code,
+    reason: { what: what(node), seen, next: typeof next === 'string' ? next : (retry) => next(node, retry) },
+  });
 }
 
 export type NodeStepHandlers = { readonly [K in NodeStepKind]: StepHandler<Extract<NodeStep, { kind: K }>> };

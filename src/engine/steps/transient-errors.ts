@@ -6,7 +6,7 @@ import { ShellError } from '../../ports/shell.ts';
 
 /** A step could not read something that it needs. The message says what and why. */
 export class UnreadableStateError extends Error {
-  override readonly name = 'Unseen';
+  override readonly name = 'UnreadableStateError';
 }
 
 /**

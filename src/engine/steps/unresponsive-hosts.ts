@@ -16,7 +16,7 @@ export type WarningEvent = Extract<RunEvent, { type: 'warned' }>;
  */
 export function createUnresponsiveHostPause(host: string, error: Error, suffix: string): PauseError {
   const [what, next] = describeHostFailure(host, error);
-  return new PauseError('host.silent', { what: `${what}${suffix}`, seen: error.message, next: `${next}, then: proxroll resume` });
+  return new PauseError('host.silent', { what: `${what}${suffix}`, seen: error.message, next: (retry) => `${next}, then: ${retry}` });
 }
 
 /** Returns the host that caused the error. If a guest could not be reached through its node, that is the node. */

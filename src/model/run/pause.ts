@@ -71,13 +71,28 @@ export interface PauseReason {
   readonly guestsDown?: readonly number[];
 }
 
+/**
+ * A pause reason whose advice may depend on the command that tries again. That command is `proxroll resume` if the run pauses, but a
+ * different one if the run continues without the machine.
+ */
+export interface PauseDraft extends Omit<PauseReason, 'next'> {
+  readonly next: string | ((retryCommand: string) => string);
+}
+
+export function toPauseReason(draft: PauseDraft, retryCommand: string): PauseReason {
+  return { ...draft, next: typeof draft.next === 'string' ? draft.next : draft.next(retryCommand) };
+}
+
 export class PauseError extends Error {
-  override readonly name = 'Pause';
+  override readonly name = 'PauseError';
+  readonly reason: PauseReason;
   constructor(
     readonly code: PauseCode,
-    readonly reason: PauseReason,
+    readonly draft: PauseDraft,
     options?: { readonly cause?: unknown },
   ) {
+    const reason = toPauseReason(draft, 'proxroll resume');
     super(`${reason.what}: ${reason.seen}. Next: ${reason.next}`, options);
+    this.reason = reason;
   }
 }

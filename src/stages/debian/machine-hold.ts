@@ -19,6 +19,6 @@ export function assertMachineNotOnHold(node: string, files: QueryResult<readonly
   throw new PauseError('check.blocked', {
     what: `${node} was put on hold while it was being patched`,
     seen: `${path}${words === '' ? ' exists' : ` says: ${words}`}`,
-    next: `${formatUnholdHint(node, path)}; then: proxroll resume`,
+    next: (retry) => `${formatUnholdHint(node, path)}; then: ${retry}`,
   });
 }

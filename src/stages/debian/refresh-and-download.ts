@@ -27,7 +27,7 @@ export const createAptRefreshHandler = <S extends Pick<Step, 'node'>>(onEnd?: Jo
     reason: {
       what: `the package lists of ${node} could not be refreshed`,
       seen,
-      next: `${next}: proxroll resume`,
+      next: (retry) => `${next}: ${retry}`,
     },
   }),
 });
@@ -49,7 +49,7 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<FetchStep
     reason: {
       what: `timed out while downloading the packages for ${node}`,
       seen,
-      next: `${next}: proxroll resume`,
+      next: (retry) => `${next}: ${retry}`,
     },
   }),
 });
@@ -88,7 +88,7 @@ async function checkRepeatableJob(
               : failure.kind === 'renamed'
                 ? `if you still trust ${failure.repository}, accept its new ${failure.field} on ${node}: apt-get update --allow-releaseinfo-change`
                 : `on ${node}: journalctl -u ${unit}, and fix what it reports`;
-      throw new PauseError(code, { what, seen: state.cause, next: `${next}; then: proxroll resume` });
+      throw new PauseError(code, { what, seen: state.cause, next: (retry) => `${next}; then: ${retry}` });
     }
     default:
       return state satisfies never;

@@ -105,7 +105,7 @@ export const createAptUpgradeHandler = (
       throw new PauseError('upgrade.failed', {
         what: `dpkg on ${node} has unfinished packages, so the upgrade cannot continue`,
         seen: formatDpkgAudit(unfinished),
-        next: `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: proxroll resume`,
+        next: (retry) => `on ${node}: ${formatDpkgRepairCommands(unfinished)}; then: ${retry}`,
       });
     if (unfinished !== '' && repair === 'none') return startDpkgRepair(node, context);
     // The node may have rebooted since it was drained.
@@ -189,7 +189,8 @@ export const createAptUpgradeHandler = (
         throw new PauseError('upgrade.failed', {
           what: `apt-get dist-upgrade failed on ${step.node}`,
           seen: state.cause,
-          next: `on ${step.node}: ${fix}; the full log is ${buildMachineLogFileName('upgrade', step.node)} in the run directory; then: proxroll resume`,
+          next: (retry) =>
+            `on ${step.node}: ${fix}; the full log is ${buildMachineLogFileName('upgrade', step.node)} in the run directory; then: ${retry}`,
         });
       }
       default:
@@ -198,7 +199,7 @@ export const createAptUpgradeHandler = (
   },
   onTimeout: ({ node }, seen, next = `make ${node} reachable again, using its console if necessary, then`) => ({
     code: 'upgrade.deadline',
-    reason: { what: `the upgrade of ${node} did not finish in time`, seen, next: `${next}: proxroll resume` },
+    reason: { what: `the upgrade of ${node} did not finish in time`, seen, next: (retry) => `${next}: ${retry}` },
   }),
 });
 
@@ -291,7 +292,8 @@ async function verifyUpgrade(
         ? `the upgrade of ${node} was interrupted`
         : `the upgrade of ${node} finished, but the installed packages do not match the plan`,
     seen,
-    next: `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: proxroll resume`,
+    next: (retry) =>
+      `on ${node}: ${held.length === 0 ? `${formatDpkgRepairCommands(audit.value)}; apt-get dist-upgrade` : `release ${held.join(', ')} with apt-mark unhold (or run proxroll cancel and make a new plan)`}; then: ${retry}`,
   });
 }
 
@@ -339,7 +341,8 @@ function assertNotRebooted(node: string, expectedBootId: string | undefined, boo
   throw new PauseError('upgrade.incomplete', {
     what: `${node} rebooted before its upgrade finished`,
     seen: `its boot ID has changed; ${missing}`,
-    next: `find out why ${node} went down, then: proxroll resume; guests that started at boot are evacuated again before the upgrade continues`,
+    next: (retry) =>
+      `find out why ${node} went down, then: ${retry}; guests that started at boot are evacuated again before the upgrade continues`,
   });
 }
 

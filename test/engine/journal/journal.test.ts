@@ -103,7 +103,7 @@ test('leaves an event out of the state if it could not be written', async () => 
     (async () => {
       const journal = await Journal.begin(disk.open(), clock, began);
       disk.freeBytes = 0;
-      await assert.rejects(journal.record(warned('lost')), { name: 'StoreFull' });
+      await assert.rejects(journal.record(warned('lost')), { name: 'DiskFullError' });
       assert.deepEqual(journal.state.warnings, []);
       disk.freeBytes = Number.POSITIVE_INFINITY;
       await journal.record(warned('kept'));

@@ -98,6 +98,6 @@ test('a full disk must refuse the write and keep what is there', async () => {
   const store = disk.open();
   await clock.drive(store.write('a', 'old'));
   disk.freeBytes = 0;
-  await assert.rejects(store.write('a', 'new'), { name: 'StoreFull' });
+  await assert.rejects(store.write('a', 'new'), { name: 'DiskFullError' });
   assert.equal(await store.read('a'), 'old');
 });

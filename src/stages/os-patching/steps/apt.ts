@@ -78,7 +78,7 @@ export const upgradeMachineHandler = defineMachineStep(traitsByStepKind.upgrade,
       return await aptUpgradeHandler.probe(withPackageSet(step), memo, context);
     } catch (error) {
       if (!(error instanceof PauseError) || !aptFailureCodes.includes(error.code) || !(await isUntouched(step, context))) throw error;
-      throw new PauseError('check.blocked', error.reason);
+      throw new PauseError('check.blocked', error.draft);
     }
   },
   onTimeout: (step, seen, next) => aptUpgradeHandler.onTimeout(withPackageSet(step), seen, next),

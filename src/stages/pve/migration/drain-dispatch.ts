@@ -89,7 +89,7 @@ export async function tryEvacuateGuest(
     throw new PauseError('drain.refused', {
       what: `${title} prevents ${guest.node} from being drained`,
       seen: 'its guest policy is "block"',
-      next: `migrate ${title} manually or change its policy, then: proxroll resume`,
+      next: (retry) => `migrate ${title} manually or change its policy, then: ${retry}`,
     });
   if (await mustWaitForWork(guest, cluster, drain)) return false;
   if (method === 'shutdown') {
@@ -111,7 +111,8 @@ export async function tryEvacuateGuest(
     throw new PauseError('drain.no-target', {
       what: `cannot move ${title} off ${guest.node}: no other node can take it`,
       seen: choice.refused.join('; '),
-      next: `free up capacity on another node, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
+      next: (retry) =>
+        `free up capacity on another node, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: ${retry}`,
     });
   }
   drain.records.get(guest.vmid).blockedSinceMs = undefined;
@@ -156,7 +157,7 @@ export function assertGuestStartedOnTarget(guest: GuestFacts, { records, context
   throw new PauseError('drain.refused', {
     what: `${formatGuestTitle(guest)} failed to start on ${target}, so it was moved back to ${guest.node} and is running there again`,
     seen: `${target}: ${why ?? 'see the task log on that node'}`,
-    next: `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: proxroll resume`,
+    next: (retry) => `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${guest.vmid}: shutdown), then: ${retry}`,
   });
 }
 

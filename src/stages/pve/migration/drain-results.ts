@@ -82,9 +82,10 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
   const refusalPause = new PauseError('drain.refused', {
     what: `${move.title} is still on ${move.from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
     seen: formatFailedAttempts(attempts, !isShutdown),
-    next: isShutdown
-      ? `${formatManualStopAdvice(move, context)}; then: proxroll resume`
-      : `fix the cause, migrate ${move.title} manually, or allow proxroll to shut it down (guests.by_vmid.${move.vmid}: shutdown)${await formatGuestLogHint(move.vmid, context)}; then: proxroll resume`,
+    next: (retry) =>
+      isShutdown
+        ? `${formatManualStopAdvice(move, context)}; then: ${retry}`
+        : `fix the cause, migrate ${move.title} manually, or allow proxroll to shut it down (guests.by_vmid.${move.vmid}: shutdown)${logHint}; then: ${retry}`,
   });
   const { clock } = context.runtime.ports;
   // The wall clock may have been set back since the operation started.

@@ -113,7 +113,8 @@ export function assertNoHaGuestInErrorState(managed: readonly GuestFacts[], node
   throw new PauseError('drain.refused', {
     what: `the HA manager will not move ${stuck.map(formatGuestTitle).join(', ')} off ${node}`,
     seen: stuck.map((guest) => `${formatGuestTitle(guest)} is in state ${guest.ha?.crmState ?? ''}`).join('; '),
-    next: `check ha-manager status, fix the cause and clear the error: ${stuck.map((guest) => formatClearHaErrorHint(getHaServiceId(guest))).join('; ')}; then: proxroll resume`,
+    next: (retry) =>
+      `check ha-manager status, fix the cause and clear the error: ${stuck.map((guest) => formatClearHaErrorHint(getHaServiceId(guest))).join('; ')}; then: ${retry}`,
   });
 }
 
@@ -154,7 +155,7 @@ export async function assertNoHaGuestStuckOnLock(node: string, guests: readonly 
   throw new PauseError('guest.lost', {
     what: `${formatGuestTitle(lost)} is not running, and the HA manager can neither start nor move it`,
     seen: `it is locked (${lost.lock ?? ''}) on ${node}, but no task is using it`,
-    next: `on ${node}: ${formatUnlockCommand(lost)}; then: proxroll resume`,
+    next: (retry) => `on ${node}: ${formatUnlockCommand(lost)}; then: ${retry}`,
   });
 }
 
@@ -230,7 +231,8 @@ export async function assertNoHaMoveKeepsFailing(
 
 async function buildHaMovePause(what: string, seen: string, { vmid }: GuestFacts, context: RunContext): Promise<PauseError> {
   const log = await formatGuestLogHint(vmid, context, 'ha');
-  const next = `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${vmid}: shutdown)${log}; then: proxroll resume`;
+  const next = (retry: string) =>
+    `fix the cause, or allow proxroll to shut the guest down (guests.by_vmid.${vmid}: shutdown)${log}; then: ${retry}`;
   return new PauseError('drain.refused', { what, seen, next });
 }
 

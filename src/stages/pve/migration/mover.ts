@@ -5,7 +5,7 @@
  */
 import { formatDuration } from '../../../model/text/format.ts';
 import type { GuestFacts } from '../../../model/guests/guest.ts';
-import { PauseError } from '../../../model/run/pause.ts';
+import { toPauseReason, PauseError } from '../../../model/run/pause.ts';
 import type { Step, StepId } from '../../../model/plan/step.ts';
 import { ShellError } from '../../../ports/shell.ts';
 import { sleepUntilCompletion, getPollIntervalMs } from '../../../engine/steps/waiting.ts';
@@ -214,13 +214,13 @@ async function pollAndHandleMove(move: GuestMove, mover: MoverState, strategy: M
 }
 
 /** Both reasons are reported together. Otherwise the administrator would fix the first and hit the second after resuming. */
-function mergePauses({ code, reason }: PauseError, { reason: other }: PauseError): PauseError {
+function mergePauses({ code, reason }: PauseError, { reason: other, draft }: PauseError): PauseError {
   const joined = (...texts: readonly string[]) => [...new Set(texts)].join('; ');
   return new PauseError(code, {
     ...reason,
     what: joined(reason.what, other.what),
     seen: joined(reason.seen, other.seen),
-    next: joined(reason.next.replace(/[,;] then: proxroll resume$/, ''), other.next),
+    next: (retry) => joined(reason.next.replace(/[,;] then: proxroll resume$/, ''), toPauseReason(draft, retry).next),
   });
 }
 

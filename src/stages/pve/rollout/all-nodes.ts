@@ -13,7 +13,7 @@ import { pauseBeforeNodeIfRequested } from './pause-between-nodes.ts';
 import { runNodeTurn } from './node-turn.ts';
 import { planRemainingRevertSteps, planRevertStepsForNode } from './revert-steps.ts';
 import { waitForChecksToPass, waitForNodesOnline } from '../steps/wait-for-checks.ts';
-import { getPauseTraits, PauseError } from '../../../model/run/pause.ts';
+import { toPauseReason, getPauseTraits, PauseError } from '../../../model/run/pause.ts';
 import { executeRevertSteps } from '../../../engine/lifecycle/revert-changes.ts';
 import { waitForRecoveryGate } from '../../../engine/safety/recovery-gate.ts';
 import { planBalancerOffSteps, planBalancerOnSteps, planPackageDownloadSteps, planAptRefreshSteps, runWave } from './waves.ts';
@@ -108,7 +108,7 @@ async function tryAbandonNode(error: unknown, node: string, context: RunContext)
   );
   if (hasUpgradeStarted || before >= context.runtime.config.limits.failed_nodes) return false;
   const { what, seen } = error.reason;
-  const next = error.reason.next.replace('proxroll resume', `proxroll run --node ${node} (this run continues without it)`);
+  const { next } = toPauseReason(error.draft, `proxroll run --node ${node} (this run continues without it)`);
   await context.record({ type: 'warned', subject: node, what: `giving up on ${node} for this run: ${what} (${seen})`, next });
   await executeRevertSteps(planRevertStepsForNode(node, context.state().loans), context);
   await waitForRecoveryGate(node, context);

@@ -133,7 +133,7 @@ export const drainHandler: StepHandler<DrainStep> = {
   onTimeout: pauseOnTimeout(
     'drain.deadline',
     (node) => `timed out while moving guests off ${node}`,
-    (node) => `migrate the remaining guests off ${node} manually, then: proxroll resume`,
+    (node, retry) => `migrate the remaining guests off ${node} manually, then: ${retry}`,
   ),
 };
 
