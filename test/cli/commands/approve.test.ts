@@ -49,7 +49,7 @@ test('what was added since must be named, and wait', async () => {
   publishPackages(service.world.node('pve3'), [anotherPackage]);
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(inOneLine(service.log), /not as it was when plan \w+ was approved.*new: pve3: nano from 8\.4-1 to 8\.4-2/);
+  assert.match(inOneLine(service.log), /has changed since plan \w+ was approved.*new: pve3: nano from 8\.4-1 to 8\.4-2/);
   await approved(service);
   await service.runs();
   assert.equal(isPatched(service), true);
@@ -72,7 +72,7 @@ test('moved_packages: go-on refuses a reboot that was not approved', async () =>
   apt.unseen.push(...pending);
   assert.equal(await service.runs(), Exit.blocked);
   assert.equal(isPatched(service), false);
-  assert.match(inOneLine(service.log), /not as it was when plan \w+ was approved.*gone: pve3: steps: /);
+  assert.match(inOneLine(service.log), /has changed since plan \w+ was approved.*gone: pve3: steps: /);
 });
 
 test('an approval must count for one run, wherever the first one was killed as it took it', async () => {

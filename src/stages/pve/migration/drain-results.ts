@@ -79,13 +79,13 @@ async function assertAttemptsLeft(move: GuestMove, { records, pause, context }: 
   const isOutOfAttempts =
     attempts.length >= context.runtime.config.attempts.guest || pause !== undefined || (isShutdown && areOtherGuestsDown(move, context));
   if (!isOutOfAttempts || attempts.length === 0) return;
+  const advice = isShutdown
+    ? formatManualStopAdvice(move, context)
+    : `fix the cause, migrate ${move.title} manually, or allow proxroll to shut it down (guests.by_vmid.${move.vmid}: shutdown)${await formatGuestLogHint(move.vmid, context)}`;
   const refusalPause = new PauseError('drain.refused', {
     what: `${move.title} is still on ${move.from}: it failed to ${isShutdown ? 'shut down' : 'migrate'}`,
     seen: formatFailedAttempts(attempts, !isShutdown),
-    next: (retry) =>
-      isShutdown
-        ? `${formatManualStopAdvice(move, context)}; then: ${retry}`
-        : `fix the cause, migrate ${move.title} manually, or allow proxroll to shut it down (guests.by_vmid.${move.vmid}: shutdown)${logHint}; then: ${retry}`,
+    next: (retry) => `${advice}; then: ${retry}`,
   });
   const { clock } = context.runtime.ports;
   // The wall clock may have been set back since the operation started.
