@@ -514,9 +514,9 @@ test('status must tell who is on hold, until when and why, and of whom it is not
     const { out } = await runFakeCli(['status'], { actions: { ...stored(state), holds } });
     assert.match(
       out,
-      /^pve2 is on hold \(\/etc\/proxroll\/hold: until: 2026-12-01T06:00:00\.000Z, reason: a disk is being replaced\); when it may be touched again: proxroll unhold pve2$/m,
+      /^pve2 is on hold \(\/etc\/proxroll\/hold: until: 2026-12-01T06:00:00\.000Z, reason: a disk is being replaced\); to release the hold: proxroll unhold pve2$/m,
     );
-    assert.match(out, /^whether pve3 is on hold is unknown: pve3 does not answer$/m);
+    assert.match(out, /^cannot check whether pve3 is on hold: pve3 does not answer$/m);
   }
 });
 
@@ -761,7 +761,7 @@ test('a timer must start nothing while the cluster is on hold, and that is no fa
   });
   assert.equal(
     out,
-    '<4>the timer starts nothing: the cluster is on hold (/etc/proxroll/maintenance: new switches, until: 2026-12-01); when the timer may start runs again: proxroll unhold --cluster\n',
+    '<4>scheduled runs are suspended: the cluster is on hold (/etc/proxroll/maintenance: new switches, until: 2026-12-01); to let the timer start runs again: proxroll unhold --cluster\n',
   );
   assert.equal(exit, 0);
 });
@@ -869,7 +869,10 @@ test('hold must refuse a time that is none, and pass on a reason and a time', as
   const until = (time: string) =>
     runFakeCli(['hold', 'pve2', '--reason', 'new disk', '--until', time], { actions: { hold, ...holding() } });
   const { exit, err } = await until('2027-02-30');
-  assert.match(err, /^proxroll: pve2 was not put on hold: there is no 2027-02-30\n {4}seen: the time on this node is 2026-11-22 04:26\n/);
+  assert.match(
+    err,
+    /^proxroll: pve2 was not put on hold: 2027-02-30 is not a valid date\n {4}seen: the time on this node is 2026-11-22 04:26\n/,
+  );
   assert.deepEqual([exit, (await until('soon')).exit, held], [2, 2, []]);
   assert.equal((await until('2026-12-01T06:00Z')).exit, 0);
   assert.equal((await until('2h')).exit, 0);
@@ -931,7 +934,7 @@ test('unhold must say when the node is still on hold, or was on none', async () 
   const site = await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding('backup server moves', '/srv/maintenance') } });
   assert.match(
     site.out,
-    /^pve2 is on hold \(\/srv\/maintenance: backup server moves\); when it may be touched again: on pve2: rm \/srv\/maintenance\n$/,
+    /^pve2 is on hold \(\/srv\/maintenance: backup server moves\); to release the hold: on pve2: rm \/srv\/maintenance\n$/,
   );
   assert.equal((await runFakeCli(['unhold', 'pve2'], { actions: { ...done, ...holding() } })).out, 'pve2 was not on hold.\n');
   const json = await runFakeCli(['unhold', 'pve2', '--json'], { actions: { ...done, ...holding('reason: new disk') } });

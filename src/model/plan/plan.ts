@@ -141,7 +141,6 @@ export const certificateNotDueReason = { why: 'valid for long enough', upToDate:
 const legacyUpToDateReasons: readonly string[] = ['nothing pending, no reboot due', 'valid for long enough'];
 
 /** Returns true if the machine was skipped because it needs nothing. The final report does not list such machines. */
-export function isUpToDate(reason: SkipReason | string): boolean {
-  const { why, upToDate } = typeof reason === 'string' ? { why: reason, upToDate: undefined } : reason;
+export function isUpToDate({ why, upToDate }: SkipReason): boolean {
   return upToDate ?? legacyUpToDateReasons.includes(why);
 }

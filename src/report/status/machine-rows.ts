@@ -3,7 +3,8 @@
  * rows.
  */
 import { omitUndefined } from '../../model/omit-undefined.ts';
-import { isUpToDate, listGuestsLeavingBeforeUpgrade, type MachinePlan } from '../../model/plan/plan.ts';
+import { listRemainingWork } from '../../model/run/event.ts';
+import { listGuestsLeavingBeforeUpgrade, type MachinePlan } from '../../model/plan/plan.ts';
 import { getActiveDurationMs } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, type Step } from '../../model/plan/step.ts';
 import {
@@ -105,9 +106,10 @@ function getRowStatus(
  * Checks whether a machine's turn failed, or ended without changes because it was on hold, could not be drained or was otherwise
  * blocked.
  */
-export function wasSkippedOrFailed({ packages, rebooted, left, failed }: Omit<FinishedTurn, 'atMs'>): boolean {
+export function wasSkippedOrFailed(turn: Omit<FinishedTurn, 'atMs'>): boolean {
+  const { packages, rebooted, failed } = turn;
   if (failed) return true;
-  return packages === 0 && !rebooted && left.some((why) => !isUpToDate(why));
+  return packages === 0 && !rebooted && listRemainingWork(turn).length > 0;
 }
 
 function findMachinePlan({ plan }: RunState, node: string): MachinePlan | undefined {

@@ -5,6 +5,7 @@ import { pluralize, formatDuration, formatList } from '../../model/text/format.t
 import type { QuorumVotes } from '../../model/run/event.ts';
 import type { TemporaryGuestChange } from '../../model/run/temporary-change.ts';
 import { describePauseWaitsFor, getPauseTraits } from '../../model/run/pause.ts';
+import { listRemainingWork } from '../../model/run/event.ts';
 import { isUpToDate, type Plan } from '../../model/plan/plan.ts';
 import { formatActiveDuration } from '../../model/time/active-duration.ts';
 import { buildNodeStepId, getShortStepKind } from '../../model/plan/step.ts';
@@ -33,7 +34,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
 
 /** Returns the result of a machine whose turn has ended. */
 export function getFinalMachineResult(done: Omit<FinishedTurn, 'atMs'>, state: RunState): MachineResult {
-  const remaining = done.left.filter((why) => !isUpToDate(why));
+  const remaining = listRemainingWork(done);
   if (wasSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
   return { word: 'done', what: describeAppliedChanges(done, state), remaining };
 }
@@ -148,8 +149,8 @@ export function formatRunOutcome(state: RunState): string {
         others.length === 0 ? [] : [`${others.length > 3 ? pluralize(others.length, 'machine') : formatList(others)} not healthy`];
       const texts = [...failures, ...unhealthy, ...describeCompletedWork(rows, state)];
       if (texts.length > 0) return texts.join(', ');
-      const reasons = [...(state.plan?.left ?? []).map(({ why }) => why), ...state.nodesDone.flatMap(({ left }) => left)];
-      return reasons.every(isUpToDate) ? 'nothing to do' : 'nothing was patched';
+      const isAllUpToDate = (state.plan?.left ?? []).every(isUpToDate) && state.nodesDone.flatMap(listRemainingWork).length === 0;
+      return isAllUpToDate ? 'nothing to do' : 'nothing was patched';
     }
     default:
       return state.phase satisfies never;

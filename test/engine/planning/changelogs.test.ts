@@ -44,7 +44,7 @@ test('reports why a changelog is unavailable, and still returns the others', asy
   assert.deepEqual(
     found.map(({ name, changelog }) => [name, changelog.known ? changelog.value.slice(0, 11) : changelog.why.replace(/^.*took/, 'took')]),
     [
-      ['bash', 'took longer than 20 s'],
+      ['bash', 'took longer than 20 s (while running `apt-get`)'],
       ['dbus', 'Could not resolve x.example'],
       ['libc6', 'libc6 (9:9)'],
     ],

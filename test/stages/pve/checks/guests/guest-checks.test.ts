@@ -321,7 +321,7 @@ testCheck('guest-moves', [
   [
     'nor is one that is switched off',
     replicated([{ ...replica('pve2'), switchedOff: true }, replica('pve3')]),
-    ['blocker', /pve2: its replica there is not kept up/],
+    ['blocker', /pve2: its replica there is out of date/],
   ],
   [
     'nor is one that was never synced',
