@@ -87,6 +87,7 @@ export async function connect(
     ports: { shell, http, net: createNetworkClient(random), clock, random, store },
     config,
     logins: loaded.logins,
+    sessions: new Map(),
     ...(globals.renew === true ? { renew: true } : {}),
     version,
     stages: allStages,

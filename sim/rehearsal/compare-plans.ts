@@ -42,7 +42,11 @@ export async function planSimulatedCluster(
   };
   const snapshot = await clock.drive(discoverCluster({ ports, config }));
   const plan = await clock.drive(
-    buildFullPlan({ ports, config, logins: buildSimulatedLogins(config), version: '', stages: allStages }, snapshot, []),
+    buildFullPlan(
+      { ports, config, logins: buildSimulatedLogins(config), sessions: new Map(), version: '', stages: allStages },
+      snapshot,
+      [],
+    ),
   );
   return { snapshot, findings: runPreflightChecks(snapshot, config, { when: 'start' }), plan };
 }

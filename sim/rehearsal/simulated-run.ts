@@ -81,6 +81,7 @@ export async function simulateRun(scenario: Scenario, options: SimulatedRunOptio
         ports,
         config,
         logins: buildSimulatedLogins(config),
+        sessions: new Map(),
         version: options.version,
         stages: allStages,
         onBug: rethrowMachineBug,

@@ -25,6 +25,8 @@ export interface Runtime {
   /** The stages selected with `--stage`. All stages run if it is missing. */
   readonly onlyStages?: readonly string[];
   readonly logins?: CredentialsByConfigKey;
+  /** Holds the open sessions with web services, under the keys of `logins`. Without it, every request logs in again. */
+  readonly sessions?: Map<string, object>;
   /** If true, certificates are renewed even if they are not yet due. */
   readonly renew?: true;
   /** Resolves when all pending notifications have been sent or have failed. It is missing if no receivers are configured. */

@@ -281,6 +281,7 @@ export class SimulatedProgram {
         ports: { ...ports, shell: createClusterShell({ local, ssh: local, guests: local, clock, onCommand: createCommandLogger(log) }) },
         config,
         logins: buildSimulatedLogins(config, logins),
+        sessions: new Map(),
         version: '0.1.0',
         onBug: createBugLogger(log),
         stages: this.#setting.stages ?? allStages,

@@ -16,7 +16,15 @@ import { allStages } from '../../src/stages/index.ts';
 export const runProxrollAgent: AgentMain = async (ports, life) => {
   const config = configSchema.parse(life.config);
   const { site, outward } = await setUpScenarioReporting(
-    { ports, config, logins: buildSimulatedLogins(config), version: '0.1.0', stages: allStages, onBug: rethrowMachineBug },
+    {
+      ports,
+      config,
+      logins: buildSimulatedLogins(config),
+      sessions: new Map(),
+      version: '0.1.0',
+      stages: allStages,
+      onBug: rethrowMachineBug,
+    },
     life,
   );
   const onEvent: RunEventListener = (entry, state) => {

@@ -9,7 +9,7 @@ import type { StepTraits } from '../../model/plan/step-traits.ts';
 import { isMachineStep, type Step } from '../../model/plan/step.ts';
 import { ShellError } from '../../ports/shell.ts';
 import type { RunContext } from '../run-context.ts';
-import type { StepHandler, StepProbeResult } from './step-handler.ts';
+import type { PendingStatus, StepHandler, StepProbeResult } from './step-handler.ts';
 import { createRequestedPause, ProcessStoppedError, CancelRequestedError } from '../lifecycle/control-requests.ts';
 import { isDisruptiveStep, waitForDisruptionGate } from '../safety/disruption-gate.ts';
 import { isTransientError, StepNotStartedError } from './transient-errors.ts';
@@ -88,7 +88,7 @@ export async function executeStep(step: Step, context: RunContext, recheck?: () 
     }
     if (attempt === attempts)
       throw new PauseError(
-        handler.onTimeout(step, result.seen).code,
+        result.timeoutCode ?? handler.onTimeout(step, result.seen).code,
         handler.onTimeout(step, `${result.seen} (${attempts === 1 ? 'one attempt' : `${attempts} attempts`})`, result.next).reason,
       );
     attempt++;
@@ -276,19 +276,17 @@ function assertReachableAtDeadline(
   if (limits.silenceMs !== undefined && error instanceof ShellError) throw createUnresponsiveHostPause(step.node, error, when);
 }
 
-type PendingStatus = Pick<Extract<StepProbeResult, { yes: false }>, 'seen' | 'next'>;
-
 async function sleepOrTimeOut(
   { step, handler, limits, context }: StepExecution,
   untilMs: number,
-  { seen, next }: PendingStatus,
+  { seen, next, timeoutCode }: PendingStatus,
   afterMs?: number,
 ): Promise<void> {
   if (context.stop.aborted) throw new ProcessStoppedError(step);
   const leftMs = untilMs - context.runtime.ports.clock.elapsed();
   if (leftMs <= 0) {
     const { code, reason } = handler.onTimeout(step, seen, next);
-    throw new PauseError(code, reason);
+    throw new PauseError(timeoutCode ?? code, reason);
   }
   await sleepUntilCompletion(
     Math.min(afterMs ?? getPollIntervalMs(limits.deadlineMs - leftMs, getPollMs(handler)), leftMs),

@@ -45,14 +45,22 @@ export interface StepHandler<S, R extends StepMemo = StepMemo> {
   onTimeout(step: S, seen: string, next?: string): { readonly code: PauseCode; readonly reason: PauseDraft };
 }
 
+/** Describes a step that has not reached its goal yet. */
+export interface PendingStatus {
+  readonly seen: string;
+  readonly next?: string;
+  /** If the step gives up in this state, this code replaces the one from `onTimeout`. */
+  readonly timeoutCode?: PauseCode;
+}
+
 export type StepProbeResult =
   | { readonly yes: true; readonly detail?: string; readonly kernel?: string; readonly managed?: readonly HaManagedGuest[] }
   /**
    * The goal is not reached yet. `alsoMs` extends the timeout for something that finishes by itself, and `afterMs` delays the next probe.
    */
-  | { readonly yes: false; readonly seen: string; readonly next?: string; readonly alsoMs?: number; readonly afterMs?: number }
+  | (PendingStatus & { readonly yes: false; readonly alsoMs?: number; readonly afterMs?: number })
   /** The step failed with a transient error, and should be retried after `afterMs` if it has attempts left. */
-  | { readonly yes: false; readonly seen: string; readonly next?: string; readonly again: true; readonly afterMs?: number };
+  | (PendingStatus & { readonly yes: false; readonly again: true; readonly afterMs?: number });
 
 /** Builds a handler's `onTimeout` method from a pause code, a headline and advice. */
 export function pauseOnTimeout(

@@ -5,6 +5,7 @@ import { getProbeHostname, parseCertificateChain, type Certificate } from './x50
 import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import { NetworkProbeError, type NetworkProbe } from '../../ports/net.ts';
 import type { Runtime } from '../../engine/runtime.ts';
+import { ProxyManagerSession } from './clients/proxy-manager.ts';
 import { openFileCertificateTarget } from './targets/file-target.ts';
 import { openProxyManagerTarget } from './targets/proxy-manager-target.ts';
 import { CertificateTargetError, type CertificateTarget } from './targets/target.ts';
@@ -15,18 +16,22 @@ export type ServedCertificate = { readonly name: string } & ({ readonly certific
 export async function openCertificateTarget(
   name: string,
   settings: CertificateConfig,
-  runtime: Pick<Runtime, 'ports' | 'config' | 'logins'>,
+  runtime: Pick<Runtime, 'ports' | 'config' | 'logins' | 'sessions'>,
   cluster: Pick<ClusterState, 'nodes' | 'ownNode'>,
 ): Promise<CertificateTarget> {
-  const { ports, config, logins } = runtime;
+  const { ports, config, logins, sessions } = runtime;
   const lookup = { ports, config, cluster };
   const { npm, files } = settings;
   if (files !== undefined) return openFileCertificateTarget(settings, files, lookup);
-  const login = logins?.[`certificates.${name}`];
+  const key = `certificates.${name}`;
+  const login = logins?.[key];
   if (npm === undefined || login === undefined || !('user' in login))
     throw new CertificateTargetError('the credentials for Nginx Proxy Manager cannot be read', 'proxroll config check');
+  const open = sessions?.get(key);
+  const session = open instanceof ProxyManagerSession ? open : new ProxyManagerSession();
+  sessions?.set(key, session);
   try {
-    return await openProxyManagerTarget(name, settings.names, npm, login, lookup);
+    return await openProxyManagerTarget(name, settings.names, npm, login, session, lookup);
   } catch (error) {
     if (error instanceof WebServiceError) throw new WebServiceError(error.kind, `Nginx Proxy Manager: ${error.message}`, error.next);
     throw error;

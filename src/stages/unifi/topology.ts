@@ -76,17 +76,19 @@ async function readNodeCabling(
   return knownValue(cabling);
 }
 
-/** One session for each controller, because it blocks frequent logins. */
-const sessions = new WeakMap<NonNullable<Runtime['logins']>, Map<string, UnifiController>>();
-
-/** Returns `undefined` if the credentials of the controller `machines.NAME` could not be read. */
-export function getControllerSession(name: string, { config, logins, ports }: Runtime): UnifiController | undefined {
-  const login = logins?.[`machines.${name}`];
+/**
+ * Reuses the session with a controller, because controllers block frequent logins.
+ *
+ * @returns `undefined` if the credentials of the controller `machines.NAME` could not be read.
+ */
+export function getControllerSession(name: string, { config, logins, sessions, ports }: Runtime): UnifiController | undefined {
+  const key = `machines.${name}`;
+  const open = sessions?.get(key);
+  if (open instanceof UnifiController) return open;
+  const login = logins?.[key];
   const [, settings] = listUnifiControllers(config).find(([other]) => other === name) ?? [];
-  if (logins === undefined || login === undefined || !('key' in login || 'user' in login) || settings === undefined) return undefined;
-  const begun = sessions.get(logins) ?? new Map<string, UnifiController>();
-  sessions.set(logins, begun);
-  const session = begun.get(name) ?? new UnifiController({ name, ...settings }, login, ports.http, ports.clock);
-  begun.set(name, session);
+  if (login === undefined || !('key' in login || 'user' in login) || settings === undefined) return undefined;
+  const session = new UnifiController({ name, ...settings }, login, ports.http, ports.clock);
+  sessions?.set(key, session);
   return session;
 }

@@ -70,8 +70,10 @@ const requestTimeoutMs = 60_000;
 /** Responses can be large, because each certificate comes with its key and all of its hosts, of which there may be thousands. */
 const maxResponseBytes = 64 * 1024 * 1024;
 
-/** By account. A token is valid for a day. */
-const tokens = new WeakMap<PasswordCredentials, string>();
+/** A session outlives the client, which is created again whenever the server is looked up. Its token is valid for a day. */
+export class ProxyManagerSession {
+  token: string | undefined;
+}
 
 /** Nginx Proxy Manager reports a missing permission as HTTP 404. */
 class PermissionDeniedError extends WebServiceError {
@@ -95,6 +97,7 @@ export class ProxyManagerClient {
     private readonly origin: string,
     private readonly account: PasswordCredentials,
     private readonly http: Http,
+    private readonly session = new ProxyManagerSession(),
   ) {}
 
   async listCertificates(): Promise<readonly ProxyManagerCertificate[]> {
@@ -220,13 +223,13 @@ export class ProxyManagerClient {
 
   async #request(request: ApiRequest): Promise<HttpResponse> {
     for (const isLast of [false, true]) {
-      const token = tokens.get(this.account) ?? (await this.#logIn());
+      const token = this.session.token ?? (await this.#logIn());
       const response = await this.#send(request, { authorization: `Bearer ${token}` });
       if (response.status < 300) return response;
       const message = getErrorMessage(response);
       // The API never returns 401. It reports an expired token as a bad request and an invalid token as a server error.
       if (!isLast && (/token/i.test(message) || response.status === 500)) {
-        tokens.delete(this.account);
+        this.session.token = undefined;
         continue;
       }
       throw this.#toError(response, message, request);
@@ -251,7 +254,7 @@ export class ProxyManagerClient {
       );
     if (login?.token === undefined)
       throw new WebServiceError('refused', 'the server at this address is not Nginx Proxy Manager', 'check npm.host and npm.port');
-    tokens.set(this.account, login.token);
+    this.session.token = login.token;
     return login.token;
   }
 

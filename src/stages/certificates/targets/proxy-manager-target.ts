@@ -9,7 +9,7 @@ import {
 } from '../../../clients/core/command.ts';
 import { dockerContainersQuery } from '../../../clients/linux/os-facts.ts';
 import { certificateFileQuery, savePreviousKeyPair, privateKeyQuery, type KeyFiles } from '../clients/key-files.ts';
-import { ProxyManagerClient, type ProxyManagerCertificate } from '../clients/proxy-manager.ts';
+import { ProxyManagerClient, type ProxyManagerSession, type ProxyManagerCertificate } from '../clients/proxy-manager.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { WebServiceError } from '../../../clients/core/web-service.ts';
 import type { NginxProxyManagerConfig } from '../../../config/sections/certificates.ts';
@@ -26,13 +26,14 @@ export async function openProxyManagerTarget(
   names: readonly string[],
   settings: NginxProxyManagerConfig,
   account: PasswordCredentials,
+  session: ProxyManagerSession,
   lookup: HostLookupContext,
 ): Promise<CertificateTarget> {
   const { shell, http } = lookup.ports;
   const guestShell = settings.vmid === undefined ? undefined : { shell, host: await resolveCertificateHost(settings.vmid, lookup) };
   const host = settings.host ?? (guestShell === undefined ? '' : await resolveHostAddress(guestShell));
   const origin = `${settings.https ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${settings.port}`;
-  const manager = new ProxyManagerClient(origin, account, http);
+  const manager = new ProxyManagerClient(origin, account, http, session);
   const all = await manager.listCertificates();
   const entry = findProxyManagerCertificate(all, name, names, settings.certificate);
   if (entry === undefined && !(await manager.canSeeAllItems()))

@@ -72,13 +72,15 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
   if (unwrapOrThrow(now) !== start) return { yes: true, detail: 'rebooted' };
   const isScheduled =
     !stopping.known || stopping.value || Object.values(order).some((state) => !state.known || state.value.kind !== 'absent');
-  return { yes: false, seen: notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
+  return { ...notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
 }
 
 /** This numbers the unit that starts a guest after a late shutdown. It is high because the guest's other units count up from 1. */
 const lateStartUnitNumber = 999;
-const stillRuns = 'the guest was asked to shut down but is still running';
-const notRestarted = 'the machine has not restarted yet';
+
+/** A machine that never went down is no worse off than before, so these states do not end with a code that leads to a rollback. */
+const stillRunning = { yes: false, seen: 'the guest was asked to shut down but is still running', timeoutCode: 'reboot.refused' } as const;
+const notRestarted = { yes: false, seen: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
 
 /**
  * Handles a restart in which `qm` or `pct` gave up waiting and so will not start the guest again. If the guest still shuts down, this
@@ -107,7 +109,7 @@ async function handleShutdownTimeout(
     if (start.kind !== 'absent') await removeSystemdJob(hostShell, unit, start.kind);
     return undefined;
   }
-  if (!failedBeforeReachingGuest(log) && !(await isIgnoringShutdown(step, context))) return { yes: false, seen: stillRuns };
+  if (!failedBeforeReachingGuest(log) && !(await isIgnoringShutdown(step, context))) return stillRunning;
   await context.record({ type: 'loan.returned', loan: buildGuestStoppedChange(step, hostShell.host.name), detail: 'it is still running' });
   throw new PauseError('reboot.refused', {
     what: `${step.node} could not be restarted`,
@@ -154,8 +156,7 @@ export const restartMachineHandler = defineMachineStep(
       if (job.kind === 'working') return { yes: false, seen: `${hostShell.host.name} is restarting the guest` };
       const late = job.kind === 'failed' ? await handleShutdownTimeout(step, job, context) : undefined;
       if (late !== undefined) return late;
-      if ((await readGuestBootId(step, context)) === start)
-        return { yes: false, seen: notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
+      if ((await readGuestBootId(step, context)) === start) return { ...notRestarted, ...(job.kind === 'absent' ? { again: true } : {}) };
       if (job.kind !== 'absent') await removeSystemdJob(hostShell, getRestartUnit(step, context), job.kind);
       const change = buildGuestStoppedChange(step, hostShell.host.name);
       if (!context.state().loans.some((other) => getTemporaryChangeId(other) === getTemporaryChangeId(change)))
@@ -164,10 +165,6 @@ export const restartMachineHandler = defineMachineStep(
       return { yes: true, detail: `by ${hostShell.host.name}` };
     },
     pollMs: 2000,
-    onTimeout: ({ node }, seen) => ({
-      // Nothing is worse than before.
-      code: [stillRuns, notRestarted].includes(seen) ? 'reboot.refused' : 'reboot.deadline',
-      reason: describeNotBack(node, seen),
-    }),
+    onTimeout: ({ node }, seen) => ({ code: 'reboot.deadline', reason: describeNotBack(node, seen) }),
   },
 );
