@@ -33,7 +33,7 @@ export function isIpAddress(host: string): boolean {
 /** Whether an address or host name means this machine. Names are compared without case and domain. */
 export function hostRefersToMachine(host: string, { name, addresses }: MachineIdentity): boolean {
   if (isIpAddress(host)) return addresses.includes(host);
-  if (host === '' || name === '') return false;
+  if (name === '') return false;
   return addresses.includes(host) || `${host.toLowerCase()}.`.startsWith(`${name.toLowerCase()}.`);
 }
 

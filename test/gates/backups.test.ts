@@ -48,6 +48,11 @@ testVerdicts('2d', [
     { listings: [holds(backup(3))], facts: { vmidChanges: [9, 2].map((hours) => ({ vmid: 101, atMs: ago(hours) })) } },
     'missing: none',
   ],
+  [
+    'accepts a backup from after the VMID was reused',
+    { listings: [holds(backup(3))], facts: { vmidChanges: [{ vmid: 101, atMs: ago(9) }] } },
+    'ok',
+  ],
   ['ignores the reuse of another VMID', { listings: [holds(backup(3))], facts: { vmidChanges: [{ vmid: 102, atMs: ago(2) }] } }, 'ok'],
   ['judges a guest whose configuration is unreadable', { listings: [holds(backup(3))], vm: { config: unknownValue('damaged') } }, 'ok'],
   ['refuses after a later failure', { listings: [holds(backup(3))], facts: logs(log(2, false)) }, 'missing: the last one failed'],

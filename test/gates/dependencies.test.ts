@@ -38,7 +38,7 @@ for (const [host, name, expected] of [
   ['my.nas', 'nas', false],
   ['files.example.org', 'nas', true],
   ['', 'nas', false],
-  ['.', '', false],
+  ['.lan', '', false],
 ] as const)
   test(`"${host}" ${expected ? 'refers' : 'does not refer'} to the machine "${name}"`, () => {
     assert.equal(hostRefersToMachine(host, { name, addresses: ['192.0.2.5', '2001:db8::5', 'files.example.org'] }), expected);
