@@ -22,10 +22,17 @@ export interface DisplacedGuest {
   readonly on?: string;
   readonly planned: string;
   readonly stopped?: true;
+  /** The HA manager chose the guest's node, so no action is needed. */
+  readonly placedByHa?: true;
   readonly why: string;
 }
 
-export const placedByHaManagerReason = 'the HA manager has it there';
+/** Journals up to 0.3.0 have no `placedByHa`, and record only this reason. */
+const legacyPlacedByHaReason = 'the HA manager has it there';
+
+function isPlacedByHa({ placedByHa, why }: DisplacedGuest): boolean {
+  return placedByHa ?? why === legacyPlacedByHaReason;
+}
 
 /**
  * Lists the problems that need attention. Guests with an unreverted temporary change are omitted, because those are reported separately.
@@ -35,7 +42,7 @@ export function listFinalGuestProblems(
   changes: readonly TemporaryChange[],
 ): readonly string[] {
   const reportedVmids = new Set(changes.flatMap((change) => ('vmid' in change ? [change.vmid] : [])));
-  const displaced = elsewhere.filter(({ vmid, why }) => !reportedVmids.has(vmid) && why !== placedByHaManagerReason);
+  const displaced = elsewhere.filter((guest) => !reportedVmids.has(guest.vmid) && !isPlacedByHa(guest));
   return [
     ...displaced.map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`),
     ...silent.map(({ node, why }) => `${node}: ${formatUnreachableNode(why)}`),
@@ -50,9 +57,7 @@ export function formatUnreachableNode(why: string): string {
 
 /** Lists the remarks that need no action. */
 export function listFinalGuestRemarks({ elsewhere, oldQemu }: FinalGuestState): readonly string[] {
-  const placedByHa = elsewhere
-    .filter(({ why }) => why === placedByHaManagerReason)
-    .map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`);
+  const placedByHa = elsewhere.filter(isPlacedByHa).map((guest) => `${guest.title} is ${formatDisplacedGuest(guest)}`);
   const onOldQemu = oldQemu.map(({ title, on }) => `${title} on ${on}`);
   return [...placedByHa, ...(onOldQemu.length === 0 ? [] : [`still on the old QEMU: ${onOldQemu.join(', ')}`])];
 }

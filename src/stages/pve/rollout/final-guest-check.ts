@@ -3,7 +3,7 @@ import { staleProcessesQuery, vmProcessesQuery } from '../../../clients/linux/pr
 import { nodeUptimeQuery } from '../../../clients/linux/host.ts';
 import { runQueryList } from '../../../clients/core/query.ts';
 import { formatGuestTitle, needsEvacuation, isKnownToBeRunning, type GuestFacts } from '../../../model/guests/guest.ts';
-import { placedByHaManagerReason, type DisplacedGuest, type FinalGuestState } from '../../../model/guests/final-guest-state.ts';
+import type { DisplacedGuest, FinalGuestState } from '../../../model/guests/final-guest-state.ts';
 import type { NodePlan } from '../../../model/plan/plan.ts';
 import { unknownValue, knownValue, type QueryResult } from '../../../model/query-result.ts';
 import { guestAutostartTimeoutS } from '../discovery/node-selectors.ts';
@@ -170,9 +170,11 @@ export function listGuestsNotAsPlanned(
       continue;
     }
     const where = { vmid, title, on: guest.node, ...(stopped.has(vmid) ? { stopped: true as const } : {}) };
-    if (planned !== undefined && guest.node !== planned)
-      found.push({ ...where, planned, why: explainWrongNode(guest, planned, stopped, returnGuests, state) });
-    else if (stopped.has(vmid)) found.push({ ...where, planned: guest.node, why: explainStoppedGuest(guest, state) });
+    if (planned === undefined || guest.node === planned) {
+      if (stopped.has(vmid)) found.push({ ...where, planned: guest.node, why: explainStoppedGuest(guest, state) });
+    } else if (guest.ha !== undefined && !stopped.has(vmid) && findReportedStayReason(guest, state.warnings) === undefined)
+      found.push({ ...where, planned, placedByHa: true, why: 'the HA manager has it there' });
+    else found.push({ ...where, planned, why: explainWrongNode(guest, planned, stopped, returnGuests, state) });
   }
   return found.sort((a, b) => a.vmid - b.vmid);
 }
@@ -207,7 +209,7 @@ function explainWrongNode(
 ): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return stays;
-  if (guest.ha !== undefined) return stopped.has(guest.vmid) ? 'it is stopped there; check ha-manager status' : placedByHaManagerReason;
+  if (guest.ha !== undefined) return 'it is stopped there; check ha-manager status';
   if (stopped.has(guest.vmid)) return 'someone else stopped it there, or it stopped by itself';
   const last = guests.filter(({ vmid }) => vmid === guest.vmid).at(-1);
   if (last === undefined) return 'someone else moved it';

@@ -103,6 +103,13 @@ const after = {
   unseen: 'pve4: no route',
 };
 
+test('takes a placement by the HA manager for a remark, whatever its wording', () => {
+  const guest = { vmid: 102, title: 'vm 102 (db)', on: 'pve3', planned: 'pve2', placedByHa: true, why: 'HA rule' } as const;
+  const state = { elsewhere: [guest], oldQemu: [] };
+  assert.deepEqual(listFinalGuestProblems(state, []), []);
+  assert.deepEqual(listFinalGuestRemarks(state), ['vm 102 (db) is on pve3 and not on pve2: HA rule']);
+});
+
 test('separates problems from remarks', () => {
   assert.deepEqual(listFinalGuestProblems(after, []), [
     'vm 101 (web) is on pve2 and not on pve1: pve1: it is on hold',
@@ -128,7 +135,7 @@ test('lists displaced guests and outdated QEMU processes in the text, HTML and J
   const report = buildRunReport(entries);
   assert.deepEqual(report.after, after);
   for (const text of [formatRunReport(report, { width: 200, colour: false }), renderHtmlReport(report)]) {
-    assert.match(text, /not as planned, or not on the new QEMU/);
+    assert.match(text, /Guests that need attention/);
     assert.match(text, /vm 101 \(web\)[\s\S]*on pve2 and not on pve1: pve1: it is on hold/);
     assert.match(text, /vm 103 \(mail\)[\s\S]*with the old QEMU/);
     assert.match(text, /pve4: no route/);
