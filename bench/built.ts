@@ -1,35 +1,43 @@
-/** What the build left: the bundle and the package. */
+/** Locates the build outputs that benchmarks measure: the bundle and the Debian package. */
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** @returns Node's arguments that start the built program; for `tiny` those of a Node that does nothing @throws Error saying how to get it */
+/**
+ * Returns the Node arguments that start the built program. For size `tiny`, they start an empty Node process instead.
+ * @throws Error if the program has not been built.
+ */
 export function builtProgram(size: 'whole' | 'tiny'): readonly string[] {
   return size === 'tiny' ? ['-e', '0'] : [bundle()];
 }
 
 function bundle(): string {
   const path = `${root}dist/proxroll.mjs`;
-  if (!existsSync(path)) throw new Error('there is no dist/proxroll.mjs: npm run build');
+  if (!existsSync(path)) throw new Error('dist/proxroll.mjs is missing; run `npm run build` first');
   return path;
 }
 
-/** What keeps the service small: V8's flags, which the built program gives itself, and the environment, which its unit gives. */
+/** Returns the settings that reduce the service's memory use: the V8 flags in the bundle and the environment in the systemd unit. */
 export function serviceThrift(): { readonly flags: readonly string[]; readonly env: Readonly<Record<string, string>> } {
   const flags = /'--service'\)\s*\? \[([^\]]+)\]/.exec(readFileSync(bundle(), 'utf8'))?.[1]?.match(/--[^']+/g);
-  const words = /^Environment=(.*MALLOC.*)$/m.exec(readFileSync(`${root}systemd/proxroll.service`, 'utf8'))?.[1]?.match(/"[^"]+"|\S+/g);
-  if (!flags || !words)
-    throw new Error('neither dist/proxroll.mjs nor systemd/proxroll.service tells any more how the service is kept small');
-  return { flags, env: Object.fromEntries(words.map((word) => word.replaceAll('"', '').split(/=(.*)/))) as Record<string, string> };
+  const assignments = /^Environment=(.*MALLOC.*)$/m
+    .exec(readFileSync(`${root}systemd/proxroll.service`, 'utf8'))?.[1]
+    ?.match(/"[^"]+"|\S+/g);
+  if (!flags || !assignments)
+    throw new Error('cannot find the memory settings of the service in dist/proxroll.mjs and systemd/proxroll.service');
+  return {
+    flags,
+    env: Object.fromEntries(assignments.map((assignment) => assignment.replaceAll('"', '').split(/=(.*)/))) as Record<string, string>,
+  };
 }
 
-/** The size of the whole bundle; nothing before the first build. */
+/** Returns the size of the bundle, or undefined before the first build. */
 export function bundleBytes(): number | undefined {
   return statSync(`${root}dist/program.mjs`, { throwIfNoEntry: false })?.size;
 }
 
-/** The newest package in the working tree; nothing before the first `./build.sh`. */
+/** Returns the newest Debian package in the working tree, or undefined before the first `./build.sh`. */
 export function newestPackage(): { readonly name: string; readonly bytes: number } | undefined {
   const packages = readdirSync(root).filter((name) => /^proxroll_.*\.deb$/.test(name));
   const found = packages.map((name) => ({ name, stat: statSync(root + name) })).sort((a, b) => b.stat.mtimeMs - a.stat.mtimeMs)[0];

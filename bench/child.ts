@@ -1,31 +1,38 @@
-/** Programs run and measured from outside. */
+/** Runs Node programs as child processes and measures them. */
 import { spawn } from 'node:child_process';
 
 export interface Ended {
   readonly wallMs: number;
-  /** Peak of its resident memory, as its own Node reports it. */
+  /** The peak resident memory, as reported by the child process itself. */
   readonly peakBytes: number;
   readonly cpuMs: number;
 }
 
-/** Written by the measured process at its exit, on a descriptor that nothing else uses. */
+/** The measured process preloads this module. At exit, it writes the peak memory and CPU time to the otherwise unused descriptor 3. */
 const reportPeak = `data:text/javascript,${encodeURIComponent(
   "import{writeSync}from'node:fs';process.on('exit',()=>{const u=process.resourceUsage();writeSync(3,u.maxRSS+' '+(u.userCPUTime+u.systemCPUTime))})",
 )}`;
 
-/** @throws Error with what it said when it fails */
+/**
+ * Runs Node with these arguments and returns the elapsed milliseconds.
+ * @throws Error with the process's stderr if it fails.
+ */
 export function timed(args: readonly string[]): Promise<number> {
   return run(args).then(({ wallMs }) => wallMs);
 }
 
-/** @param env beside the environment of this process @throws Error with what it said when it fails */
+/**
+ * Runs Node with these arguments and returns its elapsed time, CPU time and peak memory.
+ * @param env Variables to add to the environment of this process.
+ * @throws Error with the process's stderr if it fails.
+ */
 export function withPeak(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
   return run(['--import', reportPeak, ...args], env);
 }
 
 function run(args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> {
   return new Promise((resolve, reject) => {
-    const began = performance.now();
+    const startedMs = performance.now();
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'ignore', 'pipe', 'pipe'], env: { ...process.env, ...env } });
     const texts = ['', ''];
     const [, , errors, report] = child.stdio;
@@ -33,7 +40,7 @@ function run(args: readonly string[], env: Readonly<Record<string, string>> = {}
     report?.on('data', (data: Buffer) => (texts[1] += data.toString()));
     child.on('error', reject);
     child.on('close', (code) => {
-      const wallMs = performance.now() - began;
+      const wallMs = performance.now() - startedMs;
       const [peakKib, cpuMicros] = (texts[1] ?? '').split(' ').map(Number);
       if (code === 0) resolve({ wallMs, peakBytes: (peakKib ?? Number.NaN) * 1024, cpuMs: (cpuMicros ?? Number.NaN) / 1000 });
       else reject(new Error(`node ${args.join(' ')} ended with ${String(code)}: ${texts[0] ?? ''}`));

@@ -1,13 +1,13 @@
-/** What a bench hands back: figures, each beside what is promised for it. Nothing fails here; people read it. */
+/** Benchmarks return measurements with optional budgets. Exceeding a budget is printed but never fails the benchmark. */
 
 export interface Figure {
   readonly what: string;
-  /** As printed, with its unit: `+2.1 %`, `6`. */
+  /** The value as it is printed, including its unit, such as `+2.1 %`. */
   readonly measured: string;
   readonly budget?: Budget;
 }
 
-/** `kept` compares what was measured with the promise; `text` is the promise as printed. */
+/** The limit for a measurement. `text` is the limit as it is printed, and `kept` is true if the measurement is within it. */
 export interface Budget {
   readonly text: string;
   readonly kept: boolean;
@@ -15,11 +15,11 @@ export interface Budget {
 
 export interface Bench {
   readonly name: string;
-  /** One line: what it measures. */
+  /** A one-line description of what the benchmark measures. */
   readonly about: string;
   /**
-   * @param args what stood after the name on the command line
-   * @param size `tiny` proves that the bench runs; its figures mean nothing
+   * @param args The command-line arguments after the benchmark's name.
+   * @param size `tiny` only verifies that the benchmark runs; its results are meaningless.
    */
   measure(args: readonly string[], size: 'whole' | 'tiny'): Promise<readonly Figure[]>;
 }
@@ -32,15 +32,15 @@ export function atLeast(value: number, limit: number, text: string): Budget {
   return { text: `at least ${text}`, kept: value >= limit };
 }
 
-/** Columns: what, measured, budget. A figure over its budget says so. */
+/** Formats measurements as columns of label, value and budget, and marks each one that misses its budget. */
 export function figuresText(figures: readonly Figure[]): string {
   const widest = (cells: readonly string[]) => Math.max(0, ...cells.map((cell) => cell.length));
   const what = widest(figures.map((figure) => figure.what));
   const measured = widest(figures.map((figure) => figure.measured));
   const line = (figure: Figure) => {
     const { budget } = figure;
-    const beside = budget === undefined ? '' : `  ${budget.text}${budget.kept ? '' : ': NOT KEPT'}`;
-    return `  ${figure.what.padEnd(what)}  ${figure.measured.padStart(measured)}${beside}`.trimEnd();
+    const budgetText = budget === undefined ? '' : `  ${budget.text}${budget.kept ? '' : ': MISSED'}`;
+    return `  ${figure.what.padEnd(what)}  ${figure.measured.padStart(measured)}${budgetText}`.trimEnd();
   };
   return figures.map(line).join('\n');
 }
@@ -56,7 +56,7 @@ export function secondsText(ms: number): string {
   return `${(ms / 1000).toFixed(1)} s`;
 }
 
-/** `+3.1 %`: by how much `value` is more than `base`. */
+/** Formats the percentage by which `value` exceeds `base`, such as `+3.1 %`. */
 export function overText(value: number, base: number): string {
   return `+${((value / base - 1) * 100).toFixed(1)} %`;
 }

@@ -1,4 +1,6 @@
-/** Guests side by side against the same turns one after the other, and what a look into those with nothing to do takes. In virtual time. */
+/**
+ * Compares patching guests in parallel with patching them one at a time, and times a run with nothing to patch. All times are simulated.
+ */
 import { MiB, defaultLatencies, type GuestSpec, type WorldSpec } from '../sim/world/spec.ts';
 import { getAllowedConcurrency } from '../src/engine/machines/machine-turns.ts';
 import { threeNodeWorld } from '../sim/world/presets.ts';
@@ -24,12 +26,12 @@ function site(count: number, pending: typeof packages): { readonly spec: WorldSp
 }
 
 /**
- * What entering a guest takes of a core, measured: by the socket of the agent (a perl of 21 ms) or by two `lxc-attach` and their shell, and before that
- * by `qm guest exec` or `pct exec`, as all tools of Proxmox VE.
+ * The measured CPU time of running a command inside a guest, either through the guest agent's socket (a Perl process of 21 ms) or through
+ * two `lxc-attach` calls and their shell. `qm guest exec` and `pct exec` would cost as much as any other Proxmox VE tool.
  */
 const enteringMs = 30;
 
-/** One guest, patched from inside: what its node does for it. */
+/** Measures the work that a node does while one of its guests is patched. */
 async function oneTurn(kind: 'qemu' | 'lxc'): Promise<readonly Figure[]> {
   const { spec, keys } = site(1, packages);
   const [[vmid = '', guest] = []] = Object.entries(spec.guests ?? {});
@@ -37,28 +39,30 @@ async function oneTurn(kind: 'qemu' | 'lxc'): Promise<readonly Figure[]> {
   const config = kind === 'qemu' ? { config: { agent: '1' } } : {};
   const { calls } = await finishedRun({ ...spec, guests: { [vmid]: { ...guest, kind, ...config } } }, 0, keys);
   const entered = calls.filter(({ host }) => /^(ct|vm) /.test(host)).length;
-  // Snapshots are made in units of their own, so the tool is not always the first word.
+  // Snapshots are created in their own systemd units, so the tool is not always the first argument.
   const tools = calls.flatMap(({ commands }) => commands).filter(({ argv }) => argv.some((word) => word === 'qm' || word === 'pct'));
   const toolsMs = tools.length * defaultLatencies.qmMs;
   const nodeMs = entered * enteringMs + toolsMs;
   const what = `one ${kind === 'qemu' ? 'VM' : 'container'}`;
   return [
-    { what: `${what}: entered, and qm or pct besides`, measured: `${entered} and ${tools.length}` },
-    { what: `${what}: CPU of its node`, measured: secondsText(nodeMs), budget: atMost(nodeMs, 3_000, '3 s') },
-    { what: `${what}: the same if qm and pct had to enter it`, measured: secondsText(entered * defaultLatencies.qmMs + toolsMs) },
+    { what: `${what}: calls into the guest, and qm or pct calls`, measured: `${entered} and ${tools.length}` },
+    { what: `${what}: CPU time on its node`, measured: secondsText(nodeMs), budget: atMost(nodeMs, 3_000, '3 s') },
+    { what: `${what}: CPU time if every call used qm or pct`, measured: secondsText(entered * defaultLatencies.qmMs + toolsMs) },
   ];
 }
 
-/** How many turns after another there are at least when all take the same time: the first machine goes alone, then two, then four. */
-function turnsInARow(count: number, most = 4): number {
-  let [over, rows] = [0, 0];
-  for (; over < count; rows++) over += getAllowedConcurrency({ over, failed: 0 }, most);
-  return rows;
+/**
+ * Returns the minimum number of sequential rounds if all guests take equally long. Concurrency ramps up from one guest to two, then four.
+ */
+function turnsInARow(count: number, maxConcurrency = 4): number {
+  let [over, rounds] = [0, 0];
+  for (; over < count; rounds++) over += getAllowedConcurrency({ over, failed: 0 }, maxConcurrency);
+  return rounds;
 }
 
 export const guests: Bench = {
   name: 'guests',
-  about: 'guests patched side by side against one after the other, and a look into guests with nothing to do',
+  about: 'patching guests in parallel compared with one at a time, and a run with nothing to patch',
   measure: async (_args, size) => {
     const count = size === 'tiny' ? 3 : 20;
     const busy = site(count, packages);
@@ -74,26 +78,26 @@ export const guests: Bench = {
       [fromMs, toMs] = [Math.min(fromMs, beganMs), Math.max(toMs, atMs)];
     }
     const ratio = (toMs - fromMs) / turnsMs;
-    const least = turnsInARow(count) / count;
+    const minRatio = turnsInARow(count) / count;
     const idle = site(count, []);
-    const { journal: still, calls } = await simulatedRun(idle.spec, 0, idle.keys);
-    const wall = wallOf(still);
+    const { journal: idleJournal, calls } = await simulatedRun(idle.spec, 0, idle.keys);
+    const wall = wallOf(idleJournal);
     const inside = calls.filter(({ host, commands }) => /^ct /.test(host) && commands.length > 1).length;
     return [
       ...(await oneTurn('qemu')),
       ...(await oneTurn('lxc')),
-      { what: `${count} containers with 20 packages each, their turns added up`, measured: secondsText(turnsMs) },
+      { what: `${count} containers with 20 packages each, sum of their patch times`, measured: secondsText(turnsMs) },
       {
-        what: 'the same side by side',
+        what: 'elapsed time in parallel, relative to that sum',
         measured: `${(ratio * 100).toFixed(1)} %`,
-        budget: atMost(ratio, 1.02 * least, `${(102 * least).toFixed(1)} %, as the first go alone`),
+        budget: atMost(ratio, 1.02 * minRatio, `${(102 * minRatio).toFixed(1)} %, because concurrency ramps up`),
       },
       {
         what: `a run with nothing to do in ${count} containers`,
         measured: secondsText(wall.toMs - wall.fromMs),
         budget: atMost(wall.toMs - wall.fromMs, 20_000, '20 s'),
       },
-      { what: 'its looks into one of them, before and after its lists are fresh, a call each', measured: (inside / count).toFixed(1) },
+      { what: 'queries per container (before and after refreshing the package lists)', measured: (inside / count).toFixed(1) },
     ];
   },
 };

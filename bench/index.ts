@@ -1,4 +1,4 @@
-/** `npm run bench -- NAME [ARGUMENT]`: measured figures, each beside what is promised for it. Nothing here fails for being slow. */
+/** `npm run bench -- NAME [ARGUMENT]` prints measurements next to their budgets. A benchmark never fails for being slow. */
 import { pathToFileURL } from 'node:url';
 import { figuresText, type Bench } from './figure.ts';
 import { guests } from './guests.ts';
@@ -20,7 +20,7 @@ async function main([name, ...args]: readonly string[]): Promise<number> {
   const chosen = name === 'all' ? benches : benches.filter((bench) => bench.name === name);
   if (chosen.length === 0) {
     const list = benches.map((bench) => `  ${bench.name.padEnd(9)} ${bench.about}`);
-    process.stderr.write(`usage: npm run bench -- NAME [ARGUMENT]\n${list.join('\n')}\n  all       one after the other\n`);
+    process.stderr.write(`usage: npm run bench -- NAME [ARGUMENT]\n${list.join('\n')}\n  all       run every benchmark\n`);
     return 2;
   }
   for (const bench of chosen) process.stdout.write(`${bench.name}: ${bench.about}\n${figuresText(await bench.measure(args, 'whole'))}\n\n`);

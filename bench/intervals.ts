@@ -1,27 +1,27 @@
-/** Stretches of time, and how much of it they cover. */
+/** Provides arithmetic on time intervals. */
 
 export interface Interval {
   readonly fromMs: number;
   readonly toMs: number;
 }
 
-/** The time in which at least one of them was going on: of work side by side the longest counts. */
+/** Returns the total time that the intervals cover. Overlapping time counts only once. */
 export function coveredMs(intervals: readonly Interval[]): number {
   return merged(intervals).reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
 }
 
-/** The same time as stretches that do not touch, in their order. */
+/** Merges overlapping or adjacent intervals and sorts the result. */
 export function merged(intervals: readonly Interval[]): readonly Interval[] {
-  const whole: Interval[] = [];
+  const result: Interval[] = [];
   for (const next of [...intervals].sort((a, b) => a.fromMs - b.fromMs)) {
-    const last = whole.at(-1);
-    if (last === undefined || next.fromMs > last.toMs) whole.push(next);
-    else whole[whole.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, next.toMs) };
+    const last = result.at(-1);
+    if (last === undefined || next.fromMs > last.toMs) result.push(next);
+    else result[result.length - 1] = { fromMs: last.fromMs, toMs: Math.max(last.toMs, next.toMs) };
   }
-  return whole;
+  return result;
 }
 
-/** What of `within` none of them covers. */
+/** Returns the parts of `within` that no interval covers. */
 export function gaps(intervals: readonly Interval[], within: Interval): readonly Interval[] {
   const free: Interval[] = [];
   let at = within.fromMs;

@@ -1,4 +1,4 @@
-/** What it costs to read the runs of years: a state folder of 100 runs of 32 nodes with 1,000 guests, and one run with 20,000 events. */
+/** Measures the cost of reading years of history: 100 stored runs of 32 nodes with 1,000 guests, and one run with 20,000 events. */
 import { createHash } from 'node:crypto';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ import { largeSite, type SiteSize } from './large-site.ts';
 
 export const journals: Bench = {
   name: 'journals',
-  about: 'CPU time and memory of reading the journals that are kept after years on a large cluster',
+  about: 'CPU time and memory of reading years of journals of a large cluster',
   measure: async (_args, size) => {
     const [runs, site, rounds] = size === 'tiny' ? [3, { nodes: 3, guests: 9 }, 1] : ([100, { nodes: 32, guests: 1_000 }, 5] as const);
     const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
@@ -83,28 +83,31 @@ export const journals: Bench = {
   },
 };
 
-/** A run in which every node is emptied, patched and gets its guests back. @param rounds how often its guests go and come back */
+/**
+ * Builds the events of a run in which every node is drained, is patched and gets its guests back.
+ * @param rounds How many times each guest migrates away and back.
+ */
 export function eventsOf(size: SiteSize, rounds: number): readonly RunEvent[] {
-  const site = largeSite(size);
-  const plan = buildClusterPlan(site, config(), []);
-  const guests = site.guests.known ? site.guests.value : [];
+  const state = largeSite(size);
+  const plan = buildClusterPlan(state, config(), []);
+  const guests = state.guests.known ? state.guests.value : [];
   const kinds = ['drain', 'upgrade', 'reboot', 'rejoin', 'return'] as const;
   const turns = plan.tracks.flatMap(({ node }): RunEvent[] => {
     const steps = kinds.map((kind) => step(node, kind));
-    const trips = guests.flatMap(({ vmid, kind, name, node: home }): RunEvent[] => {
+    const moves = guests.flatMap(({ vmid, kind, name, node: home }): RunEvent[] => {
       if (home !== node) return [];
       const title = `${kind === 'qemu' ? 'vm' : 'ct'} ${vmid} (${name})`;
-      const trip = (from: string, to: string): RunEvent[] => [
+      const move = (from: string, to: string): RunEvent[] => [
         { type: 'guest.leaving', vmid, kind, title, from, to, how: 'live-migration' },
         { type: 'guest.arrived', vmid, title, on: to, tookMs: 9_000 },
       ];
-      return Array.from({ length: rounds }, () => [...trip(node, 'pve0'), ...trip('pve0', node)]).flat();
+      return Array.from({ length: rounds }, () => [...move(node, 'pve0'), ...move('pve0', node)]).flat();
     });
     return [
       { type: 'steps.planned', wave: `before:${node}`, steps },
       ...steps.flatMap(({ id, kind, why }): RunEvent[] => [
         { type: 'step.started', step: id, why, remembered: {} },
-        ...(kind === 'drain' ? trips : []),
+        ...(kind === 'drain' ? moves : []),
         { type: 'step.done', step: id, how: 'ran', tookMs: 60_000 },
       ]),
       { type: 'node.done', node, packages: 5, rebooted: true, left: [] },

@@ -1,14 +1,14 @@
-/** What a run in the lab measured: the file that `lab/index.ts run DEB --figures FILE` writes, or several of them in one. */
+/** Reads the measurements that a lab run writes with `--figures FILE`. Several such files may be concatenated. */
 import { readFile } from 'node:fs/promises';
 import { z } from 'zod';
 import { atMost, overText, secondsText, type Figure } from './figure.ts';
 
-/** One line of JSON for each run, as `Figures` in `lab/run.ts` has it. */
+/** The lab writes one line of JSON in this format for each run. */
 const labFigures = z.object({
-  /** `trixie, 3 nodes`. */
+  /** For example, `trixie, 3 nodes`. */
   title: z.string(),
   tookMs: z.number(),
-  /** Of it, the time in which apt, a move, a reboot or the HA manager was at work. */
+  /** The part of `tookMs` that was spent in apt, migrations, reboots or the HA manager. */
   workMs: z.number(),
   memoryMib: z.number(),
   pveshPerPlan: z.number(),
@@ -17,7 +17,7 @@ const labFigures = z.object({
 
 export type LabFigures = z.infer<typeof labFigures>;
 
-/** @throws Error when the file holds anything else */
+/** @throws Error if a line of the file is not a valid record. */
 export async function labFiguresIn(file: string): Promise<readonly LabFigures[]> {
   const lines = (await readFile(file, 'utf8')).split('\n').filter((line) => line !== '');
   return lines.map((line) => labFigures.parse(JSON.parse(line)));
@@ -28,16 +28,16 @@ export async function labOverhead(file: string): Promise<readonly Figure[]> {
     const perNodeMs = (tookMs - workMs) / nodesOf(title);
     return [
       { what: `${title}: whole run`, measured: secondsText(tookMs) },
-      { what: `${title}: apt, moves, reboots and the HA manager in it`, measured: secondsText(workMs) },
-      { what: `${title}: run over work`, measured: overText(tookMs, workMs), budget: atMost(tookMs / workMs, 1.03, '+3 %') },
-      { what: `${title}: ours, a node`, measured: secondsText(perNodeMs), budget: atMost(perNodeMs, 5_000, '5 s') },
+      { what: `${title}: time in apt, migrations, reboots and the HA manager`, measured: secondsText(workMs) },
+      { what: `${title}: overhead`, measured: overText(tookMs, workMs), budget: atMost(tookMs / workMs, 1.03, '+3 %') },
+      { what: `${title}: proxroll's own time per node`, measured: secondsText(perNodeMs), budget: atMost(perNodeMs, 5_000, '5 s') },
     ];
   });
 }
 
 export async function labMemory(file: string): Promise<readonly Figure[]> {
   return (await labFiguresIn(file)).map(({ title, memoryMib }) => ({
-    what: `${title}: the service at its peak`,
+    what: `${title}: peak memory of the service`,
     measured: `${memoryMib} MiB`,
     budget: atMost(memoryMib, 80, '80 MiB'),
   }));
@@ -50,7 +50,7 @@ export async function labPvesh(file: string): Promise<readonly Figure[]> {
   ]);
 }
 
-/** A lone node is not counted in its title. */
+/** The title of a standalone node's run contains no node count. */
 function nodesOf(title: string): number {
   return Number(/(\d+) nodes/.exec(title)?.[1] ?? 1);
 }

@@ -1,4 +1,4 @@
-/** Snapshots of clusters larger than anybody's lab: healthy, everything due, memory two thirds full, a fifth of the guests in HA. */
+/** Generates very large healthy clusters. Every node has updates, memory is two thirds full, and HA manages a fifth of the guests. */
 import { gib } from '../src/model/text/format.ts';
 import type { GuestFacts } from '../src/model/guests/guest.ts';
 import { knownValue } from '../src/model/query-result.ts';

@@ -1,4 +1,4 @@
-/** Peak resident memory of a whole run in a process of its own that is kept as small as the service, against that of a Node that does nothing. */
+/** Compares the peak resident memory of a whole run with that of an empty Node process. Both use the service's memory settings. */
 import { builtProgram, serviceThrift } from './built.ts';
 import { withPeak } from './child.ts';
 import { atMost, mebibytesText, medianOf, type Bench, type Figure } from './figure.ts';
@@ -6,7 +6,7 @@ import { labMemory } from './lab-figures.ts';
 
 export const memory: Bench = {
   name: 'memory',
-  about: 'peak resident memory of a whole run; with a figures file of the lab as argument, that of the service there too',
+  about: 'peak resident memory of a whole run; pass a lab figures file to include the real service',
   measure: async ([figuresFile], size) => {
     const rounds = size === 'tiny' ? 1 : 5;
     const { flags, env } = size === 'tiny' ? { flags: [], env: {} } : serviceThrift();
@@ -16,10 +16,10 @@ export const memory: Bench = {
       return medianOf(peaks);
     };
     const empty = await peak(['-e', '0']);
-    // The simulated cluster lives in the same process: the service itself needs less of this, and its connections more.
+    // This process also holds the simulated cluster. The real service saves that memory but needs some for its connections.
     const run = await peak([...builtProgram(size), 'demo', '--speed', '0']);
     const figures: Figure[] = [
-      { what: 'a Node that does nothing', measured: mebibytesText(empty) },
+      { what: 'an empty Node process', measured: mebibytesText(empty) },
       {
         what: 'a whole run of five nodes, simulated cluster included',
         measured: `${mebibytesText(run)}, ${(run / empty).toFixed(2)} times`,

@@ -1,4 +1,4 @@
-/** Memory moved over a whole run on clusters by chance, against what no plan can undercut, and against moving without a plan. */
+/** Compares the memory migrated during a run on random clusters with the theoretical minimum, and with migrating without a plan. */
 import { findMemoryShortage, computeMinMovedBytes, simulateGreedyMoves } from '../src/stages/pve/placement/solver/bounds.ts';
 import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
 import { solveWithHeuristics, solvePlacement } from '../src/stages/pve/placement/solver/solve.ts';
@@ -11,7 +11,7 @@ const fills = [0.5, 0.65, 0.75];
 
 export const moves: Bench = {
   name: 'moves',
-  about: 'memory moved over a whole run in which guests rotate, against the least there can be; random clusters by nodes and filling',
+  about: 'memory migrated in a run relative to the lower bound, on random clusters by node count and memory usage',
   measure: (_args, size) => {
     const figures = (size === 'tiny' ? [3] : sizes).flatMap((nodes) =>
       fills.flatMap((filled) => row(nodes, filled, size === 'tiny' ? 5 : 200)),
@@ -20,38 +20,46 @@ export const moves: Bench = {
   },
 };
 
-/** What trying everything finds where rules of thumb find nothing: whether it is worth its code, and its second of CPU. */
+/** Counts what the exhaustive search solves where the heuristics fail, to show whether it is worth its code and its second of CPU time. */
 function triedEverything(clusters: number): readonly Figure[] {
   const found = { planned: 0, impossible: 0, 'not-found': 0 };
-  let asked = 0;
+  let candidates = 0;
   for (let seed = 1; seed <= clusters; seed++) {
     const problem = smallCluster(new SeededRandom(seed).stream('small clusters'));
     if (findMemoryShortage(problem) !== undefined) continue;
-    asked += 1;
+    candidates += 1;
     if (solveWithHeuristics(problem, computeMinMovedBytes(problem)).kind !== 'planned') found[solvePlacement(problem).kind] += 1;
   }
   return [
     {
-      what: `2 to 5 nodes with up to 14 guests: where rules of thumb found no plan, of ${asked.toLocaleString('en')}`,
-      measured: `trying everything found one for ${found.planned}, proved for ${found.impossible} that there is none, and left ${found['not-found']} open`,
+      what: `2 to 5 nodes with up to 14 guests: clusters that the heuristics could not plan, out of ${candidates.toLocaleString('en')}`,
+      measured: `exhaustive search solved ${found.planned}, proved ${found.impossible} impossible and left ${found['not-found']} undecided`,
     },
   ];
 }
 
 interface Tally {
   readonly ours: number[];
-  /** Against all memory once and that of the emptiest node again, which cannot always be kept to. */
-  readonly oursSimply: number[];
+  /** The ratios to a simpler bound that is not always reachable: all guest memory, plus that of the emptiest node a second time. */
+  readonly plannedToSimpleBound: number[];
   readonly naive: number[];
   impossible: number;
   notFound: number;
   naiveStrands: number;
-  /** Of those, where a plan was found. */
-  naiveStrandsInVain: number;
+  /** How many of the clusters in `naiveStrands` the planner could solve. */
+  naiveAvoidableStrands: number;
 }
 
 function row(nodeCount: number, filled: number, clusters: number): readonly Figure[] {
-  const tally: Tally = { ours: [], oursSimply: [], naive: [], impossible: 0, notFound: 0, naiveStrands: 0, naiveStrandsInVain: 0 };
+  const tally: Tally = {
+    ours: [],
+    plannedToSimpleBound: [],
+    naive: [],
+    impossible: 0,
+    notFound: 0,
+    naiveStrands: 0,
+    naiveAvoidableStrands: 0,
+  };
   const before = process.cpuUsage();
   for (let seed = 1; seed <= clusters; seed++) {
     const draw = new SeededRandom(seed).stream(`${nodeCount} nodes, ${filled}`);
@@ -71,19 +79,19 @@ function row(nodeCount: number, filled: number, clusters: number): readonly Figu
       ? []
       : [
           {
-            what: `${title}: moved, median`,
+            what: `${title}: memory migrated, median`,
             measured: ratioText(medianOf(ours)),
             budget: atMost(medianOf(ours), 1.03, '1.03 times the bound'),
           },
           {
-            what: `${title}: moved, worst`,
+            what: `${title}: memory migrated, worst`,
             measured: ratioText(Math.max(...ours)),
             budget: atMost(Math.max(...ours), 1.1, '1.10 times the bound'),
           },
         ]),
     {
       what: `${title}: without a plan`,
-      measured: `strands guests in ${tally.naiveStrands}, needlessly in ${tally.naiveStrandsInVain}; else ${naive.length === 0 ? 'nothing to compare' : `${ratioText(medianOf(naive))} median, ${ratioText(Math.max(...naive))} worst`}`,
+      measured: `strands guests in ${tally.naiveStrands}, needlessly in ${tally.naiveAvoidableStrands}; otherwise ${naive.length === 0 ? 'nothing to compare' : `${ratioText(medianOf(naive))} median, ${ratioText(Math.max(...naive))} worst`}`,
     },
   ];
 }
@@ -92,7 +100,7 @@ function count(cluster: PlacementProblem, draw: RandomStream, tally: Tally): voi
   const plan = solvePlacement(cluster);
   if (plan.kind === 'planned') {
     tally.ours.push(plan.movedBytes / plan.boundBytes);
-    tally.oursSimply.push(plan.movedBytes / simpleBound(cluster));
+    tally.plannedToSimpleBound.push(plan.movedBytes / simpleBound(cluster));
   } else if (plan.kind === 'impossible') tally.impossible += 1;
   else tally.notFound += 1;
   const shuffled = <T>(list: readonly T[]): readonly T[] =>
@@ -104,7 +112,7 @@ function count(cluster: PlacementProblem, draw: RandomStream, tally: Tally): voi
   if (naive.stranded.length === 0) tally.naive.push(naive.movedBytes / computeMinMovedBytes(cluster));
   else {
     tally.naiveStrands += 1;
-    if (plan.kind === 'planned') tally.naiveStrandsInVain += 1;
+    if (plan.kind === 'planned') tally.naiveAvoidableStrands += 1;
   }
 }
 

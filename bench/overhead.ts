@@ -1,4 +1,4 @@
-/** Wall time of a whole run against the real work in it (design: at most 3 % more, and under 4 s a node). */
+/** Compares the duration of a run with the unavoidable work in it. The targets are at most 3 % overhead and 3 s per node. */
 import { fiveNodeWorld, threeNodeWorld } from '../sim/world/presets.ts';
 import { defaultLatencies, type WorldSpec } from '../sim/world/spec.ts';
 import { atMost, medianOf, overText, secondsText, type Bench, type Figure } from './figure.ts';
@@ -9,7 +9,7 @@ import { finishedRun } from './simulated-run.ts';
 
 export const overhead: Bench = {
   name: 'overhead',
-  about: 'wall time of a run against the real work in it; with a figures file of the lab as argument, that of its runs',
+  about: 'duration of a run compared with the unavoidable work in it; pass a lab figures file to evaluate real runs',
   measure: async ([figuresFile], size) => {
     if (figuresFile !== undefined) return labOverhead(figuresFile);
     const seeds = size === 'tiny' ? [0] : [0, 1, 2, 3, 4, 5, 6];
@@ -22,7 +22,7 @@ export const overhead: Bench = {
 
 const fiveNodesKeys = { guests: { by_vmid: { '111': 'shutdown' } } };
 
-/** Whole runs on servers whose firmware takes five minutes: a month's updates with a new kernel and without one. */
+/** Times whole runs on servers whose firmware takes five minutes to boot, for a month of updates with and without a new kernel. */
 async function firmwareTimes(seeds: readonly number[]): Promise<readonly Figure[]> {
   const figures: Figure[] = [];
   for (const newKernel of ['6.17.4-2-pve', undefined])
@@ -64,13 +64,13 @@ function withFirmware(newKernel: string | undefined): WorldSpec {
 interface Measured {
   readonly wallMs: number;
   readonly workMs: number;
-  /** Work, and what the cluster makes everybody wait for. */
+  /** The unavoidable work plus the waits that the cluster imposes. */
   readonly forcedMs: number;
   readonly nodes: number;
   readonly ours: ReturnType<typeof timeByStep>;
 }
 
-/** Virtual time: what counts is how often the agent asks and in which order it does things, not how fast this machine is. */
+/** The time is simulated, so the result depends on how often proxroll polls and how it orders its work, not on this machine's speed. */
 async function simulatedOverhead(title: string, spec: WorldSpec, seeds: readonly number[], keys: unknown = {}): Promise<readonly Figure[]> {
   const runs: Measured[] = [];
   for (const seed of seeds) {
@@ -87,25 +87,25 @@ async function simulatedOverhead(title: string, spec: WorldSpec, seeds: readonly
       ours: timeByStep(run.journal, [...work, ...pace]),
     });
   }
-  const middle = (read: (run: Measured) => number) => medianOf(runs.map(read));
-  const strict = middle(({ wallMs, workMs }) => wallMs / workMs);
-  const lenient = middle(({ wallMs, forcedMs }) => wallMs / forcedMs);
-  const perNodeMs = middle(({ wallMs, forcedMs, nodes }) => (wallMs - forcedMs) / nodes);
+  const median = (read: (run: Measured) => number) => medianOf(runs.map(read));
+  const strict = median(({ wallMs, workMs }) => wallMs / workMs);
+  const lenient = median(({ wallMs, forcedMs }) => wallMs / forcedMs);
+  const perNodeMs = median(({ wallMs, forcedMs, nodes }) => (wallMs - forcedMs) / nodes);
   const figures: Figure[] = [
-    { what: `${title}: whole run, median of ${runs.length}`, measured: secondsText(middle(({ wallMs }) => wallMs)) },
-    { what: `${title}: apt, moves and boots in it`, measured: secondsText(middle(({ workMs }) => workMs)) },
-    { what: `${title}: run over apt, moves and boots`, measured: overText(strict, 1), budget: atMost(strict, 1.03, '+3 %') },
+    { what: `${title}: whole run, median of ${runs.length}`, measured: secondsText(median(({ wallMs }) => wallMs)) },
+    { what: `${title}: time in apt, migrations and boots`, measured: secondsText(median(({ workMs }) => workMs)) },
+    { what: `${title}: overhead beyond apt, migrations and boots`, measured: overText(strict, 1), budget: atMost(strict, 1.03, '+3 %') },
     {
-      what: `${title}: the cluster's own pace (HA manager, first broadcast)`,
-      measured: secondsText(middle(({ forcedMs, workMs }) => forcedMs - workMs)),
+      what: `${title}: waiting for the HA manager and status broadcasts`,
+      measured: secondsText(median(({ forcedMs, workMs }) => forcedMs - workMs)),
     },
-    { what: `${title}: run over work and pace`, measured: overText(lenient, 1), budget: atMost(lenient, 1.03, '+3 %') },
-    { what: `${title}: ours, a node`, measured: secondsText(perNodeMs), budget: atMost(perNodeMs, 4_000, '4 s') },
+    { what: `${title}: overhead without those waits`, measured: overText(lenient, 1), budget: atMost(lenient, 1.03, '+3 %') },
+    { what: `${title}: proxroll's own time per node`, measured: secondsText(perNodeMs), budget: atMost(perNodeMs, 3_000, '3 s') },
   ];
   const kinds = [...new Set(runs.flatMap(({ ours }) => ours.map(([kind]) => kind)))];
   const causes = kinds.map(
-    (kind) => [kind, middle(({ ours, nodes }) => (ours.find(([other]) => other === kind)?.[1] ?? 0) / nodes)] as const,
+    (kind) => [kind, median(({ ours, nodes }) => (ours.find(([other]) => other === kind)?.[1] ?? 0) / nodes)] as const,
   );
-  const most = causes.filter(([, ms]) => ms >= 200).sort((a, b) => b[1] - a[1]);
-  return [...figures, ...most.map(([kind, ms]) => ({ what: `${title}:   of it ${kind}`, measured: secondsText(ms) }))];
+  const largest = causes.filter(([, ms]) => ms >= 200).sort((a, b) => b[1] - a[1]);
+  return [...figures, ...largest.map(([kind, ms]) => ({ what: `${title}:   of which ${kind}`, measured: secondsText(ms) }))];
 }

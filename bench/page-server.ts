@@ -1,4 +1,4 @@
-/** The page's process on a state folder of the bench: `node page-server.mjs FOLDER API`. */
+/** Serves the web page from a benchmark's state folder. The arguments are FOLDER and the URL of the login API. */
 import { readFile } from 'node:fs/promises';
 import { createFileStore } from '../src/adapters/files/file-store.ts';
 import { createHttpClient } from '../src/adapters/network/http-client.ts';
@@ -9,7 +9,7 @@ import { createPageHandler } from '../src/web/routes.ts';
 const [, , folder = '', api = ''] = process.argv;
 const clock = createSystemClock();
 const [key, cert] = await Promise.all(['key.pem', 'cert.pem'].map((name) => readFile(`${folder}/${name}`, 'utf8')));
-const answers = createPageHandler({
+const handler = createPageHandler({
   store: createFileStore(`${folder}/state`),
   http: createHttpClient(),
   clock,
@@ -18,7 +18,7 @@ const answers = createPageHandler({
   isServiceActive: () => Promise.resolve(true),
   api,
 });
-const server = await startWebServer({ host: '127.0.0.1', port: 0 }, { key: key ?? '', cert: cert ?? '' }, answers, (error) => {
+const server = await startWebServer({ host: '127.0.0.1', port: 0 }, { key: key ?? '', cert: cert ?? '' }, handler, (error) => {
   throw error;
 });
 process.stdout.write(`${server.port}\n`);

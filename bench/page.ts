@@ -1,4 +1,4 @@
-/** What the page costs the node that serves it: its process on a run of 16 nodes with 300 guests, with one browser that watches. */
+/** Measures the web page's server process while one browser watches a run of 16 nodes with 300 guests. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -20,7 +20,7 @@ const run = '20261122-0400-aaaa';
 
 export const page: Bench = {
   name: 'page',
-  about: 'what the page costs its node: size, memory, CPU while a run is quiet, and how soon something new is shown',
+  about: 'size, memory and idle CPU usage of the web page, and how quickly it shows a new event',
   measure: async (_args, size) => {
     const [site, earlier, quietMs, rounds] =
       size === 'tiny' ? [{ nodes: 3, guests: 9 }, 1, 100, 1] : ([{ nodes: 16, guests: 300 }, 10, 30_000, 5] as const);
@@ -28,7 +28,7 @@ export const page: Bench = {
     const login = await startFakeProxmoxLogin();
     const events = eventsOf(site, 1);
     const lines = journalOf(run, events).split(/(?<=\n)/);
-    // In the middle of the run; the rest is what will be new.
+    // The journal starts at the middle of the run. Later lines are appended as live events.
     const middle = Math.floor(lines.length / 2);
     const journal = join(folder, 'state', getJournalPath(run));
     await write(journal, lines.slice(0, middle).join(''));
@@ -44,33 +44,33 @@ export const page: Bench = {
       env: { ...process.env, ...env, UV_THREADPOOL_SIZE: '1' },
     });
     try {
-      const [said] = (await once(server.stdout, 'data')) as [Buffer];
+      const [portOutput] = (await once(server.stdout, 'data')) as [Buffer];
       const cookie = `PVEAuthCookie=${encodeURIComponent(createTicket('root@pam', Date.now()))}`;
-      const ask = async (path: string): Promise<IncomingMessage> => {
-        const asking = request({ port: Number.parseInt(String(said)), path, headers: { cookie }, rejectUnauthorized: false }).end();
-        return ((await once(asking, 'response')) as [IncomingMessage])[0];
+      const get = async (path: string): Promise<IncomingMessage> => {
+        const outgoing = request({ port: Number.parseInt(String(portOutput)), path, headers: { cookie }, rejectUnauthorized: false }).end();
+        return ((await once(outgoing, 'response')) as [IncomingMessage])[0];
       };
       let firstView = 0;
       for (const path of ['/', '/style.css', '/script.js'])
-        for await (const chunk of await ask(path)) firstView += (chunk as Buffer).length;
-      const live = await ask('/live');
-      let heard = '';
-      live.setEncoding('utf8').on('data', (text: string) => (heard += text));
-      await until(() => heard.includes('event: events'));
+        for await (const chunk of await get(path)) firstView += (chunk as Buffer).length;
+      const live = await get('/live');
+      let received = '';
+      live.setEncoding('utf8').on('data', (text: string) => (received += text));
+      await until(() => received.includes('event: events'));
       const cpuBeforeMs = await cpuMs(server.pid);
       await sleep(quietMs);
       const cpu = ((await cpuMs(server.pid)) - cpuBeforeMs) / quietMs;
       const waits: number[] = [];
       for (const line of lines.slice(middle, middle + rounds)) {
-        heard = '';
+        received = '';
         const atMs = performance.now();
         await appendFile(journal, line);
-        await until(() => heard.includes('event: events'));
+        await until(() => received.includes('event: events'));
         waits.push(performance.now() - atMs);
       }
       const status = await readFile(`/proc/${String(server.pid)}/status`, 'utf8');
       const bytes = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) * 1024;
-      const mostBytes = Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1]) * 1024;
+      const peakBytes = Number(/^VmHWM:\s+(\d+)/m.exec(status)?.[1]) * 1024;
       const waitMs = medianOf(waits);
       return [
         {
@@ -83,9 +83,9 @@ export const page: Bench = {
           measured: mebibytesText(bytes),
           budget: atMost(bytes, 60 * 1024 ** 2, '60 MiB'),
         },
-        { what: 'its peak', measured: mebibytesText(mostBytes) },
+        { what: 'its peak', measured: mebibytesText(peakBytes) },
         { what: 'CPU while a run is quiet', measured: `${(cpu * 100).toFixed(2)} % of a core`, budget: atMost(cpu, 0.01, '1 %') },
-        { what: 'until something new is told', measured: secondsText(waitMs), budget: atMost(waitMs, 1000, '1 s') },
+        { what: 'delay until a new event is sent', measured: secondsText(waitMs), budget: atMost(waitMs, 1000, '1 s') },
       ];
     } finally {
       server.kill();
@@ -119,18 +119,18 @@ async function built(folder: string): Promise<string> {
   return outfile;
 }
 
-/** Of a process and of those that it has started. */
+/** Returns the CPU time of a process and its children. */
 async function cpuMs(pid: number | undefined): Promise<number> {
   const stat = await readFile(`/proc/${String(pid)}/stat`, 'utf8');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  // Times of itself and of its children, in hundredths of a second.
+  // These fields hold the times of the process and its children, in hundredths of a second.
   return fields.slice(11, 15).reduce((sum, ticks) => sum + Number(ticks) * 10, 0);
 }
 
-async function until(is: () => boolean): Promise<void> {
+async function until(condition: () => boolean): Promise<void> {
   const endMs = performance.now() + 30_000;
-  while (!is()) {
-    if (performance.now() > endMs) throw new Error('the page tells nothing');
+  while (!condition()) {
+    if (performance.now() > endMs) throw new Error('the page sent no event within 30 s');
     await sleep(5);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * CPU time and memory of deciding: all checks and the plan, on generated clusters. Deciding is pure, so the clock on the wall adds nothing.
- * Memory is that of a process of its own, bundled as the program is: one that compiles TypeScript and decides five times tells of itself.
+ * Measures the CPU time and memory of all checks and the plan on generated clusters. They do no I/O, so elapsed time would add nothing.
+ * Memory is measured in a separate, bundled process, because this one also compiles TypeScript and plans five times.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -52,27 +52,27 @@ function titleOf({ nodes, guests }: SiteSize): string {
 }
 
 function decide({ limitMs, ...size }: (typeof sizes)[number], rounds: number): readonly Figure[] {
-  const site = largeSite(size);
+  const state = largeSite(size);
   const policy = config();
   const title = titleOf(size);
   const checkMs: number[] = [];
   const planMs: number[] = [];
   let found = '';
   for (let round = 0; round < rounds; round++) {
-    // Another object each time: what was found out about one snapshot is remembered.
-    const seen = { ...site };
+    // Each round gets a new object, because results are cached per cluster state.
+    const stateCopy = { ...state };
     let findings: ReturnType<typeof runPreflightChecks> = [];
-    let made: ReturnType<typeof buildClusterPlan> | undefined;
-    checkMs.push(cpuMs(() => (findings = runPreflightChecks(seen, policy, { when: 'start', run: 'bench' }))));
-    planMs.push(cpuMs(() => (made = buildClusterPlan(seen, policy, []))));
-    found = `${made?.tracks.length ?? 0} nodes planned, ${findings.length} findings`;
+    let clusterPlan: ReturnType<typeof buildClusterPlan> | undefined;
+    checkMs.push(cpuMs(() => (findings = runPreflightChecks(stateCopy, policy, { when: 'start', run: 'bench' }))));
+    planMs.push(cpuMs(() => (clusterPlan = buildClusterPlan(stateCopy, policy, []))));
+    found = `${clusterPlan?.tracks.length ?? 0} nodes planned, ${findings.length} findings`;
   }
   const both = medianOf(checkMs) + medianOf(planMs);
   return [
     { what: `${title}: checks`, measured: `${medianOf(checkMs).toFixed(0)} ms` },
     { what: `${title}: plan`, measured: `${medianOf(planMs).toFixed(0)} ms` },
     { what: `${title}: both`, measured: `${both.toFixed(0)} ms of CPU`, budget: atMost(both, limitMs, `${limitMs / 1000} s`) },
-    { what: `${title}: the first time, nothing compiled yet`, measured: `${((checkMs[0] ?? 0) + (planMs[0] ?? 0)).toFixed(0)} ms` },
+    { what: `${title}: first round, before JIT compilation`, measured: `${((checkMs[0] ?? 0) + (planMs[0] ?? 0)).toFixed(0)} ms` },
     { what: `${title}: outcome`, measured: found },
   ];
 }

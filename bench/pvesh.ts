@@ -1,4 +1,4 @@
-/** What a look at the whole site, and a whole run, cost the hosts: pvesh processes (each about a second of one core), ssh round trips, CPU. */
+/** Measures what discovery and a whole run cost the hosts: pvesh processes (about a second of CPU each), SSH round trips and CPU time. */
 import { configSchema } from '../src/config/schema.ts';
 import { discoverCluster } from '../src/stages/pve/discovery/discover.ts';
 import type { ShellCommand } from '../src/ports/shell.ts';
@@ -19,7 +19,7 @@ import { finishedRun } from './simulated-run.ts';
 export const pvesh: Bench = {
   name: 'pvesh',
   about:
-    'pvesh processes, ssh round trips and CPU of a whole run, and of one look at 3, 5 and 16 nodes; with a figures file of the lab, its runs too',
+    'pvesh processes, ssh round trips and CPU of a whole run, and of discovering 3, 5 and 16 nodes; pass a lab figures file to include real runs',
   measure: async ([figuresFile], size) => {
     const figures: Figure[] = figuresFile === undefined ? [] : [...(await labPvesh(figuresFile))];
     figures.push(...(await wholeRuns(size === 'tiny' ? [0] : [0, 1, 2, 3, 4, 5, 6])));
@@ -28,12 +28,12 @@ export const pvesh: Bench = {
   },
 };
 
-/** A tenth of what a run of three quiet nodes took of the own node before looks read files: 5 min 9 s. */
+/** The budget is a tenth of the 5 min 9 s that a three-node run cost the local node when discovery used pvesh instead of reading files. */
 const cpuBudgetMs = 30_900;
 
 /**
- * Each command that the own node is asked counts with what it takes on an idle node (`measured-on-pve-9.2.md`), as if all of that were CPU. What
- * proxroll itself uses is measured on a process that simulates the cluster too. So both are rather too much.
+ * Each command on the local node counts with its duration on an idle node (`measured-on-pve-9.2.md`), as if all of it were CPU time.
+ * proxroll's own CPU time includes the simulated cluster. Both values are therefore overestimates.
  */
 async function wholeRuns(seeds: readonly number[]): Promise<readonly Figure[]> {
   const runs: { readonly pvesh: number; readonly ownPveshMs: number; readonly othersMs: number; readonly proxrollMs: number }[] = [];
@@ -51,18 +51,22 @@ async function wholeRuns(seeds: readonly number[]): Promise<readonly Figure[]> {
       proxrollMs: (user + system) / 1000,
     });
   }
-  const most = Math.max(...runs.map(({ pvesh: processes }) => processes));
+  const maxProcesses = Math.max(...runs.map(({ pvesh: processes }) => processes));
   const ownPveshMs = medianOf(runs.map((run) => run.ownPveshMs));
   const othersMs = medianOf(runs.map((run) => run.othersMs));
-  // The first one has to load and compile everything, as the service has.
+  // The first run is used because it has to load and compile everything, like the real service.
   const proxrollMs = runs[0]?.proxrollMs ?? Number.NaN;
   const cpuMs = ownPveshMs + othersMs + proxrollMs;
   const title = 'whole run of 3 nodes';
   return [
-    { what: `${title}: pvesh processes, most of ${runs.length}`, measured: `${most}`, budget: atMost(most, 14, '14') },
-    { what: `${title}: CPU of the own node`, measured: secondsText(cpuMs), budget: atMost(cpuMs, cpuBudgetMs, secondsText(cpuBudgetMs)) },
+    { what: `${title}: pvesh processes, maximum of ${runs.length}`, measured: `${maxProcesses}`, budget: atMost(maxProcesses, 14, '14') },
+    {
+      what: `${title}: CPU time on the local node`,
+      measured: secondsText(cpuMs),
+      budget: atMost(cpuMs, cpuBudgetMs, secondsText(cpuBudgetMs)),
+    },
     { what: `${title}:   pvesh, at ${secondsText(defaultLatencies.pveshMs)} each`, measured: secondsText(ownPveshMs) },
-    { what: `${title}:   other commands, at what each takes`, measured: secondsText(othersMs) },
+    { what: `${title}:   other commands, at their typical durations`, measured: secondsText(othersMs) },
     { what: `${title}:   proxroll, simulated cluster included`, measured: secondsText(proxrollMs) },
   ];
 }
@@ -71,13 +75,13 @@ async function oneLook(nodes: number): Promise<readonly Figure[]> {
   const clock = new VirtualClock();
   const world = new World(cluster(nodes, 20), clock, new SeededRandom(0));
   const calls: ShellCall[] = [];
-  const atWork = { now: 0, most: 0 };
-  const isOurs = ({ own, commands }: ShellCall) => own && commands.some(({ argv }) => argv[0] === 'pvesh');
+  const running = { now: 0, max: 0 };
+  const isLocalPvesh = ({ own, commands }: ShellCall) => own && commands.some(({ argv }) => argv[0] === 'pvesh');
   const before = (call: ShellCall): undefined => {
     calls.push(call);
-    if (isOurs(call)) atWork.most = Math.max(atWork.most, ++atWork.now);
+    if (isLocalPvesh(call)) running.max = Math.max(running.max, ++running.now);
   };
-  const after = (call: ShellCall): undefined => void (isOurs(call) ? atWork.now-- : 0);
+  const after = (call: ShellCall): undefined => void (isLocalPvesh(call) ? running.now-- : 0);
   const shell = createSimShell(world, { ownNode: 'pve1', hooks: [{ before, after }] });
   const ports = {
     shell,
@@ -87,22 +91,22 @@ async function oneLook(nodes: number): Promise<readonly Figure[]> {
     random: world.random,
     store: new SimDisk(clock).open(),
   };
-  const snapshot = await clock.drive(discoverCluster({ ports, config: configSchema.parse({}) }));
-  const silent = snapshot.nodes.filter(({ host }) => !host.answered).map(({ name }) => name);
+  const state = await clock.drive(discoverCluster({ ports, config: configSchema.parse({}) }));
+  const silent = state.nodes.filter(({ host }) => !host.answered).map(({ name }) => name);
   if (silent.length > 0) throw new Error(`${silent.join(', ')} did not answer`);
   const processes = calls.flatMap(({ commands }) => commands).filter(({ argv }) => argv[0] === 'pvesh').length;
   const trips = world.nodes.slice(1).map(({ name }) => calls.filter(({ host }) => host === name).length);
-  const most = Math.max(...trips);
+  const maxTrips = Math.max(...trips);
   return [
     { what: `${nodes} nodes: pvesh processes`, measured: `${processes}`, budget: atMost(processes, 4, '4') },
-    { what: `${nodes} nodes: pvesh at once, 137 MB each`, measured: `${atWork.most}`, budget: atMost(atWork.most, 2, '2') },
-    { what: `${nodes} nodes: ssh round trips to one node, at most`, measured: `${most}`, budget: atMost(most, 3, '3') },
-    // All nodes at once: more nodes must not make it longer.
-    { what: `${nodes} nodes: duration at the usual latencies`, measured: secondsText(clock.elapsed()) },
+    { what: `${nodes} nodes: concurrent pvesh processes, 137 MB each`, measured: `${running.max}`, budget: atMost(running.max, 2, '2') },
+    { what: `${nodes} nodes: ssh round trips to one node, at most`, measured: `${maxTrips}`, budget: atMost(maxTrips, 3, '3') },
+    // Nodes are queried in parallel, so more nodes must not take longer.
+    { what: `${nodes} nodes: duration at the typical latencies`, measured: secondsText(clock.elapsed()) },
   ];
 }
 
-/** HA and Ceph in use, so that all there is to ask is asked. */
+/** The cluster uses HA and Ceph, so that discovery runs all of its queries. */
 function cluster(nodes: number, guestsPerNode: number): WorldSpec {
   const names = Array.from({ length: nodes }, (_, index) => `pve${index + 1}`);
   const guests = names.flatMap((on, node) =>

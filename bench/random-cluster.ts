@@ -1,9 +1,12 @@
-/** Clusters by chance, as the promise about moved memory names them: nodes of 128, 256 and 384 GiB mixed, guests of 1 to 32 GiB, filled to a part. */
+/** Generates random placement problems for the migration benchmark. */
 import { gib } from '../src/model/text/format.ts';
 import type { PlacementProblem } from '../src/stages/pve/placement/solver/problem.ts';
 import type { RandomStream } from '../sim/runtime/random.ts';
 
-/** @param filled part of the cluster's memory that guests take @returns guests that stay where they get to, and rotate */
+/**
+ * Generates a mix of 128, 256 and 384 GiB nodes with guests of 1 to 32 GiB. The guests do not return to their original nodes.
+ * @param filled The fraction of the cluster's memory that the guests use.
+ */
 export function randomCluster(nodeCount: number, filled: number, draw: RandomStream): PlacementProblem {
   const below = (limit: number) => draw.int(limit);
   const nodes = Array.from({ length: nodeCount }, (_, index) => ({ name: `pve${index + 1}`, capacityBytes: (1 + below(3)) * 128 * gib }));
@@ -22,7 +25,7 @@ export function randomCluster(nodeCount: number, filled: number, draw: RandomStr
   return { nodes, guests, turns: nodes.map((_, node) => node), returns: false, oneWay: true };
 }
 
-/** A cluster of a home: unlike nodes with a few guests, some of which may not go everywhere. */
+/** Generates a home lab: nodes of different sizes with a few guests, some of which are restricted to certain nodes. */
 export function smallCluster(draw: RandomStream): PlacementProblem {
   const nodes = Array.from({ length: 2 + draw.int(4) }, (_, index) => ({
     name: `pve${index + 1}`,

@@ -1,13 +1,13 @@
 /**
- * What a run cannot do without, as stretches of time: apt, moves of guests, boots. Read from the world's own facts, which know
- * nothing of the agent. All else is either the pace of other daemons (HA manager, pvestatd) or ours.
+ * Finds the intervals of unavoidable work in a run: apt, migrations and boots. They come from the simulator's event log, which is
+ * independent of proxroll. All other time is either spent waiting for daemons (the HA manager, pvestatd) or is proxroll's overhead.
  */
 import type { JournalEntry } from '../src/model/run/event.ts';
 import type { World } from '../sim/world/world.ts';
 import { gaps, type Interval } from './intervals.ts';
 import type { SimulatedRun } from './simulated-run.ts';
 
-/** Package work, moves of guests, and each boot from the request to the membership. */
+/** Returns the intervals of package work, migrations and boots. A boot lasts from the reboot request until the node rejoins. */
 export function realWork(world: World): readonly Interval[] {
   const { entries } = world.log;
   return entries.flatMap(({ event, atMs }, at) => {
@@ -20,7 +20,7 @@ export function realWork(world: World): readonly Interval[] {
 
 type WorldEvent = World['log']['entries'][number]['event'];
 
-/** @returns how to know the end of what begins with this event, or nothing when it begins no work */
+/** Returns a predicate for the event that ends the work which this event starts, or undefined if it starts none. */
 function endOf(event: WorldEvent): ((later: WorldEvent) => boolean) | undefined {
   switch (event.type) {
     case 'apt.started':
@@ -36,10 +36,10 @@ function endOf(event: WorldEvent): ((later: WorldEvent) => boolean) | undefined 
 }
 
 /**
- * Waits that the cluster itself imposes. Nobody who follows the rules of Proxmox VE can be faster:
- * - from a request for HA maintenance until the manager says so, and until its next round, in which it begins to move services;
- * - while the manager calls a service moving, which it does until the round after its arrival: before that no other node may go;
- * - from the membership of a booted node until its first figures are broadcast.
+ * Returns the waits that Proxmox VE imposes on any tool:
+ * - from an HA maintenance request until the manager confirms it, and then until its next round, in which it starts to move services;
+ * - while the manager reports a service as moving, which lasts until the round after its arrival and blocks the next node;
+ * - from the moment a rebooted node rejoins until its first metrics are broadcast.
  */
 export function clusterPace({ world, calls, haMoves }: Pick<SimulatedRun, 'world' | 'calls' | 'haMoves'>): readonly Interval[] {
   const { entries } = world.log;
@@ -51,7 +51,7 @@ export function clusterPace({ world, calls, haMoves }: Pick<SimulatedRun, 'world
     const seen = entries.find(
       (fact) => fact.atMs >= atMs && fact.event.type === 'ha.maintenance' && fact.event.node === node && fact.event.on === on,
     );
-    // It reads its queue once a round, also where the node's state changes nothing by that.
+    // The manager reads its queue once per round, even if the request does not change the node's state.
     return [{ fromMs: atMs, toMs: Math.max(seen?.atMs ?? 0, atMs + world.latencies.haAcceptMs) }];
   });
   const rounds = entries.flatMap(({ event, atMs }) => {
@@ -64,12 +64,12 @@ export function clusterPace({ world, calls, haMoves }: Pick<SimulatedRun, 'world
   return [...maintenance, ...rounds, ...haMoves, ...broadcasts];
 }
 
-/** The first event of the journal to its last. */
+/** Returns the interval from the journal's first event to its last. */
 export function wallOf(journal: readonly JournalEntry[]): Interval {
   return { fromMs: journal[0]?.at ?? 0, toMs: journal.at(-1)?.at ?? 0 };
 }
 
-/** How much of the time outside of `work` passed in steps of each kind, the most first; `looking` is the time between steps. */
+/** Sums the time outside `work` by step kind, largest first. `discovery` is the time between steps. */
 export function timeByStep(journal: readonly JournalEntry[], work: readonly Interval[]): readonly (readonly [kind: string, ms: number])[] {
   const sums = new Map<string, number>();
   for (const gap of gaps(work, wallOf(journal)))
@@ -80,12 +80,12 @@ export function timeByStep(journal: readonly JournalEntry[], work: readonly Inte
   return [...sums].sort((a, b) => b[1] - a[1]);
 }
 
-/** The journal as stretches side by side, each named by the step that was in flight; of several the one that began first. */
+/** Splits the journal into consecutive intervals, each labelled with the step in progress. Of parallel steps, the earliest one counts. */
 function stepsOf(journal: readonly JournalEntry[]): readonly (Interval & { readonly kind: string })[] {
-  const flying: string[] = [];
+  const inProgress: string[] = [];
   return journal.slice(0, -1).map(({ event, at }, index) => {
-    if (event.type === 'step.started') flying.push(event.step);
-    if (event.type === 'step.done' && flying.includes(event.step)) flying.splice(flying.indexOf(event.step), 1);
-    return { kind: flying[0]?.split('/')[2] ?? 'looking', fromMs: at, toMs: journal[index + 1]?.at ?? at };
+    if (event.type === 'step.started') inProgress.push(event.step);
+    if (event.type === 'step.done' && inProgress.includes(event.step)) inProgress.splice(inProgress.indexOf(event.step), 1);
+    return { kind: inProgress[0]?.split('/')[2] ?? 'discovery', fromMs: at, toMs: journal[index + 1]?.at ?? at };
   });
 }

@@ -1,4 +1,4 @@
-/** CPU time of `proxroll rehearse`, from the look at a cluster to its answer: what an operator waits for; and its memory where the cluster is large. */
+/** Measures the CPU time of `proxroll rehearse` from discovery to report, and its memory on a large cluster. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -30,8 +30,8 @@ export const rehearse: Bench = {
         [true, faultsMs],
       ] as const) {
         const before = process.cpuUsage();
-        const stand = await prepareClusterRehearsal(await planSimulatedCluster({ world, ownNode: 'pve1' }, config), config, 0);
-        const report = await runRehearsal(stand, { version: 'bench', fail: [], everySingleFault, save: false });
+        const prepared = await prepareClusterRehearsal(await planSimulatedCluster({ world, ownNode: 'pve1' }, config), config, 0);
+        const report = await runRehearsal(prepared, { version: 'bench', fail: [], everySingleFault, save: false });
         formatRehearsalReport(report, { width: 100, colour: false });
         const used = process.cpuUsage(before);
         into.push((used.user + used.system) / 1000);
@@ -48,7 +48,7 @@ export const rehearse: Bench = {
   },
 };
 
-/** What an operator waits for: the built program in a process of its own, with nothing compiled yet. */
+/** Measures what an operator waits for: the built program in a new process, before any JIT compilation. */
 async function commandFigure(world: WorldSpec, size: 'whole' | 'tiny', rounds: number): Promise<Figure> {
   const usedMs: number[] = [];
   await withScenario(world, async (file) => {
@@ -56,7 +56,7 @@ async function commandFigure(world: WorldSpec, size: 'whole' | 'tiny', rounds: n
     for (let round = 0; round < rounds; round++) usedMs.push((await withPeak(args)).cpuMs);
   });
   const median = medianOf(usedMs);
-  return { what: 'the command, from its start to its end', measured: secondsText(median), budget: atMost(median, 5_000, '5 s') };
+  return { what: 'the whole command in a new process', measured: secondsText(median), budget: atMost(median, 5_000, '5 s') };
 }
 
 async function largeFigures(size: 'whole' | 'tiny'): Promise<readonly Figure[]> {
@@ -73,7 +73,7 @@ async function largeFigures(size: 'whole' | 'tiny'): Promise<readonly Figure[]> 
   });
 }
 
-/** @param use given a file that describes this world and a run that finishes */
+/** @param use Receives the path of a temporary scenario file that describes this world and expects the run to finish. */
 async function withScenario<T>(world: WorldSpec, use: (file: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
   try {
@@ -88,7 +88,7 @@ async function withScenario<T>(world: WorldSpec, use: (file: string) => Promise<
   }
 }
 
-/** Everything due on all nodes; guests of four sizes, a quarter of them containers, a fifth of the VMs in HA. */
+/** Every node has updates. The guests come in four sizes, a quarter are containers, and HA manages a fifth of the VMs. */
 function cluster(nodes: number, guests: number): WorldSpec {
   const one = threeNodeWorld.nodes['pve1'] ?? {};
   const names = Array.from({ length: nodes }, (_, index) => `pve${index + 1}`);

@@ -1,4 +1,4 @@
-/** How many whole simulated runs of three nodes one core makes in a second: what sweeps and seeds live on. */
+/** Measures how many simulated three-node runs one core completes per second, which determines the speed of sweeps and seeds. */
 import { threeNodeWorld } from '../sim/world/presets.ts';
 import { timed } from './child.ts';
 import { atLeast, medianOf, type Bench, type Figure } from './figure.ts';
@@ -6,7 +6,7 @@ import { finishedRun } from './simulated-run.ts';
 
 export const sim: Bench = {
   name: 'sim',
-  about: 'whole simulated runs of three nodes a second on one core',
+  about: 'simulated three-node runs per second on one core',
   measure: async (_args, size) => {
     const [warmUp, rounds, runs] = size === 'tiny' ? [0, 1, 1] : [100, 5, 40];
     let seed = 0;
@@ -16,12 +16,12 @@ export const sim: Bench = {
     let virtualMs = 0;
     let cpuMs = 0;
     for (let round = 0; round < rounds; round++) {
-      // CPU time, not the clock on the wall: others use this machine too, and the runs themselves never wait.
+      // CPU time is measured instead of elapsed time, because the machine may be shared and simulated runs never wait.
       const before = process.cpuUsage();
       for (let run = 0; run < runs; run++) {
-        const made = await finishedRun(threeNodeWorld, seed++);
-        calls += made.calls.length;
-        virtualMs += (made.journal.at(-1)?.at ?? 0) - (made.journal[0]?.at ?? 0);
+        const result = await finishedRun(threeNodeWorld, seed++);
+        calls += result.calls.length;
+        virtualMs += (result.journal.at(-1)?.at ?? 0) - (result.journal[0]?.at ?? 0);
       }
       const used = process.cpuUsage(before);
       const roundMs = (used.user + used.system) / 1000;
@@ -29,20 +29,20 @@ export const sim: Bench = {
       perSecond.push((runs * 1000) / roundMs);
     }
     const median = medianOf(perSecond);
-    const whole = rounds * runs;
+    const totalRuns = rounds * runs;
     const empty: number[] = [];
     for (let round = 0; round < rounds; round++) empty.push(await timed(['-e', '0']));
     const figures: Figure[] = [
-      { what: 'runs a second of CPU, median of the rounds', measured: median.toFixed(0), budget: atLeast(median, 100, '100') },
+      { what: 'runs per CPU second, median of the rounds', measured: median.toFixed(0), budget: atLeast(median, 100, '100') },
       {
         what: 'the slowest and the fastest round',
         measured: `${Math.min(...perSecond).toFixed(0)} to ${Math.max(...perSecond).toFixed(0)}`,
       },
-      // Tells a slow simulator from a slow machine.
-      { what: 'one run, in starts of a Node that does nothing', measured: (1000 / median / medianOf(empty)).toFixed(2) },
-      { what: 'calls across the shell in one run', measured: (calls / whole).toFixed(0) },
-      { what: 'CPU time of one call and all that follows from it', measured: `${((cpuMs * 1000) / calls).toFixed(0)} µs` },
-      { what: 'virtual time of one run', measured: `${(virtualMs / whole / 60_000).toFixed(1)} min` },
+      // This ratio distinguishes a slow simulator from a slow machine.
+      { what: 'one run relative to starting an empty Node process', measured: (1000 / median / medianOf(empty)).toFixed(2) },
+      { what: 'shell calls per run', measured: (calls / totalRuns).toFixed(0) },
+      { what: 'CPU time per call, including its effects', measured: `${((cpuMs * 1000) / calls).toFixed(0)} µs` },
+      { what: 'virtual time of one run', measured: `${(virtualMs / totalRuns / 60_000).toFixed(1)} min` },
     ];
     return figures;
   },

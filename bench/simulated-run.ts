@@ -1,4 +1,4 @@
-/** One whole run on a simulated cluster, with everything that the benches count in it. */
+/** Performs a whole run on a simulated cluster and records what the benchmarks measure. */
 import { configSchema } from '../src/config/schema.ts';
 import type { JournalEntry } from '../src/model/run/event.ts';
 import { startOrResumeRun } from '../src/engine/lifecycle/start-or-resume.ts';
@@ -21,14 +21,17 @@ export interface SimulatedRun {
   readonly outcome: RunOutcome;
   readonly journal: readonly JournalEntry[];
   readonly calls: readonly TimedCall[];
-  /** For how long the HA manager called each of its services moving, from its decision to its next round after the arrival. */
+  /** The intervals in which the HA manager reported a service as moving, from its decision until its first round after the arrival. */
   readonly haMoves: readonly Interval[];
 }
 
-/** A run of this size is over within a day, or it hangs. */
+/** A run of this size that takes longer than a day is stuck. */
 const limitMs = 24 * 3_600_000;
 
-/** @param seed 0 makes everything take its usual time @throws Stuck when the run hangs */
+/**
+ * @param seed With seed 0, every operation takes its nominal time.
+ * @throws Error if the run is stuck.
+ */
 export async function simulatedRun(spec: WorldSpec, seed: number, keys: unknown = {}): Promise<SimulatedRun> {
   const clock = new VirtualClock();
   const world = new World(spec, clock, new SeededRandom(seed));
@@ -59,12 +62,12 @@ export async function simulatedRun(spec: WorldSpec, seed: number, keys: unknown 
   return { world, outcome, journal, calls, haMoves };
 }
 
-/** @returns a list that grows as the manager changes the states of its services */
+/** Returns a list that keeps growing as the HA manager changes the states of its services. */
 function movesOfManager({ ha }: World, clock: VirtualClock): readonly Interval[] {
   const moves: Interval[] = [];
   const since = new Map<string, number>();
   const { services } = ha;
-  const become = services.setState.bind(services);
+  const setState = services.setState.bind(services);
   services.setState = (service, state, target) => {
     const fromMs = since.get(service.sid);
     const isMoving = state === 'migrate' || state === 'relocate';
@@ -73,12 +76,12 @@ function movesOfManager({ ha }: World, clock: VirtualClock): readonly Interval[]
       moves.push({ fromMs, toMs: clock.now() });
       since.delete(service.sid);
     }
-    become(service, state, target);
+    setState(service, state, target);
   };
   return moves;
 }
 
-/** @throws Error naming how it ended instead: a bench of a run that was refused would measure nothing */
+/** @throws Error if the run does not finish, because measuring a blocked or paused run would be meaningless. */
 export async function finishedRun(spec: WorldSpec, seed: number, keys: unknown = {}): Promise<SimulatedRun> {
   const run = await simulatedRun(spec, seed, keys);
   const { outcome } = run;

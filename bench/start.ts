@@ -1,4 +1,4 @@
-/** How long a start of the built program takes, measured against a Node that does nothing, and how large the package is. */
+/** Compares the startup time of the built program with that of an empty Node process, and reports the package size. */
 import { builtProgram, bundleBytes, newestPackage } from './built.ts';
 import { timed } from './child.ts';
 import { atMost, mebibytesText, medianOf, type Bench, type Figure } from './figure.ts';
@@ -16,15 +16,15 @@ export const start: Bench = {
     ];
     const rounds = size === 'tiny' ? 1 : 21;
     const times = starts.map((): number[] => []);
-    // In turns, so that whatever else the machine does falls on all of them.
+    // The commands are interleaved, so that other load on the machine affects all of them equally.
     for (let round = 0; round < rounds; round++) for (const [at, args] of starts.entries()) times[at]?.push(await timed(args));
     const [empty = Number.NaN, ...ours] = times.map(medianOf);
     const names = ['proxroll --version', 'proxroll --help', 'proxroll config show'];
     const figures = ours.map((ms, at): Figure => {
       return {
         what: names[at] ?? '',
-        // The promise is in milliseconds; the ratio tells how much of them is this machine's and not ours.
-        measured: `${ms.toFixed(0)} ms, ${(ms / empty).toFixed(2)} times a Node that does nothing`,
+        // The budget is in milliseconds. The ratio shows how much of that time is Node's own startup on this machine.
+        measured: `${ms.toFixed(0)} ms, ${(ms / empty).toFixed(2)} times an empty Node process`,
         ...(at === 0 ? { budget: atMost(ms, 120, '120 ms') } : {}),
       };
     });

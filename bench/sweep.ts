@@ -1,4 +1,4 @@
-/** CPU time of sweeps and seeds: how many runs with a fault a core makes in a second, and how long all of them would take. */
+/** Measures the CPU time of a sample of sweep runs and seeds, and extrapolates it to all of them. */
 import { runSeed } from '../test/seed-runs.ts';
 import { placesOf, readSwept, sampleOf, strikeAt, sweptNames } from '../test/swept.ts';
 import { runProxrollAgent } from '../test/sim/scenario-agent.ts';
@@ -15,16 +15,16 @@ export const sweep: Bench = {
     for (const name of names) {
       const all = await placesOf(readSwept(name), known);
       places += all.length;
-      sampled.push(...sampleOf(all, perName, 1).map((place) => ({ place, stands: all.length / Math.min(perName, all.length) })));
+      sampled.push(...sampleOf(all, perName, 1).map((place) => ({ place, weight: all.length / Math.min(perName, all.length) })));
     }
-    // Scenarios differ in how long a run of theirs is and in how many places they have, so each sample counts for what it stands for.
+    // Scenarios differ in run length and in their number of injection points, so each sample is weighted by the points it represents.
     let wholeMs = 0;
-    for (const { place, stands } of sampled) wholeMs += (await cpuMs(() => strikeAt(place))) * stands;
+    for (const { place, weight } of sampled) wholeMs += (await cpuMs(() => strikeAt(place))) * weight;
     let seedsMs = 0;
     for (let seed = 1; seed <= seeds; seed++) seedsMs += await cpuMs(() => runSeed(seed, runProxrollAgent));
     const figures: Figure[] = [
-      { what: 'places of the whole sweep', measured: places.toLocaleString('en') },
-      { what: 'one place, on average', measured: `${(wholeMs / places).toFixed(1)} ms of CPU` },
+      { what: 'injection points in the whole sweep', measured: places.toLocaleString('en') },
+      { what: 'one injection point, on average', measured: `${(wholeMs / places).toFixed(1)} ms of CPU` },
       { what: 'all of them', measured: `${(wholeMs / 60_000).toFixed(1)} min of CPU` },
       { what: 'one seed', measured: `${(seedsMs / seeds).toFixed(1)} ms of CPU` },
       { what: '10,000 seeds', measured: `${((seedsMs / seeds) * (10_000 / 60_000)).toFixed(1)} min of CPU` },

@@ -10,13 +10,13 @@ import { labFiguresIn } from '../bench/lab-figures.ts';
 import { overhead } from '../bench/overhead.ts';
 
 for (const bench of benches)
-  test(`the bench ${bench.name} must run, whatever it measures`, async () => {
+  test(`runs the ${bench.name} benchmark`, async () => {
     const figures = await bench.measure([], 'tiny');
     assert.ok(figures.length > 0);
     for (const { what, measured } of figures) assert.doesNotMatch(`${what} ${measured}`, /NaN|undefined|Infinity/);
   });
 
-test('work side by side must count once, and what it leaves free must be the rest', () => {
+test('counts overlapping intervals once and finds the gaps between them', () => {
   const work = [
     { fromMs: 10, toMs: 30 },
     { fromMs: 20, toMs: 40 },
@@ -35,13 +35,13 @@ const lab = [
   { title: 'trixie, a lone node', tookMs: 50_000, workMs: 40_000, memoryMib: 70, pveshPerPlan: 4, pveshPerRun: 40 },
 ];
 
-test('a figure over its budget must say so, and one within it must not', async (t) => {
+test('marks only the measurements that miss their budget', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-bench-'));
   t.after(() => rm(folder, { recursive: true }));
   const file = join(folder, 'figures.json');
   await writeFile(file, lab.map((run) => `${JSON.stringify(run)}\n`).join(''));
   assert.deepEqual(await labFiguresIn(file), lab);
   const text = figuresText(await overhead.measure([file], 'whole'));
-  assert.match(text, /trixie, 3 nodes: run over work +\+3\.0 % {2}at most \+3 %\n/);
-  assert.match(text, /a lone node: run over work +\+25\.0 % {2}at most \+3 %: NOT KEPT/);
+  assert.match(text, /trixie, 3 nodes: overhead +\+3\.0 % {2}at most \+3 %\n/);
+  assert.match(text, /a lone node: overhead +\+25\.0 % {2}at most \+3 %: MISSED/);
 });
