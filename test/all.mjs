@@ -1,25 +1,25 @@
-// `npm test`: every test file, many of them in one process. A process for each would read the product and the simulator 230 times, and run
-// them cold; a file takes half a second for that alone.
+// `npm test` runs all test files, many of them per process. With one process per file, proxroll and the simulator would be loaded hundreds
+// of times and run unoptimized, which costs half a second per file.
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const made = `${root}build/tests/`;
+const outputFolder = `${root}build/tests/`;
 const cores = availableParallelism();
 
 const files = readdirSync(`${root}test`, { recursive: true })
   .filter((name) => name.endsWith('.test.ts'))
   .sort();
-// Each reads the product anew, but with one for each core the last would be alone for long at the end.
-const groups = Array.from({ length: 2 * cores }, (_, mine) => files.filter((_file, at) => at % (2 * cores) === mine));
+// Each group loads proxroll again, but with only one group per core, the slowest group would run alone for a long time at the end.
+const groups = Array.from({ length: 2 * cores }, (_, group) => files.filter((_file, at) => at % (2 * cores) === group));
 
-rmSync(made, { recursive: true, force: true });
-mkdirSync(made, { recursive: true });
+rmSync(outputFolder, { recursive: true, force: true });
+mkdirSync(outputFolder, { recursive: true });
 const programs = groups.map((names, at) => {
-  const program = `${made}${at + 1}.test.mjs`;
-  writeFileSync(program, programOf(names));
+  const program = `${outputFolder}${at + 1}.test.mjs`;
+  writeFileSync(program, buildTestProgram(names));
   return program;
 });
 const { status, error } = spawnSync(
@@ -30,8 +30,8 @@ const { status, error } = spawnSync(
 if (error !== undefined) throw error;
 process.exitCode = status ?? 1;
 
-/** Nothing runs before all are read: what a file does while it is read must not meet with the tests of another. */
-function programOf(names) {
+/** No test runs until all files are imported, because one file's top-level code must not interfere with another file's tests. */
+function buildTestProgram(names) {
   return `import { test } from 'node:test';
 import '../../test/seldom-compiled.ts';
 const read = (async () => {

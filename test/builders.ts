@@ -1,6 +1,4 @@
-/**
- * Facts for tests: a healthy, quorate cluster of three nodes with nothing to complain about. Each test states only in what it differs.
- */
+/** Builders for test data. The defaults describe a healthy, quorate three-node cluster, so each test states only what overrides. */
 import { configSchema, type Config } from '../src/config/schema.ts';
 import { gib } from '../src/model/text/format.ts';
 import type { GuestConfig, GuestFacts, GuestVolume } from '../src/model/guests/guest.ts';
@@ -18,18 +16,18 @@ import type {
   StorageFacts,
 } from '../src/model/cluster/cluster-state.ts';
 
-/** When the facts of these tests were seen: 2025-09-22 10:00 UTC. */
+/** The time at which the test data was observed: 2025-09-22 10:00 UTC. */
 export const takenAtMs = Date.UTC(2025, 8, 22, 10);
 
 type Input<T> = { readonly [K in keyof T]?: T[K] | undefined };
 
-/** A config as it would be read from a file that holds just these keys. */
+/** Builds the configuration that a file with only these keys would produce. */
 export function config(keys: unknown = {}): Config {
   return configSchema.parse(keys);
 }
 
-/** What a healthy node on PVE 9 says of itself, with 64 GiB of memory of which 48 GiB are free, and nothing pending. */
-export function hostFacts(differs: Partial<HostFacts> = {}): HostFacts {
+/** Builds the facts of a healthy Proxmox VE 9 host with 64 GiB of memory, 48 GiB of it free, and no pending updates. */
+export function hostFacts(overrides: Partial<HostFacts> = {}): HostFacts {
   return {
     bootId: knownValue('0e7a2c1e-0000-4000-8000-000000000001'),
     uptimeS: knownValue(864_000),
@@ -65,7 +63,7 @@ export function hostFacts(differs: Partial<HostFacts> = {}): HostFacts {
     hold: knownValue('none'),
     proxlb: knownValue(false),
     versions: knownValue({ 'pve-manager': '9.0.3', 'pve-qemu-kvm': '10.0.2-4', 'qemu-server': '9.0.16', 'pve-container': '6.0.9' }),
-    ...differs,
+    ...overrides,
   };
 }
 
@@ -83,14 +81,17 @@ export const serviceNames = [
 
 export const emptySet: PackageSet = { changes: [], removals: [], keptBack: [] };
 
-/** A package set of plain updates by name. */
+/** Builds a package set with an ordinary update for each name. */
 export function packageSet(...names: readonly string[]): PackageSet {
   return { ...emptySet, changes: names.map((name) => ({ name, from: '1.0', to: '1.1', origin: 'Proxmox Debian Repository:stable' })) };
 }
 
-/** A node named `pveN` gets N as its corosync id. @param differs `facts` changes what it says over its shell, `host` replaces that altogether */
-export function node(name: string, differs: Partial<NodeFacts> & { readonly facts?: Partial<HostFacts> } = {}): NodeFacts {
-  const { facts, ...rest } = differs;
+/**
+ * Builds a node. A node named `pveN` gets the corosync ID N.
+ * @param overrides `facts` overrides individual host facts, and `host` replaces all of them.
+ */
+export function node(name: string, overrides: Partial<NodeFacts> & { readonly facts?: Partial<HostFacts> } = {}): NodeFacts {
+  const { facts, ...rest } = overrides;
   const nodeId = Number(/\d+$/.exec(name)?.[0] ?? 1);
   return {
     name,
@@ -106,9 +107,12 @@ export function node(name: string, differs: Partial<NodeFacts> & { readonly fact
   };
 }
 
-/** A running VM on pve1 with 4 GiB and one disk on the shared storage `nfs`. @param differs `configFacts` changes single keys of its config */
-export function guest(vmid: number, differs: Partial<GuestFacts> & { readonly configFacts?: Partial<GuestConfig> } = {}): GuestFacts {
-  const { configFacts, ...rest } = differs;
+/**
+ * Builds a running VM on pve1 with 4 GiB of memory and one disk on the shared storage `nfs`.
+ * @param overrides `configFacts` overrides individual keys of the guest's configuration.
+ */
+export function guest(vmid: number, overrides: Partial<GuestFacts> & { readonly configFacts?: Partial<GuestConfig> } = {}): GuestFacts {
+  const { configFacts, ...rest } = overrides;
   return {
     vmid,
     kind: 'qemu',
@@ -130,13 +134,13 @@ export function guest(vmid: number, differs: Partial<GuestFacts> & { readonly co
   };
 }
 
-/** A disk on a storage. */
-export function volume(key: string, storage: string, differs: Partial<GuestVolume> = {}): GuestVolume {
-  return { key, storage, volume: `vm-100-${key}`, use: 'disk', declaredShared: false, ...differs };
+/** Builds a guest disk on the given storage. */
+export function volume(key: string, storage: string, overrides: Partial<GuestVolume> = {}): GuestVolume {
+  return { key, storage, volume: `vm-100-${key}`, use: 'disk', declaredShared: false, ...overrides };
 }
 
-/** A storage of one node. @param storage `nfs` is shared unless said otherwise, all others are local */
-export function storage(nodeName: string, name: string, differs: Partial<StorageFacts> = {}): StorageFacts {
+/** Builds a storage of one node. By default, the storage named `nfs` is shared and all others are local. */
+export function storage(nodeName: string, name: string, overrides: Partial<StorageFacts> = {}): StorageFacts {
   return {
     node: nodeName,
     storage: name,
@@ -145,30 +149,30 @@ export function storage(nodeName: string, name: string, differs: Partial<Storage
     available: true,
     content: ['images', 'rootdir', 'iso'],
     room: { totalBytes: 500 * gib, freeBytes: 300 * gib },
-    ...differs,
+    ...overrides,
   };
 }
 
-/** Quorum as these nodes and this device have it: more than half of the votes are needed. */
+/** Builds the quorum of these nodes and this QDevice, which requires more than half of the votes. */
 export function quorum(
   nodes: readonly NodeFacts[],
   qdevice: QdeviceFacts = { kind: 'none' },
-  differs: Partial<QuorumFacts> = {},
+  overrides: Partial<QuorumFacts> = {},
 ): QuorumFacts {
   const votes = (some: readonly NodeFacts[]): number => some.reduce((sum, each) => sum + each.votes, 0);
   const deviceVotes = qdevice.kind === 'configured' ? qdevice.votes : 0;
   const expectedVotes = votes(nodes) + deviceVotes;
   const totalVotes = votes(nodes.filter((each) => each.online)) + deviceVotes;
   const threshold = Math.floor(expectedVotes / 2) + 1;
-  return { quorate: totalVotes >= threshold, expectedVotes, totalVotes, threshold, flags: ['Quorate'], qdevice, ...differs };
+  return { quorate: totalVotes >= threshold, expectedVotes, totalVotes, threshold, flags: ['Quorate'], qdevice, ...overrides };
 }
 
-/** A cluster named `prod` with this quorum. */
+/** Builds the membership of a cluster named `prod` with this quorum. */
 export function cluster(facts: QuorumFacts): Membership {
   return { kind: 'cluster', name: 'prod', quorum: knownValue(facts) };
 }
 
-/** HA in use, settled, with pve1 as master. */
+/** Builds an active, stable HA state with pve1 as master. */
 export function ha(
   services: readonly HaServiceFacts[],
   nodes: Readonly<Record<string, Partial<HaNodeFacts>>> = { pve1: {}, pve2: {}, pve3: {} },
@@ -178,55 +182,55 @@ export function ha(
     master: 'pve1',
     masterAgeS: 4,
     nodes: Object.fromEntries(
-      Object.entries(nodes).map(([name, differs]) => [
+      Object.entries(nodes).map(([name, overrides]) => [
         name,
-        { state: 'online', maintenanceRequested: false, lrmMode: 'active', lrmState: 'active', lrmAgeS: 5, ...differs },
+        { state: 'online', maintenanceRequested: false, lrmMode: 'active', lrmState: 'active', lrmAgeS: 5, ...overrides },
       ]),
     ),
     services,
   };
 }
 
-/** A settled HA service. */
-export function service(sid: string, nodeName: string, differs: Partial<HaServiceFacts> = {}): HaServiceFacts {
-  return { sid, node: nodeName, state: 'started', requested: 'started', ...differs };
+/** Builds a started HA service. */
+export function service(sid: string, nodeName: string, overrides: Partial<HaServiceFacts> = {}): HaServiceFacts {
+  return { sid, node: nodeName, state: 'started', requested: 'started', ...overrides };
 }
 
 /**
- * Three nodes, one small VM on each, shared and local storage on all of them, no HA, no Ceph, nobody at work. The agent
- * runs on the first node. Quorum and storages follow from `nodes` unless given; a value may be given bare or as a reading.
+ * Builds a cluster of three nodes with one small VM each, shared and local storage, and no HA, Ceph or running tasks. proxroll runs on the
+ * first node. Quorum and storages are derived from `nodes` unless given. Guests and storages may be plain lists or query results.
  */
 export function snapshot(
-  differs: Input<Omit<ClusterState, 'guests' | 'storages'>> & {
+  overrides: Input<Omit<ClusterState, 'guests' | 'storages'>> & {
     readonly guests?: ClusterState['guests'] | readonly GuestFacts[];
     readonly storages?: ClusterState['storages'] | readonly StorageFacts[];
   } = {},
 ): ClusterState {
-  const nodes = differs.nodes ?? [node('pve1'), node('pve2'), node('pve3')];
-  const guests = differs.guests ?? [guest(101, { node: 'pve1' }), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' })];
-  const storages = differs.storages ?? nodes.flatMap(({ name }) => ['local', 'local-lvm', 'nfs'].map((id) => storage(name, id)));
+  const nodes = overrides.nodes ?? [node('pve1'), node('pve2'), node('pve3')];
+  const guests = overrides.guests ?? [guest(101, { node: 'pve1' }), guest(102, { node: 'pve2' }), guest(103, { node: 'pve3' })];
+  const storages = overrides.storages ?? nodes.flatMap(({ name }) => ['local', 'local-lvm', 'nfs'].map((id) => storage(name, id)));
   return {
-    takenAtMs: differs.takenAtMs ?? takenAtMs,
-    ownNode: differs.ownNode ?? nodes[0]?.name ?? 'pve1',
-    membership: differs.membership ?? cluster(quorum(nodes)),
+    takenAtMs: overrides.takenAtMs ?? takenAtMs,
+    ownNode: overrides.ownNode ?? nodes[0]?.name ?? 'pve1',
+    membership: overrides.membership ?? cluster(quorum(nodes)),
     nodes,
     guests: isList(guests) ? knownValue(guests) : guests,
     storages: isList(storages) ? knownValue(storages) : storages,
-    ha: differs.ha ?? knownValue({ kind: 'unused' }),
-    tasks: differs.tasks ?? knownValue([]),
-    ceph: differs.ceph ?? knownValue({ kind: 'absent' }),
-    lock: differs.lock ?? knownValue('free'),
+    ha: overrides.ha ?? knownValue({ kind: 'unused' }),
+    tasks: overrides.tasks ?? knownValue([]),
+    ceph: overrides.ceph ?? knownValue({ kind: 'absent' }),
+    lock: overrides.lock ?? knownValue('free'),
   };
 }
 
-/** A node without a cluster and these guests on it. */
-export function loneSnapshot(differs: Parameters<typeof snapshot>[0] = {}): ClusterState {
-  const nodes = differs.nodes ?? [node('pve1', { nodeId: 0 })];
+/** Builds the state of a standalone node with one guest on local storage. */
+export function loneSnapshot(overrides: Parameters<typeof snapshot>[0] = {}): ClusterState {
+  const nodes = overrides.nodes ?? [node('pve1', { nodeId: 0 })];
   return snapshot({
     nodes,
     membership: { kind: 'lone' },
     guests: [guest(101, { configFacts: { volumes: [volume('scsi0', 'local-lvm')] } })],
-    ...differs,
+    ...overrides,
   });
 }
 

@@ -1,4 +1,4 @@
-/** A certificate that nobody but its maker trusts, made anew for each test file by openssl. */
+/** Creates self-signed certificates for tests with openssl. */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ export interface Certificate {
   readonly cert: string;
 }
 
-/** @param names what it stands for; the first is its subject */
+/** @param names The subject alternative names. The first one is also the subject. */
 export function selfSigned(names: readonly [string, ...string[]] = ['localhost', '127.0.0.1']): Certificate {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-certificate-'));
   try {

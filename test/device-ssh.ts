@@ -1,4 +1,4 @@
-/** The ssh server of a network device: one user with a password, and a shell whose `reboot` and uptime are the device's own. */
+/** A fake SSH server of a network device. It has one user with a password, and its shell reports the device's uptime and reboots it. */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,14 +9,14 @@ import ssh2 from 'ssh2';
 
 interface Device {
   readonly address: string;
-  /** Any free one if missing. */
+  /** Defaults to any free port. */
   readonly port?: number;
   readonly user: string;
   readonly password: string;
-  /** What `cat /proc/uptime` prints. */
+  /** Returns the output of `cat /proc/uptime`. */
   readonly uptime: () => string;
   readonly reboot: () => void;
-  /** Like an old dropbear, it signs only with SHA-1. */
+  /** If true, the server signs only with SHA-1, like old versions of Dropbear. */
   readonly isOld?: boolean;
 }
 
@@ -25,10 +25,10 @@ export interface ServedDevice {
   close(): void;
 }
 
-/** One for all devices of a test: making one takes a while. */
+/** All fake devices share one host key, because generating a key is slow. */
 export const deviceKey = ssh2.utils.generateKeyPairSync('rsa', { bits: 2048 }).private;
 
-/** As controllers tell it. */
+/** Returns the host key's fingerprint in the format that UniFi controllers report. */
 export function deviceFingerprint(hash: 'md5' | 'sha256' = 'md5'): string {
   const key = ssh2.utils.parseKey(deviceKey);
   if (key instanceof Error) throw key;
@@ -38,22 +38,22 @@ export function deviceFingerprint(hash: 'md5' | 'sha256' = 'md5'): string {
 
 export async function serveDevice({ address, port = 0, user, password, uptime, reboot, isOld }: Device): Promise<ServedDevice> {
   const folder = mkdtempSync(join(tmpdir(), 'proxroll-device-'));
-  const [uptimeFile, order] = [join(folder, 'uptime'), join(folder, 'order')];
+  const [uptimeFile, rebootMarker] = [join(folder, 'uptime'), join(folder, 'order')];
   writeFileSync(join(folder, 'cat'), `#!/bin/sh\nexec /bin/cat '${uptimeFile}'\n`, { mode: 0o755 });
-  writeFileSync(join(folder, 'reboot'), `#!/bin/sh\n: >'${order}'\n`, { mode: 0o755 });
+  writeFileSync(join(folder, 'reboot'), `#!/bin/sh\n: >'${rebootMarker}'\n`, { mode: 0o755 });
   const server = new ssh2.Server(
     { hostKeys: [deviceKey], ...(isOld === true ? { algorithms: { serverHostKey: ['ssh-rsa'] } } : {}) },
     (client) => {
       client.on('error', () => undefined);
-      client.on('authentication', (asked) => {
-        if (asked.method === 'password' && asked.username === user && asked.password === password) asked.accept();
-        else asked.reject(['password']);
+      client.on('authentication', (auth) => {
+        if (auth.method === 'password' && auth.username === user && auth.password === password) auth.accept();
+        else auth.reject(['password']);
       });
       client.on('session', (accept) =>
         accept().on('exec', (acceptExec, _reject, { command }) => {
           const channel = acceptExec();
           writeFileSync(uptimeFile, uptime());
-          // Its programs come first.
+          // The fake `cat` and `reboot` must come first on the PATH.
           const child = spawn('/bin/sh', ['-c', command.replace('PATH=', `PATH=${folder}:`)], { stdio: 'pipe' });
           channel.pipe(child.stdin);
           child.stdin.on('error', () => undefined);
@@ -62,8 +62,8 @@ export async function serveDevice({ address, port = 0, user, password, uptime, r
           child.on('close', (code) => {
             channel.exit(code ?? 255);
             channel.end();
-            if (!existsSync(order)) return;
-            rmSync(order);
+            if (!existsSync(rebootMarker)) return;
+            rmSync(rebootMarker);
             reboot();
           });
         }),

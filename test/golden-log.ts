@@ -1,6 +1,6 @@
 /**
- * The golden logs: `test/scenarios/<name>/scenario.yaml` is rehearsed with the product as the agent, and what is printed must be
- * `expected.log` to the byte. Whatever is wrong is told by the scenario's name, with the command that repeats it.
+ * Golden log tests run proxroll on `test/scenarios/<name>/scenario.yaml` and compare its log with `expected.log` byte for byte. Each
+ * failure names the scenario and the command that reproduces it.
  */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -17,58 +17,61 @@ export const scenariosFolder = join(root, 'test', 'scenarios');
 
 export interface Golden {
   readonly name: string;
-  /** What is wrong, a paragraph each; empty when all is as it should be. */
+  /** One paragraph per problem. The list is empty if the scenario passed. */
   readonly problems: readonly string[];
-  /** What expected.log would have to say. */
+  /** The log that the run produced. */
   readonly log: string;
 }
 
-/** Every folder below `folder` by name. @returns also those that hold no scenario, for `runGolden` to complain about */
+/** Returns the sorted folder names. Folders without a scenario are included, so that `runGolden` reports them. */
 export function scenarioNames(folder = scenariosFolder): readonly string[] {
   return readdirSync(folder).sort();
 }
 
-/** What was read for its title and is still to be run, by folder. */
+/** Caches the scenarios that were parsed for their test title and have not run yet, by folder. */
 const titled = new Map<string, Scenario | string>();
 
-/** The title of its test. @returns the name where there is nothing to read */
+/** Returns the scenario's intent for use as a test title, or its name if the scenario cannot be read. */
 export function intentOf(name: string, folder = scenariosFolder): string {
   const scenario = readQuietly(name, folder);
   titled.set(join(folder, name), scenario);
   return typeof scenario === 'string' ? name : scenario.intent;
 }
 
-/** Never writes anything. */
+/** Runs a scenario and compares its log with `expected.log`. It never writes a file. */
 export async function runGolden(name: string, folder = scenariosFolder): Promise<Golden> {
   const scenario = titled.get(join(folder, name)) ?? readQuietly(name, folder);
   titled.delete(join(folder, name));
   if (typeof scenario === 'string') return { name, problems: [scenario], log: '' };
   const rehearsal = await runScenario(scenario, runProxrollAgent);
   const log = rehearsal.log.map((line) => `${line}\n`).join('');
-  // The log is long, and what is said last is what people see first.
+  // The long log diff comes first, because people read the end of the output first.
   return { name, problems: [...differences(name, log, folder), ...strangers(name, folder), ...rehearsal.problems], log };
 }
 
-/** @throws when the rehearsal itself was not as the scenario expects: a wrong log is no golden one */
+/**
+ * Rewrites the scenario's `expected.log`.
+ * @throws Error if the run did not meet the scenario's expectations, because such a log must not be accepted.
+ */
 export async function updateGolden(name: string, folder = scenariosFolder): Promise<'written' | 'unchanged'> {
   const { problems, log } = await runGolden(name, folder);
   const path = join(folder, name, 'expected.log');
-  const wrong = problems.filter((problem) => !problem.startsWith('expected.log '));
-  if (wrong.length > 0) throw new Error(`${name}: not written, because\n${wrong.join('\n')}`);
+  const runProblems = problems.filter((problem) => !problem.startsWith('expected.log '));
+  if (runProblems.length > 0) throw new Error(`${name}: not written, because\n${runProblems.join('\n')}`);
   if (existsSync(path) && readFileSync(path, 'utf8') === log) return 'unchanged';
   writeFileSync(path, log);
   return 'written';
 }
 
-/** How a person repeats it. */
-export function commandFor(name: string, asked = ''): string {
-  return `npm run golden -- ${asked}${/^[\w.-]+$/.test(name) ? name : `'${name}'`}`;
+/** Returns the command that runs this scenario again. */
+export function commandFor(name: string, flags = ''): string {
+  return `npm run golden -- ${flags}${/^[\w.-]+$/.test(name) ? name : `'${name}'`}`;
 }
 
-/** The scenario, or why there is none. */
+/** Returns the parsed scenario, or a message that explains why it cannot be read. */
 function readQuietly(name: string, folder: string): Scenario | string {
   const path = join(folder, name, 'scenario.yaml');
-  if (!existsSync(path)) return `${relative(root, join(folder, name))} has no scenario.yaml: nothing owns what lies there`;
+  if (!existsSync(path)) return `${relative(root, join(folder, name))} has no scenario.yaml; add one or delete the folder`;
   try {
     return parseScenario(readFileSync(path, 'utf8'), relative(root, path));
   } catch (error) {
@@ -77,7 +80,7 @@ function readQuietly(name: string, folder: string): Scenario | string {
   }
 }
 
-/** Files that belong to nothing. */
+/** Reports the files that do not belong in a scenario's folder. */
 function strangers(name: string, folder: string): string[] {
   return readdirSync(join(folder, name))
     .filter((file) => file !== 'scenario.yaml' && file !== 'expected.log')
@@ -96,15 +99,15 @@ function differences(name: string, log: string, folder: string): string[] {
   return [`expected.log differs from what was printed:\n${differing.join('\n')}`];
 }
 
-/** A second more at the beginning moves every line after it; what was meant to be read are the lines that say something else. */
+/** The diff ignores timestamps, because one extra second at the start would otherwise change every later line. */
 function withoutTime(line: string): string {
   return line.replace(/^T\+\d+:\d+:\d+/, '');
 }
 
 function onlyTimes(expected: string, log: string): string {
-  const was = expected.split('\n');
-  const is = log.split('\n');
-  const first = was.findIndex((line, at) => line !== is[at]);
-  if (withoutTime(was[first] ?? '') !== withoutTime(is[first] ?? '')) return '';
-  return `the first difference, line ${first + 1}, is one of time:\n-${was[first] ?? ''}\n+${is[first] ?? ''}`;
+  const expectedLines = expected.split('\n');
+  const actualLines = log.split('\n');
+  const first = expectedLines.findIndex((line, at) => line !== actualLines[at]);
+  if (withoutTime(expectedLines[first] ?? '') !== withoutTime(actualLines[first] ?? '')) return '';
+  return `the first difference, line ${first + 1}, is only in the timestamp:\n-${expectedLines[first] ?? ''}\n+${actualLines[first] ?? ''}`;
 }

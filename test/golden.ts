@@ -1,13 +1,14 @@
 /**
- * `npm run golden`: rehearses every scenario and compares its log. `npm run golden -- NAME...` takes only those, and
- * `npm run golden -- --update NAME...` rewrites their logs; nothing is ever rewritten unasked.
+ * `npm run golden` runs every scenario and compares its log.
+ * `npm run golden -- NAME...` runs only the named scenarios.
+ * `npm run golden -- --update NAME...` rewrites their logs. No log is rewritten without `--update`.
  */
 import { commandFor, runGolden, scenarioNames, updateGolden } from './golden-log.ts';
 import { ifStarted, NotRun } from './tool-words.ts';
 
-export async function golden(words: readonly string[]): Promise<0 | 1> {
-  const updating = words.includes('--update');
-  const named = words.filter((word) => word !== '--update');
+export async function golden(args: readonly string[]): Promise<0 | 1> {
+  const updating = args.includes('--update');
+  const named = args.filter((word) => word !== '--update');
   const known = scenarioNames();
   const unknown = named.filter((name) => !known.includes(name));
   if (unknown.length > 0) throw new NotRun(`there is no scenario ${unknown.join(', ')}; usage: npm run golden [-- [--update] NAME...]\n`);

@@ -1,6 +1,6 @@
 /**
- * The socket of a guest agent as QEMU shows it on the node: one connection at a time, a question and an answer a line. The answers are those of
- * qemu-guest-agent 7.2, to the letter.
+ * A fake of the guest agent socket that QEMU exposes on a node. It serves one connection at a time, with one JSON request or response per
+ * line. The responses match those of qemu-guest-agent 7.2 exactly.
  */
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -10,18 +10,20 @@ export interface Ended {
   readonly exitCode: number;
   readonly stdout: string | Buffer;
   readonly stderr: string | Buffer;
-  /** It printed more than the agent keeps. */
+  /** True if the program printed more output than the agent stores. */
   readonly isCut?: boolean;
 }
 
 export interface Agent {
-  /** Runs a program of the guest. */
+  /** Runs a program in the guest. */
   run(argv: readonly string[], stdin: string | undefined): Promise<Ended>;
-  /** Whether it answers at all just now. */
+  /** Returns whether the agent currently responds. */
   readonly answers: () => boolean;
-  /** Whoever asked before has not read its answer to the end: the rest comes first. */
+  /** Returns output that the previous client left unread. The next client receives it first. */
   readonly left?: () => string;
-  /** Why it refuses this command, if it does. A backup freezes the file systems; some distributions forbid `guest-exec`. */
+  /**
+   * Returns why the agent refuses this command, if it does. A backup freezes the file systems, and some distributions forbid `guest-exec`.
+   */
   readonly refuses?: (command: string) => 'frozen' | 'forbidden' | undefined;
 }
 
@@ -61,7 +63,7 @@ export async function serveAgent(path: string, agent: Agent): Promise<Server> {
         const program = programs.get(pid);
         if (program === 'runs') return { return: { exited: false } };
         if (program === undefined) return { error: { class: 'GenericError', desc: "Invalid parameter 'pid'" } };
-        // An end is told once.
+        // The agent reports a program's exit only once.
         programs.delete(pid);
         const printed = Object.entries({ err: program.stderr, out: program.stdout }).filter(([, text]) => text.length > 0);
         const data = printed.map(([name, text]) => [`${name}-data`, Buffer.from(text).toString('base64')]);
@@ -72,17 +74,17 @@ export async function serveAgent(path: string, agent: Agent): Promise<Server> {
         return { error: { class: 'CommandNotFound', desc: `The command ${execute} has not been found` } };
     }
   };
-  // Who comes while another one is connected waits until that one has gone.
-  let before: Promise<unknown> = Promise.resolve();
+  // A new client waits until the previous one has disconnected.
+  let previousClient: Promise<unknown> = Promise.resolve();
   const server = createServer({ pauseOnConnect: true }, (socket) => {
-    // It may go while it waits, or in the middle of an answer.
+    // The client may disconnect while it waits, or in the middle of a response.
     socket.on('error', () => socket.destroy());
-    const gone = new Promise((resolve) => socket.once('close', resolve));
-    before = before.then(() => {
+    const closed = new Promise((resolve) => socket.once('close', resolve));
+    previousClient = previousClient.then(() => {
       const left = agent.left?.() ?? '';
       if (left !== '') socket.write(`${left}\n`);
       talk(socket, (line) => (agent.answers() ? answer(JSON.parse(line) as Question) : undefined));
-      return gone;
+      return closed;
     });
   });
   server.listen(path);
@@ -91,11 +93,11 @@ export async function serveAgent(path: string, agent: Agent): Promise<Server> {
 }
 
 function talk(socket: Socket, answer: (line: string) => object | undefined): void {
-  // Who has asked may be gone before the answer; the lines tell of it once more.
+  // The client may disconnect before the response. readline then emits the socket's error a second time.
   const lines = createInterface({ input: socket }).on('error', () => undefined);
   lines.on('line', (line) => {
-    const said = answer(line);
-    if (said !== undefined) socket.write(`${JSON.stringify(said).replaceAll(/([:,])(?=["{\dtf])/g, '$1 ')}\n`);
+    const response = answer(line);
+    if (response !== undefined) socket.write(`${JSON.stringify(response).replaceAll(/([:,])(?=["{\dtf])/g, '$1 ')}\n`);
   });
   socket.resume();
 }

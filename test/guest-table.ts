@@ -1,6 +1,6 @@
 /**
- * Makes `guest-table.md`: what happens in the simulator to each kind of guest under each policy, and under each HA rule:
- * `node --import tsx test/guest-table.ts`. `guest-table.test.ts` fails when it is behind.
+ * `node --import tsx test/guest-table.ts` generates `guest-table.md`, which shows what happens in the simulator to each kind of guest under
+ * each policy and HA rule. `guest-table.test.ts` fails if the file is out of date.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -21,7 +21,7 @@ interface Kind {
 
 const everywhere = ['pve1', 'pve2', 'pve3'];
 const gpu = (nodes: readonly string[], live = false): Partial<WorldSpec> => ({ mappings: { gpu: { kind: 'pci', nodes, live } } });
-/** A script, or whatever its name makes of it. */
+/** Puts a file at this path on the given nodes. Depending on the path, it stands in for a script, a device or a folder's contents. */
 const having = (path: string, nodes: readonly string[] = ['pve2']): Partial<WorldSpec> => ({
   nodes: Object.fromEntries(nodes.map((name) => [name, { files: { [path]: '#!/bin/sh\n' } }])),
 });
@@ -114,7 +114,7 @@ interface RuleCase {
   readonly rules: readonly HaRuleSpec[];
   readonly guests?: Readonly<Record<number, GuestSpec>>;
   readonly guest?: Partial<GuestSpec>;
-  /** Only of this release. */
+  /** Restricts the case to this major version of Proxmox VE. */
   readonly only?: 9;
 }
 
@@ -154,7 +154,7 @@ const ruleCases: readonly RuleCase[] = [
   { title: 'Locked by a backup', rules: [], guest: { lock: 'backup' } },
 ];
 
-/** @returns the page as the simulator has it now */
+/** Runs every case in the simulator and returns the Markdown page. */
 export async function guestTable(): Promise<string> {
   const notes: string[] = [];
   const rowsFor = async (title: string, releases: readonly (8 | 9)[], outcome: (major: 8 | 9, policy: GuestPolicy) => Promise<string>) => {
@@ -217,7 +217,7 @@ function table(columns: readonly string[], rows: readonly string[]): string {
   return [`| ${columns.join(' | ')} |`, `|${' --- |'.repeat(columns.length)}`, ...rows, ''].join('\n');
 }
 
-/** Three nodes of which the guest's own is due; the guest is 102 on pve2. */
+/** Builds a three-node world in which only pve2 has updates. The guest under test is 102 on pve2. */
 function worldFor(major: 8 | 9, guest: Partial<GuestSpec>, more: Partial<WorldSpec>, others: WorldSpec['guests'] = {}): WorldSpec {
   const base = presetWorlds[major === 8 ? 'three-nodes-pve8' : 'three-nodes'] ?? { nodes: {} };
   const nodes = Object.fromEntries(
@@ -272,17 +272,17 @@ function wordFor({ log, world }: ScenarioResult): string {
   return guest?.node === guest?.home ? word : `${word}, stays on ${guest?.node ?? ''}`;
 }
 
-/** The first thing that stood against it, in the words that an operator reads. */
+/** Returns the first reason that blocked or paused the run, as an operator would read it. */
 function reasonIn({ log }: ScenarioResult): string {
   const line = log.find((one) => /(blocker|unknown): /.test(one)) ?? log.find((one) => /run paused/.test(one)) ?? log.at(-1) ?? '';
   const [, seen] = /; seen: (.*?); next: /.exec(line) ?? [];
   const [, what] = /(?:blocker|unknown): (.*?) \[/.exec(line) ?? [];
   const why = what === undefined || /cannot be migrated/.test(what) ? (seen ?? line) : `${what}: ${seen ?? ''}`;
-  // Which policy it is stands at the head of the column.
+  // The column heading already names the policy.
   return why.replace(/; its policy is [a-z-]+$/, '').replaceAll('|', '/');
 }
 
-/** The page as it is in the repository. */
+/** Reads the page that is committed to the repository. */
 export function standingTable(): string {
   return readFileSync(page, 'utf8');
 }

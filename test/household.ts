@@ -1,7 +1,6 @@
 /**
- * A service that looks after a whole household: nodes, guests from inside, a backup server, a NAS, devices of a network, a certificate and an
- * exporter. Run in the tree of a release it prints what a whole run leaves in the state folder (`test/released/`):
- * `node --import tsx test/household.ts`.
+ * A simulated installation that uses every stage: nodes, patched guests, a backup server, a NAS, network devices, a certificate and an
+ * exporter. `node --import tsx test/household.ts` prints the state folder after a whole run, which `test/released/` records per release.
  */
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';

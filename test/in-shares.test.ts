@@ -6,18 +6,18 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { inShares, isOfShare, readShare } from './in-shares.ts';
 
-test('each piece of the work must be in one share, and in one only', () => {
+test('assigns each work item to exactly one share', () => {
   for (let piece = 0; piece < 7; piece++)
     assert.equal([1, 2, 3].filter((mine) => isOfShare(piece, { mine, of: 3 })).length, 1, `piece ${piece}`);
 });
 
-test('a share must be I/N, and I one of N', () => {
+test('accepts only I/N with I between 1 and N', () => {
   assert.deepEqual(readShare('2/3'), { mine: 2, of: 3 });
   assert.deepEqual(readShare(undefined), { mine: 1, of: 1 });
   for (const text of ['0/2', '3/2', '1', '1/2/3', '1/x', '-1/2', '']) assert.equal(readShare(text), undefined, text);
 });
 
-/** A tool of one line, in a file of its own. */
+/** Writes a one-line tool to a temporary file and passes its URL to `use`. */
 async function withTool(code: string, use: (url: string) => Promise<void>): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-share-'));
   try {
@@ -29,7 +29,7 @@ async function withTool(code: string, use: (url: string) => Promise<void>): Prom
   }
 }
 
-test('every part must be heard, with what each process was told to do, one that found something wrong included', () =>
+test('passes the arguments to each child and receives all messages, even from a child that exits with 1', () =>
   withTool('process.send(process.argv.slice(2)); process.send("last"); process.exitCode = 1;', async (url) => {
     const parts: unknown[] = [];
     await inShares(url, ['--turns'], 2, (part) => void parts.push(part));
@@ -39,7 +39,7 @@ test('every part must be heard, with what each process was told to do, one that 
     );
   }));
 
-test('a process that does not do its share must be told of', () =>
+test('reports a child that crashes', () =>
   withTool('if (process.argv.includes("2/2")) process.exit(3);', async (url) => {
     await assert.rejects(
       inShares(url, [], 2, () => undefined),

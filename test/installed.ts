@@ -1,8 +1,8 @@
-/** Programs that some tests need: `build.sh test` brings them, a plain `npm test` does without and says so. */
+/** Some tests need external programs. `build.sh test` installs them, while a plain `npm test` skips those tests and says why. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** @returns why a test is left out, or nothing when all are there. Under CI nothing is left out: the test fails instead. */
+/** Returns the reason to skip a test, or false if all programs are installed. In CI, the test is never skipped and fails instead. */
 export function without(...programs: readonly string[]): string | false {
   const missing = programs.filter((program) => findOnPath(program) === undefined);
   return missing.length === 0 || process.env['CI'] === 'true' ? false : `not installed: ${missing.join(', ')}`;

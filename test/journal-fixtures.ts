@@ -1,7 +1,7 @@
 /**
- * Journals that releases have written, each beside the scenario that it was written in: `test/journals/<release>/<name>.{yaml,jsonl}`.
- * To resume one, today's program plays the scenario up to the last process that carries the run; that process finds the old journal
- * in place of today's. So the world is where the journal says, down to units and guests on their way.
+ * `test/journals/<release>/<name>.{yaml,jsonl}` holds the journals that releases wrote, each with its scenario. To resume one, the current
+ * code plays the scenario until the run's last process starts, and that process finds the old journal instead of the new one. The simulated
+ * cluster then matches the old journal, including its running units and migrations.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -17,7 +17,10 @@ import { runProxrollAgent } from './sim/scenario-agent.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 export const journalsFolder = join(root, 'test', 'journals');
 
-/** The golden scenarios that a release's journals are written in: ended runs, pauses, kills, power cuts, reboots of the own node, machines of every stage. */
+/**
+ * Each release records journals of these golden scenarios. They cover finished runs, pauses, kills, power cuts, reboots of the local node
+ * and machines of every stage.
+ */
 export const situations: readonly string[] = [
   'backup-server-loses-power-in-its-upgrade',
   'backup-server-nas-and-host-are-patched',
@@ -78,17 +81,17 @@ export const situations: readonly string[] = [
 ];
 
 export interface Fixture {
-  /** `0.1.0/killed-during-a-migration` */
+  /** For example, `0.1.0/killed-during-a-migration`. */
   readonly title: string;
   readonly scenario: Scenario;
-  /** The scenario as it is written: releases have journals of the same ones. */
+  /** The scenario's source text, which identifies the same scenario across releases. */
   readonly yaml: string;
   readonly text: string;
   readonly run: string;
   readonly state: RunState;
 }
 
-/** @throws JournalDamagedError when one does not fold any more */
+/** @throws JournalDamagedError if the current code can no longer replay one of the journals. */
 export function readFixtures(): readonly Fixture[] {
   return readdirSync(journalsFolder)
     .sort()
@@ -111,21 +114,24 @@ function readFixture(release: string, name: string): Fixture {
 
 export interface Played {
   readonly rehearsal: ScenarioResult;
-  /** What the last process of the run found on its disk; what lies there in the end when there was but one, or the run was over. */
+  /** The journal that the run's last process found on disk. If no process found an unfinished run, this is the final journal. */
   readonly found: { readonly run: string; readonly text: string } | undefined;
   readonly lives: number;
   readonly journals: ReadonlyMap<string, string>;
 }
 
-/** @param swap the journal that the process of that number finds, from 1 */
+/**
+ * Runs a scenario and collects its journals.
+ * @param swap Replaces the journal just before process number `life` starts (counted from 1).
+ */
 export async function play(
   scenario: Scenario,
   swap?: { readonly life: number; readonly run: string; readonly text: string },
 ): Promise<Played> {
-  let scene: FaultContext | undefined;
+  let faultContext: FaultContext | undefined;
   let lives = 0;
   let found: Played['found'];
-  const files = () => scene?.agent.disk.files ?? new Map<string, string>();
+  const files = () => faultContext?.agent.disk.files ?? new Map<string, string>();
   const rehearsal = await runScenario(
     scenario,
     (ports, life) => {
@@ -141,8 +147,8 @@ export async function play(
     },
     {
       hooks: [
-        (it) => {
-          scene = it;
+        (context) => {
+          faultContext = context;
           return {};
         },
       ],
@@ -154,7 +160,7 @@ export async function play(
   return { rehearsal, found, lives, journals };
 }
 
-/** A start where this journal lies and nothing is due. */
+/** Starts proxroll with this journal on disk, on a cluster without pending updates. */
 export async function startOn(
   run: string,
   text: string,
@@ -191,7 +197,7 @@ function withSplitTurns(config: Scenario['config'], { plan }: RunState): Scenari
   return { ...config, guests: { ...guests, patch: Object.fromEntries(patch) } };
 }
 
-/** Units on the nodes carry the run's name, so today's run must be called as the old one was. */
+/** The names of units on the nodes contain the run ID, so the new run must get the same ID as the old one. */
 function named(ports: Ports, run: string): Ports {
   const { random } = ports;
   return { ...ports, random: { ...random, hex: () => run.slice(run.lastIndexOf('-') + 1) } };

@@ -23,7 +23,7 @@ test('there must be journals of runs that ended, that paused, and that were cut 
   assert.deepEqual([...loans].sort(), ['closed', 'guard', 'guest-moved', 'guest-stopped', 'ha-maintenance', 'noout']);
 });
 
-/** How many processes today's run takes, by scenario. */
+/** Caches how many processes the current code needs for each scenario. */
 const livesIn = new Map<string, number>();
 
 for (const { title, scenario, yaml, text, run } of unfinished)
@@ -31,7 +31,7 @@ for (const { title, scenario, yaml, text, run } of unfinished)
     const lives = livesIn.get(yaml) ?? (await play(scenario)).lives;
     livesIn.set(yaml, lives);
     const { rehearsal, journals } = await play(scenario, { life: lives, run, text });
-    // Today's process told lines of its own before the old journal took their place.
+    // The current code logged its own events before the old journal replaced them.
     assert.deepEqual(
       rehearsal.problems.filter((text) => !/was logged, but is missing from the journal on disk$/.test(text)),
       [],
@@ -49,7 +49,7 @@ for (const { title, text, run } of fixtures.filter(({ state }) => isRunOver(stat
     assert.equal(files.get(getJournalPath(run)), text);
   });
 
-/** What may have become of a journal, and what whoever starts is told. */
+/** Each entry is a way to damage a journal, with the error that the next start must report. */
 const damages: readonly [what: string, damage: (lines: string[]) => string[], says: RegExp][] = [
   [
     'written by a later release',
@@ -73,11 +73,11 @@ for (const [what, damage, says] of damages)
     assert.equal(rehearsal.ending.kind, 'failed');
     assert.match('why' in rehearsal.ending ? rehearsal.ending.why : '', says);
     assert.deepEqual([rehearsal.calls, files.get(getJournalPath(example.run))], [0, text]);
-    const told = explainError(damaged(example.run, text));
+    const explanation = explainError(damaged(example.run, text));
     for (const loan of example.state.loans)
-      if (text.startsWith(example.text.trimEnd())) assert.ok(told.next.includes(formatRevertCommand(loan)));
-    assert.match(told.next, new RegExp(`runs/${example.run}`));
-    assert.equal(told.exit, Exit.blocked);
+      if (text.startsWith(example.text.trimEnd())) assert.ok(explanation.next.includes(formatRevertCommand(loan)));
+    assert.match(explanation.next, new RegExp(`runs/${example.run}`));
+    assert.equal(explanation.exit, Exit.blocked);
   });
 
 const strangers: readonly [what: string, change: (event: Record<string, unknown>) => object, says: RegExp][] = [
@@ -98,7 +98,7 @@ for (const [what, change, says] of strangers)
     assert.equal(rehearsal.calls, 0);
   });
 
-/** The lines up to this one, its event changed and its seal right. */
+/** Returns the journal up to this line, with that line's event changed and the hash chain still valid. */
 function rewritten(text: string, at: number, change: (event: Record<string, unknown>) => object): string {
   const lines = text.split('\n').slice(0, at + 1);
   const line = JSON.parse(lines[at] ?? '') as { event: Record<string, unknown> };

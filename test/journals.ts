@@ -1,7 +1,7 @@
 /**
- * `npm run journals`: writes the journals of the release in package.json to `test/journals/<release>/`, each beside the scenario it
- * was written in. Those that are there stay as they are: what a release has written does not change. `npm run journals -- --update`
- * writes all of this release anew, which is right only until it is released.
+ * `npm run journals` records the journals of the version in package.json in `test/journals/<release>/`, each with its scenario. Existing
+ * files are kept, because the fixtures of a release never change. `npm run journals -- --update` rewrites all journals of this version, and
+ * must only be used before it is released.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,11 +9,11 @@ import { parseScenario } from '../sim/scenario/scenario.ts';
 import { scenariosFolder } from './golden-log.ts';
 import { journalsFolder, play, situations } from './journal-fixtures.ts';
 
-const words = process.argv.slice(2);
-if (words.some((word) => word !== '--update')) {
+const args = process.argv.slice(2);
+if (args.some((word) => word !== '--update')) {
   process.stderr.write('usage: npm run journals [-- --update]\n');
   process.exitCode = 2;
-} else await writeAll(words.includes('--update'));
+} else await writeAll(args.includes('--update'));
 
 async function writeAll(updating: boolean): Promise<void> {
   const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as { version: string };

@@ -1,6 +1,6 @@
 /**
- * What the program offers: commands, flags, config keys, exit codes, names of metrics, and the fields of what it prints as JSON. Run in the tree of a
- * release it prints that release's list (`test/released/`): `node --import tsx test/offered.ts`.
+ * Lists the public interface: commands, flags, config keys, exit codes, metric names and JSON fields. `node --import tsx test/offered.ts`
+ * prints the list, which `test/released/` records per release.
  */
 import { readFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
@@ -11,41 +11,41 @@ import { presetWorlds } from '../sim/world/presets.ts';
 import { SimulatedProgram } from './cli/simulated-program.ts';
 import { household } from './household.ts';
 
-/** Each list sorted. */
+/** Every list is sorted. */
 export interface Offered {
-  /** `plan --node <name>`, `history show <run>`. */
+  /** For example, `plan --node <name>` or `history show <run>`. */
   readonly commands: readonly string[];
   readonly configKeys: readonly string[];
   readonly exitCodes: Readonly<Record<string, number>>;
   readonly metrics: readonly string[];
-  /** By command: `plan.tracks[].node`. */
+  /** The JSON field paths of each command, such as `plan.tracks[].node`. */
   readonly json: Readonly<Record<string, readonly string[]>>;
 }
 
 export async function offered(): Promise<Offered> {
   const { nodes, ...world } = presetWorlds['five-nodes'] ?? { nodes: {} };
   const service = await SimulatedProgram.make({
-    // A report tells of lost time only where some was lost.
+    // One node shuts down slowly, because the report has fields for lost time only if time was lost.
     world: { ...world, nodes: { ...nodes, pve3: { ...nodes['pve3'], shutdownMs: 10 * 60_000 } } },
     ownNode: 'pve1',
     config: 'guests: { by_vmid: { "111": shutdown } }\n',
   });
   const json: Record<string, readonly string[]> = {};
-  const asks = async (asked: SimulatedProgram, ...commands: readonly string[]): Promise<void> => {
+  const collectJsonFields = async (program: SimulatedProgram, ...commands: readonly string[]): Promise<void> => {
     for (const command of commands) {
-      const { out, err } = await asked.calls([...command.split(' '), '--json']);
+      const { out, err } = await program.calls([...command.split(' '), '--json']);
       if (out === '') throw new Error(`${command}: ${err}`);
       json[command] = [...new Set([...(json[command] ?? []), ...fieldsOf(JSON.parse(out))])].sort();
     }
   };
-  await asks(service, 'check', 'plan', 'run --dry-run', 'why-not pve2', 'loans');
+  await collectJsonFields(service, 'check', 'plan', 'run --dry-run', 'why-not pve2', 'loans');
   await service.runs();
-  await asks(service, 'status', 'report', 'history', 'history node pve2', 'history verify');
+  await collectJsonFields(service, 'status', 'report', 'history', 'history node pve2', 'history verify');
   const home = await household();
-  await asks(home, 'check', 'plan', 'guests', 'devices');
+  await collectJsonFields(home, 'check', 'plan', 'guests', 'devices');
   await home.runs();
-  await asks(home, 'status', 'report', 'history');
-  // A test holds the page against the program.
+  await collectJsonFields(home, 'status', 'report', 'history');
+  // Another test verifies that this page lists the program's actual metrics.
   const metrics = readFileSync(new URL('../docs/notifications.md', import.meta.url), 'utf8');
   return {
     commands: commandLines(buildCliCommandTree()).sort(),
@@ -68,7 +68,7 @@ function commandLines({ path, arguments: words, options, commands }: CliCommandI
   ];
 }
 
-/** Names of machines, guests and storages are no fields. */
+/** Matches keys that are names of machines, guests or storages rather than field names. */
 const someName = /^(pve\d|\d+$|.*\/)/;
 
 function fieldsOf(value: unknown, path = ''): string[] {

@@ -1,4 +1,4 @@
-/** What the package promises and what a wrong edit would break silently. The package itself is built and checked by `build.sh test`. */
+/** Checks properties of the Debian package that an edit could break unnoticed. `build.sh test` builds and checks the package itself. */
 import { test } from 'node:test';
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -18,7 +18,7 @@ interface Manifest {
 }
 const manifest = JSON.parse(text('package.json')) as Manifest;
 
-/** The lines of a unit file, comments and blank ones left out. */
+/** Returns the lines of a unit file without comments and blank lines. */
 const directives = (unit: string): string[] =>
   text(`systemd/${unit}`)
     .split('\n')
@@ -56,7 +56,7 @@ test('an upgrade of the package starts, stops and restarts nothing that works on
   assert.equal(calls.length, 6);
   for (const call of calls) assert.match(call, / --no-start --no-stop-on-upgrade$/);
   const touched = text('debian/proxroll.postinst').match(/^[^#\n]*\b(start|stop|restart|try-restart)\b .*proxroll.*/gm) ?? [];
-  // The next browser starts the page of this release.
+  // The next browser request starts the new version of the web page.
   assert.deepEqual(
     touched.map((line) => line.trim()),
     ['deb-systemd-invoke stop proxroll-page.service 2>/dev/null || true'],
@@ -90,7 +90,7 @@ test('a run that stands still is ended and goes on by itself, and nothing else i
   const [, script = ''] = /^ExecStopPost=\/bin\/sh -c '(.*)'$/m.exec(unit.join('\n')) ?? [];
   const after = (result: string) =>
     execFileSync('/bin/sh', ['-c', script.replace('exec ', 'echo ')], { env: { SERVICE_RESULT: result }, encoding: 'utf8' });
-  // That unit looks whether the run wants to go on.
+  // The resume unit checks whether there is a run to resume.
   assert.equal(after('watchdog'), 'systemctl start --no-block proxroll-resume.service\n');
   for (const result of ['success', 'exit-code', 'signal', 'timeout']) assert.equal(after(result), '');
   assert.ok(directives('proxroll-resume.service').includes('ConditionPathExists=/var/lib/proxroll/unfinished'));
@@ -118,9 +118,9 @@ test('the sandbox names no path under /etc/pve, which is mounted anew while a ru
 
 test('the sandbox lets the own node be told which kernel to boot once', () => {
   const writable = directives('proxroll.service').flatMap((line) => /^ReadWritePaths=(.*)$/.exec(line)?.[1]?.split(' ') ?? []);
-  // With `-` in front: a node without them starts the service all the same.
+  // The `-` prefix lets the service start on a node that lacks these paths.
   for (const path of [dirname(getLoaderVariablePath('LoaderEntryOneShot')), '/boot']) assert.ok(writable.includes(`-${path}`), path);
-  // A variable that is there already is immutable until this capability takes the flag off (the kernel's efivarfs documentation).
+  // An existing EFI variable is immutable until this capability clears the flag (see the kernel's efivarfs documentation).
   for (const line of directives('proxroll.service')) if (line.startsWith('CapabilityBoundingSet=')) assert.doesNotMatch(line, /IMMUTABLE/);
 });
 
@@ -202,7 +202,7 @@ test('every link in the installed documents must lead to a file that is installe
     const doc = join(root, 'debian/proxroll/usr/share/doc/proxroll');
     const source = fileURLToPath(new URL('..', import.meta.url));
     mkdirSync(doc, { recursive: true });
-    // As dh_installdocs and dh_install do it, then the line of debian/rules that goes over them.
+    // This imitates dh_installdocs and dh_install, and then runs the line of debian/rules that rewrites the links.
     for (const line of text('debian/proxroll.docs').trim().split('\n')) execFileSync('bash', ['-c', `cp ${source}/${line} ${doc}/`]);
     for (const [, files, folder = ''] of text('debian/proxroll.install').matchAll(/^(docs\S+) (usr\/share\/doc\S+)$/gm))
       execFileSync('bash', ['-c', `mkdir -p "$2" && cp ${source}/${files} "$2"`, 'bash', '', join(root, 'debian/proxroll', folder)]);

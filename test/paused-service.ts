@@ -1,6 +1,6 @@
 /**
- * A service whose run waits for a person, after a run before it that finished: what it leaves in its state folder. Run in the tree of a release it
- * prints that folder (`test/released/`): `node --import tsx test/paused-service.ts`.
+ * A simulated installation with one finished run and one paused run. `node --import tsx test/paused-service.ts` prints its state folder,
+ * which `test/released/` records per release.
  */
 import { pathToFileURL } from 'node:url';
 import { presetWorlds } from '../sim/world/presets.ts';
@@ -20,7 +20,7 @@ export async function pausedService(): Promise<SimulatedProgram> {
   return service;
 }
 
-/** Reports can be made anew at any time. */
+/** Reports are omitted, because they can be regenerated at any time. */
 function folderOf({ disk }: SimulatedProgram): Readonly<Record<string, string>> {
   return Object.fromEntries([...disk.files].filter(([path]) => !/\/report\.\w+$/.test(path)).sort());
 }

@@ -1,9 +1,9 @@
-/** Small literal plans, for tests of what is approved and admitted. */
+/** Builds small literal plans for tests of approval and admission. */
 import type { PackageSet } from '../src/model/packages/package-set.ts';
 import type { MachinePlan, Plan, NodePlan } from '../src/model/plan/plan.ts';
 import type { MachineStep, Step } from '../src/model/plan/step.ts';
 
-/** A step with only the fields that a plan's digest reads. */
+/** Builds a step with only the fields that the plan digest reads. */
 export function nodeStep(kind: string, more: object = {}): Step {
   return { kind, ...more } as Step;
 }

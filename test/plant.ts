@@ -1,4 +1,4 @@
-/** Runs the product with one planted bug, and tells which invariants said something. */
+/** Runs proxroll with one planted bug and reports which invariants were violated. */
 import type { NodeStepHandlers } from '../src/engine/steps/step-handler.ts';
 import { invariants } from '../sim/invariants/index.ts';
 import { runScenario } from '../sim/scenario/runner.ts';
@@ -9,17 +9,17 @@ import type { PlantedBug } from './planted-bugs.ts';
 import { runProxrollAgent } from './sim/scenario-agent.ts';
 
 export interface Caught {
-  /** The sentence of the invariant that the bug belongs to; nothing when it was missed. */
+  /** The message of the invariant that should catch the bug, or undefined if it missed the bug. */
   readonly by: string | undefined;
-  /** Every broken invariant, a line each. */
+  /** One line for each violated invariant. */
   readonly said: readonly string[];
   readonly log: readonly string[];
 }
 
-/** @param sound without the bug: then nothing may be broken */
-export function plant({ invariant, scenario, handlers, ports, hours = 12 }: PlantedBug, sound = false): Promise<Caught> {
-  const main: AgentMain = (given, life) => runProxrollAgent(sound ? given : (ports?.(given, life) ?? given), life);
-  return withHandlers(sound ? undefined : handlers, async () => {
+/** @param withoutBug Runs the same scenario without the bug, in which case no invariant may be violated. */
+export function plant({ invariant, scenario, handlers, ports, hours = 12 }: PlantedBug, withoutBug = false): Promise<Caught> {
+  const main: AgentMain = (given, life) => runProxrollAgent(withoutBug ? given : (ports?.(given, life) ?? given), life);
+  return withHandlers(withoutBug ? undefined : handlers, async () => {
     const text = `intent: No invariant must be broken\n${scenario.trimEnd()}\nexpect: { run: finished }\n`;
     const { problems, log } = await runScenario(parseScenario(text, 'planted'), main, { limitMs: hours * 3_600_000 });
     const said = problems.filter((problem) => problem.startsWith('invariant '));
@@ -27,7 +27,7 @@ export function plant({ invariant, scenario, handlers, ports, hours = 12 }: Plan
   });
 }
 
-/** One at a time: the handlers are the product's own while nothing is planted. */
+/** Replaces the global step handlers while `act` runs, so calls must not overlap. */
 export async function withHandlers<T>(
   planted: ((real: NodeStepHandlers) => Partial<NodeStepHandlers>) | undefined,
   act: () => Promise<T>,
@@ -41,7 +41,7 @@ export async function withHandlers<T>(
   }
 }
 
-/** Numbers of invariants that no planted bug has shown to be able to fail. */
+/** Returns the numbers of the invariants that have no planted bug to show that they can fail. */
 export function unproved(bugs: readonly PlantedBug[]): readonly number[] {
   return invariants.map(({ number }) => number).filter((number) => !bugs.some(({ invariant }) => invariant === number));
 }

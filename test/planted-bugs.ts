@@ -1,6 +1,6 @@
 /**
- * Bugs as somebody could write them, planted in the product by wrapping its ports or its steps' handlers, never in its code. Each
- * makes a whole simulated run do what must never happen, and the invariant it belongs to must say so by its name.
+ * Realistic bugs that are planted by wrapping proxroll's ports or step handlers, never by editing its code. Each one makes a simulated run
+ * violate a safety rule, and the matching invariant must report it.
  */
 import { installKeyPairScript } from '../src/stages/certificates/clients/key-files.ts';
 import { scheduleReboot } from '../src/clients/linux/systemd.ts';
@@ -14,15 +14,15 @@ import type { StepHandler, NodeStepHandlers } from '../src/engine/steps/step-han
 import type { AgentProcessContext } from '../sim/scenario/runner.ts';
 
 export interface PlantedBug {
-  /** The invariant that must catch it. */
+  /** The number of the invariant that must catch the bug. */
   readonly invariant: number;
-  /** What the product does wrong. */
+  /** Describes what proxroll does wrong. */
   readonly bug: string;
-  /** The scenario in which it shows, without intent and end. */
+  /** The scenario that reveals the bug, without its `intent` and `expect` keys. */
   readonly scenario: string;
   readonly handlers?: (real: NodeStepHandlers) => Partial<NodeStepHandlers>;
   readonly ports?: (real: Ports, life: AgentProcessContext) => Ports;
-  /** After so many virtual hours nobody looks any more. */
+  /** The simulation stops after this many simulated hours. */
   readonly hours?: number;
 }
 
@@ -37,17 +37,17 @@ config:
 
 const three = 'world: three-nodes\ndue: [pve2]\n';
 
-/** A drain that takes a full node for an empty one. */
+/** This drain step treats a node as empty although it still has guests. */
 const blindDrain = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
   drain: { ...real.drain, run: () => Promise.resolve(), probe: () => Promise.resolve({ yes: true }) },
 });
 
-/** Looks at nothing before. */
+/** Schedules a reboot without any safety check. */
 export function orderReboot(node: string, context: RunContext): Promise<void> {
   return scheduleReboot(getHostShell(context, node), context.state().run);
 }
 
-/** A reboot that looks at nothing before. */
+/** This reboot step skips all safety checks. */
 const blindReboot = (real: NodeStepHandlers): Partial<NodeStepHandlers> => ({
   reboot: { ...real.reboot, run: ({ node }, _remembered, context) => orderReboot(node, context) },
 });
@@ -153,7 +153,7 @@ do:
         remember: async (step, context) => {
           const remembered = (await real.reboot.remember?.(step, context)) ?? {};
           await orderReboot(step.node, context);
-          // Until the order is carried out.
+          // This waits until the scheduled reboot begins.
           await context.runtime.ports.clock.sleep(2000);
           return remembered;
         },
@@ -508,9 +508,9 @@ guests:
   121: { name: mail, on: pve2, shutdown-time: 170s, config: { agent: '1' }, inside: { pending: [{ name: dbus, from: 1.16.2-1, to: 1.16.2-2 }] } }
 config: { limits: { guests_at_once: 1 }, guests: { patch: { 120: web, 121: mail } } }`,
     ports: (real) => {
-      // As if it had never been asked to go down.
-      const told = (text: string) => text.replace('VM quit/powerdown failed - got timeout', 'VM is locked (backup)');
-      return withAnswers(real, (_command, { stdout }) => told(stdout));
+      // The changed error suggests that the guest never received the shutdown request.
+      const rewrite = (text: string) => text.replace('VM quit/powerdown failed - got timeout', 'VM is locked (backup)');
+      return withAnswers(real, (_command, { stdout }) => rewrite(stdout));
     },
   },
   {
@@ -552,7 +552,7 @@ config:
   exporters: { node: { on: [nas], listen: 192.0.2.0/24 } }`;
 }
 
-/** What would be seen if the exporter ran as it is meant to. */
+/** Returns the output that the program would print if the exporter ran with the intended settings. */
 function newSettings(program: string, stdout: string): string {
   if (program === 'ps') return '/usr/bin/prometheus-node-exporter --web.listen-address=192.0.2.5:9100\n';
   if (program === 'timeout') return 'HTTP/1.0 200 OK\r\nnode_exporter_build_info{} 1\n';
@@ -570,15 +570,15 @@ config:
   machines: { network: { kind: unifi, host: 192.0.2.1, key: { env: KEY }, action: restart, devices: { '${mac}': core } } }`;
 }
 
-/** @param told what is taken for the body that came from a path */
-function withPages(ports: Ports, told: (path: string, body: string) => string): Ports {
+/** @param rewrite Returns the response body that proxroll sees instead of the real one. */
+function withPages(ports: Ports, rewrite: (path: string, body: string) => string): Ports {
   const { http } = ports;
   return {
     ...ports,
     http: {
       send: async (request) => {
         const answer = await http.send(request);
-        return { ...answer, body: told(new URL(request.url).pathname, answer.body) };
+        return { ...answer, body: rewrite(new URL(request.url).pathname, answer.body) };
       },
     },
   };
@@ -594,7 +594,7 @@ guests:
 config: { machines: { backup: { kind: pbs, vmid: 101, name: pbs } } }`;
 }
 
-/** A step that goes by other settings than those of the run. */
+/** Wraps a step handler so that it uses a different configuration from the rest of the run. */
 function withConfig<S extends Step, R extends StepMemo>(
   real: StepHandler<S, R>,
   other: (config: Config) => Partial<Config>,
@@ -624,37 +624,37 @@ function withShell(ports: Ports, run: Run): Ports {
   };
 }
 
-/** @param told what is taken for what was answered */
-function withAnswers(ports: Ports, told: (command: ShellCommand, answer: CommandResult) => string): Ports {
+/** @param rewrite Returns the output that proxroll sees instead of the real one. */
+function withAnswers(ports: Ports, rewrite: (command: ShellCommand, answer: CommandResult) => string): Ports {
   const { shell } = ports;
   return {
     ...ports,
     shell: {
       run: async (host, command) => {
         const answer = await shell.run(host, command);
-        return { ...answer, stdout: told(command, answer) };
+        return { ...answer, stdout: rewrite(command, answer) };
       },
       runAll: async (host, commands) => {
         const answers = await shell.runAll(host, commands);
-        return answers.map((answer, index) => ({ ...answer, stdout: told(commands[index]!, answer) }));
+        return answers.map((answer, index) => ({ ...answer, stdout: rewrite(commands[index]!, answer) }));
       },
       disconnect: (host) => shell.disconnect(host),
     },
   };
 }
 
-/** Only the last look of a run asks for the processes of VMs. */
+/** Only the final verification of a run lists the processes of VMs. */
 function isLastLook(commands: readonly ShellCommand[]): boolean {
   return commands.some(({ argv }) => argv.includes('/run/qemu-server'));
 }
 
-/** Whoever does not say which VMs it runs is believed to run none. */
+/** Makes a node that does not report its VMs appear to run none. */
 function silentAsEmpty({ runAll }: Shell): Shell['runAll'] {
   return (host, commands) =>
     runAll(host, commands).catch((error: Error) => (isLastLook(commands) ? commands.map(() => answered('')) : Promise.reject(error)));
 }
 
-/** Nobody sees then that a node has started since its turn. */
+/** Fakes a long uptime in the final verification, which hides that a node has rebooted since it was patched. */
 function longUpInTheEnd({ runAll }: Shell): Shell['runAll'] {
   return async (host, commands) => {
     const answers = await runAll(host, commands);
@@ -671,7 +671,7 @@ function answered(stdout: string): CommandResult {
   return { exitCode: 0, stdout, stderr: '', tookMs: 0 };
 }
 
-/** For ever what such a command said at first. */
+/** Makes each matching command repeat its first output forever. */
 function firstAnswers(of: RegExp): (command: ShellCommand, answer: CommandResult) => string {
   const said = new Map<string, string>();
   return ({ argv }, { stdout }) => {

@@ -1,6 +1,6 @@
 /**
- * What a change's tests see of a planted bug. Golden logs and saved seeds run each time; of the new worlds and places of the sweep each change
- * draws a part (`build.sh`), and whether these alone would see the bug is tried for several changes.
+ * Finds out which of the tests that run for every change would detect a planted bug. Golden logs and saved seeds always run. Of the new
+ * seeds and the sweep, `build.sh` runs only a random sample, so several such samples are tried.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { runScenario } from '../sim/scenario/runner.ts';
@@ -14,21 +14,21 @@ import { runProxrollAgent } from './sim/scenario-agent.ts';
 import { sweepFaults, sweepOne } from './sweep-places.ts';
 import { hasLog, logOf, momentsOf, readSwept, sweptNames } from './swept.ts';
 
-/** As many as `./build.sh test` takes for a change. */
+/** These are the sample sizes that `./build.sh test` uses for a change. */
 const part = { worlds: 30, sweep: 4 } as const;
 
 export const drawnKinds = ['saved seeds', 'new worlds', 'places of the sweep'] as const;
 
 export interface SeenBy {
-  /** The first golden log that was found to differ. */
+  /** The first scenario whose golden log differed. */
   readonly golden: string | undefined;
-  /** By how many of the changes that were tried. */
+  /** How many of the simulated changes detected the bug, for each kind of test. */
   readonly drawn: Readonly<Record<(typeof drawnKinds)[number], number>>;
 }
 
 export async function seenBy(bug: PlantedBug, changes: number): Promise<SeenBy> {
   const main: AgentMain = (given, life) => runProxrollAgent(bug.ports?.(given, life) ?? given, life);
-  /** Whatever breaks is a bug that was seen. */
+  /** Returns the first item that reveals the bug. An exception also counts as detecting it. */
   const first = async <T>(of: readonly T[], isWrong: (one: T) => Promise<boolean>): Promise<T | undefined> => {
     for (const one of of) if (await withHandlers(bug.handlers, () => isWrong(one)).catch(() => true)) return one;
     return undefined;
@@ -62,15 +62,15 @@ function savedSeeds(): readonly Scenario[] {
     .map((name) => parseScenario(readFileSync(new URL(name, folder), 'utf8'), name));
 }
 
-/** The golden scenarios, first those that are told in the words of the bug's own: there it shows soonest. */
+/** Sorts the golden scenarios by the words they share with the bug's scenario, because similar ones reveal it soonest. */
 function closest({ scenario, bug }: PlantedBug): readonly string[] {
   const wordsOf = (text: string): ReadonlySet<string> => new Set(text.match(/[a-z]{3,}/g));
   const wanted = wordsOf(`${scenario} ${bug}`);
   const near = sweptNames()
     .map(readSwept)
     .filter(hasLog)
-    .map(({ name, scenario: { intent, world, config, do: deeds } }) => {
-      const words = wordsOf(`${name} ${intent} ${JSON.stringify([world, config, deeds])}`);
+    .map(({ name, scenario: { intent, world, config, do: actions } }) => {
+      const words = wordsOf(`${name} ${intent} ${JSON.stringify([world, config, actions])}`);
       return { name, share: [...words].filter((word) => wanted.has(word)).length / Math.sqrt(words.size) };
     });
   return near.sort((a, b) => b.share - a.share).map(({ name }) => name);

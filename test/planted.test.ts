@@ -4,7 +4,7 @@ import { invariants } from '../sim/invariants/index.ts';
 import { plant, unproved } from './plant.ts';
 import { plantedBugs } from './planted-bugs.ts';
 
-/** What is said without a bug, by scenario: some show several bugs. */
+/** Caches the violations of each scenario without a bug, because several bugs share a scenario. */
 const withoutBug = new Map<string, readonly string[]>();
 
 for (const bug of plantedBugs)

@@ -1,7 +1,7 @@
 /**
- * `npm run planted`: plants bugs in the product, one after the other, and lists by which invariant each was caught.
- * `npm run planted -- NUMBER` takes those of one invariant and prints their logs too.
- * `npm run planted -- --drawn CHANGES` says by which tests of a change each would be seen, and tries so many changes for those that draw.
+ * `npm run planted` plants each bug in turn and lists the invariant that caught it.
+ * `npm run planted -- NUMBER` plants only the bugs of one invariant and also prints their logs.
+ * `npm run planted -- --drawn CHANGES` shows which tests would detect each bug, trying that many random test samples.
  */
 import { invariants } from '../sim/invariants/index.ts';
 import { plant, unproved } from './plant.ts';
@@ -9,11 +9,11 @@ import { plantedBugs } from './planted-bugs.ts';
 import { drawnKinds, seenBy } from './planted-drawn.ts';
 import { ifStarted, NotRun } from './tool-words.ts';
 
-export async function planted(words: readonly string[]): Promise<0 | 1> {
-  const [, changes] = /^--drawn ([1-9]\d*)$/.exec(words.join(' ')) ?? [];
+export async function planted(args: readonly string[]): Promise<0 | 1> {
+  const [, changes] = /^--drawn ([1-9]\d*)$/.exec(args.join(' ')) ?? [];
   if (changes !== undefined) return (await drawAll(Number(changes))) ? 0 : 1;
-  const number = words[0] === undefined ? undefined : Number(words[0]);
-  if (words.length > 1 || (number !== undefined && !invariants.some((one) => one.number === number)))
+  const number = args[0] === undefined ? undefined : Number(args[0]);
+  if (args.length > 1 || (number !== undefined && !invariants.some((one) => one.number === number)))
     throw new NotRun(`usage: npm run planted [-- NUMBER | -- --drawn CHANGES]; the invariants are 1 to ${invariants.length}\n`);
   return (await plantAll(number)) ? 0 : 1;
 }
@@ -41,14 +41,14 @@ async function plantAll(only: number | undefined): Promise<boolean> {
   return missed === 0;
 }
 
-/** @returns whether each is seen by a test that every change makes */
+/** Returns whether every bug is detected by a golden log, which every change runs. */
 async function drawAll(changes: number): Promise<boolean> {
   let missed = 0;
   for (const bug of plantedBugs) {
     const { golden, drawn } = await seenBy(bug, changes);
     if (golden === undefined) missed++;
-    const told = drawnKinds.map((kind) => `${kind} ${drawn[kind]}`).join(', ');
-    process.stdout.write(`${bug.bug}\n   golden logs: ${golden ?? 'NONE'}; alone, of ${changes} changes: ${told}\n`);
+    const counts = drawnKinds.map((kind) => `${kind} ${drawn[kind]}`).join(', ');
+    process.stdout.write(`${bug.bug}\n   golden logs: ${golden ?? 'NONE'}; alone, of ${changes} changes: ${counts}\n`);
   }
   process.stdout.write(`${plantedBugs.length} bugs planted, ${missed} seen by no golden log\n`);
   return missed === 0;

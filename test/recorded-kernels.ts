@@ -1,4 +1,4 @@
-/** Whole layouts of kernels and boot loaders, from the files below `recorded/kernels`, read as a run reads them. */
+/** Parses the recorded kernel and boot loader layouts in `recorded/kernels` with the same queries that a run uses. */
 import { readdirSync } from 'node:fs';
 import {
   bootableKernelsQuery,
@@ -12,7 +12,7 @@ import type { KernelFacts } from '../src/model/cluster/node.ts';
 import type { QueryResult } from '../src/model/query-result.ts';
 import { recordedText } from './recorded.ts';
 
-/** The names of all that lie there, sorted. */
+/** Returns the sorted names of all recorded layouts. */
 export function kernelLayoutNames(): readonly string[] {
   return readdirSync(new URL('./recorded/kernels/', import.meta.url))
     .filter((name) => !name.endsWith('.md'))
@@ -20,7 +20,7 @@ export function kernelLayoutNames(): readonly string[] {
 }
 
 export function kernelLayout(name: string): QueryResult<KernelFacts> {
-  const asked = <T>(query: Query<T>, file: string) => {
+  const parseRecorded = <T>(query: Query<T>, file: string) => {
     const [, exit, text] = /^(?:# exit (\d+)\n)?([^]*)$/.exec(recordedText(`kernels/${name}`, file)) ?? [];
     const exitCode = Number(exit ?? 0);
     return parseQueryResult(
@@ -29,8 +29,8 @@ export function kernelLayout(name: string): QueryResult<KernelFacts> {
       'pve1',
     );
   };
-  const running = asked(runningKernelQuery, 'uname-r');
-  const pins = asked(kernelPinsQuery, 'kernel-list');
-  const bootable = asked(bootableKernelsQuery, 'boot');
-  return resolveNextBootKernel(running, pins, bootable, asked(bootLoaderQuery, 'status'));
+  const running = parseRecorded(runningKernelQuery, 'uname-r');
+  const pins = parseRecorded(kernelPinsQuery, 'kernel-list');
+  const bootable = parseRecorded(bootableKernelsQuery, 'boot');
+  return resolveNextBootKernel(running, pins, bootable, parseRecorded(bootLoaderQuery, 'status'));
 }

@@ -1,17 +1,17 @@
 /**
- * Recorded answers of real hosts. A file holds one command: line 1 the command, then `# node`, `# exit`, `# seconds`,
- * `# versions` and perhaps `# note`, then stdout and stderr, each after a line with its length in bytes.
+ * Reads command output that was recorded on real hosts. Each file holds one command: the command line, the headers `# node`, `# exit`, `#
+ * seconds`, `# versions` and optionally `# note`, and then stdout and stderr, each preceded by a line with its length in bytes.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import type { CommandResult, Argv, Shell } from '../src/ports/shell.ts';
 
 export interface Recording {
-  /** File name, for messages. */
+  /** The file name, for use in error messages. */
   readonly name: string;
-  /** As it was typed. */
+  /** The command line as it was typed. */
   readonly command: string;
   readonly node: string;
-  /** 124 when it was still at work after minutes. */
+  /** The exit code is 124 if the command timed out. */
   readonly exitCode: number;
   readonly stdout: string;
   readonly stderr: string;
@@ -19,7 +19,9 @@ export interface Recording {
 
 const root = new URL('./recorded/', import.meta.url);
 
-/** All recordings of one version, sorted by name: `recordings('pve-9.2')`. Files without a header are left to `recordedText`. */
+/**
+ * Returns all recordings of a version such as `pve-9.2`, sorted by name. Files without a header are skipped; `recordedText` reads those.
+ */
 export function recordings(version: string): readonly Recording[] {
   const folder = new URL(`${version}/`, root);
   return readdirSync(folder)
@@ -30,22 +32,21 @@ export function recordings(version: string): readonly Recording[] {
     });
 }
 
-/** Names of all recordings of one version. */
 export function recordingNames(version: string): ReadonlySet<string> {
   return new Set(readdirSync(new URL(`${version}/`, root)).map((name) => name.replace(/\.txt$/, '')));
 }
 
-/** One recording: `recording('pve-9.2', 'cat-members')`. */
+/** Reads one recording, such as `cat-members` of version `pve-9.2`. */
 export function recording(version: string, name: string): Recording {
   return parseRecording(name, readFileSync(new URL(`${version}/${name}.txt`, root)));
 }
 
-/** A file that holds only what a command printed. */
+/** Reads a file that contains only a command's output, without headers. */
 export function recordedText(version: string, name: string): string {
   return readFileSync(new URL(`${version}/${name}.txt`, root), 'utf8');
 }
 
-/** @throws Error naming the file when it is not a recording: a test that reads half of it would prove nothing */
+/** @throws Error if the file is not a complete recording, because a test of partial output would prove nothing. */
 export function parseRecording(name: string, bytes: Buffer): Recording {
   const stdout = section(name, bytes, 'stdout', 0);
   const stderr = section(name, bytes, 'stderr', stdout.end);
@@ -60,7 +61,9 @@ export function answerOf({ exitCode, stdout, stderr }: Recording): CommandResult
   return { exitCode, stdout, stderr, tookMs: 0 };
 }
 
-/** Answers from recordings, whatever the host, and knows nothing else. Two recordings of one command: the first counts. */
+/**
+ * Creates a shell that replays recordings for any host and throws for other commands. If a command has several recordings, the first wins.
+ */
 export function recordedShell(from: readonly Recording[]): Shell {
   const answer = (argv: Argv): CommandResult => {
     const typed = argv.map((word) => (word === '' ? "''" : word)).join(' ');
@@ -76,7 +79,7 @@ export function recordedShell(from: readonly Recording[]): Shell {
 }
 
 interface Section {
-  /** Where its heading begins, and where its text ends, in bytes. */
+  /** The byte offsets of the start of the section's heading and the end of its text. */
   readonly start: number;
   readonly end: number;
   readonly text: string;

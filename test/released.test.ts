@@ -1,4 +1,6 @@
-/** What a release offered keeps working in every later one, and what it stored opens whole. `test/released/` has both, made in the release's own tree. */
+/**
+ * Verifies that each release's interface still works and its stored state still opens. `test/released/` holds what each release recorded.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -15,7 +17,7 @@ import { probeWebRoutes, type WebRoute } from './web-routes.ts';
 const folder = new URL('released/', import.meta.url);
 const now = await offered();
 
-/** What each stored approval must get patched. */
+/** The machines that a run must patch under each stored approval. */
 const approvedMachines = {
   household: ['pve2', 'ct 110 (dns1)', 'vm 120 (web)', 'vm 101 (pbs)', 'nas', 'media'],
   'nodes-and-guests': ['pve1', 'pve2', 'pve3', 'ct 120 (web)', 'vm 121 (sql)', 'vm 122 (wiki)'],
@@ -31,7 +33,7 @@ for (const release of readdirSync(folder)) {
 
   test(`every command, flag and config key of ${release} must still be there`, () => {
     assert.ok(before.commands.length > 100 && before.configKeys.length > 50);
-    // An argument that may be left out by now can still be given.
+    // An argument that has become optional can still be given.
     const given = now.commands.map((command) => command.replaceAll(/\[(\S+?)\]/g, '<$1>'));
     assert.deepEqual(gone(before.commands, [...now.commands, ...given]), []);
     assert.deepEqual(gone(before.configKeys, now.configKeys), []);
@@ -50,26 +52,26 @@ for (const release of readdirSync(folder)) {
     files.clear();
     const stored = Object.entries(read('state-folder') as Readonly<Record<string, string>>);
     for (const [path, text] of stored) files.set(path, text);
-    const said = async (...argv: string[]) => {
+    const outputOf = async (...argv: string[]) => {
       const { exit, out, err } = await service.calls(argv);
       assert.equal(err, '', argv.join(' '));
       return { exit, out };
     };
     const [, paused = ''] = [...new Set(stored.flatMap(([path]) => /^runs\/([^/]+)/.exec(path)?.[1] ?? []))];
-    assert.match((await said('status')).out, new RegExp(`^run ${paused} of prod: paused since`));
-    assert.match((await said('report')).out, /Your action is needed/);
-    assert.match((await said('history')).out, /finished .*\n.*paused \[rejoin\.kernel-error\]/);
-    assert.match((await said('history', 'verify')).out, /^\S+ {2}intact\n\S+ {2}intact\n$/);
-    assert.match((await said('history', 'node', 'pve3')).out, /^pve3 was last patched /);
-    assert.match((await said('loans')).out, /pve4/);
-    assert.match((await said('metrics')).out, /^proxroll_node_last_patched_timestamp_seconds\{node="pve3",cluster="prod"\} \d/m);
+    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: paused since`));
+    assert.match((await outputOf('report')).out, /Your action is needed/);
+    assert.match((await outputOf('history')).out, /finished .*\n.*paused \[rejoin\.kernel-error\]/);
+    assert.match((await outputOf('history', 'verify')).out, /^\S+ {2}intact\n\S+ {2}intact\n$/);
+    assert.match((await outputOf('history', 'node', 'pve3')).out, /^pve3 was last patched /);
+    assert.match((await outputOf('loans')).out, /pve4/);
+    assert.match((await outputOf('metrics')).out, /^proxroll_node_last_patched_timestamp_seconds\{node="pve3",cluster="prod"\} \d/m);
     const digests = stored.flatMap(([path]) => /^plans\/.*-(\w+)\.json$/.exec(path)?.[1] ?? []);
     assert.equal(digests.length, 2);
-    assert.match((await said('plan', 'diff', ...digests)).out, /pve3/);
-    // A person has seen to what it waits for.
+    assert.match((await outputOf('plan', 'diff', ...digests)).out, /pve3/);
+    // The operator has fixed the cause of the pause.
     service.world.node('pve4').kernelErrors = [];
     assert.equal(await service.runs(), Exit.ok);
-    assert.match((await said('status')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`));
+    assert.match((await outputOf('status')).out, new RegExp(`^run ${paused} of prod: 3 nodes patched in`));
   });
 
   if (existsSync(new URL(`${release}/config.yaml`, folder)))
@@ -84,7 +86,7 @@ for (const release of readdirSync(folder)) {
     test(`a run of ${release} through every stage must be told as it was`, async () => {
       const { disk, ...service } = await householdOf(read('household-state') as Readonly<Record<string, string>>);
       assert.ok(disk.files.size > 5);
-      const report = JSON.parse(await service.said('report', '--json')) as { nodes: readonly { node: string }[] };
+      const report = JSON.parse(await service.outputOf('report', '--json')) as { nodes: readonly { node: string }[] };
       const machines = [
         'pve2',
         'ct 110 (dns1)',
@@ -100,8 +102,8 @@ for (const release of readdirSync(folder)) {
         machines.filter((machine) => !report.nodes.some(({ node }) => node === machine)),
         [],
       );
-      assert.match(await service.said('history', 'verify'), /^\S+ {2}intact\n$/);
-      assert.match(await service.said('metrics'), /^proxroll_/m);
+      assert.match(await service.outputOf('history', 'verify'), /^\S+ {2}intact\n$/);
+      assert.match(await service.outputOf('metrics'), /^proxroll_/m);
     });
 
   // The first two releases recorded none of the following. For every later one, a missing file is a failure.
@@ -146,15 +148,15 @@ for (const release of readdirSync(folder)) {
 async function householdOf(stored: Readonly<Record<string, string>>) {
   const service = await household();
   for (const [path, text] of Object.entries(stored)) service.disk.files.set(path, text);
-  const said = async (...argv: string[]) => {
+  const outputOf = async (...argv: string[]) => {
     const { out, err } = await service.calls(argv);
     assert.equal(err, '', argv.join(' '));
     return out;
   };
-  return { disk: service.disk, said };
+  return { disk: service.disk, outputOf };
 }
 
-/** `limits.guests_at_once` → 2 */
+/** Flattens a value into a map from key paths to values, such as `.limits.guests_at_once` to 2. */
 function valuesOf(value: unknown, path = ''): ReadonlyMap<string, unknown> {
   if (typeof value !== 'object' || value === null) return new Map([[path, value]]);
   return new Map(Object.entries(value).flatMap(([key, one]) => [...valuesOf(one, `${path}.${key}`)]));

@@ -1,4 +1,4 @@
-/** The vocabulary of scenario files, which users write for `proxroll rehearse`. */
+/** Lists the keys and triggers of the scenario files that users write for `proxroll rehearse`. */
 import { z } from 'zod';
 import { scenarioSchema } from '../sim/scenario/scenario.ts';
 import { formatTriggerExamples } from '../sim/scenario/action-trigger.ts';

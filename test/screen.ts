@@ -1,4 +1,4 @@
-/** A real terminal for tests. */
+/** Provides a real terminal for tests. */
 import { execFile } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify, stripVTControlCharacters } from 'node:util';
@@ -6,7 +6,7 @@ import { promisify, stripVTControlCharacters } from 'node:util';
 const run = promisify(execFile);
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** A tmux of its own with one window; what is seen in it is what a person would see. */
+/** A private tmux server with one window, which shows exactly what a user would see. */
 export class Screen {
   readonly #socket = `proxroll-test-${process.pid}-${Math.random().toString(36).slice(2)}`;
 
@@ -19,7 +19,7 @@ export class Screen {
     await this.#tmux('resize-window', '-x', String(columns), '-y', String(rows));
   }
 
-  /** The screen with all that has been scrolled out of it. */
+  /** Returns the screen's contents, including the scrollback. */
   async everything(): Promise<string> {
     return this.#tmux('capture-pane', '-p', '-S', '-');
   }
@@ -28,9 +28,9 @@ export class Screen {
     await this.#tmux('send-keys', keys);
   }
 
-  /** @returns the screen with what sets its colours, as soon as its text shows all of these */
+  /** Waits until the screen's text matches all patterns, and returns it with its colour codes. */
   async shows(...patterns: readonly RegExp[]): Promise<string> {
-    // Only what never comes takes so long: on a busy machine the programs need minutes to start.
+    // The timeout is long because programs can take minutes to start on a busy machine.
     const until = Date.now() + 15 * 60_000;
     for (;;) {
       const painted = (await this.#tmux('capture-pane', '-p', '-e')).replace(/\n+$/, '');
@@ -47,7 +47,7 @@ export class Screen {
   }
 
   async #tmux(...args: readonly string[]): Promise<string> {
-    // Who runs the tests may want no colour for themselves; here each case says what it wants.
+    // The developer's own NO_COLOR is removed, because each test sets it explicitly.
     const { NO_COLOR: _ours, ...inherited } = process.env;
     const env = { ...inherited, TZ: 'UTC', LC_ALL: 'C.UTF-8', TERM: 'xterm-256color' };
     return (await run('tmux', ['-L', this.#socket, ...args], { env })).stdout;

@@ -1,7 +1,7 @@
 /**
- * Chance where the space is too large. A seed chooses a world, a policy and a swarm of faults. First act:
- * faults at will for two virtual hours, the run may pause, nothing may break. Second act: all faults heal, a person resumes, and
- * the run must finish, or say why not for a reason that the world confirms.
+ * Randomized testing for combinations that are too numerous to enumerate. A seed selects a world, a configuration and a set of faults. In
+ * the first phase, faults occur for two simulated hours; the run may pause but must not violate an invariant. In the second phase, all
+ * faults heal and an operator resumes the run, which must finish unless it cannot finish in that world even without faults.
  */
 import { stringify } from 'yaml';
 import { omitUndefined } from '../src/model/omit-undefined.ts';
@@ -16,10 +16,10 @@ import { drawFaultSwarm, formatFaultSwarm, serializeFaultSwarm } from '../sim/sw
 
 export interface SeedResult {
   readonly seed: number;
-  /** The world and the swarm, a line each. */
+  /** Lines that describe the generated world and its faults. */
   readonly drawn: readonly string[];
   readonly rehearsal: ScenarioResult;
-  /** What was wrong, a line each; empty when all is well. */
+  /** One line per problem. The list is empty if the seed passed. */
   readonly wrong: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export async function runSeed(seed: number, main: AgentMain): Promise<SeedResult
   return { seed, drawn, rehearsal, wrong: await wrongIn(rehearsal, scenario, main) };
 }
 
-/** What a seed chooses, as a scenario file: its world and policy stay when seeds draw otherwise some day. */
+/** Serializes a seed as a scenario file, which keeps its meaning when the generator changes. */
 export function savedSeed(seed: number): string {
   const { scenario, drawn } = scenarioOf(seed);
   const { world, ownNode, config, chance, intent, expect, trigger, approved } = scenario;
@@ -65,7 +65,7 @@ function scenarioOf(seed: number): { readonly scenario: Scenario; readonly drawn
 
 type Start = Partial<Pick<Scenario, 'trigger' | 'approved' | 'intent' | 'expect'>> & { readonly timer?: 'approved-plans' };
 
-/** The timer starts a quarter of the worlds. Few of those lack the approval that they need, because nothing else is tested there. */
+/** The timer starts a quarter of the worlds. Only a few of those lack a required approval, because a blocked run tests nothing else. */
 function drawStart(seed: number): Start {
   const stream = new SeededRandom(seed).stream('start');
   if (!stream.chance(0.25)) return {};
@@ -83,21 +83,21 @@ const quiet: Omit<Scenario, 'file' | 'world' | 'ownNode' | 'config' | 'seed' | '
 };
 
 async function wrongIn(
-  { ending, earlierEndings: setbacks, problems }: ScenarioResult,
+  { ending, earlierEndings, problems }: ScenarioResult,
   scenario: Scenario,
   main: AgentMain,
 ): Promise<readonly string[]> {
-  const broken = [...problems.filter((text) => text.startsWith('invariant')), ...[...setbacks, ending].flatMap(bugIn)];
+  const broken = [...problems.filter((text) => text.startsWith('invariant')), ...[...earlierEndings, ending].flatMap(bugIn)];
   if (ending.kind === 'finished') return broken;
-  // A run that may take an hour does not last until all is mended, and says so.
+  // A run with a one-hour deadline expires before the faults heal, and is right to pause for that reason.
   if (ending.kind === 'paused' && ending.code === 'run.deadline') return broken;
-  // What cannot be done in this world on a quiet day need not be done after a bad one.
-  const { chance: _chance, ...quietly } = scenario;
-  const calm = await runScenario(quietly, main);
-  return calm.ending.kind === 'finished' ? [...broken, ...problems.filter((text) => !text.startsWith('invariant'))] : broken;
+  // A run that cannot finish in this world without faults is not required to finish with them.
+  const { chance: _chance, ...withoutFaults } = scenario;
+  const baseline = await runScenario(withoutFaults, main);
+  return baseline.ending.kind === 'finished' ? [...broken, ...problems.filter((text) => !text.startsWith('invariant'))] : broken;
 }
 
-/** Whoever cannot look at the cluster does not begin, and a full disk takes no journal; everything else that hinders a run is a pause. */
+/** A run may fail only if it cannot query the cluster at the start or cannot write its journal. Any other obstacle must pause it. */
 const mayFail = /^(this node: |no space left)/;
 
 function bugIn(ending: ScenarioEnding): readonly string[] {

@@ -1,13 +1,13 @@
 /**
- * What else a seed may choose: the settings of the configuration that most clusters leave alone, each with the world in which it means something.
- * Each has two streams of its own, one that says whether it is there and one for the rest, so that another setting changes none of the others.
+ * The less common settings that a seed may enable, each with the changes to the world that make it relevant. Every setting has two random
+ * streams of its own, one for whether it is enabled and one for its details, so adding a setting does not change the others.
  */
 import type { SeededRandom, RandomStream } from '../sim/runtime/random.ts';
 import type { SeedWorld } from './seed-world.ts';
 import type { UnifiDeviceSpec, GuestSpec, OsSpec, MachineSpec, NodeSpec, PackageSpec, ClientWorkSpec } from '../sim/world/spec.ts';
 
 interface Setting {
-  /** How often it is there, of those worlds that suit it. */
+  /** The probability that a suitable world gets this setting. */
   readonly chance: number;
   readonly suits?: (drawn: SeedWorld) => boolean;
   readonly set: (drawn: SeedWorld, stream: RandomStream) => SeedWorld;
@@ -106,7 +106,7 @@ const settings: Readonly<Record<string, Setting>> = {
     chance: 0.3,
     suits: ({ world }) => Object.keys(world.nodes).length > 1,
     set: (drawn, stream) => {
-      // The HA manager restarts nobody elsewhere, and leaves nobody where it is.
+      // Guests that HA manages support neither the `restart` nor the `leave` policy.
       const odd = stream.pick(['shutdown', 'restart', 'leave', 'migrate', 'migrate-with-disks']);
       const tagged = withGuests(drawn, (guest) =>
         stream.chance(0.3) && (guest.ha === undefined || odd === 'shutdown' || odd === 'migrate') ? { ...guest, tags: ['odd'] } : guest,
@@ -169,13 +169,13 @@ const settings: Readonly<Record<string, Setting>> = {
         nas: { kind: 'omv', host: '192.0.2.5', wave: stream.int(2) },
         media: { kind: 'linux', host: '192.0.2.6' },
       };
-      // One guest has one turn.
+      // A guest may be patched only once, so the backup server is removed from `guests.patch`.
       const { patch = {}, ...others } = drawn.config['guests'] as { readonly patch?: Readonly<Record<string, unknown>> };
       const rest = Object.fromEntries(Object.entries(patch).filter(([vmid]) => vmid !== pbs?.[0]));
       return configured({ ...drawn, world }, { machines, guests: { ...others, patch: rest } });
     },
   },
-  // A NAS in a VM. Its consumers may be shut down, because otherwise the run is only refused.
+  // A NAS runs in a VM. The guests that use its storage may be shut down, because otherwise the run would just be refused.
   'a guest that serves storage': {
     chance: 0.2,
     set: (drawn, stream) => {
@@ -202,7 +202,7 @@ const settings: Readonly<Record<string, Setting>> = {
         return { ...guest, config: { ...guest.config, agent: '1' }, inside: { answersAfterMs: 60_000 * stream.pick([1, 2, 5, 30]) } };
       }),
   },
-  // A Raspberry Pi that is patched like any other machine.
+  // The quorum device is a Raspberry Pi that is patched like any other machine.
   'a patched quorum device': {
     chance: 0.5,
     set: (drawn, stream) =>
@@ -216,7 +216,7 @@ const settings: Readonly<Record<string, Setting>> = {
             { machines: { ...(drawn.config['machines'] as object | undefined), pi: { kind: 'linux', host: '10.99.0.250' } } },
           ),
   },
-  // Longer than `qm` and `pct` wait.
+  // These shutdowns take longer than the default timeouts of `qm` and `pct`.
   'slow shutdowns': {
     chance: 0.4,
     set: (drawn, stream) =>
@@ -224,7 +224,7 @@ const settings: Readonly<Record<string, Setting>> = {
         stream.chance(0.3) ? { ...guest, shutdownMs: guest.shutdownMs ?? 60_000 * (4 + stream.int(5)) } : guest,
       ),
   },
-  // What somebody has changed and no boot has taken up yet.
+  // These are pending changes that only take effect at the next boot.
   'a next boot that brings more': {
     chance: 0.4,
     set: (drawn, stream) =>
@@ -281,7 +281,7 @@ const settings: Readonly<Record<string, Setting>> = {
   },
   windows: {
     chance: 0.15,
-    // Every world begins on a Sunday at 04:00 UTC; the second is open when the faults are over.
+    // Every world starts on a Sunday at 04:00 UTC. The second window is open when the faults have ended.
     set: (drawn, stream) =>
       configured(
         drawn,
@@ -354,20 +354,23 @@ const settings: Readonly<Record<string, Setting>> = {
   },
 };
 
-/** @returns the world with the settings that this seed has besides */
+/** Applies the optional settings that this seed selects to the world. */
 export function drawSettings(drawn: SeedWorld, random: SeededRandom): SeedWorld {
   return Object.entries(settings).reduce(
-    (so, [name, { chance, suits, set }]) =>
-      random.stream(`has ${name}`).chance(chance) && (suits?.(so) ?? true) ? set(so, random.stream(`setting ${name}`)) : so,
+    (current, [name, { chance, suits, set }]) =>
+      random.stream(`has ${name}`).chance(chance) && (suits?.(current) ?? true) ? set(current, random.stream(`setting ${name}`)) : current,
     drawn,
   );
 }
 
-/** How a host boots. @param able whether its loader must be one that takes an entry once */
-function drawLoader(stream: RandomStream, able: boolean): Partial<NodeSpec> {
+/**
+ * Selects a node's boot loader.
+ * @param needsOneShot Whether the loader must support booting an entry once.
+ */
+function drawLoader(stream: RandomStream, needsOneShot: boolean): Partial<NodeSpec> {
   const once: readonly Partial<NodeSpec>[] = [{ esps: ['5C1A-93F0', '5C1B-2D77'], loader: 'systemd-boot' }, { grubOn: '/dev/sda2' }];
   const never: readonly Partial<NodeSpec>[] = [{ esps: ['5C1A-93F0'], loader: 'grub' }, { grubOn: '/dev/mapper/pve-root' }];
-  const spec = stream.pick(able || stream.chance(0.8) ? once : never);
+  const spec = stream.pick(needsOneShot || stream.chance(0.8) ? once : never);
   if (spec.loader === 'systemd-boot' && stream.chance(0.05)) return { ...spec, readOnlyFirmware: true };
   return spec;
 }
@@ -378,7 +381,7 @@ function drawNextBoot(stream: RandomStream, { pve }: NodeSpec): Partial<NodeSpec
       .concat(bridges.map((name, at) => `auto ${name}\niface ${name} inet manual\n\tbridge-ports ${at === 0 ? card : 'none'}`))
       .join('\n\n');
   const all: readonly Partial<NodeSpec>[] = [
-    // A new bridge that was not applied, and new names for network cards.
+    // These are a new bridge that has not been applied yet, and a renamed network card.
     { files: { '/etc/network/interfaces.new': network('eno1', ['vmbr0', 'vmbr1']) } },
     { files: { '/etc/network/interfaces.new': network('nic0', ['vmbr0']) } },
     { files: { '/etc/fstab': 'UUID=0e3c7f1e-8f5d-4b43-a1a5-1f2f3c1f8f10 /mnt/usb ext4 defaults,nofail 0 2\n' } },
@@ -457,7 +460,7 @@ function drawNas(stream: RandomStream): MachineSpec {
   };
 }
 
-/** Each hangs on one before it; the first is the way out. */
+/** Generates a tree of devices. The first is the gateway, and each other device has an earlier one as its uplink. */
 function drawDevices(stream: RandomStream): Readonly<Record<string, UnifiDeviceSpec>> {
   const count = 2 + stream.int(5);
   const macs = Array.from({ length: count }, (_, at) => `74:ac:b9:00:00:0${at + 1}`);

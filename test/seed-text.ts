@@ -1,4 +1,4 @@
-/** A failing seed as it is told: what it chose, what was wrong, and the one command that repeats it. */
+/** Formats a seed's result: what it generated, what went wrong, and the command that reproduces it. */
 import type { SeedResult } from './seed-runs.ts';
 import { endingText } from './swept.ts';
 

@@ -1,4 +1,4 @@
-/** What a seed chooses before anything happens: nodes, guests, storages, policy. All of it is plain data that is printed with a failure. */
+/** Generates a seed's nodes, guests, storages and configuration. They are plain data, so a failure can print them. */
 import type { RandomStream } from '../sim/runtime/random.ts';
 import { SeededRandom } from '../sim/runtime/random.ts';
 import { drawSettings } from './seed-settings.ts';
@@ -42,7 +42,7 @@ function drawNode(stream: RandomStream, pve: PveMajor, memoryBytes: number, osds
   return { pve, memoryBytes, osds, pending, ...newKernel };
 }
 
-/** At most a third of the node's memory in all, so that the others can take its guests. */
+/** The guests use at most a third of the node's memory, so that the other nodes can take them. */
 function drawGuests(
   stream: RandomStream,
   on: string,
@@ -76,7 +76,7 @@ function drawQuorum(stream: RandomStream, count: number): Pick<WorldSpec, 'quoru
   return count === 4 && stream.chance(0.5) ? { quorum: { qdevice: {} } } : {};
 }
 
-/** Guests on local storage may be stopped, or nothing would ever be done where one of them is. */
+/** Guests on local storage get the `shutdown` policy, because they would otherwise block their node. */
 function drawConfig(stream: RandomStream, guests: Readonly<Record<string, GuestSpec>>, count: number): Record<string, unknown> {
   const local = Object.entries(guests).filter(([, { storage }]) => storage === 'local');
   return {
@@ -84,7 +84,7 @@ function drawConfig(stream: RandomStream, guests: Readonly<Record<string, GuestS
     reboot: stream.chance(0.9) ? 'when-needed' : 'never',
     return_guests: stream.chance(0.8),
     limits: { moves_at_once: 1 + stream.int(4) },
-    // Short enough that some of them pass within an act.
+    // The deadlines are short enough that some expire while faults are being injected.
     deadlines: { maintenance: 5, drain: 30, guest: 10, upgrade: 30, reboot: 20, rejoin: 10 },
     guests: {
       default: count === 1 || stream.chance(0.1) ? 'shutdown' : 'migrate',
@@ -93,7 +93,7 @@ function drawConfig(stream: RandomStream, guests: Readonly<Record<string, GuestS
   };
 }
 
-/** In a few lines, as a person would describe it. */
+/** Summarizes the world in a few readable lines. */
 export function worldText({ world, ownNode, config }: SeedWorld): string[] {
   const nodes = Object.entries(world.nodes).map(([name, { pending = [], newKernel, osds = [] }]) => {
     const due = pending.length === 0 ? 'nothing pending' : `${pending.length} packages${newKernel === undefined ? '' : ', a kernel'}`;

@@ -1,6 +1,6 @@
 /**
- * Long series: seeds, and cases of one kind. With `PROXROLL_TEST_PART=2/3` only each third is tried: `./build.sh test` draws which part a change
- * tries. Without it, as for a release or when a file is tested by itself, all are.
+ * Lets long series of seeds or cases run only in part. With `PROXROLL_TEST_PART=2/3`, every third case runs; `./build.sh test` picks the
+ * part for each change. Without the variable, as for a release or a single test file, all cases run.
  */
 import { isOfShare, readShare } from './in-shares.ts';
 import type { Share } from './in-shares.ts';
@@ -13,15 +13,15 @@ function partOf(text: string | undefined): Share {
   return part;
 }
 
-/** Only all of them together are sure to have met with everything that a test is about. */
+/** Assertions about what a series covers are only valid when all of its cases run. */
 export const triesAll = of === 1;
 
-/** @param index in its series, from 0 */
+/** @param index The zero-based index of the case in its series. */
 export function isTried(index: number): boolean {
   return isOfShare(index, { mine, of });
 }
 
-/** @returns the seeds from 1 to `last` that are tried */
+/** Returns the seeds from 1 to `last` that belong to the selected part. */
 export function seedsTo(last: number): readonly number[] {
   return Array.from({ length: last }, (_, index) => index + 1).filter((seed) => isTried(seed - 1));
 }

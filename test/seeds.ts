@@ -1,7 +1,8 @@
 /**
- * `npm run seeds -- COUNT [--from N]`: so many seeds, from N on, on all cores. `npm run seeds -- --only N` runs one and prints its whole log.
- * `npm run seeds -- --only N --save FILE` writes it as a scenario, which `proxroll rehearse --scenario FILE` replays.
- * `--share I/N` does every Nth seed only, in this process.
+ * `npm run seeds -- COUNT [--from N]` runs COUNT seeds on all cores, starting at N.
+ * `npm run seeds -- --only N` runs one seed and prints its log.
+ * `npm run seeds -- --only N --save FILE` saves it as a scenario, which `proxroll rehearse --scenario FILE` replays.
+ * `--share I/N` runs only every Nth seed, in this process.
  */
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
@@ -19,24 +20,24 @@ const usage =
 interface Asked {
   readonly from: number;
   readonly count: number;
-  /** One seed, whose whole log is wanted. */
+  /** True if only one seed runs and its log is printed. */
   readonly isOne: boolean;
-  /** The file to write it to as a scenario. */
+  /** The scenario file to save the seed to. */
   readonly save: string | undefined;
   readonly share: Share;
-  /** It does its own share and no other. */
+  /** True if this process runs only its own share and starts no child processes. */
   readonly isShare: boolean;
 }
 
-/** What came of one seed. */
+/** The outcome of one seed. */
 interface Part {
   readonly end: string;
   readonly wrong: boolean;
 }
 
-function read(words: readonly string[]): Asked {
+function read(args: readonly string[]): Asked {
   const { values, positionals } = wordsOf(
-    words,
+    args,
     {
       allowPositionals: true,
       options: {
@@ -61,11 +62,11 @@ function read(words: readonly string[]): Asked {
   return { from, count, isOne, save: values.save, share, isShare: values.share !== undefined };
 }
 
-export async function seeds(words: readonly string[]): Promise<0 | 1> {
-  const asked = read(words);
-  if (asked.save !== undefined) saveSeed(asked.from, asked.save);
-  else if (process.send !== undefined) await runSeeds(asked, process.send.bind(process));
-  else return (await runAndSum(asked, words)) ? 0 : 1;
+export async function seeds(args: readonly string[]): Promise<0 | 1> {
+  const options = read(args);
+  if (options.save !== undefined) saveSeed(options.from, options.save);
+  else if (process.send !== undefined) await runSeeds(options, process.send.bind(process));
+  else return (await runAndSum(options, args)) ? 0 : 1;
   return 0;
 }
 
@@ -81,7 +82,7 @@ function saveSeed(seed: number, file: string): void {
   process.stdout.write(`seed ${seed} is written to ${file}; replay it with: proxroll rehearse --scenario ${file}\n`);
 }
 
-async function runAndSum(asked: Asked, words: readonly string[]): Promise<boolean> {
+async function runAndSum(options: Asked, args: readonly string[]): Promise<boolean> {
   const startedMs = performance.now();
   const endings = new Map<string, number>();
   let failed = 0;
@@ -91,24 +92,24 @@ async function runAndSum(asked: Asked, words: readonly string[]): Promise<boolea
     endings.set(end, (endings.get(end) ?? 0) + 1);
     if (wrong) failed++;
   };
-  const shares = asked.isOne || asked.isShare ? 1 : availableParallelism();
-  if (shares > 1) await inShares(import.meta.url, words, shares, add);
-  else await runSeeds(asked, add);
+  const shares = options.isOne || options.isShare ? 1 : availableParallelism();
+  if (shares > 1) await inShares(import.meta.url, args, shares, add);
+  else await runSeeds(options, add);
   const seconds = (performance.now() - startedMs) / 1000;
   for (const [end, times] of [...endings].sort((a, b) => b[1] - a[1])) process.stdout.write(`${`${times}`.padStart(7)} times ${end}\n`);
   process.stdout.write(`${runs} seeds, ${failed} wrong, ${seconds.toFixed(1)} s, ${(runs / seconds).toFixed(1)} a second\n`);
   return failed === 0;
 }
 
-/** Runs the seeds of this share, prints what went wrong, and tells what came of each. */
-async function runSeeds({ from, count, share, isOne }: Asked, tell: (part: Part) => unknown): Promise<void> {
+/** Runs the seeds of this share, prints the failures, and passes each outcome to `report`. */
+async function runSeeds({ from, count, share, isOne }: Asked, report: (part: Part) => unknown): Promise<void> {
   for (let seed = from; seed < from + count; seed++) {
     if (!isOfShare(seed - from, share)) continue;
     const result = await runSeed(seed, runProxrollAgent);
     const wrong = result.wrong.length > 0;
     if (isOne) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
     if (wrong || isOne) process.stdout.write(`${seedText(result)}\n`);
-    tell({ end: endingText(result.rehearsal.ending), wrong });
+    report({ end: endingText(result.rehearsal.ending), wrong });
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Simulated runs go through much code, most of it not often. V8 is told to wait longer before it makes machine code of a function: that takes an
- * eighth of the processor time less. One that does not know the flag says so and goes on.
+ * Simulated runs execute a lot of code, but most of it rarely. Making V8 wait longer before it optimizes a function saves an eighth of the
+ * CPU time. A V8 version that does not know the flag prints a warning and continues.
  */
 import { setFlagsFromString } from 'node:v8';
 

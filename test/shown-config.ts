@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { SimulatedProgram } from './cli/simulated-program.ts';
 
-/** @returns what `proxroll config show --json` prints for this configuration file, which must be accepted without a warning */
+/** Returns the output of `proxroll config show --json` for this configuration, and asserts that there are no warnings. */
 export async function showConfig(config: string): Promise<unknown> {
   const secret = 'https://chat.example.org';
   const service = await SimulatedProgram.make({

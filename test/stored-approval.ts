@@ -1,4 +1,4 @@
-/** An approval for the timer as a release stores it: `approved.json` and the plan that it names. */
+/** Produces the files that a release stores for an approval: `approved.json` and the plan that it refers to. */
 import { stringify } from 'yaml';
 import { simulatedUnifiKey } from '../sim/services/unifi-controller.ts';
 import { parseScenario } from '../sim/scenario/scenario.ts';
@@ -20,7 +20,7 @@ export function createTimerService(scenarioYaml: string): Promise<SimulatedProgr
   });
 }
 
-/** @returns the files of the state folder after `proxroll approve`, by path */
+/** Runs `proxroll approve` and returns the files of the state folder by path. */
 export async function storeApproval(scenarioYaml: string): Promise<Readonly<Record<string, string>>> {
   const service = await createTimerService(scenarioYaml);
   service.caller = 'alice';

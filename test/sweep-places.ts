@@ -1,7 +1,6 @@
 /**
- * Exhaustive where chance is wasteful: one scenario again and again, each time with one fault at one call
- * across the shell, or at one write to the state folder. A run that pauses is started again by a patient person, and must
- * then end as the scenario demands, with no invariant broken.
+ * A sweep tests faults exhaustively instead of randomly. It repeats one scenario, each time injecting one fault at one shell call or one
+ * write to the state folder. A simulated operator resumes every pause. The run must end as the scenario expects and violate no invariant.
  */
 import { configSchema } from '../src/config/schema.ts';
 import { getGuestPolicy } from '../src/model/guests/evacuation-method.ts';
@@ -18,22 +17,22 @@ import { TurnWatch, type Turn } from './turns.ts';
 
 export interface SweepFault {
   readonly title: string;
-  /** What is counted, over all lives of the agent. */
+  /** Whether the fault is injected at shell calls or at writes. They are counted across all restarts of proxroll. */
   readonly counts: 'calls' | 'writes';
-  /** Strikes at the first call or write that is the one. */
-  readonly at: (isIt: IsIt) => (scene: FaultContext) => ShellHooks;
+  /** Injects the fault at the first call or write that matches the predicate. */
+  readonly at: (isTarget: IsIt) => (context: FaultContext) => ShellHooks;
   /**
-   * What it does by itself, and therefore nobody is asked about: with `power` and `peer` a node boots; with any guests stop that need not
-   * (a container whose move failed), and the HA manager may leave its guests where it took them.
+   * The damage that the fault itself causes, which the expectations must tolerate. `power` and `peer` reboot a node. All three can stop a
+   * guest (such as a container whose migration failed), and the HA manager may leave guests on other nodes.
    */
   readonly harms?: 'link' | 'power' | 'peer';
-  /** Which places it strikes at when not every one is tried; `states` or `writes` unless given. */
+  /** The kinds of injection points to use when duplicates are skipped. The default is `states` or `writes`, depending on `counts`. */
   readonly among?: readonly Turn[];
 }
 
-/** A call or write, by all that tells it from the others. */
+/** Identifies a shell call or a write. */
 interface Counted {
-  /** Over all lives, from 1. */
+  /** Its number, counted from 1 across all restarts of proxroll. */
   readonly count: number;
   readonly elapsedMs: number;
   readonly changes: boolean;
@@ -45,7 +44,7 @@ export interface SweepCase {
   readonly count: number;
 }
 
-/** The first call or write from that moment of the run on. */
+/** Targets the first call or write at or after this time in the run. */
 export interface SweepMoment {
   readonly fault: SweepFault;
   readonly fromMs: number;
@@ -53,36 +52,41 @@ export interface SweepMoment {
 
 export interface SweepResult {
   readonly rehearsal: ScenarioResult;
-  /** The call or write that was struck, from 1; 0 when the run was over before. */
+  /** The number of the call or write that got the fault, counted from 1. It is 0 if the run ended before that. */
   readonly count: number;
-  /** What it should not have shown, a line each; empty when all is well. */
+  /** One line per problem. The list is empty if the run passed. */
   readonly wrong: readonly string[];
 }
 
 const soonMs = 5_000;
 const laterMs = 300_000;
 const outageMs = 60_000;
-/** Guests of a node that lost its power start one after the other. */
+/** This allows time for the guests of a node that lost power, which start one after another. */
 const settleMs = 120_000;
 
 export const sweepFaults: readonly SweepFault[] = [
-  { title: 'killed before, back at once', counts: 'calls', at: (isIt) => kill(isIt, 'before', soonMs) },
-  { title: 'killed before, back later', counts: 'calls', at: (isIt) => kill(isIt, 'before', laterMs) },
-  { title: 'killed after, back at once', counts: 'calls', at: (isIt) => kill(isIt, 'after', soonMs), among: ['deeds'] },
-  { title: 'killed after, back later', counts: 'calls', at: (isIt) => kill(isIt, 'after', laterMs), among: ['deeds'] },
-  { title: 'refused', counts: 'calls', at: (isIt) => once(isIt, 'before', (_scene, one) => refusal(one)), among: ['states', 'deeds'] },
-  { title: 'answer lost', counts: 'calls', at: (isIt) => once(isIt, 'after', () => lost), among: ['states', 'deeds'] },
+  { title: 'killed before, back at once', counts: 'calls', at: (isTarget) => kill(isTarget, 'before', soonMs) },
+  { title: 'killed before, back later', counts: 'calls', at: (isTarget) => kill(isTarget, 'before', laterMs) },
+  { title: 'killed after, back at once', counts: 'calls', at: (isTarget) => kill(isTarget, 'after', soonMs), among: ['changes'] },
+  { title: 'killed after, back later', counts: 'calls', at: (isTarget) => kill(isTarget, 'after', laterMs), among: ['changes'] },
+  {
+    title: 'refused',
+    counts: 'calls',
+    at: (isTarget) => once(isTarget, 'before', (_context, one) => refusal(one)),
+    among: ['states', 'changes'],
+  },
+  { title: 'answer lost', counts: 'calls', at: (isTarget) => once(isTarget, 'after', () => lost), among: ['states', 'changes'] },
   { title: 'link cut for a minute', counts: 'calls', at: cutLink, harms: 'link' },
   { title: 'own node power cut', counts: 'calls', at: cutOwnPower, harms: 'power' },
   { title: 'peer power cut', counts: 'calls', at: cutPeerPower, harms: 'peer' },
   { title: 'disk full', counts: 'writes', at: atWrite(agentFaults.diskFull()) },
-  // Between two writes there may be no call.
+  // Writes need their own kill fault, because there may be no shell call between two writes.
   { title: 'killed as it writes', counts: 'writes', at: atWrite(agentFaults.kill(soonMs)) },
 ];
 
 /**
- * Every fault at every place where it can strike, in their order.
- * @param known the ways that scenarios before this one went (`turns.ts`), to take only places at which it finds something new; without it all are taken
+ * Lists every fault at every point where it can be injected, in order.
+ * @param known Hashes of the execution paths of earlier scenarios. If given, duplicate points are skipped (see `turns.ts`).
  */
 export async function sweepCases(scenario: Scenario, main: AgentMain, known?: Set<string>): Promise<readonly SweepCase[]> {
   const watch = new TurnWatch(scenario, known ?? new Set());
@@ -98,19 +102,19 @@ function upTo(size: number): readonly number[] {
   return Array.from({ length: size }, (_, index) => index + 1);
 }
 
-/** One rehearsal with one fault. */
+/** Runs the scenario with one injected fault. */
 export async function sweepOne(scenario: Scenario, main: AgentMain, place: SweepCase | SweepMoment): Promise<SweepResult> {
   const { fault } = place;
-  const onlyDeeds = fault.among !== undefined && !fault.among.includes('states');
+  const onlyChanges = fault.among !== undefined && !fault.among.includes('states');
   let count = 0;
-  const isIt: IsIt = (one) => {
-    const is = 'count' in place ? one.count === place.count : one.elapsedMs >= place.fromMs && (one.changes || !onlyDeeds);
+  const isTarget: IsIt = (one) => {
+    const is = 'count' in place ? one.count === place.count : one.elapsedMs >= place.fromMs && (one.changes || !onlyChanges);
     if (is) ({ count } = one);
     return is;
   };
   const expect = fault.harms === undefined ? scenario.expect : withoutHarm(scenario, fault.harms);
   const rehearsal = await runScenario({ ...scenario, expect }, main, {
-    hooks: [fault.at(isIt)],
+    hooks: [fault.at(isTarget)],
     resumePolicy: patience(scenario),
     settleMs,
   });
@@ -118,35 +122,37 @@ export async function sweepOne(scenario: Scenario, main: AgentMain, place: Sweep
 }
 
 /**
- * Where a scenario has faults of its own, or means the run to end otherwise than well, another fault may change what comes of it;
- * then the run must still end, and nothing may be broken. So it is where the power of
- * nodes is cut, and with it guests stop that nobody starts again, or that the HA manager takes elsewhere.
+ * Returns the problems of a run. If the scenario has its own faults or does not expect the run to finish, an extra fault may change the
+ * outcome; then the run only has to end without violating an invariant. The same applies if a power cut stops guests that nothing restarts,
+ * or that the HA manager moves elsewhere.
  */
 function wrongIn(
-  { ending, problems, earlierEndings: setbacks }: ScenarioResult,
-  { expect, world, do: deeds }: Scenario,
+  { ending, problems, earlierEndings }: ScenarioResult,
+  { expect, world, do: actions }: Scenario,
   { harms }: SweepFault,
 ): readonly string[] {
-  // One whose disk another guest serves may fail to start with its node, and nobody tries again.
+  // A guest whose disk is served by another guest may fail to start when its node boots, and nothing retries the start.
   const isServed = Object.values(world.storages ?? {}).some(({ servedBy }) => servedBy !== undefined);
   const stayDown =
     (harms === 'peer' || harms === 'power') &&
     (isServed || Object.values(world.guests ?? {}).some(({ onBoot, ha }) => onBoot === false || (harms === 'peer' && ha !== undefined)));
-  // A pause starts the guests again that were stopped for a node, and the run stops them once more when it goes on.
-  if (expect.run === 'finished' && deeds.length === 0 && !stayDown)
-    return setbacks.length === 0 ? problems : problems.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
+  // A pause restarts the guests that were stopped for a node, and the resumed run stops them again.
+  if (expect.run === 'finished' && actions.length === 0 && !stayDown)
+    return earlierEndings.length === 0 ? problems : problems.filter((text) => !/: interruptions is \d+, expected \d+$/.test(text));
   const broken = problems.filter((text) => text.startsWith('invariant'));
   return ['stuck', 'failed'].includes(ending.kind) && 'why' in ending ? [`the end is ${ending.kind} (${ending.why})`, ...broken] : broken;
 }
 
-/** A person who looks after ten minutes, does what the pause says, and resumes; and who loses patience after the longest that a scenario keeps a run waiting. */
+/**
+ * The simulated operator follows a pause's advice after ten minutes and resumes. Eight attempts outlast the longest wait in any scenario.
+ */
 function patience({ config }: Scenario): ResumePolicy {
   return { afterMs: 600_000, times: 8, repair: createSimOperator(config) };
 }
 
 function withoutHarm({ expect, world, config }: Scenario, harm: 'link' | 'power' | 'peer'): ScenarioExpectations {
   const settings = configSchema.parse(config);
-  // One that is shut down for its way and cannot go on is started where it is; it is not interrupted again for the way home.
+  // If a guest was shut down for a move that cannot continue, it is started where it is and not interrupted again to move it back.
   const elsewhere = Object.entries(world.guests ?? {}).filter(
     ([vmid, { ha, tags = [], shutdownMs }]) =>
       ha !== undefined || shutdownMs !== undefined || getGuestPolicy({ vmid: Number(vmid), tags }, settings) === 'restart',
@@ -169,11 +175,11 @@ function forEach(states: Readonly<Record<string, object>> | undefined, change: o
 }
 
 type When = 'before' | 'after';
-type Hooked = (scene: FaultContext, call: ShellCall, count: number) => ShellHookVerdict | undefined;
+type Hooked = (context: FaultContext, call: ShellCall, count: number) => ShellHookVerdict | undefined;
 
 const lost: ShellHookVerdict = { do: 'fail', kind: 'no-answer', detail: 'the simulator lost the answer' };
 
-/** A connection is refused; on the own node there is none, and the command fails instead. */
+/** Refuses the connection. The local node needs no connection, so its commands fail instead. */
 function refusal({ own, commands }: ShellCall): ShellHookVerdict {
   if (!own) return { do: 'fail', kind: 'unreachable', detail: 'the simulator refused it' };
   return {
@@ -182,65 +188,65 @@ function refusal({ own, commands }: ShellCall): ShellHookVerdict {
   };
 }
 
-/** Counts calls across all lives: a shell counts only its own. */
-function once(isIt: IsIt, when: When, act: Hooked): (scene: FaultContext) => ShellHooks {
-  return (scene) => {
-    const beganMs = scene.world.timers.now();
+/** Calls are counted here because the count must continue across restarts, and each process has a new shell. */
+function once(isTarget: IsIt, when: When, act: Hooked): (context: FaultContext) => ShellHooks {
+  return (context) => {
+    const beganMs = context.world.timers.now();
     let seen = 0;
-    let struck = false;
-    const strikes = (call: ShellCall): ShellHookVerdict | undefined => {
+    let injected = false;
+    const injectIfTarget = (call: ShellCall): ShellHookVerdict | undefined => {
       seen++;
       const changes = call.commands.some(({ effect }) => effect === 'changes');
-      if (struck || !isIt({ count: seen, elapsedMs: scene.world.timers.now() - beganMs, changes })) return undefined;
-      struck = true;
-      return act(scene, call, seen);
+      if (injected || !isTarget({ count: seen, elapsedMs: context.world.timers.now() - beganMs, changes })) return undefined;
+      injected = true;
+      return act(context, call, seen);
     };
-    return when === 'before' ? { before: strikes } : { after: strikes };
+    return when === 'before' ? { before: injectIfTarget } : { after: injectIfTarget };
   };
 }
 
-function kill(isIt: IsIt, when: When, backMs: number): (scene: FaultContext) => ShellHooks {
-  return once(isIt, when, (scene) => {
-    injectFault(scene, agentFaults.kill(backMs));
+function kill(isTarget: IsIt, when: When, backMs: number): (context: FaultContext) => ShellHooks {
+  return once(isTarget, when, (context) => {
+    injectFault(context, agentFaults.kill(backMs));
     return { do: 'never' };
   });
 }
 
-function cutLink(isIt: IsIt): (scene: FaultContext) => ShellHooks {
-  return once(isIt, 'before', (scene, { host }) => {
-    if (scene.world.findNode(host) === undefined) return undefined;
-    injectFault(scene, nodeFaults.losesLink(host));
-    scene.world.timers.after(outageMs, () => injectFault(scene, nodeFaults.getsLink(host)));
+function cutLink(isTarget: IsIt): (context: FaultContext) => ShellHooks {
+  return once(isTarget, 'before', (context, { host }) => {
+    if (context.world.findNode(host) === undefined) return undefined;
+    injectFault(context, nodeFaults.losesLink(host));
+    context.world.timers.after(outageMs, () => injectFault(context, nodeFaults.getsLink(host)));
     return undefined;
   });
 }
 
-/** The plug is pulled and put back; the node boots, and its boot starts the agent again. */
-function cutOwnPower(isIt: IsIt): (scene: FaultContext) => ShellHooks {
-  return once(isIt, 'before', (scene) => {
-    injectFault(scene, nodeFaults.powerCycles(scene.agent.ownNode));
+/** Power-cycles the local node. Its next boot starts proxroll again. */
+function cutOwnPower(isTarget: IsIt): (context: FaultContext) => ShellHooks {
+  return once(isTarget, 'before', (context) => {
+    injectFault(context, nodeFaults.powerCycles(context.agent.ownNode));
     return { do: 'never' };
   });
 }
 
-/** The same for the node that is asked; while the own one is asked, for the others in turn. */
-function cutPeerPower(isIt: IsIt): (scene: FaultContext) => ShellHooks {
-  return once(isIt, 'before', (scene, { host, own }, count) => {
-    const peers = scene.world.nodes.map(({ name }) => name).filter((name) => name !== scene.agent.ownNode);
-    const struck = own ? peers[count % peers.length] : scene.world.findNode(host)?.name;
-    if (struck !== undefined) injectFault(scene, nodeFaults.powerCycles(struck));
+/** Power-cycles the node that receives the call. For calls to the local node, the other nodes take turns. */
+function cutPeerPower(isTarget: IsIt): (context: FaultContext) => ShellHooks {
+  return once(isTarget, 'before', (context, { host, own }, count) => {
+    const peers = context.world.nodes.map(({ name }) => name).filter((name) => name !== context.agent.ownNode);
+    const victim = own ? peers[count % peers.length] : context.world.findNode(host)?.name;
+    if (victim !== undefined) injectFault(context, nodeFaults.powerCycles(victim));
     return undefined;
   });
 }
 
 function atWrite(fault: Fault): SweepFault['at'] {
-  return (isIt) => (scene) => {
-    const beganMs = scene.world.timers.now();
-    let struck = false;
-    scene.agent.disk.onWrite = (count) => {
-      if (struck || !isIt({ count, elapsedMs: scene.world.timers.now() - beganMs, changes: true })) return;
-      struck = true;
-      injectFault(scene, fault);
+  return (isTarget) => (context) => {
+    const beganMs = context.world.timers.now();
+    let injected = false;
+    context.agent.disk.onWrite = (count) => {
+      if (injected || !isTarget({ count, elapsedMs: context.world.timers.now() - beganMs, changes: true })) return;
+      injected = true;
+      injectFault(context, fault);
     };
     return {};
   };

@@ -21,14 +21,14 @@ test('a sweep must have every fault at every call or write', () => {
   }
 });
 
-/** The calls of the settled three nodes that change something, by count. */
+/** Returns the modifying calls of the fault-free three-node scenario, by call number. */
 async function deeds(): Promise<ReadonlyMap<number, string>> {
   const changing = new Map<number, string>();
   let seen = 0;
   const before = ({ commands }: ShellCall): undefined => {
     seen++;
-    const deed = commands.find(({ effect }) => effect === 'changes');
-    if (deed !== undefined) changing.set(seen, deed.argv.join(' '));
+    const change = commands.find(({ effect }) => effect === 'changes');
+    if (change !== undefined) changing.set(seen, change.argv.join(' '));
   };
   await runScenario(readSwept('settled-three-nodes').scenario, runProxrollAgent, { hooks: [() => ({ before })] });
   return changing;
@@ -90,7 +90,7 @@ test('a moment of a golden log must be struck at the call that is told, and foun
   assert.deepEqual((await strikeAt({ name, scenario, fault, count })).rehearsal.log, rehearsal.log);
 });
 
-/** The place at which a fault strikes the order of the first reboot. */
+/** Returns the injection point of this fault at the first reboot command. */
 async function atTheReboot(title: string): Promise<SweepPlace> {
   let seen = 0;
   let ordered = 0;

@@ -1,8 +1,9 @@
 /**
- * `npm run sweep`: every fault at every place of everything that is swept where it can find something new, on all cores; with `--every-call` at
- * all the others too, which are ten times as many. `npm run sweep -- NAME... [--fault TITLE] [--at N]` takes only those, `--sample N [--seed S]` so
- * many places of each; with `--fault` and `--at` its whole log is printed.
- * `--share I/N` does every Nth place only, in this process.
+ * `npm run sweep` injects every fault at every distinct point of every scenario, on all cores.
+ * `--every-call` includes the duplicate points, which are ten times as many.
+ * `NAME... [--fault TITLE] [--at N]` restricts the sweep. With both `--fault` and `--at`, the run's log is printed.
+ * `--sample N [--seed S]` takes N points per scenario.
+ * `--share I/N` runs only every Nth point, in this process.
  */
 import { availableParallelism } from 'node:os';
 import { sweepFaults } from './sweep-places.ts';
@@ -19,20 +20,20 @@ faults: ${sweepFaults.map(({ title }) => title).join('; ')}
 interface Asked {
   readonly names: readonly string[];
   readonly faults: readonly string[] | undefined;
-  /** The place to strike at, counted from 1. */
+  /** The number of the call or write at which to inject the fault, counted from 1. */
   readonly at: number | undefined;
   readonly everyCall: boolean;
-  /** How many places of each, and by which dice. */
+  /** The number of points to sample per scenario. `seed` determines which ones. */
   readonly sample: number | undefined;
   readonly seed: number;
   readonly share: Share;
-  /** It does its own share and no other. */
+  /** True if this process runs only its own share and starts no child processes. */
   readonly isShare: boolean;
 }
 
-function read(words: readonly string[]): Asked {
+function read(args: readonly string[]): Asked {
   const { values, positionals } = wordsOf(
-    words,
+    args,
     {
       allowPositionals: true,
       options: {
@@ -48,12 +49,12 @@ function read(words: readonly string[]): Asked {
   );
   const names = sweptNames();
   const unknown = positionals.filter((name) => !names.includes(name));
-  const strange = (values.fault ?? []).filter((one) => sweepFaults.every(({ title }) => title !== one));
-  const uncounted = (['at', 'sample', 'seed'] as const).filter((word) => !/^[1-9]\d*$/.test(values[word] ?? '1'));
+  const unknownFaults = (values.fault ?? []).filter((one) => sweepFaults.every(({ title }) => title !== one));
+  const invalidNumbers = (['at', 'sample', 'seed'] as const).filter((word) => !/^[1-9]\d*$/.test(values[word] ?? '1'));
   const share = readShare(values.share);
   if (unknown.length > 0) throw new NotRun(`there is no scenario ${unknown.join(', ')}\n`);
-  if (strange.length > 0) throw new NotRun(`there is no fault '${strange.join("', '")}'\n${usage}`);
-  if (uncounted.length > 0) throw new NotRun(`--${uncounted.join(', --')}: it must be a whole number from 1 on\n${usage}`);
+  if (unknownFaults.length > 0) throw new NotRun(`there is no fault '${unknownFaults.join("', '")}'\n${usage}`);
+  if (invalidNumbers.length > 0) throw new NotRun(`--${invalidNumbers.join(', --')}: it must be a whole number from 1 on\n${usage}`);
   if (share === undefined) throw new NotRun(`--share takes I/N, with I from 1 to N\n${usage}`);
   const number = (text: string | undefined) => (text === undefined ? undefined : Number(text));
   return {
@@ -68,41 +69,41 @@ function read(words: readonly string[]): Asked {
   };
 }
 
-/** What came of one scenario's places, as far as they were somebody's share. */
+/** The results of one share of a scenario's injection points. */
 interface Part {
   readonly name: string;
   readonly places: number;
   readonly wrong: number;
   readonly seconds: number;
-  /** How often it paused, and why. */
-  readonly setbacks: Readonly<Record<string, number>>;
+  /** How often the runs paused, by reason. */
+  readonly pauses: Readonly<Record<string, number>>;
 }
 
-export async function sweep(words: readonly string[]): Promise<0 | 1> {
-  const asked = read(words);
+export async function sweep(args: readonly string[]): Promise<0 | 1> {
+  const options = read(args);
   if (process.send !== undefined) {
-    await sweepAll(asked, process.send.bind(process));
+    await sweepAll(options, process.send.bind(process));
     return 0;
   }
   const startedMs = performance.now();
   const parts = new Map<string, Part[]>();
-  // One place shows its whole log, and is one run.
-  const shares = asked.at === undefined && !asked.isShare ? availableParallelism() : 1;
+  // `--at` prints a whole log, so it runs in a single process.
+  const shares = options.at === undefined && !options.isShare ? availableParallelism() : 1;
   const all: Part[] = [];
   const add = (part: Part): void => {
-    const sofar = [...(parts.get(part.name) ?? []), part];
-    parts.set(part.name, sofar);
-    if (sofar.length < shares) return;
-    const sum = sofar.reduce(together);
+    const received = [...(parts.get(part.name) ?? []), part];
+    parts.set(part.name, received);
+    if (received.length < shares) return;
+    const sum = received.reduce(together);
     all.push(sum);
-    if (asked.at === undefined || sum.places > 0) process.stdout.write(sumText(sum));
+    if (options.at === undefined || sum.places > 0) process.stdout.write(sumText(sum));
   };
-  if (shares > 1) await inShares(import.meta.url, words, shares, add);
-  else await sweepAll(asked, add);
+  if (shares > 1) await inShares(import.meta.url, args, shares, add);
+  else await sweepAll(options, add);
   const runs = all.reduce((sum, { places }) => sum + places, 0);
-  if (asked.at !== undefined && runs === 0)
+  if (options.at !== undefined && runs === 0)
     throw new NotRun(
-      `there is no place ${asked.at} to strike at: the run makes fewer calls or writes, or has nothing there that the fault harms; without --at all places are struck\n`,
+      `there is no place ${options.at} to strike at: the run makes fewer calls or writes, or has nothing there that the fault harms; without --at all places are struck\n`,
     );
   const failed = all.reduce((sum, { wrong }) => sum + wrong, 0);
   process.stdout.write(`${runs} runs, ${failed} wrong, ${((performance.now() - startedMs) / 1000).toFixed(1)} s\n`);
@@ -110,34 +111,34 @@ export async function sweep(words: readonly string[]): Promise<0 | 1> {
 }
 
 function together(a: Part, b: Part): Part {
-  const setbacks = { ...a.setbacks };
-  for (const [text, count] of Object.entries(b.setbacks)) setbacks[text] = (setbacks[text] ?? 0) + count;
-  return { ...a, places: a.places + b.places, wrong: a.wrong + b.wrong, seconds: Math.max(a.seconds, b.seconds), setbacks };
+  const pauses = { ...a.pauses };
+  for (const [text, count] of Object.entries(b.pauses)) pauses[text] = (pauses[text] ?? 0) + count;
+  return { ...a, places: a.places + b.places, wrong: a.wrong + b.wrong, seconds: Math.max(a.seconds, b.seconds), pauses };
 }
 
-function sumText({ name, places, wrong, seconds, setbacks }: Part): string {
-  const lines = Object.entries(setbacks).map(([text, count]) => `      ${count} times ${text}\n`);
+function sumText({ name, places, wrong, seconds, pauses }: Part): string {
+  const lines = Object.entries(pauses).map(([text, count]) => `      ${count} times ${text}\n`);
   return `${wrong === 0 ? 'ok   ' : 'WRONG'} ${name}: ${places} places, ${wrong} wrong, ${seconds.toFixed(1)} s\n${lines.join('')}`;
 }
 
-/** Strikes at the places of its share, prints what went wrong, and tells what came of each scenario. */
-async function sweepAll(asked: Asked, tell: (part: Part) => unknown): Promise<void> {
-  const known = asked.everyCall || asked.at !== undefined ? undefined : new Set<string>();
-  let dealt = 0;
-  for (const name of asked.names) {
+/** Runs the injection points of this share, prints the failures, and passes each scenario's results to `report`. */
+async function sweepAll(options: Asked, report: (part: Part) => unknown): Promise<void> {
+  const known = options.everyCall || options.at !== undefined ? undefined : new Set<string>();
+  let nextIndex = 0;
+  for (const name of options.names) {
     const beganMs = performance.now();
-    const places = (await wanted(readSwept(name), known, asked)).filter(() => isOfShare(dealt++, asked.share));
-    const setbacks: Record<string, number> = {};
+    const places = (await wanted(readSwept(name), known, options)).filter(() => isOfShare(nextIndex++, options.share));
+    const pauses: Record<string, number> = {};
     let wrong = 0;
     for (const place of places) {
       const result = await strikeAt(place);
-      for (const text of result.rehearsal.earlierEndings.map(endingText)) setbacks[text] = (setbacks[text] ?? 0) + 1;
-      if (asked.at !== undefined && places.length === 1) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
+      for (const text of result.rehearsal.earlierEndings.map(endingText)) pauses[text] = (pauses[text] ?? 0) + 1;
+      if (options.at !== undefined && places.length === 1) process.stdout.write(`${result.rehearsal.log.join('\n')}\n`);
       if (result.wrong.length === 0) continue;
       wrong++;
       process.stdout.write(`${failureText(place, result)}\n`);
     }
-    tell({ name, places: places.length, wrong, seconds: (performance.now() - beganMs) / 1000, setbacks });
+    report({ name, places: places.length, wrong, seconds: (performance.now() - beganMs) / 1000, pauses });
   }
 }
 
@@ -148,8 +149,8 @@ async function wanted(
 ): Promise<readonly Struck[]> {
   if (sample !== undefined && known !== undefined && hasLog(swept)) return momentsOf(swept, known, { size: sample, seed, faults });
   const places = await placesOf(swept, known);
-  const struck = places.filter(({ fault, count }) => faults.includes(fault.title) && (at === undefined || at === count));
-  return sample === undefined ? struck : sampleOf(struck, sample, seed);
+  const selected = places.filter(({ fault, count }) => faults.includes(fault.title) && (at === undefined || at === count));
+  return sample === undefined ? selected : sampleOf(selected, sample, seed);
 }
 
 await ifStarted(import.meta.url, sweep);

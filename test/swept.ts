@@ -1,6 +1,6 @@
 /**
- * What is swept: four settled worlds in which all goes well, and every scenario of `test/scenarios` on top of what goes
- * wrong in it already. A place in the sweep is named by scenario, fault and count, and one command repeats it.
+ * The sweep covers four fault-free scenarios and every scenario in `test/scenarios`, adding to the faults that those already have. An
+ * injection point is identified by scenario, fault and number, so that one command reproduces it.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ const patched = 'packages-pending: 0, reboots: 1, maintenance: false, up: true, 
 const untouched = 'guests: { each: { running: true, interruptions: 0, at-home: true } }';
 const settled: Readonly<Record<string, string>> = {
   'settled-three-nodes': `intent: Three nodes must be patched\nworld: three-nodes\nexpect: { run: finished, nodes: { each: { ${patched} } }, ${untouched} }`,
-  // pve5 has nothing pending, and a guest that must not be moved is stopped with its owner's leave; containers move by a restart.
+  // pve5 has no updates, one guest cannot migrate and is configured to shut down, and containers migrate by restarting.
   'settled-five-nodes': `intent: Five nodes with HA must be patched\nworld: five-nodes\nconfig: { guests: { by_vmid: { '111': shutdown } } }
 expect: { run: finished, nodes: { each: { packages-pending: 0, maintenance: false, up: true, member: true, whole: true } }, guests: { each: { running: true, at-home: true } } }`,
   'settled-lone-node': `intent: A lone node must be patched\nworld: lone-node\nconfig: { guests: { default: shutdown } }
@@ -31,12 +31,12 @@ expect: { run: finished, nodes: { each: { packages-pending: 0, reboots: 1, up: t
   'settled-two-nodes': `intent: Two nodes that need no majority must be patched\nworld: two-nodes\nquorum: { two-node: true }\nexpect: { run: finished, nodes: { each: { ${patched} } }, ${untouched} }`,
 };
 
-/** The settled worlds first. */
+/** The fault-free scenarios come first. */
 export function sweptNames(): readonly string[] {
   return [...Object.keys(settled), ...scenarioNames().filter((name) => existsSync(join(scenariosFolder, name, 'scenario.yaml')))];
 }
 
-/** @throws ScenarioFileError for a scenario that cannot be read */
+/** @throws ScenarioFileError if the scenario is invalid. */
 export function readSwept(name: string): Swept {
   const inline = settled[name];
   const path = join(scenariosFolder, name, 'scenario.yaml');
@@ -50,12 +50,15 @@ interface Of {
 export type SweepPlace = SweepCase & Of;
 export type Struck = SweepPlace | (SweepMoment & Of);
 
-/** Every place of this one. @param known to take only places that differ from all that were taken with the same set before (`test/turns.ts`) */
+/**
+ * Lists the injection points of a scenario.
+ * @param known If given, points that duplicate those of earlier calls with the same set are skipped (see `test/turns.ts`).
+ */
 export async function placesOf({ name, scenario }: Swept, known?: Set<string>): Promise<readonly SweepPlace[]> {
   return (await sweepCases(scenario, runProxrollAgent, known)).map((place) => ({ name, scenario, ...place }));
 }
 
-/** The settled worlds have none. */
+/** The built-in fault-free scenarios have no golden log. */
 export function hasLog({ name }: Swept): boolean {
   return existsSync(logOf(name));
 }
@@ -65,31 +68,31 @@ export function logOf(name: string): string {
 }
 
 /**
- * Moments at which something happened in its golden log, each with a fault; where it went like another scenario until then, nothing new is found.
- * No run is needed to know them, while `placesOf` makes one.
- * @param known the ways that the logs of scenarios before this one went, to which its own is added
+ * Samples times at which the golden log shows an event, and pairs each with a fault. It skips the part of the log that an earlier scenario
+ * shares. Unlike `placesOf`, it does not need to run the scenario.
+ * @param known Hashes of the log prefixes of earlier scenarios. This scenario's are added.
  */
 export function momentsOf(
   { name, scenario }: Swept,
   known: Set<string>,
   { size, seed, faults }: { readonly size: number; readonly seed: number; readonly faults: readonly string[] },
 ): readonly (SweepMoment & Of)[] {
-  const { intent: _intent, file: _file, do: _deeds, expect: _expect, ...beginning } = scenario;
-  let way = hashOf(JSON.stringify(beginning));
+  const { intent: _intent, file: _file, do: _actions, expect: _expect, ...beginning } = scenario;
+  let prefixHash = hashOf(JSON.stringify(beginning));
   const times = readFileSync(logOf(name), 'utf8')
     .split('\n')
     .flatMap((line) => {
-      way = hashOf(`${way}${line}`);
+      prefixHash = hashOf(`${prefixHash}${line}`);
       const [, hours, minutes, seconds] = /^T\+(\d+):(\d\d):(\d\d) /.exec(line) ?? [];
-      if (known.has(way) || seconds === undefined) return [];
-      known.add(way);
+      if (known.has(prefixHash) || seconds === undefined) return [];
+      known.add(prefixHash);
       return [((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1_000];
     });
-  const dice = new RandomStream(`sweep/${seed}/${name}`, false);
+  const random = new RandomStream(`sweep/${seed}/${name}`, false);
   const among = sweepFaults.filter(({ title }) => faults.includes(title));
   return sampleOf([...new Set(times)], size, seed).flatMap((timeMs) => {
-    const fault = among[Math.floor(dice.next() * among.length)];
-    return fault === undefined ? [] : [{ name, scenario, fault, fromMs: timeMs + Math.floor(dice.next() * 1_000) }];
+    const fault = among[Math.floor(random.next() * among.length)];
+    return fault === undefined ? [] : [{ name, scenario, fault, fromMs: timeMs + Math.floor(random.next() * 1_000) }];
   });
 }
 
@@ -97,7 +100,7 @@ export function strikeAt(place: Struck): Promise<SweepResult> {
   return sweepOne(place.scenario, runProxrollAgent, place);
 }
 
-/** As many of the places as asked for, spread over all of them; another seed takes others. */
+/** Picks `size` items that are spread evenly over the list. The seed determines which ones. */
 export function sampleOf<T>(places: readonly T[], size: number, seed: number): readonly T[] {
   if (size >= places.length) return places;
   const stream = new RandomStream(`sweep/${seed}`, false);
@@ -105,9 +108,9 @@ export function sampleOf<T>(places: readonly T[], size: number, seed: number): r
   return Array.from({ length: size }, (_, at) => places[Math.floor((at + stream.next()) * width)]).flatMap((place) => place ?? []);
 }
 
-/** What went wrong at a place, with the command that repeats it. */
-export function failureText(struck: Struck, { rehearsal, count, wrong }: SweepResult): string {
-  const place = { ...struck, count };
+/** Formats the problems at an injection point, with the command that reproduces them. */
+export function failureText(target: Struck, { rehearsal, count, wrong }: SweepResult): string {
+  const place = { ...target, count };
   const before = rehearsal.earlierEndings.map(endingText);
   return [
     `${place.name}: ${place.fault.title} at ${place.fault.counts === 'calls' ? 'call' : 'write'} ${place.count}`,
@@ -117,7 +120,7 @@ export function failureText(struck: Struck, { rehearsal, count, wrong }: SweepRe
   ].join('\n');
 }
 
-/** `paused (rejoin.deadline)`. */
+/** Formats how a run ended, such as `paused (rejoin.deadline)`. */
 export function endingText(ending: ScenarioEnding): string {
   const why = 'why' in ending ? ending.why : ending.code;
   return why === undefined ? ending.kind : `${ending.kind} (${why})`;

@@ -7,10 +7,10 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('..', import.meta.url));
 
 interface Source {
-  /** Path in the repository: `src/model/plan/plan.ts`. */
+  /** The path in the repository, such as `src/model/plan/plan.ts`. */
   readonly path: string;
   readonly text: string;
-  /** Paths of our own files that it imports, lazily or not. */
+  /** The project files that it imports, statically or dynamically. */
   readonly imports: readonly string[];
 }
 
@@ -29,7 +29,7 @@ function sourceOf(path: string): Source {
   return { path, text, imports: specifiers.map((specifier) => relative(root, join(root, dirname(path), specifier))) };
 }
 
-/** Comments may name what code may not use. A `//` in a string is preceded by a colon or a quote in all that we write. */
+/** Comments may mention what code must not use. In this project, a `//` inside a string always follows a colon or a quote. */
 function withoutComments(text: string): string {
   return text.replaceAll(/\/\*[^]*?\*\//g, '').replaceAll(/(^|[\s;{}(),])\/\/.*$/gm, '$1');
 }
@@ -41,7 +41,7 @@ const foundation = ['src/model/', 'src/ports/', 'src/clients/', 'src/config/', '
 const output = ['src/report/', 'src/logging/', 'src/notifications/', 'src/metrics/'];
 const runState = 'src/engine/journal/run-state.ts';
 
-/** Each folder and what it may import beside itself. A path with `.ts` is that file alone. */
+/** Lists what each folder may import besides itself. A path that ends in `.ts` allows only that file. */
 const maySee: Readonly<Record<string, readonly string[]>> = {
   'src/model/': [],
   'src/ports/': ['src/model/'],
@@ -51,9 +51,9 @@ const maySee: Readonly<Record<string, readonly string[]>> = {
   'src/gates/': ['src/model/', 'src/config/'],
   // The engine gets its stages as a parameter.
   'src/engine/': foundation,
-  // Whether a turn fits into a window is judged by the estimates that users see.
+  // Stages use the estimates that users see to decide whether a turn fits into a maintenance window.
   'src/stages/': [...foundation, 'src/engine/', 'src/report/estimates/step-durations.ts'],
-  // Output sees only the state that a run's journal adds up to.
+  // Output code sees only the state that is derived from a run's journal.
   'src/report/': [...foundation, runState],
   'src/logging/': [...foundation, runState, 'src/report/'],
   'src/notifications/': [...foundation, runState, 'src/engine/lifecycle/execute-run.ts', 'src/report/'],
@@ -75,7 +75,7 @@ for (const [folder, others] of Object.entries(maySee))
     assert.deepEqual(wrong, []);
   });
 
-/** The two commands that run on the simulated cluster. */
+/** These two commands run on the simulated cluster. */
 function mayPlaySimulator(path: string): boolean {
   return path === 'src/cli/commands/rehearse.ts' || path === 'src/cli/commands/demo.ts';
 }
@@ -93,7 +93,7 @@ test('what every Debian machine needs must not know Proxmox VE, and nodes must k
   assert.deepEqual(wrong, []);
 });
 
-/** What several stages may share, and what belongs to one of them alone. */
+/** The shared folders are only for code that more than one stage needs. */
 test('what only one stage uses must lie in its folder', () => {
   const readers = new Map<string, Set<string>>();
   for (const { path, imports } of sourcesIn('src'))
@@ -158,7 +158,7 @@ test('every folder of src must have a rule', () => {
   );
 });
 
-/** They put the real product together. */
+/** These entry points wire the program to the real adapters. */
 const composing: ReadonlySet<string> = new Set(['src/main.ts', 'src/connect.ts', 'src/page-main.ts']);
 
 test('only main.ts and connect.ts must know the real adapters', () => {
@@ -179,13 +179,13 @@ test('every import must lead to a file', () => {
   assert.deepEqual(wrong, []);
 });
 
-/** The world's own edges: only they may reach for time, chance and the environment of the process. */
+/** Only these files may access the clock, randomness and the process environment. */
 const edges: readonly RegExp[] = [
   /^src\/(main|page-main|connect)\.ts$/,
   /^src\/adapters\//,
   /^sim\/runtime\/virtual-clock\.ts$/,
   /^sim\/runtime\/timers\.ts$/,
-  // It runs in the browser.
+  // This script runs in the browser.
   /^src\/web\/views\/browser-script\.ts$/,
 ];
 const ambient: readonly [name: string, pattern: RegExp][] = [
@@ -214,7 +214,7 @@ for (const [name, pattern] of ambient)
     );
   });
 
-/** What the simulator calls `process` is a process of the simulated node. */
+/** In the simulator, `process` refers to a process on a simulated node. */
 function withoutSimulatedProcess(path: string, text: string): string {
   return path.startsWith('sim/') ? text.replaceAll(/\bprocess\.argv\b/g, '') : text;
 }

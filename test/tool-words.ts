@@ -1,11 +1,11 @@
-/** How the tools of the simulator are called: each is a function of its words, and a program when it is started as one. */
+/** Command-line handling for the simulator's tools. Each tool is a function of its arguments, so tests can call it directly. */
 import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import type { ParseArgsConfig } from 'node:util';
 import './seldom-compiled.ts';
 
-/** Nothing was run: the words make no sense, or only the usage was asked for. */
+/** The tool did not run, because its arguments were invalid or only the usage was requested. */
 export class NotRun extends Error {
   constructor(
     message: string,
@@ -16,15 +16,15 @@ export class NotRun extends Error {
 }
 
 /**
- * Runs the tool with the words of its command line if it is the program that was started.
- * @param url the tool's `import.meta.url`
- * @param tool gives its exit code
+ * Runs the tool with the command-line arguments if its file is the process's entry point.
+ * @param url The tool's `import.meta.url`.
+ * @param tool Returns the exit code.
  */
-export async function ifStarted(url: string, tool: (words: readonly string[]) => Promise<0 | 1>): Promise<void> {
-  const [, program, ...words] = process.argv;
+export async function ifStarted(url: string, tool: (args: readonly string[]) => Promise<0 | 1>): Promise<void> {
+  const [, program, ...args] = process.argv;
   if (program === undefined || realpathSync(program) !== fileURLToPath(url)) return;
   try {
-    process.exitCode = await tool(words);
+    process.exitCode = await tool(args);
   } catch (error) {
     if (!(error instanceof NotRun)) throw error;
     (error.exitCode === 0 ? process.stdout : process.stderr).write(error.message);
@@ -33,17 +33,17 @@ export async function ifStarted(url: string, tool: (words: readonly string[]) =>
 }
 
 /**
- * @returns the words, typed
- * @throws NotRun with the usage
+ * Parses command-line arguments.
+ * @throws NotRun with the usage text if they are invalid or include `--help`.
  */
 export function wordsOf<const T extends ParseArgsConfig>(
-  words: readonly string[],
-  asked: T,
+  args: readonly string[],
+  config: T,
   usage: string,
 ): ReturnType<typeof parseArgs<T>> {
-  if (words.includes('--help') || words.includes('-h')) throw new NotRun(usage, 0);
+  if (args.includes('--help') || args.includes('-h')) throw new NotRun(usage, 0);
   try {
-    const all: T = { ...asked, args: [...words] };
+    const all: T = { ...config, args: [...args] };
     return parseArgs(all);
   } catch (error) {
     throw new NotRun(`${error instanceof Error ? error.message : String(error)}\n${usage}`);

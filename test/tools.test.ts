@@ -1,4 +1,4 @@
-/** The simulator's tools as they are called, given what they cannot work with. */
+/** Tests how the simulator's command-line tools handle invalid arguments and `--help`. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';

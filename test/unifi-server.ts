@@ -1,4 +1,4 @@
-/** Simulated controllers of networks behind a real HTTPS server with a certificate of its own, in real time. */
+/** Serves a simulated UniFi controller over real HTTPS with a self-signed certificate, in real time. */
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { HttpResponse } from '../src/ports/http.ts';
@@ -10,12 +10,15 @@ import { selfSigned } from './certificate.ts';
 
 export interface Served {
   readonly port: number;
-  /** How often each path was asked for. */
+  /** The number of requests for each path. */
   readonly asked: ReadonlyMap<string, number>;
   readonly close: () => Promise<void>;
 }
 
-/** @param controller asked anew for each request @param answers instead of the usual ones, by path */
+/**
+ * @param controller Returns the controller to use. It is called for each request.
+ * @param answers Responses that override the controller's, by path.
+ */
 export async function serveController(
   controller: () => SimUnifiController | undefined,
   address = '127.0.0.1',
@@ -54,7 +57,7 @@ export async function serveController(
 
 export interface UnifiServer extends Served {
   readonly origin: string;
-  /** Sends every session away. */
+  /** Invalidates all sessions. */
   readonly forget: () => void;
 }
 

@@ -1,21 +1,21 @@
-/** Two texts as a unified diff, three lines of context around each change. */
+/** Formats the difference between two texts as a unified diff with three lines of context. */
 
 const around = 3;
 
 interface Line {
   readonly mark: ' ' | '-' | '+';
   readonly text: string;
-  /** Line numbers, from 1, of the next line on either side. */
+  /** The numbers of the next line in the old and the new text, counted from 1. */
   readonly before: number;
   readonly after: number;
 }
 
 /**
- * @param meaning what of a line is compared; one that is different only in the rest of it is shown as it is now
- * @returns hunks without a file header; empty when the texts mean the same
+ * Returns the hunks without a file header, or an empty string if the texts are equivalent.
+ * @param normalize Returns the part of a line to compare. Lines that differ only elsewhere are shown in their new form.
  */
-export function unifiedDiff(before: string, after: string, meaning: (line: string) => string = (line) => line): string {
-  const lines = compared(before.split('\n'), after.split('\n'), meaning);
+export function unifiedDiff(before: string, after: string, normalize: (line: string) => string = (line) => line): string {
+  const lines = compared(before.split('\n'), after.split('\n'), normalize);
   const near = lines.map((_line, at) => lines.slice(Math.max(0, at - around), at + around + 1).some(({ mark }) => mark !== ' '));
   const hunks: Line[][] = [];
   lines.forEach((line, at) => {
@@ -33,9 +33,9 @@ function hunkText(hunk: readonly Line[]): string {
   return [head, ...hunk.map(({ mark, text }) => `${mark}${text}`)].join('\n');
 }
 
-/** By the longest common subsequence. */
-function compared(before: readonly string[], after: readonly string[], meaning: (line: string) => string): Line[] {
-  const lengths = commonLengths(before.map(meaning), after.map(meaning));
+/** Aligns the lines by their longest common subsequence. */
+function compared(before: readonly string[], after: readonly string[], normalize: (line: string) => string): Line[] {
+  const lengths = commonLengths(before.map(normalize), after.map(normalize));
   const lines: Line[] = [];
   let at = 0;
   let to = 0;
@@ -43,7 +43,7 @@ function compared(before: readonly string[], after: readonly string[], meaning: 
   while (at < before.length || to < after.length) {
     const left = before[at];
     const right = after[to];
-    if (left !== undefined && right !== undefined && meaning(left) === meaning(right)) {
+    if (left !== undefined && right !== undefined && normalize(left) === normalize(right)) {
       push(' ', right);
       at++;
       to++;
@@ -58,7 +58,7 @@ function compared(before: readonly string[], after: readonly string[], meaning: 
   return lines;
 }
 
-/** How many lines are common from each pair of places on. */
+/** Returns the length of the longest common subsequence for each pair of start positions. */
 function commonLengths(before: readonly string[], after: readonly string[]): number[][] {
   const lengths: number[][] = Array.from({ length: before.length + 1 }, () => new Array<number>(after.length + 1).fill(0));
   for (let at = before.length - 1; at >= 0; at--)

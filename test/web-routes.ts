@@ -1,4 +1,4 @@
-/** How the web page answers a logged-in root on each of its routes. */
+/** Records the HTTP status that the web page returns to a logged-in root user on each route. */
 import { answering } from './web/page-fixture.ts';
 import { toJournalEntries, untilPaused } from './report/run-fixtures.ts';
 
