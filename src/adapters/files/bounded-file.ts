@@ -5,7 +5,7 @@ import { FileTooLargeError } from '../../ports/store.ts';
 const chunkBytes = 64 * 1024;
 
 /**
- * Stops at the limit also for devices and pipes, which report no size.
+ * Reads a whole file of at most `maxBytes`. The limit also applies to devices and pipes, which report no size.
  *
  * @throws FileTooLargeError, or the error of the operating system.
  */

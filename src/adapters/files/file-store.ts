@@ -13,8 +13,8 @@ import { COMMAND_ENV } from '../shell/environment.ts';
 const FOLDER_MODE = 0o700;
 const FILE_MODE = 0o600;
 /**
- * These modes apply below a group-readable folder, which exists while the web UI is enabled. Subfolders inherit the group and the setgid
- * bit.
+ * While the web UI is enabled, some folders are group-readable. Their contents get these modes, and subfolders inherit the group and the
+ * setgid bit.
  */
 const SHARED_FOLDER_MODE = 0o750;
 const SHARED_FILE_MODE = 0o640;

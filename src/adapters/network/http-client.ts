@@ -1,6 +1,6 @@
 /**
- * Sends HTTP requests. Ordinary HTTPS uses fetch, and `node:https` is used for custom certificates, which fetch does not support. Plain
- * HTTP uses `node:http`, because loading fetch costs 16 MiB of memory.
+ * Sends HTTP requests. Ordinary HTTPS uses fetch. Requests with custom certificates use `node:https`, because fetch does not support them.
+ * Plain HTTP uses `node:http`, because loading fetch costs 16 MiB of memory.
  */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';

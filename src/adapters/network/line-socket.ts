@@ -2,7 +2,7 @@
 import { connect } from 'node:net';
 import type { Readable } from 'node:stream';
 
-/** The list of 10,000 guests takes up to 900 KB, depending on the length of the node names. */
+/** The longest expected response is a list of 10,000 guests, which takes up to 900 KB, depending on the length of the node names. */
 const maxLineLength = 1024 * 1024;
 
 /** @throws a Node.js system error if nothing listens on the socket. */

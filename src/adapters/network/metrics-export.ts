@@ -46,7 +46,8 @@ export async function serveMetrics(
 const fileName = 'proxroll.prom';
 
 /**
- * Never opens an existing file, because the folder belongs to another user, who could use a symlink to make root write elsewhere.
+ * Writes the metrics to a new temporary file and renames that into place. An existing file is never opened, because the folder belongs to
+ * another user, who could use a symlink to make root write elsewhere.
  *
  * @returns the file's path, or `undefined` if the folder does not exist.
  * @throws a Node.js system error if the file cannot be written. The old file then stays in place.

@@ -43,7 +43,7 @@ function formatCertificateChain(leaf: DetailedPeerCertificate): string {
   return [...seen].map((certificate) => `-----BEGIN CERTIFICATE-----\n${lines(certificate)}\n-----END CERTIFICATE-----\n`).join('');
 }
 
-/** This is the RD bit of the DNS header (RFC 1035, section 4.1.1). */
+/** The "recursion desired" (RD) bit of the DNS header, from RFC 1035, section 4.1.1. */
 const recursionDesiredFlag = 1 << 8;
 
 async function withTimeout<T>({ host, port }: ServerAddress, deadlineMs: number, action: (signal: AbortSignal) => Promise<T>): Promise<T> {

@@ -1,8 +1,8 @@
 /**
- * Limits the page's connections in time and number.
+ * Limits how many connections the web UI accepts and how long each may stay open.
  *
- * Node's own `requestTimeout` only works on a server that listens itself. The page shares one port between TLS and plain HTTP, so its HTTP
- * servers do not.
+ * Node's own `requestTimeout` cannot be used, because it only works on a server that listens on a port itself. Here, one TCP server listens
+ * and hands each connection to either the HTTPS or the plain HTTP server.
  */
 import type { Socket } from 'node:net';
 
@@ -10,8 +10,8 @@ export interface ConnectionLimits {
   readonly maxConnections: number;
   readonly maxConnectionsPerAddress: number;
   /**
-   * This limits the time from connecting, or from the end of the last response, until a request is complete. Sending single bytes does not
-   * extend it.
+   * How long a client has to send a complete request, counted from connecting or from the end of the last response. Sending the request
+   * byte by byte does not extend the time.
    */
   readonly requestTimeoutMs: number;
   /** This limits how long a client may take to read a response. */
@@ -20,7 +20,7 @@ export interface ConnectionLimits {
 
 export const defaultConnectionLimits: ConnectionLimits = {
   maxConnections: 100,
-  // Behind a reverse proxy, all 20 live streams come from one address.
+  // The web UI allows 20 live event streams, and behind a reverse proxy all of them come from one address.
   maxConnectionsPerAddress: 30,
   requestTimeoutMs: 10_000,
   responseTimeoutMs: 60_000,
@@ -45,8 +45,8 @@ export class ConnectionTracker {
   }
 
   /**
-   * Starts the deadline of a new connection. At a limit it replaces the oldest connection without an active request, so that idle clients
-   * cannot lock anybody out.
+   * Accepts a new connection and starts its request timeout. If a connection limit is reached, the oldest idle connection is closed to make
+   * room, so that idle clients cannot lock anybody out.
    *
    * @returns `false` if the connection was closed because there is no room for it.
    */
@@ -71,13 +71,16 @@ export class ConnectionTracker {
     return true;
   }
 
-  /** From now on the connection is closed through its TLS socket. On Node 18, closing only the TCP socket leaves a request pending forever. */
+  /**
+   * Remembers the connection's TLS socket, which is the one to close later. On Node 18, closing only the TCP socket underneath leaves a
+   * request pending forever.
+   */
   upgradeToTls(socket: Socket): void {
     const connection = this.#connections.get(getKey(socket));
     if (connection !== undefined) connection.socket = socket;
   }
 
-  /** Suspends the deadline while a complete request is answered, which for a live stream has no time limit. */
+  /** Suspends the connection's timeout while a request is being answered, because a live event stream may stay open indefinitely. */
   async whileAnswering(socket: Socket, result: () => Promise<void>): Promise<void> {
     const connection = this.#connections.get(getKey(socket));
     if (connection === undefined) return;

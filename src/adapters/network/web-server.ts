@@ -113,9 +113,9 @@ async function respond(
     return;
   }
   const disconnected = new AbortController();
-  // A pipelined response gets no event of its own when the connection closes.
+  // We listen on the socket, because the response to a pipelined request emits no `close` event when the connection closes.
   request.socket.once('close', () => disconnected.abort());
-  // A client that has left during the login check causes no further event.
+  // If the client disconnected while its login was being checked, the `close` event has already fired.
   if (request.socket.destroyed) return;
   response.writeHead(200, {
     connection: 'close',

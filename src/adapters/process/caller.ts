@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 import { runLocalProgram } from './local-program.ts';
 
-/** Linux reports this login uid for a process that no user has logged in to start (`audit_loginuid_unset`). */
+/** Linux reports this login uid for a process that belongs to no login session, such as a service (`audit_loginuid_unset`). */
 const unsetLoginUid = 4294967295;
 const maxNameLength = 100;
 

@@ -47,7 +47,7 @@ export async function runLocalProgram(
   [program = '', ...args]: readonly string[],
   { timeoutMs = 30_000, input = '', env = COMMAND_ENV, foreground = false }: LocalProgramOptions = {},
 ): Promise<LocalProgramResult> {
-  // Most invocations of proxroll never get here, so they should not pay for loading execa.
+  // execa is imported lazily, because most proxroll commands never need it and loading it slows down startup.
   const { execa } = await import('execa');
   const subprocess = execa(program, args, {
     ...(foreground ? {} : { cwd: '/', detached: true }),

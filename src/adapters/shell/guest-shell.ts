@@ -34,17 +34,17 @@ import {
 } from './marked-output.ts';
 import { buildBatchScript, buildSingleCommandScript } from './remote-script.ts';
 
-/** The tool on the node gets this much time in addition to the command's own timeout. */
+/** The program that enters the guest (such as `lxc-attach` or `qm guest exec`) gets this much time on top of the command's own timeout. */
 const toolOverheadMs = 15_000;
 
-/** A container is considered hung if the container did not start a shell within this time. */
+/** A container is considered hung if it cannot start a shell within this time. */
 const attachTimeoutS = 20;
 
 const maxQuoteLength = 300;
 
 /**
- * After a guest hangs, read-only commands fail immediately for this long. Otherwise each stage that inspects it would wait for its own
- * timeout.
+ * After a command in a guest times out, read-only commands for that guest fail immediately for this long. Otherwise every stage that
+ * inspects the guest would wait for the full timeout again.
  */
 const hungGuestBackoffMs = 60_000;
 
@@ -217,7 +217,8 @@ function createNotStartedError(host: Host, argv: Argv, { stdout, stderr }: Comma
 }
 
 /**
- * The guest must kill a command only after the node has timed out. Otherwise the killed command's output would be mistaken for a result.
+ * Makes the timeout inside the guest longer than the one on its node, so that the node times out first. Otherwise the partial output of a
+ * command that was killed inside the guest would be mistaken for a result.
  */
 function extendTimeout(command: ShellCommand): ShellCommand {
   return { ...command, deadlineMs: command.deadlineMs + toolOverheadMs };

@@ -12,7 +12,10 @@ import { COMMAND_ENV, DEFAULT_MAX_OUTPUT_BYTES } from './environment.ts';
 import { assertReadOnlyCommands, failureIfKilled, buildOutputLimitResult, formatOutputLimitError } from './marked-output.ts';
 import { killProcessGroup, signalProcessGroup } from '../process/process-group.ts';
 
-/** Ignores the host argument, because `createClusterShell` only routes the local node here. Output beyond the limit causes a ShellError. */
+/**
+ * Creates a shell that runs every command on this machine, whichever host is passed. A command that exceeds its output limit causes a
+ * ShellError.
+ */
 export function createLocalShell({ clock }: { readonly clock: Clock }): Shell {
   return {
     run: (host, command) => runCommand(clock, host, command, 'fails'),

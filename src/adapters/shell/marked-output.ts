@@ -152,9 +152,10 @@ export function formatOutputLimitError({ maxOutputBytes = DEFAULT_MAX_OUTPUT_BYT
 }
 
 /**
- * A batch may only read, because all of its commands run regardless of how the earlier ones end.
+ * Checks that no command in a batch changes anything or needs stdin. A batch must be read-only, because it continues after a command has
+ * failed.
  *
- * @throws TypeError otherwise, which is a bug in the caller.
+ * @throws TypeError if a command breaks these rules, which is a bug in the caller.
  */
 export function assertReadOnlyCommands(commands: readonly ShellCommand[]): void {
   for (const { argv, effect, stdin } of commands) {

@@ -12,8 +12,8 @@ export type PrivilegeElevation = 'none' | 'sudo';
 const EXPORTS = `export ${posixQuoteAll(Object.entries(COMMAND_ENV).map(([name, value]) => `${name}=${value}`))}; cd /`;
 
 /**
- * Commands run under `timeout`, so that none is left running if the connection breaks. The script tests `timeout` first, because minimal
- * systems have none or an incompatible one. It is not used with sudo, because only root could kill the command.
+ * Sets `$e` to `timeout` if that program works; on minimal systems it is missing or incompatible. Commands run under `timeout` so that none
+ * is left running if the connection breaks. Commands that use sudo do not, because only root could kill them.
  */
 const DETECT_TIMEOUT = 'e=; timeout 9 true 2>/dev/null && e=timeout';
 

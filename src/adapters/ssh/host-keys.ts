@@ -19,7 +19,8 @@ export interface KnownHostKeys {
   readonly trusted: readonly HostKey[];
   readonly revoked: readonly HostKey[];
   /**
-   * This MD5 or SHA256 fingerprint comes from another source, such as a UniFi controller. It is only set if no file has a key for the host.
+   * An MD5 or SHA256 host key fingerprint reported by another source, such as a UniFi controller. Only set if no known_hosts file has a key
+   * for the host.
    */
   readonly reportedFingerprint?: string;
   readonly advice: Advice;

@@ -1,4 +1,6 @@
-/** Judges a finished apt job by the state of the packages instead of its exit code, and passes its warnings on. */
+/**
+ * Reports the warnings of a finished apt job, and uses the state of the packages instead of the exit code to decide whether it succeeded.
+ */
 import { dpkgAuditQuery, installedPackagesQuery, type InstalledVersions } from '../../clients/apt/dpkg.ts';
 import { runQueries } from '../../clients/core/query.ts';
 import { getHostShell, type RunContext } from '../../engine/run-context.ts';
@@ -9,8 +11,8 @@ export async function reportBootWarnings(machine: string, log: string, context: 
 }
 
 /**
- * apt exits with 100 if a hook fails after dpkg has done all its work. This reports that case as a warning. Call it before the unit is
- * removed, so that the warning survives a crash.
+ * Checks whether an apt job failed only because of a hook, and records a warning if so. apt exits with 100 when a hook fails, even if dpkg
+ * has done all its work. Call this before removing the job's systemd unit, so that a crash cannot lose the warning.
  *
  * @param isDone Decides from the installed packages whether the job has reached its goal.
  * @returns Whether only a hook failed. This is false if the state of the packages cannot be read.

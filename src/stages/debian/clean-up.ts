@@ -27,7 +27,10 @@ import { tolerateAptHookFailure } from './apt-outcome.ts';
 import { isKernelPackage, planCleanUp, removesExactly, type KernelInventory, type KernelRetentionInput } from './kernel-retention.ts';
 import { removeSystemdJob, readSystemdJobState, retryAfterPackageLock, startSystemdJob } from './systemd-job.ts';
 
-/** The selection is journaled first. Exactly these packages are removed, even if others become unused later. */
+/**
+ * The packages to remove and to keep. The selection is journaled before the removal starts, and does not grow if other packages become
+ * unused later.
+ */
 interface CleanUpSelection {
   readonly [key: string]: readonly string[];
   readonly removes: readonly string[];
@@ -119,7 +122,7 @@ async function readInventory(shell: HostShell, hostKind: CleanUpHostKind): Promi
   return facts.known && selected.known ? { ...facts.value, selected: selected.value } : undefined;
 }
 
-/** A lock or a full disk only causes a warning, because a later run can clean the cache. */
+/** Runs `apt-get autoclean`. A failure, such as a locked apt or a full disk, is only a warning, because a later run can clean the cache. */
 async function cleanAptCache(node: string, context: RunContext): Promise<void> {
   try {
     await runOrThrow(getHostShell(context, node), aptAutocleanCommand());

@@ -19,7 +19,10 @@ import {
   jobStillRunningResult,
 } from './systemd-job.ts';
 
-/** With the policy `own`, we only repair if dpkg was healthy when the step began and all unfinished packages belong to this upgrade. */
+/**
+ * Returns whether the `repair_dpkg` setting allows a repair. With `own`, dpkg must have been healthy when the upgrade began (`whole`), and
+ * all unfinished packages must belong to this upgrade.
+ */
 export function mayRepairDpkg(
   { set }: Pick<UpgradeStep, 'set'>,
   { whole }: { readonly whole: boolean },
@@ -41,7 +44,10 @@ export async function startDpkgRepair(node: string, context: RunContext): Promis
   await startSystemdJob(getHostShell(context, node), repairUnitName(context.state().run), dpkgConfigureArgv());
 }
 
-/** Returns `none` if no repair was started, `over` if it has ended with any result, and a pending result while it runs or is locked out. */
+/**
+ * Checks the `dpkg --configure -a` job. Returns `none` if it was never started, `over` if it has ended (successfully or not), and a "not
+ * yet" result if it is still running or must be retried because dpkg was locked.
+ */
 export async function checkDpkgRepair(node: string, context: RunContext): Promise<'none' | 'over' | StepProbeResult> {
   const shell = getHostShell(context, node);
   const unit = repairUnitName(context.state().run);

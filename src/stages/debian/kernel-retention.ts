@@ -91,8 +91,9 @@ function parseKernelVersion(name: string): string | undefined {
 }
 
 /**
- * The metapackages of a series pull in its later kernels and headers, so they are kept with any kernel of that series. Flavours share
- * packages: `6.1.0-18-common` belongs to `6.1.0-18-amd64`.
+ * Returns whether a package with this version in its name belongs to the kernel. A series such as `6.14` belongs to every kernel of that
+ * series, because its metapackages pull in later kernels and headers. Kernel flavours share packages, so `6.1.0-18-common` belongs to
+ * `6.1.0-18-amd64`.
  */
 function belongsTo(version: string, kernel: string): boolean {
   const withoutFlavour = kernel.replace(/-[a-z].*/, '');

@@ -1,4 +1,4 @@
-/** A hold also applies in the middle of a machine's turn: the machine is then neither upgraded nor rebooted. */
+/** Checks for hold files, with which an administrator blocks a machine's upgrade and reboot even after patching has begun. */
 import { findActiveHold, formatHoldSummary, formatUnholdHint } from '../../model/cluster/hold.ts';
 import type { HoldFacts } from '../../model/cluster/node.ts';
 import { PauseError } from '../../model/run/pause.ts';

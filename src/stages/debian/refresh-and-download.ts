@@ -54,7 +54,7 @@ export const createPackageDownloadHandler = (onEnd: JobSuccessCallback<FetchStep
   }),
 });
 
-/** A locked apt is retried. Any other apt error pauses the run. */
+/** Polls a refresh or download job. The job is retried if another process held apt's lock. Any other apt error pauses the run. */
 async function checkRepeatableJob(
   node: string,
   unit: string,

@@ -82,8 +82,8 @@ async function readStateAndReportProgress(
 }
 
 /**
- * Reads the job's state, and arranges for the run to wake up as soon as the job ends. The wake-up is only used on nodes, because in a guest
- * the waiting query would block other queries.
+ * Reads the job's state. On a node, this also starts a query that blocks until the job ends and then wakes the run. In a guest, such a
+ * query would hold up all other queries.
  *
  * @param onProgress Receives apt's progress. If it is given, the growing log is also copied to the run directory.
  */
@@ -102,7 +102,10 @@ export async function pollSystemdJob(
   return state;
 }
 
-/** Returns true once after the host has reported the job's end, so that the caller can read the result in parallel with other queries. */
+/**
+ * Returns whether the host has reported that the job ended, so that the caller can read the result in parallel with other queries. Only the
+ * first call after the report returns true.
+ */
 export function hasSystemdJobJustEnded({ host }: HostShell, unit: string, context: RunContext): boolean {
   return consumeCompletion(host.name, unit, context);
 }
@@ -117,7 +120,10 @@ async function waitForUnitEnd(shell: HostShell, unit: string): Promise<Completio
   }
 }
 
-/** The retry is delayed because apt only waits for dpkg's own lock, so an immediate second attempt would fail too. */
+/**
+ * Asks for the job to be started again in a minute. apt waits for dpkg's lock but fails at once on any other lock, so an immediate retry
+ * would fail too.
+ */
 export function retryAfterPackageLock(tool: 'apt' | 'dpkg', node: string, by: string): StepProbeResult {
   return { ...waitingForPackageLock(tool, node, by), again: true, afterMs: 60_000 };
 }
@@ -165,7 +171,8 @@ interface LiveLog {
 const getLiveLogs = createPerRunState(() => new Map<string, LiveLog>());
 
 /**
- * Builds the query for new log lines. It returns `undefined` if the last one was too recent, and for guests, where queries are expensive.
+ * Builds the query for the job's new log lines. Returns `undefined` if the log was fetched only moments ago, or if the host is a guest,
+ * where queries are expensive.
  */
 function buildNextLogQuery({ host }: HostShell, unit: string, context: RunContext): Query<string> | undefined {
   const known = getLiveLogs(context).get(`${host.name} ${unit}`);

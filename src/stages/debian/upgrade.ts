@@ -56,12 +56,18 @@ import {
   type SystemdJobState,
 } from './systemd-job.ts';
 
-/** This is journaled before anything changes. Steps started by older releases lack it, and their packages are never repaired. */
+/**
+ * The machine's state before the upgrade, which is stored in the journal. If an older release started the step, this record is missing and
+ * dpkg is never repaired automatically.
+ */
 interface BeforeUpgrade {
   readonly [key: string]: string | boolean | readonly string[];
-  /** The node was drained during this boot. After another boot, guests may be running again. Old journals lack this field. */
+  /**
+   * The node's boot ID when it was drained. If the ID changes, the node has rebooted and may be running guests again. Old journals lack
+   * this field.
+   */
   readonly bootId?: string;
-  /** This is true if dpkg was healthy before the step, so that any unfinished packages are the step's own. */
+  /** Whether dpkg was healthy before the upgrade. If so, any unfinished packages were caused by this upgrade. */
   readonly whole: boolean;
   readonly keptConffiles: readonly string[];
 }

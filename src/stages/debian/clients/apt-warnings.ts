@@ -1,4 +1,7 @@
-/** Finds problems in apt's output that leave dpkg intact, and that would otherwise only be in the saved log. */
+/**
+ * Finds problems in apt's output, such as a failed boot loader update, that `dpkg --audit` does not show and that would otherwise go
+ * unnoticed.
+ */
 import { toSingleLine } from '../../../model/text/untrusted-text.ts';
 
 export interface AptWarning {

@@ -161,7 +161,10 @@ export function assertGuestStartedOnTarget(guest: GuestFacts, { records, context
   });
 }
 
-/** The record is kept even if the guest does not stop in time, because a shutdown request cannot be withdrawn. */
+/**
+ * Journals the guest as stopped before its shutdown is requested. The entry stays even if the shutdown times out, because the request
+ * cannot be withdrawn and the guest may still stop.
+ */
 async function recordShutdownRequest(guest: GuestFacts, home: string, context: RunContext, forNode?: string): Promise<void> {
   const existing = findGuestTemporaryChange(guest.vmid, context);
   if ((existing?.kind === 'guest-stopped' || existing?.kind === 'ha-stopped') && existing.home === home) return;
@@ -194,7 +197,10 @@ function chooseDrainTarget(
   return 'refused' in elsewhere ? chooseMigrationTarget(guest, cluster, config, options) : elsewhere;
 }
 
-/** A guest that is still away from an earlier node's turn keeps its original home node. */
+/**
+ * Returns the node to which the guest must return. For a guest that was moved here while another node was drained, that is its original
+ * node.
+ */
 function getHomeNode(guest: GuestFacts, context: RunContext): string {
   const existing = findGuestTemporaryChange(guest.vmid, context);
   return existing?.kind === 'guest-moved' ? existing.home : guest.node;

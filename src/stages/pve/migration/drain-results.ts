@@ -24,7 +24,10 @@ export async function handleDrainMoveSuccess(move: GuestMove, node: string, drai
   else await context.record({ type: 'loan.returned', loan: change, detail: `it is running on ${node}` });
 }
 
-/** A running replication or configuration change is usually finished after this delay. */
+/**
+ * How long to wait before retrying a move that Proxmox VE refused because the guest was busy. A replication or configuration change usually
+ * finishes within this time.
+ */
 const busyRetryDelayMs = 60_000;
 
 export async function handleDrainMoveFailure(
@@ -35,7 +38,7 @@ export async function handleDrainMoveFailure(
   const { context } = drain;
   const { vmid, title, how, from, to } = move;
   const change = findGuestTemporaryChange(vmid, context);
-  // The next operation starts the guest. The journal must record that it is down, so that it is not forgotten until then.
+  // The failed move left the guest stopped. We journal that now, so that the guest is started again even if the run is interrupted.
   if (stoppedOn !== undefined) return change === undefined ? recordGuestStopped(move, stoppedOn, context) : undefined;
   if (how === 'start') {
     const failures = addFailedMoveAttempt(vmid, { to, why }, drain);
@@ -49,7 +52,7 @@ export async function handleDrainMoveFailure(
       next: `start it manually on ${from}${await formatGuestLogHint(vmid, context)}; then: proxroll resume`,
     });
   }
-  // The guest is down, so it has to be running again before the run may pause because of this failure.
+  // The guest is stopped, so we only count the failure here. The run must start the guest again before it may pause.
   if (how === 'offline-migration') return void addFailedMoveAttempt(vmid, { to, why }, drain);
   // A guest that is visiting from another node still has to return there later.
   if (change?.kind === 'guest-moved' && change.home !== from) await context.record({ type: 'loan.taken', loan: { ...change, to: from } });
@@ -68,7 +71,8 @@ export async function handleDrainMoveFailure(
 }
 
 /**
- * Allows another attempt after a failure, or extra time for a slow shutdown.
+ * Returns normally if the guest may be tried again. A guest that has no attempts left but may still be shutting down gets extra time
+ * instead.
  *
  * @throws PauseError if the guest has used up its attempts.
  */

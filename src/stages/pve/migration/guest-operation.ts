@@ -27,7 +27,10 @@ import { startSystemdJob } from '../../debian/systemd-job.ts';
 
 /** A guest's own configuration can extend this timeout. A guest that does not shut down in time is left running and never killed. */
 const defaultShutdownTimeoutS = 180;
-/** We wait this long after the last shutdown request, even if `qm` or `pct` has timed out. Other guests may be down during that time. */
+/**
+ * How long a guest may take to stop after the last shutdown request, even if `qm` or `pct` has timed out earlier. Other guests may be down
+ * while the run waits.
+ */
 export const shutdownGracePeriodMs = 10 * 60_000;
 
 /** Journals the operation and starts its systemd unit. It does not wait for the operation to finish. */
@@ -91,14 +94,20 @@ function buildOperationArgv(guest: GuestFacts, how: GuestOperation, to: string):
   }
 }
 
-/** A shorter timeout in the guest's configuration is ignored. It tells Proxmox VE when to kill the guest, and we never do that. */
+/**
+ * Uses the guest's configured shutdown timeout only if it is longer than our default. That setting tells Proxmox VE when to kill the guest,
+ * whereas proxroll never kills a guest.
+ */
 function getShutdownTimeoutS({ config }: GuestFacts): number {
   return Math.max(defaultShutdownTimeoutS, (config.known ? config.value.shutdownS : undefined) ?? 0);
 }
 
 interface GuestLogKey {
   readonly vmid: number;
-  /** All tasks of the HA manager share the value `ha`, because it retries indefinitely. */
+  /**
+   * The attempt number, or `ha` for a migration by the HA manager. The HA manager retries indefinitely, so all its attempts share one log
+   * file.
+   */
   readonly attempt: number | 'ha';
 }
 
@@ -123,7 +132,10 @@ function getGuestLogName({ vmid, attempt }: GuestLogKey): `${string}.log` {
   return `guest-${vmid}-${attempt}.log`;
 }
 
-/** A target that is only restarting corosync rejoins the cluster within this time. */
+/**
+ * A migration is cancelled once its target has been out of the cluster for this long. A node that is only restarting corosync rejoins
+ * sooner.
+ */
 const targetOfflineTimeoutMs = 60_000;
 const membershipPollIntervalMs = 10_000;
 
@@ -131,7 +143,7 @@ interface WatchedOperation {
   /** Times are monotonic (`clock.elapsed()`), so that a jump of the wall clock cannot cancel a healthy move. */
   readonly firstSeenMs: number;
   checkedAtMs: number;
-  /** This is set while the target node is not a member of the cluster. */
+  /** Set while the target node is not a member of the cluster. */
   offlineSinceMs?: number | undefined;
   cancelled?: string;
 }
@@ -182,8 +194,8 @@ async function hasLeftCluster(node: string, context: RunContext): Promise<boolea
 }
 
 /**
- * This is what one of several parallel copies gets on a gigabit link. It is deliberately low: a cancelled copy starts from the beginning,
- * and a container is down for the whole time.
+ * The transfer rate assumed for migration timeouts: one of several parallel copies on a gigabit link. It is deliberately low, because a
+ * cancelled copy has to start over, and a container is down for the whole copy.
  */
 const slowCopyBytesPerS = 20_000_000;
 

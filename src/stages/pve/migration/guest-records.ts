@@ -1,6 +1,7 @@
 /**
- * Holds what the mover knows about each guest between rounds. The records last as long as one attempt at a step: whatever must survive a
- * restart is in the journal. All times are monotonic (`clock.elapsed()`).
+ * Tracks failed attempts, retry times and similar details for each guest while a node is drained or its guests return. The records are in
+ * memory only and are discarded when the step is retried; anything that must survive a restart belongs in the journal. All times are
+ * monotonic (`clock.elapsed()`).
  */
 import type { GuestMove } from '../../../engine/journal/run-state.ts';
 import type { PauseError } from '../../../model/run/pause.ts';
@@ -22,25 +23,25 @@ export interface GuestMoveRecord {
   failedAttempts: readonly FailedMoveAttempt[];
   /** No operation is started on the guest before this time. */
   retryAtMs: number;
-  /** This is set while the guest has no valid target or is waiting for its storage. */
+  /** Set while the guest has no valid target or is waiting for its storage. */
   blockedSinceMs?: number | undefined;
-  /** A lost guest cannot be found or started, so the mover no longer waits for it. */
+  /** True if the guest cannot be found or started. The run then stops waiting for it. */
   isLost: boolean;
 
-  /** Only a drain sets this. */
+  /** Set during a drain while the guest is given extra time to shut down. */
   pendingShutdown?: PendingShutdown | undefined;
-  /** A drain sets this if Proxmox VE rejects the planned move that would free capacity on the guest's node. */
+  /** True if this guest was meant to move to make room for drained guests, but Proxmox VE rejected that migration. */
   isCapacityMoveRejected: boolean;
-  /** A drain sets this to a description of the work that stopping the guest would interrupt. */
+  /** Describes the running work that stopping the guest would interrupt, and that the drain is waiting for. */
   blockingWork?: string | undefined;
 
-  /** A return sets this when it gives up on the guest and leaves it where it is. */
+  /** Why the run has given up on bringing the guest back to its home node. The guest is left where it is. */
   strandedReason?: string;
-  /** A return sets this if the guest was stopped and then could not be moved. The guest is stranded once it runs again. */
+  /** Why the guest could not be moved home after it was stopped for that move. Once it runs again, this becomes its `strandedReason`. */
   offlineMoveFailure?: string;
-  /** A return sets this if the guest does not start on its home node. The guest then moves back to the node where it last ran. */
+  /** Why the guest failed to start after returning to its home node. It is then moved back to the node where it last ran. */
   homeStartFailure?: string;
-  /** A return sets this each time it asks the HA manager to move the guest home. */
+  /** When the HA manager was last asked to move the guest back to its home node. */
   haMoveRequestedAtMs?: number;
 }
 

@@ -1,4 +1,7 @@
-/** Watches the HA manager move guests off a node in maintenance. It retries forever, so we detect hopeless moves from its task list. */
+/**
+ * Watches the HA manager move guests off a node in maintenance. The HA manager retries failed moves forever, so we read the cluster's task
+ * list to detect moves that will never succeed.
+ */
 import { findFailureCause } from '../../../clients/core/failure-cause.ts';
 import { runningContainersQuery, classifyGuestCommandFailure } from '../../../clients/proxmox/guests/qm-pct.ts';
 import { filterRunningTasks, type ClusterTask } from '../../../clients/proxmox/pvesh.ts';
@@ -47,7 +50,10 @@ export function getHaGuestLocations(
   return managed.length === 0 ? {} : { managed };
 }
 
-/** Says why the node is not in HA maintenance yet. Its guests may be gone earlier, but the drain is only complete once it is. */
+/**
+ * Explains why the node is not in HA maintenance yet, or returns `undefined` if there is nothing to wait for. A drain is only complete once
+ * maintenance is active, even if all guests have already left.
+ */
 export function describePendingHaMaintenance(node: string, cluster: ClusterState, context: RunContext): string | undefined {
   if (!context.state().loans.some((change) => change.kind === 'ha-maintenance' && change.node === node)) return undefined;
   return cluster.ha.known ? explainPendingMaintenance(cluster.ha.value, node) : cluster.ha.why;
@@ -159,7 +165,10 @@ export async function assertNoHaGuestStuckOnLock(node: string, guests: readonly 
   });
 }
 
-/** The HA manager retries every 20 s while a container is being replicated. After five minutes it is better to restart it where it is. */
+/**
+ * While a container is being replicated, the HA manager keeps it stopped and retries the move every 20 s. After this many attempts (five
+ * minutes) we give up, so that the container can be restarted on its current node.
+ */
 const maxBusyHaMoveAttempts = 15;
 
 /**
@@ -290,7 +299,7 @@ async function readTaskLog(task: ClusterTask, context: RunContext): Promise<stri
   try {
     return await runQuery(getHostShell(context, task.node), taskLogQuery(task));
   } catch (error) {
-    // This call rethrows errors that indicate a bug.
+    // An unreadable log is tolerated. This call only serves to rethrow errors that indicate a bug.
     errorToUnknownValue(error);
     return undefined;
   }

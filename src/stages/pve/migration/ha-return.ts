@@ -49,8 +49,8 @@ export async function restoreHaRequestedState(
 /**
  * Journals the guests that left during the node's HA maintenance and that the HA manager will not bring back.
  *
- * That happens when its single attempt has failed, when it has relocated a guest that did not start, or when the guest was removed from HA
- * (`next_state_started` in PVE::HA::Manager).
+ * That happens if the HA manager's only attempt to move the guest back has failed, if it has relocated the guest after a failed start, or
+ * if the guest was removed from HA (`next_state_started` in PVE::HA::Manager).
  *
  * @param isSettled Whether the HA manager has finished everything that it does by itself.
  */

@@ -58,7 +58,7 @@ export function createMoverState<S extends Step>(step: S, context: RunContext): 
   };
 }
 
-/** Holds each step's result from the mover's last round, so that verifying the step does not have to query the cluster again. */
+/** Caches the final result of each drain or return step, so that verifying the step does not have to query the cluster again. */
 export const getFinalMoverResults = createPerRunState(() => new Map<StepId, StepProbeResult>());
 
 export type MoverRoundResult = { readonly done: true } | { readonly done: false; readonly seen: string };
@@ -83,13 +83,15 @@ export interface MoveDispatchResult {
   /** This tells the user what the step is waiting for. */
   readonly seen: string;
   readonly waiting: readonly GuestFacts[];
-  /** This is true if a waiting guest has no active operation, so that we may have to start one, or if a guest may start unnoticed. */
+  /** True if a waiting guest has no operation in progress and may need one, or if a guest may start without any action of ours. */
   readonly hasIdleGuests: boolean;
-  /** This is true if the concurrency limit allows another move. */
+  /** True if the concurrency limit allows another move. */
   readonly hasFreeSlot: boolean;
 }
 
-/** Active operations are cheap to poll. The more expensive observation of all guests has its own schedule. */
+/**
+ * How often running migrations, shutdowns and starts are polled. Reading the state of all guests is more expensive and is done less often.
+ */
 export const moverPollIntervalMs = 1000;
 
 /**
@@ -152,7 +154,10 @@ async function catchTransientError(runOnce: () => Promise<MoverRoundResult>): Pr
   }
 }
 
-/** Other transient errors are reported later than an unreachable node, because they often clear by themselves. */
+/**
+ * How long a transient error must persist before a warning is logged. This is longer than for an unreachable node, because such errors
+ * often clear by themselves.
+ */
 const stuckWarningDelayMs = 5 * 60_000;
 
 function buildStuckWarning({ node }: Step, seen: string, stuckMs: number, leftMs: number): WarningEvent | undefined {
@@ -197,7 +202,10 @@ function listAwaitedMoves({ records, context }: MoverState): readonly GuestMove[
   return getActiveMoves(context).filter(({ vmid }) => !records.get(vmid).isLost);
 }
 
-/** A pause is deferred until all active operations have ended. */
+/**
+ * Polls one operation and passes its result to the strategy. A PauseError is stored instead of thrown, so that the run only pauses once all
+ * active operations have ended.
+ */
 async function pollAndHandleMove(move: GuestMove, mover: MoverState, strategy: MoverStrategy): Promise<void> {
   try {
     const result = await pollGuestOperation(move, mover.context, () => strategy.onCommandSuccess?.(move));
@@ -213,7 +221,7 @@ async function pollAndHandleMove(move: GuestMove, mover: MoverState, strategy: M
   }
 }
 
-/** Both reasons are reported together. Otherwise the administrator would fix the first and hit the second after resuming. */
+/** Combines two reasons to pause into one. Otherwise the administrator would fix the first problem and hit the second after resuming. */
 function mergePauses({ code, reason }: PauseError, { reason: other, draft }: PauseError): PauseError {
   const joined = (...texts: readonly string[]) => [...new Set(texts)].join('; ');
   return new PauseError(code, {

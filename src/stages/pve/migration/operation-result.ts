@@ -40,7 +40,7 @@ export type GuestOperationResult =
       /** This is usually the error message of `qm` or `pct`. */
       readonly why: string;
       readonly refusal: GuestCommandFailureKind | 'cancelled';
-      /** This is false if `qm` or `pct` was never started. */
+      /** False if `qm` or `pct` was never started. */
       readonly begun: boolean;
       /**
        * The failure left the guest stopped on this node, where the next operation starts it. This happens when a container is moved but not
@@ -81,7 +81,8 @@ export async function pollGuestOperation(move: GuestMove, context: RunContext, o
   if (location.kind === 'stayed' && log !== undefined) await saveGuestOperationLog(move, log, context);
   if (state.kind !== 'absent') await removeSystemdJob(shell, unit, state.kind);
   const { vmid, title } = move;
-  // A pause that began before the operation is not subtracted. Operations do start during a pause when a run is cancelled.
+  // Only pauses that began during the operation are subtracted from its duration. An operation can also start during a pause, when a paused
+  // run is cancelled.
   const pauses = context.state().pauses.filter(({ startedAtMs }) => startedAtMs > move.startedAtMs);
   const tookMs = getActiveDurationMs(move.startedAtMs, context.runtime.ports.clock.now(), pauses);
   if (location.kind === 'arrived') await context.record({ type: 'guest.arrived', vmid, title, on: location.on, tookMs });
@@ -234,7 +235,8 @@ async function removeStaleMigrationLock(
   const task = filterRunningTasks(await readClusterTasks(getLocalShell(context))).find(({ id }) => id === String(vmid));
   if (task !== undefined) throw new UnreadableStateError(`someone else is migrating ${title} (${task.type} on ${task.node})`);
   const what = `removing the stale "migrate" lock that an interrupted migration left on ${node}; no task is using the guest`;
-  // The warning is only logged once, although a node that has just booted rejects the unlock until it has quorum.
+  // A node that has just booted rejects the unlock until it has quorum, so this code may run several times. The warning is only logged
+  // once.
   const hasWarned = context
     .state()
     .warnings.some((warning) => warning.atMs >= move.startedAtMs && warning.subject === title && warning.what === what);

@@ -43,7 +43,10 @@ export function createPreconditionCache(node: string, context: RunContext): Migr
   return preconditions;
 }
 
-/** Hands the prefetched answers to the node's drain. They are used only once, so a restarted drain queries again. */
+/**
+ * Returns the preconditions that were prefetched for the node's drain, or an empty cache. They are handed out only once, so a restarted
+ * drain queries Proxmox VE again.
+ */
 export function takePreconditionCache(node: string, context: RunContext): MigrationPreconditionCache {
   const cached = hasPrefetchedPreconditions(node, context) ? getPrefetchedCaches(context).get(node) : undefined;
   getPrefetchedCaches(context).clear();

@@ -90,8 +90,8 @@ export function formatRemainingGuests(node: string, remaining: readonly GuestFac
 }
 
 /**
- * A migration can start at any time. A shutdown waits for all migrations and for guests with a later start order, because they may depend
- * on this guest.
+ * Returns whether the guest may be evacuated now. A migration can start at any time. A shutdown waits until all migrations are done and all
+ * guests with a later start order have stopped, because those guests may depend on this one.
  *
  * @param remaining All guests that still run on the node, including those that are being moved.
  */

@@ -94,8 +94,8 @@ function listPlannedDrainMoves(node: string, { plan }: Pick<RunState, 'plan'>): 
 /**
  * Returns the reasons why the guest no longer fits on its home node.
  *
- * A node's own guests always fit, however full it was before. But people tend to put new guests on an empty node, so the usual memory check
- * applies if other guests have appeared there.
+ * If the node only runs its original guests, they always fit, however full it was before. But administrators tend to put new guests on an
+ * empty node, so the usual memory check applies if other guests have appeared there.
  */
 export function listHomeCapacityObstacles(guest: GuestFacts, home: string, cluster: ClusterState, context: RunContext): readonly string[] {
   const guests = cluster.guests.known ? cluster.guests.value : [];

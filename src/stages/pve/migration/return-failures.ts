@@ -13,7 +13,10 @@ import type { GuestMoveRecord } from './guest-records.ts';
  */
 export type ReturnFailureAction = 'at-once' | 'later' | 'start-here' | 'stays' | 'lost';
 
-/** A failed start is retried this many more times, once a minute, because the guest that serves its disks may still be booting. */
+/**
+ * Once the configured attempts are used up, a failed start is retried this many more times, once a minute. The guest's disks may be on a
+ * storage VM that is still booting.
+ */
 const maxDelayedStartAttempts = 5;
 
 /**
@@ -23,12 +26,12 @@ const sshRefusedPattern = /^(ssh: |Host key verification failed|Can't connect to
 
 export interface ReturnFailure {
   readonly how: GuestOperation;
-  /** This is false if `qm` or `pct` never ran, for example because SSH was refused. The guest is unaffected in that case. */
+  /** False if `qm` or `pct` never ran, for example because SSH was refused. The guest is unaffected in that case. */
   readonly begun: boolean;
   readonly why: string;
   /** The count includes this failure. */
   readonly failures: number;
-  /** This is true if the guest was moved away while it ran, and false if the run only stopped it. */
+  /** True if the guest was moved away while it ran, and false if the run only stopped it. */
   readonly wasMoved: boolean;
 }
 

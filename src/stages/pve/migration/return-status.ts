@@ -95,7 +95,7 @@ export function mayHaveRequestedShutdown(
 /**
  * Returns why nothing is left to do for the guest, or `undefined` if it still has to be moved or started.
  *
- * A status that would end the return is queried on the guest's node, because the cluster-wide status may be stale.
+ * The guest's status is confirmed directly on its node before it counts as done, because the cluster-wide status may be stale.
  */
 export async function checkGuestReturnComplete(
   change: TemporaryGuestChange,

@@ -33,7 +33,7 @@ export async function prepareNodeRollout(context: RunContext, wasPaused: boolean
   const steps = () => (approved === undefined || replan ? planAptRefreshSteps(context.getClusterState(), config, only).filter(isDue) : []);
   await runWave('refresh', steps, context, replan);
   if (plan !== undefined) return context.getClusterState();
-  // A timer run waits longer, because a backup job that is scheduled for the same minute only becomes visible now.
+  // A run started by the systemd timer waits longer for the checks to pass, because a backup job may have started in the same minute.
   const longTimeoutMs = trigger === 'timer' ? minutesToMs(config.deadlines.drain) : 0;
   return waitForChecksToPass(
     context,
@@ -69,7 +69,7 @@ export async function executeNodeRollout(context: RunContext, wasPaused: boolean
   await waitForNodesOnline(context);
   const balancersOn = () => planBalancerOnSteps(context.state().loans);
   await runWave('balancer-on', balancersOn, context);
-  // If the run paused during this wave, the balancers were stopped again above and need a new wave.
+  // If the run paused while restarting the balancers, they were stopped again on resume (see above), so new steps are needed to start them.
   if (balancersOn().length > 0) await runWave('balancer-on', balancersOn, context, true);
 }
 

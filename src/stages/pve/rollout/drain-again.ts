@@ -1,6 +1,6 @@
 /**
- * Drains a node again when a run resumes before its upgrade or reboot. A power failure or an administrator may have started guests on it,
- * and a pause has removed its reboot guards.
+ * Drains a node again when a run resumes before the node's upgrade or reboot. Guests may have been started on the node in the meantime, by
+ * an administrator or at boot after a power failure. A pause also removes the node's reboot alert timers, which must be set again.
  */
 import { upgradeUnitName } from '../../../clients/linux/unit-names.ts';
 import { getNodeBootId, getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
@@ -13,10 +13,11 @@ import { executeStep } from '../../../engine/steps/execute-step.ts';
 import type { PlannedWave } from '../../../engine/journal/run-state.ts';
 
 /**
- * This does nothing if the upgrade is running or finished, or if the first drain is still in progress.
+ * Repeats the drain before the node's upgrade. Does nothing if the upgrade is running or finished, or if the first drain is still in
+ * progress.
  *
  * @param afterPause Whether the run was paused. An upgrade that was interrupted by a reboot is only repeated after a pause, which gives the
- * administrator a chance to inspect the node.
+ *   administrator a chance to inspect the node.
  * @throws PauseError
  */
 export async function drainAgainBeforeUpgrade(node: string, before: PlannedWave, context: RunContext, afterPause: boolean): Promise<void> {
@@ -32,7 +33,7 @@ export async function drainAgainBeforeUpgrade(node: string, before: PlannedWave,
 }
 
 /**
- * This does nothing if the node has already rebooted.
+ * Repeats the drain before the node's reboot, unless the node has already rebooted.
  *
  * @throws PauseError
  */
@@ -55,7 +56,10 @@ function planRepeatedDrain(node: string, cluster: ClusterState, wave: PlannedWav
   return steps.filter(({ id }) => known.get(id)?.status !== 'waiting');
 }
 
-/** Returns whether guests that were started since the drain may keep running during the upgrade. The first drain had none to spare. */
+/**
+ * Returns whether guests that would have to be shut down may keep running during the upgrade. This concerns guests that were started after
+ * the first drain, which found no such guests.
+ */
 function sparesNewlyStartedGuests(upgrade: Step | undefined, { runtime: observed }: RunContext): boolean {
   return upgrade?.kind === 'upgrade' && observed.config.drain !== 'always' && findEarlyShutdownReason(upgrade.set) === undefined;
 }
@@ -66,7 +70,8 @@ async function executeRepeatedSteps(node: string, steps: readonly Step[], contex
 }
 
 /**
- * The repeated step inherits that dpkg was healthy before the first attempt, so that it may repair what that attempt left half installed.
+ * Builds the step that retries an interrupted upgrade. It records whether dpkg was healthy before the first attempt, which allows the retry
+ * to repair the packages that were left half installed.
  */
 function buildRepeatedUpgradeStep(upgrade: Step, context: RunContext): Step {
   const state = context.state().steps.get(upgrade.id);

@@ -80,7 +80,10 @@ function listUnreachableNodes(results: readonly (readonly [node: string, vms: Ou
   return silent.length === 0 ? {} : { silent };
 }
 
-/** `silent` says why the node is unreachable. `hasBooted` means that it rebooted after its turn, so its guests' cluster status is stale. */
+/**
+ * The VMIDs on a node that run an outdated QEMU. `silent` holds the error if the node is unreachable. `hasBooted` is true if the node has
+ * rebooted since it was patched, in which case the cluster-wide status of its guests is stale.
+ */
 type OutdatedQemuResult =
   | (QueryResult<readonly number[]> & { readonly hasBooted: boolean })
   | { readonly known: false; readonly silent: string };

@@ -65,7 +65,7 @@ export async function runNodeTurn(node: string, context: RunContext, afterPause:
   const after = earlier ?? (await planRebootWave(node, before, context));
   if (earlier !== undefined) await drainAgainBeforeReboot(node, after, context);
   const goesDown = after.steps.some(({ id, kind }) => kind === 'reboot' && context.state().steps.get(id)?.status === 'waiting');
-  // The steps themselves report any other blocker.
+  // Some blockers, such as a running backup, must clear before the reboot is prepared. All others are checked by the reboot step.
   if (goesDown && mustCheckBeforePreparingReboot(node, context))
     await waitForNodeChecksToPass(node, context, { reboots: true }, freshStateMaxAgeMs, await getMaxWaitBeforeRebootMs(node, context));
   for (const steps of groupConcurrentSteps(after.steps)) await executeStepsConcurrently(steps, context);
@@ -90,8 +90,8 @@ function groupConcurrentSteps(steps: readonly Step[]): readonly (readonly Step[]
 }
 
 /**
- * Detects the loss of another node during the drain before any package changes. One local query shows whether a vote is missing, and only
- * then do the full checks run.
+ * Checks, before any package is changed, whether another node went down during the drain. A cheap local query counts the quorum votes, and
+ * the full checks only run if a vote is missing.
  *
  * @returns Whether the full checks had to run.
  * @throws PauseError
@@ -156,7 +156,8 @@ async function planRebootWave(node: string, before: PlannedWave, context: RunCon
     config,
     before.before && addRecentKernelErrors(cluster, node, before.before),
   );
-  // A guest that the drain left running still needs its stop step, even if it is briefly down because its node has just booted.
+  // If the drain left guests running until the reboot, their shutdown step is kept even if they are briefly down because the node has just
+  // booted.
   const steps = isSpared || shutDown.length > 0 ? deferGuestShutdown(planned, node) : planned;
   await probeBeforeDrain(node, steps, cluster, context);
   return recordWave({ wave: `after:${node}`, steps, ...(left === undefined ? {} : { left }) }, context);

@@ -1,4 +1,6 @@
-/** Finds the guests that a node's turn restarts. The recovery gate waits for them. */
+/**
+ * Finds the guests that are restarted while a node is patched. The run waits for them to recover before it continues with the next node.
+ */
 import type { Config } from '../../../config/schema.ts';
 import { listRemoteConsumersToStop } from '../../../gates/storage-outage.ts';
 import { needsEvacuation, type GuestFacts } from '../../../model/guests/guest.ts';
@@ -7,7 +9,10 @@ import { valueOrDefault } from '../../../model/query-result.ts';
 import { getNodeOrThrow, type ClusterState } from '../../../model/cluster/cluster-state.ts';
 import { methodRestartsGuest, chooseEvacuationMethod } from '../../../model/guests/evacuation-method.ts';
 
-/** This includes guests on other nodes that make room for the node's guests, or that have their disks on it. */
+/**
+ * Also lists guests on other nodes that are restarted because they move to make room for this node's guests, or because this node serves
+ * their disks.
+ */
 export function listRestartedGuests(node: string, cluster: ClusterState, plan: Plan | undefined, config: Config): readonly GuestFacts[] {
   const moved = new Set(plan?.tracks.find((nodePlan) => nodePlan.node === node)?.out?.map(({ vmid }) => vmid));
   const affected = valueOrDefault(cluster.guests, []).filter(

@@ -40,8 +40,8 @@ function isStoppedFor(change: TemporaryChange, machine: string): boolean {
 }
 
 /**
- * Plans the reverts that failed during their node's turn. It also finishes any move that a pause left active on a node that no longer needs
- * a turn.
+ * Plans a final attempt to revert the temporary changes that could not be reverted while their node was patched. The steps also finish any
+ * guest move that was interrupted by a pause, if its source node no longer needs patching.
  */
 export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   const { loans, guests } = state;
@@ -61,7 +61,7 @@ export function planRemainingRevertSteps(state: RunState): readonly Step[] {
   return [...returns, ...followed];
 }
 
-/** A machine that is down or offline because it is being patched itself is brought back by its own turn. */
+/** Returns whether the change belongs to a machine that is itself being patched. Such a change is reverted by that machine's own steps. */
 function isRevertedByOwnTurn(change: TemporaryChange, { steps, waves, nodesDone }: RunState): boolean {
   if (isChangeForNonNodeMachine(change)) return true;
   if (change.kind !== 'guest-stopped') return false;
@@ -131,7 +131,10 @@ function isStoppedByRun({ kind, vmid }: TemporaryGuestChange, { guests }: RunSta
   return kind === 'guest-moved' && (last?.how === 'halt' || last?.how === 'offline-migration') && last.end !== 'stayed';
 }
 
-/** Balancers are stopped before the first node and started after the last, so they belong to no node's turn. */
+/**
+ * Load balancers are stopped before the first node is patched and started after the last, so they are not reverted together with any single
+ * node.
+ */
 function isBalancer({ kind }: TemporaryChange): boolean {
   return kind === 'proxlb' || kind === 'rebalance';
 }
@@ -143,7 +146,10 @@ function changesMachine(step: Step): boolean {
   return isMachineStep(step) ? mutatingStageStepPattern.test(getShortStepKind(step.kind)) : mutatingNodeStepKinds.includes(step.kind);
 }
 
-/** Revert steps have their own IDs, so that the same step of the node's turn is not taken as done when that turn continues. */
+/**
+ * Revert steps get IDs that differ from the node's regular steps. Otherwise a resumed run would consider the regular step of the same kind
+ * already done.
+ */
 function buildRevertStepId(node: string, kind: StepKind): string {
   return `put-back/${node}/${kind}`;
 }

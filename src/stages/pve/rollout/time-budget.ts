@@ -12,7 +12,7 @@ import type { RunState } from '../../../engine/journal/run-state.ts';
 import { minutesToMs } from '../../../engine/steps/step-limits.ts';
 import { assertEnoughTimeForTurn, getConfiguredWindowStatus, type TurnTimeEstimate } from '../../../engine/safety/time-left.ts';
 
-/** This estimate is used until an upgrade or a reboot has been measured. */
+/** The assumed time to patch one node, as long as no upgrade or reboot has been measured. */
 const defaultTurnDurationMs = 30 * 60_000;
 
 /** @throws PauseError with the code `window.closed` or `run.deadline` if the turn would not finish in time. */

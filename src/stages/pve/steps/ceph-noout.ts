@@ -48,7 +48,10 @@ export const unsetCephNooutHandler: StepHandler<UnsetNooutStep> = {
   ),
 };
 
-/** A refusal is often temporary, for example after an OSD or the Ceph manager has restarted. Proxmox VE also asks four times. */
+/**
+ * How long `ceph osd ok-to-stop` is retried. A refusal is often temporary, for example after an OSD or the Ceph manager has restarted.
+ * Proxmox VE itself also tries four times.
+ */
 const okToStopTimeoutMs = 60_000;
 const okToStopPollIntervalMs = 15_000;
 

@@ -81,7 +81,7 @@ interface DrainStepState extends DrainState {
 
 export const drainHandler: StepHandler<DrainStep> = {
   run: async (step, _remembered, context) => {
-    // One process may drain the same node twice.
+    // Discard the result of any earlier drain of this node by the same process.
     getFinalMoverResults(context).delete(step.id);
     // The cached cluster state may be outdated after a resume.
     if (context.getClusterStateAgeMs() > maxStateAgeMs) await context.refreshClusterState();
@@ -137,7 +137,10 @@ export const drainHandler: StepHandler<DrainStep> = {
   ),
 };
 
-/** Shuts down the guests that the drain left running. It first waits for the reboot checks, so that the wait causes no downtime. */
+/**
+ * Shuts down the guests that the drain left running until the reboot. The reboot checks must pass first, so that the guests are not down
+ * while the run waits for those checks.
+ */
 export const stopGuestsHandler: StepHandler<StopGuestsStep> = {
   run: async (step, remembered, context) => {
     await waitForNodeChecksToPass(step.node, context, { reboots: true }, freshStateMaxAgeMs);
@@ -278,7 +281,9 @@ async function describeHaActivity(node: string, context: RunContext): Promise<st
   }
 }
 
-/** The user is told early, because a large guest can take an hour to move and the run only pauses after that. */
+/**
+ * Warns that the run is about to pause. The pause itself has to wait for running migrations, and a large guest can take an hour to move.
+ */
 async function warnAboutPendingPause(waitedFor: string, drain: DrainStepState): Promise<void> {
   if (drain.pause === undefined || drain.hasWarnedOfPause) return;
   drain.hasWarnedOfPause = true;

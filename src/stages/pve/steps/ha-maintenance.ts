@@ -91,7 +91,7 @@ async function sendMaintenanceRequest(node: string, wanted: 'enable' | 'disable'
   getLastMaintenanceRequests(context).set(node, { wanted, atMs });
 }
 
-/** The HA manager has read its queue within this time. */
+/** A maintenance request that has had no effect is sent again after this time. By then the HA manager has read its request queue. */
 const maintenanceRetryMs = 60_000;
 
 export async function repeatHaMaintenanceRequest(node: string, context: RunContext): Promise<void> {
@@ -100,7 +100,8 @@ export async function repeatHaMaintenanceRequest(node: string, context: RunConte
 }
 
 /**
- * Sets HA guests with the policy `shutdown` to `ignored`, so that the drain shuts them down. The HA manager would kill them after a minute.
+ * Sets the HA state of guests with the policy `shutdown` to `ignored`, so that proxroll can shut them down itself. If the HA manager
+ * stopped them, it would kill them after a minute.
  */
 async function releaseShutdownGuestsFromHa(node: string, context: RunContext): Promise<void> {
   const { default: defaultPolicy, by_tag: byTag, by_vmid: byVmid } = context.runtime.config.guests;

@@ -18,7 +18,7 @@ export const rebootGuardOnHandler: StepHandler<ArmRebootAlertStep> = {
   run: async ({ node, peers }, _remembered, context) => {
     const { run, loans } = context.state();
     const { config, buildRebootAlert: notBack } = context.runtime;
-    // The timer fires only after the run itself would have paused.
+    // The alert fires only once both the reboot and the rejoin timeouts have passed, which is when the run would have paused.
     const afterS = (config.deadlines.reboot + config.deadlines.rejoin) * 60;
     for (const peer of peers) {
       if (await hasGuardTimer(peer, context)) continue;
@@ -85,12 +85,16 @@ export const rebootGuardOffHandler: StepHandler<DisarmRebootAlertStep> = {
 async function removeGuard(change: GuardChange, context: RunContext): Promise<void> {
   const shell = getHostShell(context, change.node);
   await stopUnit(shell, `${change.unit}.timer`);
-  // Both are checked because receivers may have been removed from the configuration since, and old journals do not have the flag.
+  // `told` means that notifications were stored on the peer, which matters if their receivers have since been removed from the
+  // configuration. Old journals lack that flag, so the current configuration is checked too.
   if (change.told === true || context.runtime.buildRebootAlert !== undefined) await removeGuardNotifications(shell, context.state().run);
   await context.record({ type: 'loan.returned', loan: change });
 }
 
-/** The timer is still set if this fails. The command's output is not reported, because it may contain a secret. */
+/**
+ * Stores the notifications that the peer sends when its alert timer fires. A failure is only a warning, because the timer works without
+ * them. The command's output is not reported, because it may contain a secret.
+ */
 async function storeAlertMessages(peer: string, messages: string, context: RunContext): Promise<void> {
   try {
     await writeGuardNotifications(getHostShell(context, peer), context.state().run, messages);

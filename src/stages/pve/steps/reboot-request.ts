@@ -41,7 +41,10 @@ async function readRebootRequestState(
   return { stopping: stopping.value, isOver, log: log.known ? log.value.trim().split('\n').join('; ') : '' };
 }
 
-/** The request takes half a second. Programs can delay a shutdown through logind by five seconds, or more if that is configured. */
+/**
+ * How long a node may take to begin shutting down. The reboot request itself takes half a second, but programs can delay a shutdown through
+ * logind by five seconds, or more if that is configured.
+ */
 const shutdownStartTimeoutMs = 60_000;
 /** The request is only checked this often, because each check costs a round trip. */
 const requestPollIntervalMs = 10_000;
@@ -61,7 +64,8 @@ function createPendingReboot({ runtime: observed }: RunContext): PendingReboot {
 }
 
 /**
- * Compares the uptime with monotonic time, because the wall clock is often adjusted during a boot.
+ * Returns whether the node has been up since before our reboot request. The uptime is compared with monotonic time, because the wall clock
+ * is often adjusted during a boot.
  *
  * @param uptimeS The time since the node's userspace started.
  */

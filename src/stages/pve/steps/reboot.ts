@@ -39,7 +39,10 @@ import { assertNodeIsShuttingDown, requestNodeReboot, wasUpBeforeRebootRequest }
 import { wasBootedByKexecQuery } from '../clients/boot/kexec.ts';
 import { recordGuestsStoppingWithNode, filterRunningGuests } from '../migration/remaining-guests.ts';
 
-/** The other keys hold the node's `NodeCondition` for reports. They are missing if an older release started the step. */
+/**
+ * The node's boot ID before the reboot. The other keys summarise the node's condition (`NodeCondition`) for reports, and are missing if an
+ * older release started the step.
+ */
 interface BeforeReboot {
   readonly [key: string]: string;
   readonly bootId: string;
@@ -87,7 +90,7 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     await requestNodeReboot(node, method, context);
     await context.runtime.ports.shell.disconnect(context.hosts.get(node));
   },
-  // This rejects while the node is down, and the engine retries it until the deadline.
+  // The probe throws while the node is down. The engine keeps retrying it until the step times out.
   probe: async ({ node, expectedKernel, by }, { bootId }, context) => {
     const shell = getHostShell(context, node);
     const boot = await runQuery(shell, kernelBootIdQuery);
@@ -111,7 +114,8 @@ export const rebootHandler: StepHandler<RebootStep, BeforeReboot> = {
     const trial = findKernelTrial(node, context);
     if (trial !== undefined && running === trial.before) throw buildOldKernelPause(node, running, trial);
     if (expectedKernel !== undefined && running !== expectedKernel) {
-      // Administrators pin the old kernel when the new one does not boot. A pin from before the reboot would be the expected kernel.
+      // An administrator may have pinned the old kernel because the new one did not boot. Such a pin must be new, because a kernel that was
+      // pinned before the reboot would be `expectedKernel`.
       const { pinned, pinnedForNextBoot } = await runQuery(shell, kernelPinsQuery);
       if (pinned === running && pinnedForNextBoot === undefined)
         return {
@@ -200,11 +204,11 @@ interface PreRebootState {
   /** This maps each running VM's VMID to its process ID. */
   readonly processes: Readonly<Record<string, number>>;
   readonly hold: QueryResult<readonly HoldFacts[]>;
-  /** This is true if the node runs no Proxmox VE task and no other node is migrating a guest. */
+  /** True if the node runs no Proxmox VE task and no other node is migrating a guest. */
   readonly isQuiet: boolean;
 }
 
-/** This takes one round trip, because the other nodes are queried in parallel. */
+/** Reads the facts that are checked right before a reboot. The node and its peers are queried in parallel, so this takes one round trip. */
 async function readPreRebootState(node: string, context: RunContext): Promise<PreRebootState> {
   // Tasks are read before processes, so that a guest that is starting shows up in at least one of the two.
   const queries = {

@@ -124,7 +124,7 @@ function listPermanentLinks(links: readonly string[]): readonly string[] {
 }
 
 export function listNewKernelErrors({ kernelErrors }: NodeBaseline, errors: readonly string[]): readonly string[] {
-  // A baseline written by an older release may still contain numbers.
+  // Numbers in kernel errors are masked so that they can be compared. Older releases stored the baseline without masking them.
   const known = new Set(kernelErrors?.map(maskNumbers));
   return kernelErrors === undefined ? [] : errors.filter((line) => !known.has(line));
 }
@@ -201,7 +201,7 @@ export function listStoppedOnbootGuests(
     .map(({ kind, vmid, name = '' }) => ({ vmid, title: formatGuestTitle({ kind, vmid, name }) }));
 }
 
-/** Proxmox VE considers an LRM dead after the same time. */
+/** Proxmox VE considers a node's HA local resource manager (LRM) dead if it has not reported for this long. */
 const lrmTimeoutS = 30;
 
 export function listHaRecoveryProblems(node: string, ha: HaFacts): readonly string[] {

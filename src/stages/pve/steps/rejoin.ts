@@ -188,7 +188,10 @@ interface ClusterCheckResult {
   readonly down: ReturnType<typeof listStoppedOnbootGuests>;
 }
 
-/** A shared storage that no node sees gets this long to return, because on a single node that is also how a slow mount looks. */
+/**
+ * How long a shared storage must be unavailable on all nodes before it counts as an outage unrelated to this node. On a single node, a slow
+ * mount looks the same as an outage.
+ */
 const storageGraceMs = 60_000;
 
 async function checkClusterView({ id, node, before }: RejoinStep, context: RunContext): Promise<ClusterCheckResult> {
@@ -210,7 +213,7 @@ async function checkClusterView({ id, node, before }: RejoinStep, context: RunCo
 const manualRestartGraceMs = 2 * 60_000;
 
 /**
- * The node has finished starting its guests, so any that are still stopped will not start by themselves.
+ * Pauses the run because `onboot` guests are still stopped. The node has finished its autostart, so they will not start by themselves.
  *
  * @throws PauseError
  */
@@ -265,7 +268,7 @@ async function warnAboutSlowHealing(
   const sinceMs = state?.status === 'in-flight' ? state.startedAtMs : Number.POSITIVE_INFINITY;
   const what = `waiting up to ${formatDuration(healingTimeoutMs)} for ${system} to recover`;
   if (context.runtime.ports.clock.now() - sinceMs < healingWarningDelayMs) return false;
-  // This is the only lasting warning about the node that the step logs while it waits.
+  // Any warning about the node since the step began must be this one, because the step logs no other lasting warning while it waits.
   const hasWarned = warnings.some(({ atMs, subject }) => atMs >= sinceMs && subject === node);
   if (!hasWarned)
     await context.record({

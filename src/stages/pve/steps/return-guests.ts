@@ -52,13 +52,19 @@ import { getFirstGuestOperation, getNextOfflineMovePhase, findOnlineFallbackNode
 import { lacksSharedStorage, mayStartGuestYet } from '../migration/remaining-guests.ts';
 import { listHomeCapacityObstacles } from '../migration/reserved-capacity.ts';
 
-/** A blocked guest waits this long, because a node that has just rebooted may briefly be unreachable or still in maintenance. */
+/**
+ * How long to wait when a guest cannot move back to its home node. A node that has just rebooted may briefly be unreachable or still in
+ * maintenance.
+ */
 const blockedReturnTimeoutMs = 5 * 60_000;
 /** The whole cluster is observed again at this interval while a guest is blocked. */
 const stateRefreshIntervalMs = 30_000;
-/** `return-failures.ts` decides whether a failed operation is retried at once or after this delay. */
+/** How long to wait before retrying a failed move or start whose cause may be temporary. */
 const operationRetryDelayMs = 60_000;
-/** A stopped guest waits this long for the server of its disks. Then its start is attempted, so that Proxmox VE reports the reason. */
+/**
+ * How long a stopped guest waits for its shared storage to become available. After that we try to start it anyway, so that Proxmox VE
+ * reports what is wrong.
+ */
 const storageTimeoutMs = 5 * 60_000;
 
 interface ReturnState extends MoverState<ReturnGuestsStep> {
@@ -92,7 +98,8 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
     };
     const strategy: MoverStrategy = {
       onCommandSuccess: (move) => {
-        // The next turn needs a fresh cluster state, so we prefetch it. We don't during the clean-up, because dpkg would show up as busy.
+        // After the last move, prefetch the cluster state for the next node. Skip this while packages are being removed, because the state
+        // would show dpkg as busy.
         const isLast = [...getActiveMoves(context), ...listGuestChangesToRevert(step, context)].every(({ vmid }) => vmid === move.vmid);
         const isCleanedUp = context.state().steps.get(buildNodeStepId(step.node, 'clean-up'))?.status !== 'in-flight';
         if (isLast && isCleanedUp && findNextNode(step, context) !== undefined) context.prefetchClusterState();
@@ -119,7 +126,10 @@ export const returnGuestsHandler: StepHandler<ReturnGuestsStep> = {
   onTimeout: (step, seen) => ({ code: 'return.deadline', reason: buildTimeoutReason(step, seen) }),
 };
 
-/** The journal shows which guests are still moving or away without having been reported. Only the HA manager's state has to be queried. */
+/**
+ * Checks that every guest is back on its home node or has been reported as unable to return. The journal answers that, so only the HA
+ * manager's state has to be queried.
+ */
 async function checkGuestsAreHome(step: ReturnGuestsStep, context: RunContext): Promise<StepProbeResult> {
   const away = listGuestChangesToRevert(step, context).filter((change) => !wasStrandedGuestReported(change, step, context));
   const titles = [...getActiveMoves(context), ...away].map(({ title }) => title);
@@ -276,7 +286,7 @@ async function giveUpOnShutdown(
 }
 
 /**
- * HA services return by themselves, and the next node has to wait for them.
+ * Checks how long the HA manager has been moving its services back. The next node is not patched until they have settled.
  *
  * @returns A pause if the HA manager has timed out or will never finish.
  */
@@ -316,7 +326,8 @@ async function handleReturnSuccess({ vmid, how }: GuestMove, node: string, { rec
   const record = records.get(vmid);
   if (how === 'start' && record.offlineMoveFailure !== undefined && change?.home !== node)
     record.strandedReason = record.offlineMoveFailure;
-  // A shutdown for an abandoned node may finish during this step. That guest is not back yet, because it still has to be started.
+  // If the run gave up on draining a node, a shutdown from that drain may only finish now. Such a guest is not back yet, because it still
+  // has to be started.
   if (change !== undefined && node === change.home && how !== 'halt' && how !== 'offline-migration' && how !== 'shutdown')
     await context.record({ type: 'loan.returned', loan: change, detail: how === 'start' ? 'it is running' : 'it is back' });
 }
@@ -393,7 +404,10 @@ async function sendHome({ guest, loan: change }: AwayGuest, cluster: ClusterStat
   if (hasGuestWaitedTooLong(guest.vmid, blockedReturnTimeoutMs, mover)) record.strandedReason = `${home}: ${obstacles.join('; ')}`;
 }
 
-/** The cluster is not observed again for a guest whose home node is offline, because the result could not help. */
+/**
+ * Refreshes the cluster state periodically while a guest cannot move home. Guests whose home node is offline are ignored, because a refresh
+ * could not help them.
+ */
 async function refreshStateIfBlocked(cluster: ClusterState, mover: ReturnState): Promise<void> {
   const { step, context } = mover;
   const now = context.runtime.ports.clock.elapsed();

@@ -33,8 +33,8 @@ const waitWarningDelayMs = 15_000;
  *
  * @param subject The machine that warnings are about.
  * @param maxStateAgeMs The cached state serves as the first observation if it is younger than this and no guest has moved since.
- * @param longTimeoutMs The limit for the longer wait. The administrator can pause or stop during it, so only pass it before a change
- * begins.
+ * @param longTimeoutMs The limit for the longer wait. The administrator can pause or stop the run during that wait, so only set this where
+ *   no change is in progress.
  * @returns The cluster state that passed the checks.
  * @throws PauseError that lists every blocking finding.
  */
@@ -225,11 +225,14 @@ export async function waitForNodesOnline(context: RunContext): Promise<void> {
   await waitForHaToSettle(patched, context);
 }
 
-/** We check at least once per round of the HA manager. Its own actions show up in pmxcfs sooner, but changes in a guest's status do not. */
+/**
+ * The length of one round of the HA manager, and our longest poll interval. Changes that the HA manager writes to pmxcfs wake us sooner,
+ * but changes in a guest's status do not.
+ */
 const haRoundMs = 10_000;
 
 /**
- * A node that was briefly offline may have left an HA guest stopped and locked.
+ * Waits until the HA services have settled, because a node that was briefly offline may have left an HA guest stopped and locked.
  *
  * @throws PauseError
  */
