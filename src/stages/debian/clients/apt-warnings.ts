@@ -26,7 +26,7 @@ const bootProblems: readonly (readonly [pattern: RegExp, problem: string, fix: s
   [
     /^(grub-install|grub-probe|\/usr\/sbin\/grub-probe): (error|warning)|^Failed: grub-install|^WARNING: Bootloader is not properly installed/,
     'GRUB reported a problem',
-    'correct its cause, then reinstall the GRUB package and run update-grub',
+    'fix the cause, then reinstall the GRUB package and run update-grub',
   ],
   [
     /^WARN: .*(\/dev\/disk\/by-uuid\/|\bESP\b)|^mount of .* failed - skipping|^E: .*\bbootctl\b/,
@@ -36,7 +36,7 @@ const bootProblems: readonly (readonly [pattern: RegExp, problem: string, fix: s
   [
     /^(update-initramfs: failed|mkinitramfs failure|dracut(\[\w\]|-install): (ERROR|FAILED)|E: \/(usr\/share|etc)\/initramfs-tools\/|W: missing \/lib\/modules\/|depmod: (ERROR|FATAL))/,
     'the initramfs may be incomplete',
-    'update-initramfs -u -k all, and correct what it reports',
+    'run update-initramfs -u -k all and fix any errors that it reports',
   ],
   [
     /was skipped since the( kernel headers|$)|^Error! (Bad return status for module build|Your kernel headers for kernel)/,

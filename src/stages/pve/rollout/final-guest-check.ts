@@ -212,7 +212,7 @@ function explainWrongNode(
 ): string {
   const stays = findReportedStayReason(guest, warnings);
   if (stays !== undefined) return stays;
-  if (guest.ha !== undefined) return 'it is stopped there; check ha-manager status';
+  if (guest.ha !== undefined) return 'it is stopped on that node; check ha-manager status';
   if (stopped.has(guest.vmid)) return 'someone else stopped it there, or it stopped by itself';
   const last = guests.filter(({ vmid }) => vmid === guest.vmid).at(-1);
   if (last === undefined) return 'someone else moved it';

@@ -103,7 +103,7 @@ async function storeAlertMessages(peer: string, messages: string, context: RunCo
     await context.record({
       type: 'warned',
       subject: peer,
-      what: `could not store on ${peer} the notification that it sends if ${context.hosts.own} does not come back`,
+      what: `could not prepare the notification that ${peer} sends if ${context.hosts.own} does not come back from its reboot`,
       next: `check that /run is writable on ${peer}; the alert still goes to its systemd journal and to root's mail`,
     });
   }

@@ -223,8 +223,8 @@ function assertOnbootGuestsRunning({ id, node }: RejoinStep, down: ClusterCheckR
   const [does, it] = down.length === 1 ? ['is', 'it'] : ['are', 'them'];
   throw new PauseError('guest.lost', {
     what: `${node} is back, but ${titles} ${does} not running`,
-    seen: `${node} should have started ${it} at boot, and has finished starting its guests`,
-    next: `check the task log of ${node} and start ${it}; proxroll resume also continues without ${it}`,
+    seen: `${node} has finished starting its guests at boot, but did not start ${it}`,
+    next: `check the task log of ${node} and start ${it}, then: proxroll resume (which also works if you leave ${it} stopped)`,
     guestsDown: down.map(({ vmid }) => vmid),
   });
 }

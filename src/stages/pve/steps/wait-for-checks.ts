@@ -191,7 +191,7 @@ export async function waitForNodeFacts(node: string, context: RunContext, maxSta
     if (isLastAttempt && cluster !== undefined)
       throw new PauseError('host.silent', {
         what: getNodeOrThrow(cluster, node).host.answered
-          ? `cannot decide how to continue with ${node}, because some of its state is unreadable`
+          ? `cannot continue with ${node} because some of its state could not be read`
           : `${node} is not responding`,
         seen: unread ?? '',
         next: `check ${node}, then: proxroll resume`,
