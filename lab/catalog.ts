@@ -1,6 +1,6 @@
 /** Every proof of the lab. The usage text, the commands and `prove-all` are all derived from this table. */
 import type { Suite } from './suite.ts';
-import { proofs as troubles } from './trouble/proofs.ts';
+import { faultProofs } from './trouble/proofs.ts';
 
 type Variant = readonly [suite: Suite, ...options: readonly string[]];
 
@@ -12,10 +12,10 @@ interface Proof {
 }
 
 const bothSuites: Proof['variants'] = [['trixie'], ['bookworm']];
-const [firstTrouble = ['trixie'], ...otherTroubles] = troubles.map(({ name }): Variant => ['trixie', '--only', name]);
+const [firstFaultVariant = ['trixie'], ...otherFaultVariants] = faultProofs.map(({ name }): Variant => ['trixie', '--only', name]);
 
 /** The longest come first, so that the last ones to finish are short. */
-export const catalog = {
+export const proofCatalog = {
   machines: {
     usage: 'DEB',
     summary: 'a backup server at work, a NAS on which a client writes, and another host, after nodes and guests',
@@ -51,8 +51,8 @@ export const catalog = {
   },
   trouble: {
     usage: 'DEB [--only NAME,...] [--seed N] [--at-once N]',
-    summary: `runs that meet with trouble: ${troubles.map(({ name }) => name).join(', ')}`,
-    variants: [firstTrouble, ...otherTroubles],
+    summary: `runs that meet with trouble: ${faultProofs.map(({ name }) => name).join(', ')}`,
+    variants: [firstFaultVariant, ...otherFaultVariants],
   },
   page: {
     usage: 'DEB',
@@ -91,7 +91,7 @@ export const catalog = {
   },
 } as const satisfies Readonly<Record<string, Proof>>;
 
-export type ProofName = keyof typeof catalog;
+export type ProofName = keyof typeof proofCatalog;
 
 export interface ProofRun {
   readonly proof: ProofName;
@@ -100,15 +100,15 @@ export interface ProofRun {
 }
 
 export function isProofName(name: string): name is ProofName {
-  return Object.hasOwn(catalog, name);
+  return Object.hasOwn(proofCatalog, name);
 }
 
 /** @param only The proofs to run; empty means all. */
 export function listReleaseRuns(only: readonly string[] = []): readonly ProofRun[] {
-  return Object.keys(catalog)
+  return Object.keys(proofCatalog)
     .filter(isProofName)
     .filter((proof) => only.length === 0 || only.includes(proof))
-    .flatMap((proof) => catalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
+    .flatMap((proof) => proofCatalog[proof].variants.map(([suite, ...options]: Variant) => toRun(proof, suite, ...options)));
 }
 
 /** A change runs one proof of each row, so a fault that only one of them shows may be found a change or two later. */

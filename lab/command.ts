@@ -8,7 +8,7 @@ export interface RunOptions {
   readonly timeoutMs?: number;
 }
 
-export interface Outcome {
+export interface CommandOutcome {
   /** 124 when the time was up. */
   readonly exitCode: number;
   readonly stdout: string;
@@ -16,7 +16,7 @@ export interface Outcome {
 }
 
 /** Runs a program to its end, whatever its exit code. */
-export async function attempt(argv: readonly [string, ...string[]], options: RunOptions = {}): Promise<Outcome> {
+export async function tryCommand(argv: readonly [string, ...string[]], options: RunOptions = {}): Promise<CommandOutcome> {
   const [program, ...rest] = argv;
   const result = await execa(program, rest, {
     reject: false,
@@ -32,7 +32,7 @@ export async function attempt(argv: readonly [string, ...string[]], options: Run
 
 /** Runs a program that must succeed. @returns its stdout @throws Error with the end of what it printed */
 export async function run(argv: readonly [string, ...string[]], options: RunOptions = {}): Promise<string> {
-  const outcome = await attempt(argv, options);
+  const outcome = await tryCommand(argv, options);
   if (outcome.exitCode === 0) return outcome.stdout;
   const said = `${outcome.stdout}\n${outcome.stderr}`.trim().split('\n').slice(-15).join('\n');
   throw new Error(`${argv.join(' ')} failed with exit code ${outcome.exitCode}:\n${said}`);

@@ -3,24 +3,24 @@ import { randomInt } from 'node:crypto';
 import { access, open, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { catalog, drawChangeRuns, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
-import { enter, enteredRun } from './inside.ts';
-import { abandonedRuns, createRun, processorTime, removeRun } from './lab-run.ts';
-import { previousPackage } from './previous-release.ts';
-import { baseFileSystem } from './rootfs.ts';
-import { shell } from './shell.ts';
-import { isSuite } from './suite.ts';
-import { LabImpossible, prepareTools, type Tools } from './tools.ts';
-import { allTroubles, unknownNames } from './trouble/all.ts';
-import type { LabRun } from './lab-run.ts';
-import type { Request } from './request.ts';
+import { proofCatalog, drawChangeRuns, isProofName, listReleaseRuns, type ProofRun } from './catalog.ts';
+import { runInLabNamespaces, getCurrentLabRun } from './isolation/namespaces.ts';
+import { listAbandonedLabRuns, createLabRun, readCpuTimeMs, removeLabRun } from './isolation/lab-run.ts';
+import { buildPreviousReleasePackage } from './previous-release.ts';
+import { prepareBaseFileSystem } from './rootfs.ts';
+import { openHostShell } from './cli/shell.ts';
+import { isDebianSuite } from './suite.ts';
+import { LabUnavailableError, prepareTools, type LabTools } from './tools.ts';
+import { runFaultProofs, findUnknownFaultProofs } from './trouble/runner.ts';
+import type { LabRun } from './isolation/lab-run.ts';
+import type { LabRequest } from './cli/request.ts';
 
 const usage = `usage: node --import tsx lab/index.ts COMMAND
   prove DEB [--seed N]          what a change must pass: a whole run on a cluster, guests or other machines, and devices, certificates or exporters
   prove-all DEB [--only PROOF,...] [--at-once N]
                                 what a release must pass: every proof below, in each variant that lab/catalog.ts lists
-${Object.entries(catalog)
-  .map(([name, { usage: words, summary }]) => usageLine(`${name} ${words}`, summary))
+${Object.entries(proofCatalog)
+  .map(([name, { usage: words, summary }]) => formatUsageLine(`${name} ${words}`, summary))
   .join('\n')}
   selfcheck                     boots hosts and tries what the lab promises, without proxroll
   up                            boots hosts and keeps them until Ctrl-C
@@ -29,7 +29,7 @@ ${Object.entries(catalog)
 Single proofs except trouble, and selfcheck and up, take --suite bookworm|trixie (default trixie), those with hosts --nodes 1 to 5 (default 3)
 `;
 
-function usageLine(command: string, summary: string): string {
+function formatUsageLine(command: string, summary: string): string {
   return command.length < 30 ? `  ${command.padEnd(30)}${summary}` : `  ${command}\n${' '.repeat(32)}${summary}`;
 }
 
@@ -50,9 +50,9 @@ async function main(): Promise<number> {
   });
   const nodes = Number(values.nodes);
   const [command, argument, ...words] = positionals;
-  if (command === undefined || !isSuite(values.suite) || !(nodes >= 1 && nodes <= 5)) return misused();
-  if (command === 'clean') return clean();
-  if (command === 'shell') return shell(argument ?? 'pve1', words);
+  if (command === undefined || !isDebianSuite(values.suite) || !(nodes >= 1 && nodes <= 5)) return printUsageError();
+  if (command === 'clean') return removeAbandonedLabs();
+  if (command === 'shell') return openHostShell(argument ?? 'pve1', words);
   const user = values['ssh-user'];
   const request = {
     command,
@@ -67,18 +67,18 @@ async function main(): Promise<number> {
     ...(values.previous === undefined ? {} : { previous: resolve(values.previous) }),
     ...(values.figures === undefined ? {} : { figures: resolve(values.figures) }),
   };
-  if (!isValidSelection(request) || !(request.seed > 0) || !(request.atOnce >= 1)) return misused();
-  const labRun = enteredRun();
-  return labRun === undefined ? outside(request) : inside(request, labRun);
+  if (!isValidSelection(request) || !(request.seed > 0) || !(request.atOnce >= 1)) return printUsageError();
+  const labRun = getCurrentLabRun();
+  return labRun === undefined ? runOutsideNamespaces(request) : runInsideNamespaces(request, labRun);
 }
 
-function isValidSelection({ command, only }: Request): boolean {
+function isValidSelection({ command, only }: LabRequest): boolean {
   if (command === 'prove-all') return only.every(isProofName);
-  return command === 'apt' || unknownNames(only).length === 0;
+  return command === 'apt' || findUnknownFaultProofs(only).length === 0;
 }
 
 /** Prepares what needs the network, then runs the command inside and removes all it left, however it ended. */
-async function outside(request: Request): Promise<number> {
+async function runOutsideNamespaces(request: LabRequest): Promise<number> {
   if (!['selfcheck', 'up', 'loaders', 'quick-boot'].includes(request.command)) await access(request.deb);
   const runs =
     request.command === 'prove'
@@ -88,45 +88,48 @@ async function outside(request: Request): Promise<number> {
         : undefined;
   const needed = runs?.map(({ proof, suite }) => ({ ...request, command: proof, suite })) ?? [request];
   const tools = await prepareTools();
-  await Promise.all([...new Set(needed.map(({ suite }) => suite))].map((suite) => baseFileSystem(suite, tools)));
-  for (const each of needed) await fetchFor(each, tools);
-  await clean();
+  await Promise.all([...new Set(needed.map(({ suite }) => suite))].map((suite) => prepareBaseFileSystem(suite, tools)));
+  for (const each of needed) await downloadProofDependencies(each, tools);
+  await removeAbandonedLabs();
   const stop = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => stop.abort());
-  if (request.command === 'trouble') return allTroubles(request, stop.signal);
-  if (runs === undefined) return (await oneRun(process.argv.slice(2), stop.signal)).exitCode;
-  return allProofs(runs, request, stop.signal);
+  if (request.command === 'trouble') return runFaultProofs(request, stop.signal);
+  if (runs === undefined) return (await runInNewLab(process.argv.slice(2), stop.signal)).exitCode;
+  return runProofs(runs, request, stop.signal);
 }
 
 /** What this proof needs besides hosts. */
-async function fetchFor({ command, suite, previous }: Request, tools: Tools): Promise<void> {
+async function downloadProofDependencies({ command, suite, previous }: LabRequest, tools: LabTools): Promise<void> {
   switch (command) {
     case 'machines':
-      await baseFileSystem(suite, tools, (await import('./machines/household.ts')).fileServer);
+      await prepareBaseFileSystem(suite, tools, (await import('./machines/standalone-hosts.ts')).fileServerPackages);
       break;
     case 'certificates':
-      await baseFileSystem(suite, tools, (await import('./certificates/web-server.ts')).webServer);
+      await prepareBaseFileSystem(suite, tools, (await import('./certificates/web-server.ts')).webServerPackages);
       break;
     case 'exporters':
-      await (await import('./exporters/packages.ts')).monitoringPackages(suite);
+      await (await import('./exporters/packages.ts')).downloadMonitoringPackages(suite);
       break;
     case 'handover':
-      await access(previous ?? (await previousPackage()));
+      await access(previous ?? (await buildPreviousReleasePackage()));
       break;
     case 'loaders':
     case 'quick-boot':
-      await (await import('./loaders/tools.ts')).loaderTools(suite);
+      await (await import('./loaders/tools.ts')).prepareEmulatorTools(suite);
       if (command === 'quick-boot') await (await import('./quick-boot/disk.ts')).nodeDisk(suite);
       break;
     case 'systems': {
-      const [{ emulatedDisk }, { fedoraLike }] = await Promise.all([import('./patching/emulated.ts'), import('./patching/fedora.ts')]);
-      await Promise.all([emulatedDisk(suite, tools), fedoraLike(suite, tools)]);
+      const [{ prepareEmulatedVmDisk }, { prepareFedoraLikeFileSystem }] = await Promise.all([
+        import('./patching/emulated.ts'),
+        import('./patching/fedora.ts'),
+      ]);
+      await Promise.all([prepareEmulatedVmDisk(suite, tools), prepareFedoraLikeFileSystem(suite, tools)]);
     }
   }
 }
 
 /** Ends with a line for every proof and what it took: build.sh shows those that failed last, where the reasons have long scrolled away. */
-async function allProofs(wanted: readonly ProofRun[], request: Request, stop: AbortSignal): Promise<number> {
+async function runProofs(wanted: readonly ProofRun[], request: LabRequest, stop: AbortSignal): Promise<number> {
   const ends: string[] = [];
   let failed = 0;
   const waiting = [...wanted];
@@ -135,7 +138,7 @@ async function allProofs(wanted: readonly ProofRun[], request: Request, stop: Ab
     for (let next = waiting.shift(); next !== undefined && !stop.aborted; next = waiting.shift()) {
       const options = ['--suite', next.suite, ...next.options];
       const startedMs = Date.now();
-      const { exitCode, workedMs } = await oneRun([next.proof, request.deb, ...options, ...shared], stop, 'shown when it is over');
+      const { exitCode, workedMs } = await runInNewLab([next.proof, request.deb, ...options, ...shared], stop, 'shown when it is over');
       const [took, worked] = [Date.now() - startedMs, workedMs].map((ms) => Math.round(ms / 1_000));
       const proof = `lab ${next.proof} ${options.join(' ')}: ${took} s, ${worked} s of work`;
       if (exitCode !== 0) failed++;
@@ -149,39 +152,39 @@ async function allProofs(wanted: readonly ProofRun[], request: Request, stop: Ab
   return failed === 0 ? 0 : 1;
 }
 
-async function oneRun(
+async function runInNewLab(
   args: readonly string[],
   stop: AbortSignal,
   output: 'shown as it goes' | 'shown when it is over' = 'shown as it goes',
 ): Promise<{ readonly exitCode: number; readonly workedMs: number }> {
-  const labRun = await createRun();
+  const labRun = await createLabRun();
   const path = join(labRun.folder, 'output');
   const screen = output === 'shown as it goes' ? undefined : await open(path, 'w+');
   try {
-    const exitCode = await enter(labRun, args, stop, screen?.fd);
+    const exitCode = await runInLabNamespaces(labRun, args, stop, screen?.fd);
     if (screen !== undefined) process.stdout.write(await readFile(path, 'utf8'));
-    return { exitCode, workedMs: await processorTime(labRun) };
+    return { exitCode, workedMs: await readCpuTimeMs(labRun) };
   } finally {
     await screen?.close();
-    await removeRun(labRun);
+    await removeLabRun(labRun);
   }
 }
 
 /** Loaded only here: `clean` and `shell` must work whatever state the rest is in. */
-async function inside(request: Request, labRun: LabRun): Promise<number> {
-  const { command } = await import('./commands.ts');
-  return (await command(request, labRun)) ?? misused();
+async function runInsideNamespaces(request: LabRequest, labRun: LabRun): Promise<number> {
+  const { runLabCommand } = await import('./cli/commands.ts');
+  return (await runLabCommand(request, labRun)) ?? printUsageError();
 }
 
-async function clean(): Promise<number> {
-  for (const labRun of await abandonedRuns()) {
-    await removeRun(labRun);
+async function removeAbandonedLabs(): Promise<number> {
+  for (const labRun of await listAbandonedLabRuns()) {
+    await removeLabRun(labRun);
     console.log(`removed ${labRun.name}, left by a killed run`);
   }
   return 0;
 }
 
-function misused(): number {
+function printUsageError(): number {
   process.stderr.write(usage);
   return 2;
 }
@@ -191,7 +194,7 @@ process.umask(0o022);
 try {
   process.exit(await main());
 } catch (error) {
-  if (!(error instanceof LabImpossible)) console.error(error);
+  if (!(error instanceof LabUnavailableError)) console.error(error);
   console.log(`  FAILED  the lab: ${(error instanceof Error ? error.message : String(error)).trim().replace(/\s*\n\s*/g, ' / ')}`);
   process.exit(1);
 }

@@ -2,8 +2,8 @@
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { attempt, run } from './command.ts';
-import { exists, LabImpossible } from './tools.ts';
+import { tryCommand, run } from './command.ts';
+import { exists, LabUnavailableError } from './tools.ts';
 
 /** Update both after a release. */
 const previous = { version: '0.3.0', commit: '1bbcca3144fa7614fc89bdc7291ecaf789374b14' };
@@ -15,7 +15,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
  *
  * @returns The path of the package.
  */
-export async function previousPackage(): Promise<string> {
+export async function buildPreviousReleasePackage(): Promise<string> {
   const name = `proxroll_${previous.version}_all.deb`;
   const folder = join(root, 'build/previous-release');
   const deb = join(folder, name);
@@ -23,9 +23,9 @@ export async function previousPackage(): Promise<string> {
   const [tree, archive] = [join(folder, 'tree'), join(folder, 'tree/source.tar')];
   await rm(tree, { recursive: true, force: true });
   await mkdir(tree, { recursive: true });
-  const { exitCode, stderr } = await attempt(['git', 'archive', `--output=${archive}`, previous.commit], { cwd: root });
+  const { exitCode, stderr } = await tryCommand(['git', 'archive', `--output=${archive}`, previous.commit], { cwd: root });
   if (exitCode !== 0)
-    throw new LabImpossible(
+    throw new LabUnavailableError(
       `Cannot read commit ${previous.commit} (release ${previous.version}): ${stderr.trim()}. Fetch the full history, or pass --previous DEB.`,
     );
   console.log(`building the package of ${previous.version}`);

@@ -6,11 +6,11 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { readFile } from 'node:fs/promises';
 import { run } from './command.ts';
-import { cacheFolder, exists, hashOf, keep, LabImpossible } from './tools.ts';
+import { cacheFolder, exists, hashOf, keep, LabUnavailableError } from './tools.ts';
 import type { Suite } from './suite.ts';
-import type { Tools } from './tools.ts';
+import type { LabTools } from './tools.ts';
 
-export const included = [
+export const basePackages = [
   'systemd-sysv',
   'dbus',
   'libpam-systemd',
@@ -29,15 +29,15 @@ export const included = [
   'uuid-runtime',
 ];
 
-const left = ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*'];
+const excludedPaths = ['/usr/share/doc/*', '/usr/share/man/*', '/usr/share/locale/*'];
 
 /**
  * The folder with the base system, built with apt's own mirror when it is not in the cache (25-60 s).
  * @param also further packages of Debian
  */
-export async function baseFileSystem(suite: Suite, tools: Tools, also: readonly string[] = []): Promise<string> {
-  const packages = [...included, ...also];
-  const folder = join(cacheFolder, `base-${suite}-${hashOf([suite, ...packages, ...left])}`);
+export async function prepareBaseFileSystem(suite: Suite, tools: LabTools, also: readonly string[] = []): Promise<string> {
+  const packages = [...basePackages, ...also];
+  const folder = join(cacheFolder, `base-${suite}-${hashOf([suite, ...packages, ...excludedPaths])}`);
   if (await exists(folder)) return folder;
   const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
   await bootstrap(suite, fresh, packages, tools);
@@ -46,19 +46,19 @@ export async function baseFileSystem(suite: Suite, tools: Tools, also: readonly 
 }
 
 /** Plain Debian with these packages, without its manuals. @param hooks further options of mmdebstrap */
-export async function bootstrap(suite: Suite, folder: string, packages: readonly string[], tools: Tools, hooks: readonly string[] = []) {
+export async function bootstrap(suite: Suite, folder: string, packages: readonly string[], tools: LabTools, hooks: readonly string[] = []) {
   const options = ['--mode=root', '--variant=minbase', `--include=${packages.join(',')}`, '--aptopt=Acquire::Check-Valid-Until "false"'];
-  const excluded = left.map((path) => `--dpkgopt=path-exclude=${path}`);
-  await run(['mmdebstrap', ...options, ...excluded, ...hooks, suite, folder, await mirror()], { env: { PATH: tools.path } });
+  const excluded = excludedPaths.map((path) => `--dpkgopt=path-exclude=${path}`);
+  await run(['mmdebstrap', ...options, ...excluded, ...hooks, suite, folder, await findDebianMirror()], { env: { PATH: tools.path } });
 }
 
 /** Where this machine's apt gets Debian itself from: the one source of packages the lab uses. */
-export async function mirror(): Promise<string> {
+export async function findDebianMirror(): Promise<string> {
   const codename = /^VERSION_CODENAME=(\w+)$/m.exec(await readFile('/etc/os-release', 'utf8'))?.[1];
   const targets = await run(['apt-get', 'indextargets', '--format', '$(REPO_URI) $(RELEASE) $(COMPONENT)', 'Created-By: Packages']);
   for (const line of targets.split('\n')) {
     const [uri, release, component] = line.split(' ');
     if (uri !== undefined && release === codename && component === 'main') return uri;
   }
-  throw new LabImpossible(`apt on this machine has no source for ${codename ?? 'its own release'} main`);
+  throw new LabUnavailableError(`apt on this machine has no source for ${codename ?? 'its own release'} main`);
 }

@@ -1,8 +1,8 @@
 /** The two Debian releases Proxmox VE stands on. */
-export const suites = ['bookworm', 'trixie'] as const;
+export const debianSuites = ['bookworm', 'trixie'] as const;
 
-export type Suite = (typeof suites)[number];
+export type Suite = (typeof debianSuites)[number];
 
-export function isSuite(text: string): text is Suite {
-  return suites.some((suite) => suite === text);
+export function isDebianSuite(text: string): text is Suite {
+  return debianSuites.some((suite) => suite === text);
 }

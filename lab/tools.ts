@@ -13,7 +13,7 @@ export const cacheFolder = process.env['PROXROLL_LAB_CACHE'] ?? '/var/cache/prox
 const packages = ['mmdebstrap', 'systemd-container', 'libsystemd-shared', 'apt-utils'];
 
 /** What must be on the machine already, with the package that brings it. */
-const needed: readonly (readonly [program: string, debianPackage: string])[] = [
+const requiredPrograms: readonly (readonly [program: string, debianPackage: string])[] = [
   ['apt-get', 'apt'],
   ['dpkg-deb', 'dpkg'],
   ['ip', 'iproute2'],
@@ -25,7 +25,7 @@ const needed: readonly (readonly [program: string, debianPackage: string])[] = [
   ['unshare', 'util-linux'],
 ];
 
-export interface Tools {
+export interface LabTools {
   /** PATH with the extracted programs first. */
   readonly path: string;
   /** LD_LIBRARY_PATH for systemd-nspawn, and for nothing else. */
@@ -33,38 +33,38 @@ export interface Tools {
 }
 
 /** Thrown when the machine cannot carry a lab; the message says what to install. */
-export class LabImpossible extends Error {
-  override readonly name = 'LabImpossible';
+export class LabUnavailableError extends Error {
+  override readonly name = 'LabUnavailableError';
 }
 
-/** Extracts the tools, or finds them in the cache. Needs the network the first time. @throws LabImpossible */
-export async function prepareTools(): Promise<Tools> {
-  await checkMachine();
+/** Extracts the tools, or finds them in the cache. Needs the network the first time. @throws LabUnavailableError */
+export async function prepareTools(): Promise<LabTools> {
+  await assertMachineCanRunLab();
   const release = await readFile('/etc/os-release', 'utf8');
   const folder = join(cacheFolder, `tools-${hashOf([release, ...packages])}`);
-  if (!(await exists(folder))) await extract(folder);
+  if (!(await exists(folder))) await extractTools(folder);
   return {
     path: [join(folder, 'usr/bin'), process.env['PATH'] ?? '/usr/sbin:/usr/bin:/sbin:/bin'].join(delimiter),
     nspawnLibraries: ['usr/lib/x86_64-linux-gnu/systemd', 'lib/x86_64-linux-gnu/systemd'].map((path) => join(folder, path)).join(':'),
   };
 }
 
-async function checkMachine(): Promise<void> {
-  if (process.getuid?.() !== 0) throw new LabImpossible('the lab boots hosts and needs root');
+async function assertMachineCanRunLab(): Promise<void> {
+  if (process.getuid?.() !== 0) throw new LabUnavailableError('the lab boots hosts and needs root');
   const folders = (process.env['PATH'] ?? '').split(delimiter).concat('/usr/sbin', '/sbin');
   const missing: string[] = [];
-  for (const [program, debianPackage] of needed) {
+  for (const [program, debianPackage] of requiredPrograms) {
     const found = await Promise.all(folders.map((folder) => exists(join(folder, program))));
     if (!found.includes(true)) missing.push(`${program} (package ${debianPackage})`);
   }
-  if (missing.length > 0) throw new LabImpossible(`not on this machine: ${missing.join(', ')}`);
+  if (missing.length > 0) throw new LabUnavailableError(`not on this machine: ${missing.join(', ')}`);
 }
 
-async function extract(folder: string): Promise<void> {
+async function extractTools(folder: string): Promise<void> {
   const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
   const archives = join(fresh, 'archives');
   await mkdir(archives, { recursive: true });
-  await download(archives, join(fresh, 'lists'));
+  await downloadToolPackages(archives, join(fresh, 'lists'));
   for (const name of await readdir(archives)) {
     if (name.endsWith('.deb')) await run(['dpkg-deb', '-x', join(archives, name), fresh]);
   }
@@ -72,7 +72,7 @@ async function extract(folder: string): Promise<void> {
 }
 
 /** With the machine's own package lists; when these are empty or outdated, with lists of the lab's own, so that the machine's stay as they are. */
-async function download(archives: string, lists: string): Promise<void> {
+async function downloadToolPackages(archives: string, lists: string): Promise<void> {
   const asRoot = ['-o', 'APT::Sandbox::User=root'];
   try {
     await run(['apt-get', ...asRoot, 'download', ...packages], { cwd: archives });

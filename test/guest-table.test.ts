@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { guestTable, standingTable } from './guest-table.ts';
-import { kinds } from '../lab/guests/kinds.ts';
+import { labGuestKinds } from '../lab/guests/kinds.ts';
 import { guestOutcomes } from '../lab/guests/outcomes.ts';
 
 test('guest-table.md must be what happens in the simulator (run: node --import tsx test/guest-table.ts)', async () => {
@@ -10,13 +10,13 @@ test('guest-table.md must be what happens in the simulator (run: node --import t
 
 test('what the lab saw must be on record for each of its guests on both releases', async () => {
   const { bookworm, trixie } = await guestOutcomes.read();
-  const titles = kinds.map(({ title }) => title);
+  const titles = labGuestKinds.map(({ title }) => title);
   for (const rows of [bookworm, trixie]) {
     assert.deepEqual(
       rows.map(({ guest }) => guest),
       titles,
     );
     for (const { guest, refused } of rows)
-      assert.equal(refused !== '', kinds.find(({ title }) => title === guest)?.refused !== undefined, guest);
+      assert.equal(refused !== '', labGuestKinds.find(({ title }) => title === guest)?.refused !== undefined, guest);
   }
 });

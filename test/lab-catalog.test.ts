@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { catalog, drawChangeRuns, listReleaseRuns, type ProofRun } from '../lab/catalog.ts';
+import { proofCatalog, drawChangeRuns, listReleaseRuns, type ProofRun } from '../lab/catalog.ts';
 
 const lab = new URL('../lab/', import.meta.url);
 const read = (path: string) => readFileSync(new URL(path, lab), 'utf8');
@@ -9,7 +9,7 @@ const commandOf = ({ proof, suite, options }: ProofRun) => [proof, suite, ...opt
 const releaseCommands = listReleaseRuns().map(commandOf);
 
 test('registers every proof that a file of the lab exports', () => {
-  const registered = `${read('commands.ts')}${read('trouble/proofs.ts')}`;
+  const registered = `${read('cli/commands.ts')}${read('trouble/proofs.ts')}`;
   const exported = readdirSync(lab, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.ts'))
     .flatMap((path) => [...read(path).matchAll(/^export (?:async function|function|const) (prove[A-Z]\w*)/gm)])
@@ -45,7 +45,7 @@ test('selects proofs by name, with all their variants', () => {
 test('lab/README.md describes every proof', () => {
   const readme = read('README.md');
   assert.deepEqual(
-    Object.keys(catalog).filter((name) => !readme.includes(`\`${name}\``)),
+    Object.keys(proofCatalog).filter((name) => !readme.includes(`\`${name}\``)),
     [],
   );
 });

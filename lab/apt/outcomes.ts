@@ -1,6 +1,6 @@
 /** What became of each situation of packages. */
 import { z } from 'zod';
-import { onRecord } from '../outcomes.ts';
+import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   /** What was done to the node. */
@@ -13,6 +13,6 @@ const rowSchema = z.strictObject({
   end: z.string(),
 });
 
-export type AptRow = z.infer<typeof rowSchema>;
+export type AptOutcomeRow = z.infer<typeof rowSchema>;
 
-export const aptOutcomes = onRecord(new URL('outcomes.json', import.meta.url), rowSchema, ({ situation }) => situation);
+export const aptOutcomes = openRecordedOutcomes(new URL('outcomes.json', import.meta.url), rowSchema, ({ situation }) => situation);

@@ -6,40 +6,40 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { simulatedProxyManagerAccount } from '../../sim/services/proxy-manager.ts';
 import { createCertificatePair } from '../../sim/services/tls/certificates.ts';
-import { LabCluster } from '../cluster.ts';
-import { install } from '../install.ts';
-import { letIn } from '../let-in.ts';
-import { first, tell, tellMust, told } from '../operator.ts';
-import { killAgain } from '../patching/prove.ts';
-import { heading, section, seconds, verdictsText } from '../proof-text.ts';
-import { serviceRun, untilOver } from '../service.ts';
-import { verdict, type Verdict } from '../verdict.ts';
-import { giveWorld, usualGuests } from '../world.ts';
-import { bootHost, serveManager, sitesText } from './web-server.ts';
-import type { LabRun } from '../lab-run.ts';
-import type { Request } from '../request.ts';
+import { LabCluster } from '../cluster/lab-cluster.ts';
+import { installProxroll } from '../operator/install.ts';
+import { grantProxrollSshAccess } from '../operator/grant-access.ts';
+import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOperator } from '../operator/terminal.ts';
+import { killServiceRepeatedly } from '../patching/prove.ts';
+import { printHeading, printSection, formatSeconds, formatVerdicts } from '../verification/report.ts';
+import { runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
+import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
+import { bootWebServerHost, serveProxyManager, formatNginxSites } from './web-server.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { LabRequest } from '../cli/request.ts';
 
 /** Told a second time it does what it is told. */
-const lateReload = `#!/bin/sh
+const lateReloadScript = `#!/bin/sh
 [ -e /run/told ] && exec systemctl reload nginx
 touch /run/told
 `;
 
 /** As an administrator makes one, with the lines of docs/certificates.md. */
-const makeAuthority = `useradd --create-home ca
+const createAuthorityScript = `useradd --create-home ca
 runuser -u ca -- sh -c 'cd ~ca && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 3650 -keyout ca.key -out ca.crt -subj "/CN=Home CA"'`;
 
 /** @returns every obligation with whether it held */
-export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: Request): Promise<readonly Verdict[]> {
-  heading(`certificates, ${suite}, ${nodes} nodes`);
+export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
+  printHeading(`certificates, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const world = await giveWorld(cluster, usualGuests(nodes));
+  const world = await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
   // One after the other: the repository makes one package at a time.
-  const authority = await bootHost(cluster, labRun, 'authority', 51);
-  const web = await bootHost(cluster, labRun, 'web', 52);
-  await cluster.ssh.run(authority.address, makeAuthority);
-  const manager = await serveManager(cluster, world, web);
+  const authority = await bootWebServerHost(cluster, labRun, 'authority', 51);
+  const web = await bootWebServerHost(cluster, labRun, 'web', 52);
+  await cluster.ssh.run(authority.address, createAuthorityScript);
+  const manager = await serveProxyManager(cluster, world, web);
   const own = ['web', 'late', 'deaf'] as const;
   for (const name of own) {
     const folder = join(web.root, 'etc/nginx/certificates', name);
@@ -51,11 +51,11 @@ export async function proveCertificates(labRun: LabRun, { deb, suite, nodes }: R
   const inFiles = own.map((name) => [`${name}.home.arpa`, `/etc/nginx/certificates/${name}`]);
   const managed = ['app.home.arpa', 'photos.home.arpa'].map((name) => [name, '/data/custom_ssl/npm-1']);
   const sites = Object.fromEntries([...inFiles, ...managed]) as Readonly<Record<string, string>>;
-  await writeFile(join(web.root, 'etc/nginx/conf.d/sites.conf'), sitesText(manager.port, sites));
-  await writeFile(join(web.root, 'usr/local/bin/late-reload'), lateReload, { mode: 0o755 });
+  await writeFile(join(web.root, 'etc/nginx/conf.d/sites.conf'), formatNginxSites(manager.port, sites));
+  await writeFile(join(web.root, 'usr/local/bin/late-reload'), lateReloadScript, { mode: 0o755 });
   await cluster.ssh.run(web.address, 'nginx -t && systemctl restart nginx');
 
-  await install(cluster, { deb });
+  await installProxroll(cluster, { deb });
   const root = cluster.node('pve1').host.root;
   await writeFile(join(root, 'etc/proxroll/npm'), `${simulatedProxyManagerAccount.password}\n`, { mode: 0o600 });
   const files = (name: string, reload: string): string =>
@@ -76,83 +76,87 @@ certificates:
     npm: { host: ${web.address}, login: { user: ${simulatedProxyManagerAccount.user}, password: { file: /etc/proxroll/npm } } }
 ${files('web', 'systemctl, reload, nginx')}${files('late', 'late-reload')}${files('deaf', '"true"')}`,
   );
-  await tellMust(cluster, 'proxroll config check');
-  for (const [name, { address }] of Object.entries({ authority, web })) await letIn(cluster, { name, address });
-  await tellMust(cluster, 'proxroll plan --stage certificates');
+  await runAsOperatorOrThrow(cluster, 'proxroll config check');
+  for (const [name, { address }] of Object.entries({ authority, web })) await grantProxrollSshAccess(cluster, { name, address });
+  await runAsOperatorOrThrow(cluster, 'proxroll plan --stage certificates');
 
-  heading('one start of the service');
-  const shown = () => shownBy(cluster, web.address, Object.keys(sites));
+  printHeading('one start of the service');
+  const shown = () => readServedFingerprints(cluster, web.address, Object.keys(sites));
   const before = await shown();
   const startedMs = Date.now();
-  await tell(cluster, 'systemctl start proxroll.service');
-  const { killed } = await killAgain(cluster, 2);
-  const ended = await untilOver(cluster);
+  await runAsOperator(cluster, 'systemctl start proxroll.service');
+  const { killed } = await killServiceRepeatedly(cluster, 2);
+  const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
   const after = await shown();
-  const { stdout: report } = await told(cluster, 'proxroll report');
+  const { stdout: report } = await captureAsOperator(cluster, 'proxroll report');
   const said = report.replaceAll(/\s+/g, ' ');
-  await tell(cluster, 'proxroll metrics | grep certificate');
+  await runAsOperator(cluster, 'proxroll metrics | grep certificate');
   const renewed = Object.keys(sites).filter((name) => name !== 'deaf.home.arpa');
   const leftBehind = `find /var/lib/proxroll/certificates -type f 2>/dev/null; grep -rl --exclude-dir=ssh 'PRIVATE KEY' /var/lib/proxroll; journalctl -u proxroll -u proxroll-resume | grep -c 'PRIVATE KEY' | grep -vx 0; true`;
   const root_ = await cluster.ssh.run(authority.address, 'cat ~ca/ca.crt');
   await writeFile(join(root, 'root/ca.crt'), root_);
   const verdicts = [
-    verdict(`proxroll was killed twice`, killed === 2 ? [] : [`${killed} times; the run was over before`]),
-    verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    verdict(
+    createVerdict(`proxroll was killed twice`, killed === 2 ? [] : [`${killed} times; the run was over before`]),
+    createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
+    createVerdict(
       'a TLS client that trusts the authority is shown a new certificate under each name',
-      (await Promise.all(renewed.map((name) => trusted(cluster, web.address, name)))).flat(),
+      (await Promise.all(renewed.map((name) => findTrustErrors(cluster, web.address, name)))).flat(),
     ),
-    verdict('the server that does not reload has its old certificate back, and that is said', [
+    createVerdict('the server that does not reload has its old certificate back, and that is said', [
       ...(after['deaf.home.arpa'] === before['deaf.home.arpa'] ? [] : ['it shows another one']),
       ...(/certificate deaf is not served to clients .*the previous certificate was restored/.test(said) ? [] : ['it is not said']),
-      ...lines(await cluster.ssh.run(web.address, 'nginx -t 2>&1 | grep -v "is ok\\|is successful" || true')),
+      ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'nginx -t 2>&1 | grep -v "is ok\\|is successful" || true')),
     ]),
-    verdict(
+    createVerdict(
       'hosts of Nginx Proxy Manager have kept their certificate by its number',
       manager.simulated.entries.length === 1 ? [] : ['there is another one'],
     ),
-    verdict(
+    createVerdict(
       'who may read the key has not changed',
-      lines(await cluster.ssh.run(web.address, 'find /etc/nginx/certificates -name privkey.pem ! -perm 640')),
+      splitNonEmptyLines(await cluster.ssh.run(web.address, 'find /etc/nginx/certificates -name privkey.pem ! -perm 640')),
     ),
-    verdict('no key lies about, in the state of proxroll or beside those in use', [
-      ...lines(await cluster.ssh.run(first(cluster), leftBehind)),
-      ...lines(await cluster.ssh.run(web.address, 'find /etc/nginx -name ".*proxroll*"')),
+    createVerdict('no key lies about, in the state of proxroll or beside those in use', [
+      ...splitNonEmptyLines(await cluster.ssh.run(getFirstNodeAddress(cluster), leftBehind)),
+      ...splitNonEmptyLines(await cluster.ssh.run(web.address, 'find /etc/nginx -name ".*proxroll*"')),
     ]),
   ];
 
-  heading('the next run renews nothing that it has renewed');
-  await serviceRun(cluster);
+  printHeading('the next run renews nothing that it has renewed');
+  await runServiceToEnd(cluster);
   const again = await shown();
   verdicts.push(
-    verdict(
+    createVerdict(
       'all show the same as before',
       Object.keys(sites).filter((name) => again[name] !== after[name]),
     ),
   );
-  section('figures', `  ${killed} kills, ${renewed.length} names: ${seconds(tookMs)}`);
-  section('obligations', verdictsText(verdicts));
+  printSection('figures', `  ${killed} kills, ${renewed.length} names: ${formatSeconds(tookMs)}`);
+  printSection('obligations', formatVerdicts(verdicts));
   manager.server.closeAllConnections();
   manager.server.close();
   return verdicts;
 }
 
-function lines(text: string): readonly string[] {
+function splitNonEmptyLines(text: string): readonly string[] {
   return text.split('\n').filter((line) => line !== '');
 }
 
 /** Fingerprints by name, as a client on the first node sees them. */
-async function shownBy(cluster: LabCluster, address: string, names: readonly string[]): Promise<Readonly<Record<string, string>>> {
+async function readServedFingerprints(
+  cluster: LabCluster,
+  address: string,
+  names: readonly string[],
+): Promise<Readonly<Record<string, string>>> {
   const all = names.map(async (name) => {
     const script = `openssl s_client -connect ${address}:443 -servername ${name} </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256`;
-    return [name, (await cluster.ssh.run(first(cluster), script)).trim()] as const;
+    return [name, (await cluster.ssh.run(getFirstNodeAddress(cluster), script)).trim()] as const;
   });
   return Object.fromEntries(await Promise.all(all));
 }
 
-async function trusted(cluster: LabCluster, address: string, name: string): Promise<readonly string[]> {
+async function findTrustErrors(cluster: LabCluster, address: string, name: string): Promise<readonly string[]> {
   const script = `openssl s_client -connect ${address}:443 -servername ${name} -CAfile /root/ca.crt -verify_hostname ${name} -verify_return_error </dev/null 2>&1 | grep -m 1 'Verify return code'`;
-  const { stdout } = await cluster.ssh.try(first(cluster), script);
+  const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), script);
   return /: 0 \(ok\)/.test(stdout) ? [] : [`${name}: ${stdout.trim() || 'no answer'}`];
 }

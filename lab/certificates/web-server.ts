@@ -6,48 +6,48 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { hostAddress, switchAddress } from '../network.ts';
-import { layersOn, plainHost } from '../patching/systems.ts';
-import { baseFileSystem } from '../rootfs.ts';
+import { getHostAddress, switchAddress } from '../hosts/network.ts';
+import { buildMachineLayers, createStandaloneHost } from '../patching/systems.ts';
+import { prepareBaseFileSystem } from '../rootfs.ts';
 import { prepareTools } from '../tools.ts';
 import { SeededRandom } from '../../sim/runtime/random.ts';
 import { SimProxyManager } from '../../sim/services/proxy-manager.ts';
 import type { World } from '../../sim/world/world.ts';
 import type { HttpRequest } from '../../src/ports/http.ts';
-import type { LabCluster } from '../cluster.ts';
-import type { LabRun } from '../lab-run.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
 
 /** Of Debian. */
-export const webServer = ['nginx', 'openssl'];
+export const webServerPackages = ['nginx', 'openssl'];
 
 /** A booted host outside of the cluster, with nothing in it but its base system. */
-export async function bootHost(
+export async function bootWebServerHost(
   cluster: LabCluster,
   labRun: LabRun,
   name: string,
   index: number,
 ): Promise<{ readonly address: string; readonly root: string }> {
-  const base = await baseFileSystem(cluster.plan.suite, await prepareTools(), webServer);
-  const layers = await layersOn(base, cluster, labRun, { name, packages: [{ name, version: '1.0-1' }], enabled: [] });
-  const host = await plainHost({ name, index, layers, binds: [] }, labRun);
+  const base = await prepareBaseFileSystem(cluster.plan.suite, await prepareTools(), webServerPackages);
+  const layers = await buildMachineLayers(base, cluster, labRun, { name, packages: [{ name, version: '1.0-1' }], enabled: [] });
+  const host = await createStandaloneHost({ name, index, layers, binds: [] }, labRun);
   host.powerOn();
-  const address = hostAddress(index);
+  const address = getHostAddress(index);
   await cluster.ssh.booted(name, address);
   return { address, root: host.root };
 }
 
-export interface Manager {
+export interface ServedProxyManager {
   readonly simulated: SimProxyManager;
   readonly port: number;
   readonly server: Server;
 }
 
 /** @param web the host whose nginx shows what is uploaded */
-export async function serveManager(
+export async function serveProxyManager(
   cluster: LabCluster,
   world: World,
   web: { readonly address: string; readonly root: string },
-): Promise<Manager> {
+): Promise<ServedProxyManager> {
   const manager = new SimProxyManager(Object.assign(Object.create(world) as World, { random: new SeededRandom(21), beganMs: Date.now() }), {
     certificates: { home: { names: ['*.home.arpa'], leftMs: 10 * 86_400_000 } },
     hosts: { 'app.home.arpa': 'home', 'photos.home.arpa': 'home' },
@@ -96,7 +96,7 @@ export async function serveManager(
 }
 
 /** The sites of the host, each with its name and its certificate. */
-export function sitesText(managerPort: number, sites: Readonly<Record<string, string>>): string {
+export function formatNginxSites(managerPort: number, sites: Readonly<Record<string, string>>): string {
   const tls = Object.entries(sites).map(
     ([name, folder]) => `server {
   listen 443 ssl;

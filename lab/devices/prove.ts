@@ -9,32 +9,32 @@ import type { UnifiControllerSpec, UnifiDeviceSpec } from '../../sim/world/spec.
 import type { World } from '../../sim/world/world.ts';
 import { deviceFingerprint, serveDevice, type ServedDevice } from '../../test/device-ssh.ts';
 import { serveController } from '../../test/unifi-server.ts';
-import { LabCluster, type LabNode } from '../cluster.ts';
-import { install } from '../install.ts';
-import { addMachine, hardwareAddress, setLink, switchAddress } from '../network.ts';
-import { first, tell, tellMust, told } from '../operator.ts';
-import { killAgain } from '../patching/prove.ts';
-import { heading, section, seconds, verdictsText } from '../proof-text.ts';
-import { untilOver } from '../service.ts';
-import { verdict, type Verdict } from '../verdict.ts';
-import { giveWorld, usualGuests } from '../world.ts';
-import type { LabRun } from '../lab-run.ts';
-import type { Request } from '../request.ts';
+import { LabCluster, type LabNode } from '../cluster/lab-cluster.ts';
+import { installProxroll } from '../operator/install.ts';
+import { addSwitchAddress, getMacAddress, setLinkState, switchAddress } from '../hosts/network.ts';
+import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOperator } from '../operator/terminal.ts';
+import { killServiceRepeatedly } from '../patching/prove.ts';
+import { printHeading, printSection, formatSeconds, formatVerdicts } from '../verification/report.ts';
+import { waitForServiceEnd } from '../operator/service.ts';
+import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { LabRequest } from '../cli/request.ts';
 
 const mac = (last: number): string => `74:ac:b9:00:00:${last.toString(16).padStart(2, '0')}`;
 const [gateway, core, spare, rack, attic, office, shed] = [mac(1), mac(2), mac(3), mac(4), mac(5), mac(8), mac(11)];
 
-const newer = '7.2.120.16300';
+const newerFirmware = '7.2.120.16300';
 const bootMs = 8_000;
 
 /** A gateway, three switches, a pair in a mesh and four access points, each with its own trouble. */
 const devices: Readonly<Record<string, UnifiDeviceSpec>> = {
   [gateway]: { type: 'ugw', name: 'gateway', model: 'UGW3', bootMs },
-  [core]: { type: 'usw', name: 'core', model: 'US16P150', uplink: gateway, newer, bootMs },
-  [spare]: { type: 'usw', name: 'spare', model: 'US8', uplink: gateway, newer, bootMs },
+  [core]: { type: 'usw', name: 'core', model: 'US16P150', uplink: gateway, newer: newerFirmware, bootMs },
+  [spare]: { type: 'usw', name: 'spare', model: 'US8', uplink: gateway, newer: newerFirmware, bootMs },
   [rack]: { type: 'usw', name: 'rack', model: 'USMINI', uplink: core, bootMs },
-  [attic]: { type: 'uap', name: 'attic', model: 'U6LR', uplink: core, newer, bootMs },
-  [mac(6)]: { type: 'uap', name: 'garden', model: 'U6M', uplink: attic, mesh: true, newer, bootMs },
+  [attic]: { type: 'uap', name: 'attic', model: 'U6LR', uplink: core, newer: newerFirmware, bootMs },
+  [mac(6)]: { type: 'uap', name: 'garden', model: 'U6M', uplink: attic, mesh: true, newer: newerFirmware, bootMs },
   [mac(7)]: { type: 'uap', name: 'hall', model: 'U7PG2', uplink: rack, bootMs },
   [office]: { type: 'uap', name: 'office', model: 'UAP', uplink: core, bootMs, ignoresOrders: 99 },
   [mac(9)]: { type: 'uap', name: 'cellar', model: 'U6IW', uplink: core, bootMs: 90_000 },
@@ -42,30 +42,30 @@ const devices: Readonly<Record<string, UnifiDeviceSpec>> = {
   [shed]: { type: 'uap', name: 'shed', model: 'U7LT', uplink: core, bootMs, isDeaf: true },
 };
 /** Those that only ssh can restart. */
-const overSsh = [office, shed];
+const sshOnlyDevices = [office, shed];
 const devicePassword = 'lab-device-password';
 
 /** What a lone node has of it, which takes two minutes. */
-const few: readonly string[] = [gateway, core, attic, shed];
+const singleNodeDevices: readonly string[] = [gateway, core, attic, shed];
 
 /** On a lone node there are four devices, and proxroll is killed once. @returns every obligation with whether it held */
-export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: Request): Promise<readonly Verdict[]> {
+export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
   const isShort = nodes === 1;
-  heading(`devices of a network, ${suite}, ${nodes} nodes`);
+  printHeading(`devices of a network, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000, ...(isShort ? {} : { secondLink: true }) }, labRun);
   await cluster.start();
   const cables = Object.fromEntries(cluster.nodes.map(({ name }) => [name, isShort ? [core] : [core, core]]));
-  const site = isShort ? Object.fromEntries(Object.entries(devices).filter(([one]) => few.includes(one))) : devices;
+  const site = isShort ? Object.fromEntries(Object.entries(devices).filter(([one]) => singleNodeDevices.includes(one))) : devices;
   const spec: UnifiControllerSpec = { devices: site, cables, reportsEveryMs: 3_000, downloadMs: 2_000, backupAgeMs: 48 * 3_600_000 };
-  const world = await giveWorld(cluster, usualGuests(nodes), { controllers: { [switchAddress]: spec } });
+  const world = await attachSimulatedCluster(cluster, buildDefaultGuests(nodes), { controllers: { [switchAddress]: spec } });
   const [controller] = world.controllers;
   if (controller === undefined) throw new Error('the lab has no controller');
-  controller.macOf = ({ name }, link) => hardwareAddress(cluster.node(name).index, link);
+  controller.macOf = ({ name }, link) => getMacAddress(cluster.node(name).index, link);
   // Corosync of the hosts sees for itself what is cut.
   controller.cut = () => undefined;
   const served = await serveController(() => controller, switchAddress);
-  await install(cluster, { deb });
-  const doors = await openDevices(controller);
+  await installProxroll(cluster, { deb });
+  const doors = await startDeviceSshServers(controller);
   const root = cluster.node('pve1').host.root;
   await writeFile(join(root, 'etc/proxroll/devices'), `${devicePassword}\n`, { mode: 0o600 });
   await writeFile(join(root, 'etc/proxroll/unifi'), `${simulatedUnifiKey}\n`, { mode: 0o600 });
@@ -84,77 +84,77 @@ export async function proveDevices(labRun: LabRun, { deb, suite, nodes }: Reques
 ${named.join('\n')}
 `,
   );
-  await tellMust(cluster, 'proxroll config check');
-  const strange = await told(cluster, 'proxroll plan');
-  const { stderr: shown } = await told(cluster, 'proxroll trust network');
+  await runAsOperatorOrThrow(cluster, 'proxroll config check');
+  const strange = await captureAsOperator(cluster, 'proxroll plan');
+  const { stderr: shown } = await captureAsOperator(cluster, 'proxroll trust network');
   const fingerprint = /(?:[0-9A-F]{2}:){31}[0-9A-F]{2}/.exec(shown.replaceAll(/\s+/g, ''))?.[0] ?? '';
-  await tellMust(cluster, `proxroll trust network --fingerprint ${fingerprint}`);
-  await tellMust(cluster, 'proxroll devices');
-  const crowded = (await told(cluster, 'proxroll plan --stage unifi')).stdout.replaceAll(/\s+/g, ' ');
+  await runAsOperatorOrThrow(cluster, `proxroll trust network --fingerprint ${fingerprint}`);
+  await runAsOperatorOrThrow(cluster, 'proxroll devices');
+  const crowded = (await captureAsOperator(cluster, 'proxroll plan --stage unifi')).stdout.replaceAll(/\s+/g, ' ');
   if (!isShort) {
-    heading('corosync has its second link over another switch');
+    printHeading('corosync has its second link over another switch');
     for (const { name } of cluster.nodes) cables[name] = [core, spare];
   }
-  followSwitches(cluster, controller, world);
+  mirrorSwitchOutages(cluster, controller, world);
 
-  heading('one start of the service');
+  printHeading('one start of the service');
   const startedMs = Date.now();
-  await tell(cluster, 'systemctl start proxroll.service');
+  await runAsOperator(cluster, 'systemctl start proxroll.service');
   const wanted = isShort ? 1 : 4;
-  const { killed } = await killAgain(cluster, wanted);
-  const ended = await untilOver(cluster);
+  const { killed } = await killServiceRepeatedly(cluster, wanted);
+  const ended = await waitForServiceEnd(cluster);
   const tookMs = Date.now() - startedMs;
-  await told(cluster, 'proxroll report');
+  await captureAsOperator(cluster, 'proxroll report');
   const starts = world.log.entries.flatMap(({ event }) => (event.type === 'machine' && event.up ? [event.machine] : []));
   const names = Object.values(site).map(({ name = '' }) => name);
-  const log = await cluster.ssh.run(first(cluster), 'journalctl --no-pager --output=cat');
+  const log = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl --no-pager --output=cat');
   const verdicts = [
-    verdict(
+    createVerdict(
       'a certificate that nobody has accepted is refused, with the command that accepts it',
-      missing(strange.stdout.replaceAll(/\s+/g, ' '), /proxroll trust/),
+      findMissingText(strange.stdout.replaceAll(/\s+/g, ' '), /proxroll trust/),
     ),
     ...(isShort
       ? []
       : [
-          verdict(
+          createVerdict(
             'the switch that carries both links of corosync is refused, with what would let it go',
-            missing(crowded, /core .*cluster would lose quorum/),
+            findMissingText(crowded, /core .*cluster would lose quorum/),
           ),
         ]),
-    verdict('what opens the devices is in no log', log.includes(devicePassword) ? ['it is in the journal'] : []),
-    verdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
-    verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    verdict(
+    createVerdict('what opens the devices is in no log', log.includes(devicePassword) ? ['it is in the journal'] : []),
+    createVerdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
+    createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
+    createVerdict(
       'each device has started anew once',
       names.flatMap((name) => {
         const times = starts.filter((one) => one === name).length;
         return times === 1 ? [] : [`${name}: ${times} times`];
       }),
     ),
-    verdict('leaves went before what they hang on', outOfOrder(starts, site)),
-    verdict(
+    createVerdict('leaves went before what they hang on', findRestartsOutOfOrder(starts, site)),
+    createVerdict(
       'the cluster kept its quorum on every node',
       cluster.record.entries.flatMap((one) => (one.type === 'quorum' && !one.quorate && one.atMs > startedMs ? [one.host] : [])),
     ),
-    verdict('no node was rebooted, and no guest stopped', [
+    createVerdict('no node was rebooted, and no guest stopped', [
       ...cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== 1).map(({ name }) => name),
       ...world.log.entries.flatMap(({ event }) => (event.type === 'guest.stopped' ? [event.title] : [])),
     ]),
   ];
-  section(
+  printSection(
     'journalctl -u proxroll',
-    await cluster.ssh.run(first(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short'),
+    await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short'),
   );
-  section('figures', `  ${killed} kills, ${names.length} devices: ${seconds(tookMs)}`);
-  section('obligations', verdictsText(verdicts));
+  printSection('figures', `  ${killed} kills, ${names.length} devices: ${formatSeconds(tookMs)}`);
+  printSection('obligations', formatVerdicts(verdicts));
   await served.close();
   for (const door of doors) door.close();
   return verdicts;
 }
 
 /** A real ssh server for each device that does not listen to its controller. */
-async function openDevices(controller: SimUnifiController): Promise<readonly ServedDevice[]> {
-  const addresses = new Map(await Promise.all(overSsh.map(async (one, at) => [one, await addMachine(at + 1)] as const)));
+async function startDeviceSshServers(controller: SimUnifiController): Promise<readonly ServedDevice[]> {
+  const addresses = new Map(await Promise.all(sshOnlyDevices.map(async (one, at) => [one, await addSwitchAddress(at + 1)] as const)));
   const { addressOf } = controller;
   controller.addressOf = (one) => addresses.get(one) ?? addressOf(one);
   controller.hostKey = deviceFingerprint();
@@ -173,7 +173,7 @@ async function openDevices(controller: SimUnifiController): Promise<readonly Ser
 }
 
 /** A switch of the site that is off takes the links of the hosts that hang on it. */
-function followSwitches(cluster: LabCluster, controller: SimUnifiController, { log }: World): void {
+function mirrorSwitchOutages(cluster: LabCluster, controller: SimUnifiController, { log }: World): void {
   log.listen(({ event }) => {
     const device = event.type === 'machine' ? controller.devices.find(({ name }) => name === event.machine) : undefined;
     if (event.type !== 'machine' || device === undefined) return;
@@ -184,14 +184,14 @@ function followSwitches(cluster: LabCluster, controller: SimUnifiController, { l
 }
 
 function setCable({ name }: LabNode, link: 0 | 1, up: boolean): void {
-  setLink(name, up, link).catch((error: unknown) => console.error(`lab: link ${link} of ${name} could not be changed:`, error));
+  setLinkState(name, up, link).catch((error: unknown) => console.error(`lab: link ${link} of ${name} could not be changed:`, error));
 }
 
-function missing(text: string, wanted: RegExp): readonly string[] {
+function findMissingText(text: string, wanted: RegExp): readonly string[] {
   return wanted.test(text) ? [] : [`not said: ${wanted.source}`];
 }
 
-function outOfOrder(starts: readonly string[], site: UnifiControllerSpec['devices']): readonly string[] {
+function findRestartsOutOfOrder(starts: readonly string[], site: UnifiControllerSpec['devices']): readonly string[] {
   return Object.values(site).flatMap(({ name = '', uplink }) => {
     const above = site[uplink ?? '']?.name ?? '';
     const [own, other] = [starts.indexOf(name), starts.indexOf(above)];

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../command.ts';
-import { suiteArchives } from '../loaders/tools.ts';
+import { downloadSuitePackages } from '../loaders/tools.ts';
 import type { Suite } from '../suite.ts';
 import { cacheFolder, exists, hashOf, keep } from '../tools.ts';
 
@@ -17,21 +17,21 @@ export interface MonitoringPackages {
 }
 
 /** Needs the network the first time. */
-export async function monitoringPackages(suite: Suite): Promise<MonitoringPackages> {
+export async function downloadMonitoringPackages(suite: Suite): Promise<MonitoringPackages> {
   const folder = join(cacheFolder, `monitoring-${suite}-${hashOf([suite, ...names])}`);
   if (!(await exists(folder))) {
     const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
     await mkdir(fresh, { recursive: true });
-    await suiteArchives(fresh, suite, names);
-    const archive = await archiveIn(fresh, 'prometheus_');
+    await downloadSuitePackages(fresh, suite, names);
+    const archive = await findArchive(fresh, 'prometheus_');
     await run(['dpkg-deb', '-x', archive, join(fresh, 'extracted')]);
     await Promise.all([archive, join(fresh, 'lists')].map((path) => rm(path, { recursive: true })));
     await keep(fresh, folder);
   }
-  return { exporter: await archiveIn(folder, 'prometheus-node-exporter_'), prometheus: join(folder, 'extracted/usr/bin/prometheus') };
+  return { exporter: await findArchive(folder, 'prometheus-node-exporter_'), prometheus: join(folder, 'extracted/usr/bin/prometheus') };
 }
 
-async function archiveIn(folder: string, start: string): Promise<string> {
+async function findArchive(folder: string, start: string): Promise<string> {
   const name = (await readdir(folder)).find((one) => one.startsWith(start) && one.endsWith('.deb'));
   if (name === undefined) throw new Error(`the mirror has no ${start.replace('_', '')}`);
   return join(folder, name);

@@ -2,7 +2,7 @@
 import { GiB, MiB, type GuestSpec, type WorldSpec } from '../../sim/world/spec.ts';
 import type { GuestPolicy } from '../../src/model/guests/evacuation-method.ts';
 
-export interface LabKind {
+export interface LabGuestKind {
   readonly vmid: number;
   readonly title: string;
   readonly guest: GuestSpec;
@@ -13,7 +13,7 @@ export interface LabKind {
 }
 
 /** Stands in the configuration from the beginning. */
-export const keepTag = { tag: 'keep', policy: 'block' } as const;
+export const blockingTag = { tag: 'keep', policy: 'block' } as const;
 
 const small = { memoryBytes: 256 * MiB, cores: 1 };
 const vm = (on: string, more: Partial<GuestSpec> = {}): GuestSpec => ({ ...small, on, ...more });
@@ -22,7 +22,7 @@ const local = { storage: 'local', diskBytes: GiB / 4 };
 const byVmid = (is: GuestPolicy) => ({ by: 'vmid', is });
 const byTag = (tag: string, is: GuestPolicy) => ({ by: `tag ${tag}`, is });
 
-export const kinds: readonly LabKind[] = [
+export const labGuestKinds: readonly LabGuestKind[] = [
   { vmid: 101, title: 'VM, disks on shared storage', guest: vm('pve1') },
   { vmid: 102, title: 'VM, local disk', guest: vm('pve2', local), refused: /scsi0 is on local/, policy: byVmid('migrate-with-disks') },
   {
@@ -63,7 +63,7 @@ export const kinds: readonly LabKind[] = [
   {
     vmid: 110,
     title: 'VM that a tag blocks, then allowed by its vmid',
-    guest: vm('pve1', { tags: [keepTag.tag] }),
+    guest: vm('pve1', { tags: [blockingTag.tag] }),
     refused: /its policy is block/,
     policy: byVmid('migrate'),
   },
@@ -92,27 +92,27 @@ export const kinds: readonly LabKind[] = [
 ];
 
 /** What the cluster has besides these guests. */
-export const around: Partial<WorldSpec> = {
+export const guestKindsClusterSpec: Partial<WorldSpec> = {
   mappings: { gpu: { kind: 'pci', nodes: ['pve1', 'pve2', 'pve3'] } },
   ha: { rules: [{ services: ['vm:302'], nodes: ['pve2', 'pve3'], strict: true }] },
 };
 
 /** Before anybody has looked at the guests one by one. */
-export function configBefore(): readonly string[] {
-  return ['guests:', '  by_tag:', `    ${keepTag.tag}: ${keepTag.policy}`];
+export function buildConfigWithoutPolicies(): readonly string[] {
+  return ['guests:', '  by_tag:', `    ${blockingTag.tag}: ${blockingTag.policy}`];
 }
 
 /** With what is allowed for each of them. */
-export function configAfter(): readonly string[] {
-  const named = kinds.flatMap(({ vmid, policy }) => (policy === undefined ? [] : [{ vmid, ...policy }]));
+export function buildConfigWithPolicies(): readonly string[] {
+  const named = labGuestKinds.flatMap(({ vmid, policy }) => (policy === undefined ? [] : [{ vmid, ...policy }]));
   return [
-    ...configBefore(),
+    ...buildConfigWithoutPolicies(),
     ...named.flatMap(({ by, is }) => (by === 'vmid' ? [] : [`    ${by.slice('tag '.length)}: ${is}`])),
     '  by_vmid:',
     ...named.flatMap(({ by, is, vmid }) => (by === 'vmid' ? [`    ${vmid}: ${is}`] : [])),
   ];
 }
 
-export const guestsOfKinds: Readonly<Record<number, GuestSpec>> = Object.fromEntries(
-  kinds.map(({ vmid, guest }) => [vmid, { name: `g${vmid}`, ...guest }]),
+export const guestKindSpecsByVmid: Readonly<Record<number, GuestSpec>> = Object.fromEntries(
+  labGuestKinds.map(({ vmid, guest }) => [vmid, { name: `g${vmid}`, ...guest }]),
 );

@@ -1,6 +1,6 @@
 /** What became of each kind of guest. */
 import { z } from 'zod';
-import { onRecord } from '../outcomes.ts';
+import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   guest: z.string(),
@@ -14,6 +14,6 @@ const rowSchema = z.strictObject({
   seen: z.string(),
 });
 
-export type GuestRow = z.infer<typeof rowSchema>;
+export type GuestOutcomeRow = z.infer<typeof rowSchema>;
 
-export const guestOutcomes = onRecord(new URL('outcomes.json', import.meta.url), rowSchema, ({ guest }) => guest);
+export const guestOutcomes = openRecordedOutcomes(new URL('outcomes.json', import.meta.url), rowSchema, ({ guest }) => guest);

@@ -4,118 +4,128 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { LabCluster } from '../cluster.ts';
-import { packageChanges } from '../evidence.ts';
-import { putBack } from '../afterwards.ts';
-import { install, publishUpgrade } from '../install.ts';
-import { first, tell, tellMust } from '../operator.ts';
-import { heading, section, table, verdictsText } from '../proof-text.ts';
-import { serviceRun } from '../service.ts';
-import { entriesOn } from '../trouble/journal.ts';
-import { verdict } from '../verdict.ts';
-import { giveWorld } from '../world.ts';
-import { around, configAfter, configBefore, guestsOfKinds, kinds, type LabKind } from './kinds.ts';
-import { guestOutcomes, type GuestRow } from './outcomes.ts';
-import { offPlan, seenOn, seenText, type Planned } from './seen.ts';
+import { LabCluster } from '../cluster/lab-cluster.ts';
+import { readPackageChanges } from '../verification/evidence.ts';
+import { verifyTemporaryChangesReverted } from '../verification/after-run.ts';
+import { installProxroll, publishUpgrade } from '../operator/install.ts';
+import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
+import { printHeading, printSection, formatTable, formatVerdicts } from '../verification/report.ts';
+import { runServiceToEnd } from '../operator/service.ts';
+import { readLatestJournalEntries } from '../verification/journal.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import { attachSimulatedCluster } from '../cluster/simulated-cluster.ts';
+import {
+  guestKindsClusterSpec,
+  buildConfigWithPolicies,
+  buildConfigWithoutPolicies,
+  guestKindSpecsByVmid,
+  labGuestKinds,
+  type LabGuestKind,
+} from './kinds.ts';
+import { guestOutcomes, type GuestOutcomeRow } from './outcomes.ts';
+import { listDeviationsFromPlan, observeGuests, describeObservedGuest, type PlannedEvacuation } from './observations.ts';
 import type { Finding } from '../../src/model/run/finding.ts';
 import type { Plan } from '../../src/model/plan/plan.ts';
-import type { LabRun } from '../lab-run.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
 import type { Suite } from '../suite.ts';
-import type { Verdict } from '../verdict.ts';
+import type { Verdict } from '../verification/verdict.ts';
 
 /**
  * @param record whether what is seen takes the place of what was recorded, instead of being held against it
  * @returns every obligation with whether it held
  */
 export async function proveGuests(labRun: LabRun, deb: string, suite: Suite, record: boolean): Promise<readonly Verdict[]> {
-  heading(`guests, ${suite}`);
+  printHeading(`guests, ${suite}`);
   const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const world = await giveWorld(cluster, guestsOfKinds, around);
-  await install(cluster, { deb });
+  const world = await attachSimulatedCluster(cluster, guestKindSpecsByVmid, guestKindsClusterSpec);
+  await installProxroll(cluster, { deb });
   await publishUpgrade(cluster);
 
-  heading(`${suite}: nothing is allowed`);
-  await configure(cluster, configBefore());
-  const changesBefore = (await packageChanges(cluster)).length;
+  printHeading(`${suite}: nothing is allowed`);
+  await writeConfig(cluster, buildConfigWithoutPolicies());
+  const changesBefore = (await readPackageChanges(cluster)).length;
   const factsBefore = world.log.entries.length;
-  const refusals = await refused(cluster);
-  const began = await serviceRun(cluster);
+  const refusals = await readGuestBlockers(cluster);
+  const began = await runServiceToEnd(cluster);
   const facts = world.log.entries.slice(factsBefore).filter(({ isPrinted }) => isPrinted);
   const verdicts: Verdict[] = [
-    verdict('no run begins while guests keep their nodes up', began.phase === 'finished' ? ['it finished'] : []),
-    verdict('and nothing is touched', [
+    createVerdict('no run begins while guests keep their nodes up', began.phase === 'finished' ? ['it finished'] : []),
+    createVerdict('and nothing is touched', [
       ...facts.map(({ subject, text }) => `${subject} ${text}`),
-      ...(await packageChanges(cluster)).slice(changesBefore).map(({ host, name }) => `${name} on ${host}`),
+      ...(await readPackageChanges(cluster)).slice(changesBefore).map(({ host, name }) => `${name} on ${host}`),
     ]),
-    ...kinds.map((kind) => refusedAsItMust(kind, refusals.get(kind.vmid) ?? '')),
+    ...labGuestKinds.map((kind) => verifyGuestBlocker(kind, refusals.get(kind.vmid) ?? '')),
   ];
 
-  heading(`${suite}: each as its policy says`);
-  await configure(cluster, configAfter());
-  for (const { vmid, guest } of kinds) if (guest.lock !== undefined) await tellMust(cluster, `qm unlock ${vmid}`, guest.on);
-  await tell(cluster, 'proxroll plan');
+  printHeading(`${suite}: each as its policy says`);
+  await writeConfig(cluster, buildConfigWithPolicies());
+  for (const { vmid, guest } of labGuestKinds)
+    if (guest.lock !== undefined) await runAsOperatorOrThrow(cluster, `qm unlock ${vmid}`, guest.on);
+  await runAsOperator(cluster, 'proxroll plan');
   const startedMs = Date.now();
-  const ended = await serviceRun(cluster);
-  const plan = (await entriesOn(cluster.node('pve1'))).flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : [])).at(-1);
+  const ended = await runServiceToEnd(cluster);
+  const plan = (await readLatestJournalEntries(cluster.node('pve1')))
+    .flatMap(({ event }) => (event.type === 'plan.made' ? [event.plan] : []))
+    .at(-1);
   if (plan === undefined) throw new Error('no run was begun');
-  const seen = await seenOn(cluster, world, startedMs);
+  const seen = await observeGuests(cluster, world, startedMs);
   const sinceS = (Date.now() - startedMs) / 1000;
-  const rows: GuestRow[] = [];
+  const rows: GuestOutcomeRow[] = [];
   verdicts.push(
-    verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    verdict(
+    createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
+    createVerdict(
       'every node was rebooted once',
       cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== 2).map(({ name }) => name),
     ),
-    ...(await putBack(cluster)),
+    ...(await verifyTemporaryChangesReverted(cluster)),
   );
-  for (const kind of kinds) {
+  for (const kind of labGuestKinds) {
     const { vmid, title, guest, policy } = kind;
     const one = seen.get(vmid);
-    const planned = plannedFor(vmid, plan);
+    const planned = findPlannedEvacuation(vmid, plan);
     const was = { home: guest.on, kind: guest.kind ?? 'qemu', status: guest.status ?? 'running' } as const;
-    verdicts.push(verdict(`${title}: what became of it is what the plan said`, offPlan(one, planned, was, sinceS)));
+    verdicts.push(createVerdict(`${title}: what became of it is what the plan said`, listDeviationsFromPlan(one, planned, was, sinceS)));
     rows.push({
       guest: title,
       refused: refusals.get(vmid) ?? '',
       policy: policy === undefined ? 'migrate (default)' : `${policy.is} (${policy.by})`,
       planned: planned.way ?? '',
-      seen: one === undefined ? 'gone' : seenText(one, guest.on),
+      seen: one === undefined ? 'gone' : describeObservedGuest(one, guest.on),
     });
   }
-  verdicts.push(await haRestored(cluster));
-  await tell(cluster, 'proxroll loans');
-  section(
+  verdicts.push(await verifyHaStatesRestored(cluster));
+  await runAsOperator(cluster, 'proxroll loans');
+  printSection(
     'journalctl -u proxroll',
-    await cluster.ssh.run(first(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short'),
+    await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short'),
   );
   if (record) await guestOutcomes.record(suite, rows);
   else verdicts.push(...(await guestOutcomes.compare(suite, rows)));
-  section(
+  printSection(
     `what became of each guest on ${suite}`,
-    table(
+    formatTable(
       ['guest', 'policy', 'plan', 'seen'],
       rows.map((row) => [row.guest, row.policy, row.planned, row.seen]),
     ),
   );
-  section(`obligations of guests on ${suite}`, verdictsText(verdicts));
+  printSection(`obligations of guests on ${suite}`, formatVerdicts(verdicts));
   return verdicts;
 }
 
-async function configure(cluster: LabCluster, lines: readonly string[]): Promise<void> {
+async function writeConfig(cluster: LabCluster, lines: readonly string[]): Promise<void> {
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), lines.map((line) => `${line}\n`).join(''));
-  await tellMust(cluster, 'cat /etc/proxroll/config.yaml; proxroll config check');
+  await runAsOperatorOrThrow(cluster, 'cat /etc/proxroll/config.yaml; proxroll config check');
 }
 
 /** What `proxroll check` has against each guest, by vmid. */
-async function refused(cluster: LabCluster): Promise<ReadonlyMap<number, string>> {
-  await tell(cluster, 'proxroll check');
-  const { stdout } = await cluster.ssh.try(first(cluster), 'proxroll check --json', 60_000);
+async function readGuestBlockers(cluster: LabCluster): Promise<ReadonlyMap<number, string>> {
+  await runAsOperator(cluster, 'proxroll check');
+  const { stdout } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll check --json', 60_000);
   const { findings } = JSON.parse(stdout) as { readonly findings: readonly Finding[] };
   const against = findings.filter(({ severity }) => severity === 'blocker' || severity === 'unknown');
   return new Map(
-    kinds.flatMap(({ vmid }) => {
+    labGuestKinds.flatMap(({ vmid }) => {
       const finding = against.find(({ subject, what }) =>
         new RegExp(`^(vm|ct) ${vmid}\\b`).test(/^pve\d$|^cluster$/.test(subject) ? what : subject),
       );
@@ -128,13 +138,13 @@ async function refused(cluster: LabCluster): Promise<ReadonlyMap<number, string>
   );
 }
 
-function refusedAsItMust({ title, refused: must }: LabKind, said: string): Verdict {
+function verifyGuestBlocker({ title, refused: must }: LabGuestKind, said: string): Verdict {
   const held = must === undefined ? said === '' : must.test(said);
   const obligation = must === undefined ? 'nothing is said against it' : `it keeps its node up: ${must.source}`;
-  return verdict(`${title}: ${obligation}`, held ? [] : [said === '' ? 'nothing was said' : said]);
+  return createVerdict(`${title}: ${obligation}`, held ? [] : [said === '' ? 'nothing was said' : said]);
 }
 
-function plannedFor(vmid: number, plan: Plan): Planned {
+function findPlannedEvacuation(vmid: number, plan: Plan): PlannedEvacuation {
   const track = plan.tracks.find(({ guests }) => guests.some((guest) => guest.vmid === vmid));
   return {
     way: track?.guests.find((guest) => guest.vmid === vmid)?.way,
@@ -143,13 +153,13 @@ function plannedFor(vmid: number, plan: Plan): Planned {
 }
 
 /** What was asked of the HA manager for a guest must be asked of it again. */
-async function haRestored(cluster: LabCluster): Promise<Verdict> {
-  const answer = await cluster.ssh.run(first(cluster), 'pvesh get /cluster/ha/resources --output-format json', 60_000);
+async function verifyHaStatesRestored(cluster: LabCluster): Promise<Verdict> {
+  const answer = await cluster.ssh.run(getFirstNodeAddress(cluster), 'pvesh get /cluster/ha/resources --output-format json', 60_000);
   const resources = JSON.parse(answer) as readonly { readonly sid: string; readonly state: string }[];
-  const wrong = kinds.flatMap(({ vmid, guest, title }) => {
+  const wrong = labGuestKinds.flatMap(({ vmid, guest, title }) => {
     if (guest.ha === undefined) return [];
     const now = resources.find(({ sid }) => sid === `${guest.kind === 'lxc' ? 'ct' : 'vm'}:${vmid}`)?.state;
     return now === guest.ha.state ? [] : [`${title}: ${now ?? 'gone'}`];
   });
-  return verdict('every service of the HA manager is asked for as before', wrong);
+  return createVerdict('every service of the HA manager is asked for as before', wrong);
 }

@@ -3,10 +3,10 @@ import { cp, mkdir, open, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseGrubEntries, getSystemdBootEntry } from '../../src/stages/pve/clients/boot/kernel-trial.ts';
 import { run } from '../command.ts';
-import { physicalVolume } from './lvm.ts';
-import type { LoaderTools } from './tools.ts';
+import { buildLvmPhysicalVolume } from './lvm.ts';
+import type { EmulatorTools } from './tools.ts';
 
-export const kernels = { before: '6.14.11-4-pve', fresh: '6.17.4-2-pve' } as const;
+export const fakeKernelReleases = { before: '6.14.11-4-pve', fresh: '6.17.4-2-pve' } as const;
 
 /** What `/boot` lies on. */
 export type GrubLayout = 'ext4' | 'FAT' | 'ext4 on LVM' | 'btrfs';
@@ -15,41 +15,46 @@ export const grubLayouts: readonly GrubLayout[] = ['ext4', 'FAT', 'ext4 on LVM',
 const mib = 1024 * 1024;
 const partitionBytes = 64 * mib;
 /** mkfs.btrfs makes nothing smaller. */
-const secondBytes = 192 * mib;
+const bootPartitionBytes = 192 * mib;
 
 /** @returns the disk, on which GRUB is to take the new kernel once and has the one before as its default */
-export async function grubDisk(folder: string, layout: GrubLayout, tools: LoaderTools): Promise<string> {
+export async function buildGrubDisk(folder: string, layout: GrubLayout, tools: EmulatorTools): Promise<string> {
   const boot = join(folder, 'boot');
   await mkdir(join(boot, 'grub'), { recursive: true });
-  const menu = grubMenu();
+  const menu = formatGrubMenu();
   await writeFile(join(boot, 'grub/grub.cfg'), menu);
   const environment = join(boot, 'grub/grubenv');
   const editenv = join(tools.machine, 'usr/bin/grub-editenv');
   await run([editenv, environment, 'create'], { env: tools.env });
   // What grub-reboot does, with the entry as proxroll finds it.
-  const entry = parseGrubEntries(menu, { host: 'lab', command: 'cat' }).get(kernels.fresh) ?? '';
+  const entry = parseGrubEntries(menu, { host: 'lab', command: 'cat' }).get(fakeKernelReleases.fresh) ?? '';
   await run([editenv, environment, 'set', `next_entry=${entry}`], { env: tools.env });
   const early = `search --no-floppy --label LABBOOT --set=root\nset prefix=($root)/grub\nconfigfile $prefix/grub.cfg\n`;
   const modules = 'part_gpt ext2 fat btrfs lvm diskfilter search search_label configfile loadenv test minicmd';
-  const loader = await grubImage(folder, 'loader.efi', early, modules, tools);
-  const esp = await espWith(folder, [[loader, 'EFI/BOOT/BOOTX64.EFI']], tools);
-  return joined(folder, esp, await fileSystem(folder, boot, layout, tools), tools);
+  const loader = await buildGrubImage(folder, 'loader.efi', early, modules, tools);
+  const esp = await buildEfiPartition(folder, [[loader, 'EFI/BOOT/BOOTX64.EFI']], tools);
+  return assembleDiskImage(folder, esp, await buildBootFileSystem(folder, boot, layout, tools), tools);
 }
 
 /** @param role `setter`: the running system, which tells the loader what to take once; `loader`: systemd-boot as proxmox-boot-tool keeps it */
-export async function systemdBootDisk(folder: string, role: 'setter' | 'loader', tools: LoaderTools): Promise<string> {
+export async function buildSystemdBootDisk(folder: string, role: 'setter' | 'loader', tools: EmulatorTools): Promise<string> {
   const file = async (name: string, text: string): Promise<string> => {
     await writeFile(join(folder, name), text);
     return join(folder, name);
   };
   if (role === 'setter') {
     const variable = 'LoaderEntryOneShot -guid 4a67b082-0a4c-41cf-b6c7-440b29bb8c4f -nv -bs -rt';
-    const script = `setvar ${variable} =L"${getSystemdBootEntry(kernels.fresh)}" =0x0000\r\necho LAB: set\r\nreset -s\r\n`;
-    return joined(folder, await espWith(folder, [[await file('startup.nsh', script), 'startup.nsh']], tools), undefined, tools);
+    const script = `setvar ${variable} =L"${getSystemdBootEntry(fakeKernelReleases.fresh)}" =0x0000\r\necho LAB: set\r\nreset -s\r\n`;
+    return assembleDiskImage(
+      folder,
+      await buildEfiPartition(folder, [[await file('startup.nsh', script), 'startup.nsh']], tools),
+      undefined,
+      tools,
+    );
   }
   const entries = await Promise.all(
-    Object.values(kernels).map(async (kernel): Promise<readonly (readonly [string, string])[]> => {
-      const program = await grubImage(folder, `${kernel}.efi`, saying(kernel), 'minicmd', tools);
+    Object.values(fakeKernelReleases).map(async (kernel): Promise<readonly (readonly [string, string])[]> => {
+      const program = await buildGrubImage(folder, `${kernel}.efi`, formatFakeKernelScript(kernel), 'minicmd', tools);
       const text = `title Proxmox Virtual Environment\nversion ${kernel}\nefi /EFI/proxmox/${kernel}.efi\n`;
       return [
         [program, `EFI/proxmox/${kernel}.efi`],
@@ -57,21 +62,21 @@ export async function systemdBootDisk(folder: string, role: 'setter' | 'loader',
       ];
     }),
   );
-  const pinned = await file('loader.conf', `timeout 3\ndefault ${getSystemdBootEntry(kernels.before)}\n`);
+  const pinned = await file('loader.conf', `timeout 3\ndefault ${getSystemdBootEntry(fakeKernelReleases.before)}\n`);
   const loader = join(tools.loaders, 'usr/lib/systemd/boot/efi/systemd-bootx64.efi');
-  const esp = await espWith(folder, [[loader, 'EFI/BOOT/BOOTX64.EFI'], [pinned, 'loader/loader.conf'], ...entries.flat()], tools);
-  return joined(folder, esp, undefined, tools);
+  const esp = await buildEfiPartition(folder, [[loader, 'EFI/BOOT/BOOTX64.EFI'], [pinned, 'loader/loader.conf'], ...entries.flat()], tools);
+  return assembleDiskImage(folder, esp, undefined, tools);
 }
 
 /** The new kernel hangs; the one before comes up and shuts down. */
-function saying(kernel: string): string {
-  return `serial --unit=0\nterminal_output serial\necho "LAB: ${kernel} boots"\n${kernel === kernels.fresh ? 'sleep 3600' : 'halt'}\n`;
+function formatFakeKernelScript(kernel: string): string {
+  return `serial --unit=0\nterminal_output serial\necho "LAB: ${kernel} boots"\n${kernel === fakeKernelReleases.fresh ? 'sleep 3600' : 'halt'}\n`;
 }
 
 /** As `update-grub` writes it, as far as it is about what boots. */
-function grubMenu(): string {
+function formatGrubMenu(): string {
   const entry = (kernel: string) =>
-    `\tmenuentry 'Proxmox VE GNU/Linux, with Linux ${kernel}' --class os $menuentry_id_option 'gnulinux-${kernel}-advanced-1a2b' {\n${saying(kernel)}\t}\n`;
+    `\tmenuentry 'Proxmox VE GNU/Linux, with Linux ${kernel}' --class os $menuentry_id_option 'gnulinux-${kernel}-advanced-1a2b' {\n${formatFakeKernelScript(kernel)}\t}\n`;
   return `menuentry_id_option="--id"
 export menuentry_id_option
 serial --unit=0
@@ -85,15 +90,15 @@ if [ "\${next_entry}" ] ; then
    save_env next_entry
    set boot_once=true
 else
-   set default="gnulinux-advanced-1a2b>gnulinux-${kernels.before}-advanced-1a2b"
+   set default="gnulinux-advanced-1a2b>gnulinux-${fakeKernelReleases.before}-advanced-1a2b"
 fi
 set timeout=0
 submenu 'Advanced options for Proxmox VE GNU/Linux' $menuentry_id_option 'gnulinux-advanced-1a2b' {
-${entry(kernels.fresh)}${entry(kernels.before)}}
+${entry(fakeKernelReleases.fresh)}${entry(fakeKernelReleases.before)}}
 `;
 }
 
-export async function grubImage(folder: string, name: string, config: string, modules: string, tools: LoaderTools): Promise<string> {
+export async function buildGrubImage(folder: string, name: string, config: string, modules: string, tools: EmulatorTools): Promise<string> {
   const file = join(folder, name);
   await writeFile(`${file}.cfg`, config);
   const from = join(tools.loaders, 'usr/lib/grub/x86_64-efi');
@@ -103,26 +108,26 @@ export async function grubImage(folder: string, name: string, config: string, mo
   return file;
 }
 
-export async function espWith(
+export async function buildEfiPartition(
   folder: string,
   files: readonly (readonly [from: string, to: string])[],
-  tools: LoaderTools,
+  tools: EmulatorTools,
 ): Promise<string> {
   const esp = join(folder, 'esp.img');
-  await fat(esp, 'LABESP', partitionBytes, tools);
-  await copied(esp, files, tools);
+  await createFatImage(esp, 'LABESP', partitionBytes, tools);
+  await copyIntoFatImage(esp, files, tools);
   return esp;
 }
 
-async function fat(file: string, label: string, bytes: number, tools: LoaderTools): Promise<void> {
-  await sized(file, bytes);
+async function createFatImage(file: string, label: string, bytes: number, tools: EmulatorTools): Promise<void> {
+  await createSparseFile(file, bytes);
   await run([join(tools.machine, 'sbin/mkfs.fat'), '-F', '32', '-n', label, file], { env: tools.env });
 }
 
-async function copied(
+async function copyIntoFatImage(
   image: string,
   files: readonly (readonly [from: string, to: string])[],
-  { machine, env }: LoaderTools,
+  { machine, env }: EmulatorTools,
 ): Promise<void> {
   const folders = files.flatMap(([, to]) =>
     to
@@ -134,45 +139,45 @@ async function copied(
   for (const [from, to] of files) await run([join(machine, 'usr/bin/mcopy'), '-i', image, from, `::/${to}`], { env });
 }
 
-async function fileSystem(folder: string, boot: string, layout: GrubLayout, tools: LoaderTools): Promise<string> {
+async function buildBootFileSystem(folder: string, boot: string, layout: GrubLayout, tools: EmulatorTools): Promise<string> {
   const image = join(folder, 'second.img');
   switch (layout) {
     case 'FAT':
-      await fat(image, 'LABBOOT', secondBytes, tools);
-      await copied(
+      await createFatImage(image, 'LABBOOT', bootPartitionBytes, tools);
+      await copyIntoFatImage(
         image,
         ['grub/grub.cfg', 'grub/grubenv'].map((name) => [join(boot, name), name] as const),
         tools,
       );
       return image;
     case 'btrfs':
-      await sized(image, secondBytes);
+      await createSparseFile(image, bootPartitionBytes);
       await run([join(tools.machine, 'sbin/mkfs.btrfs'), '-q', '-L', 'LABBOOT', '--rootdir', boot, image], { env: tools.env });
       return image;
     case 'ext4':
     case 'ext4 on LVM':
-      await sized(image, partitionBytes);
+      await createSparseFile(image, partitionBytes);
       await run(['mke2fs', '-q', '-t', 'ext4', '-L', 'LABBOOT', '-d', boot, image]);
-      if (layout === 'ext4 on LVM') await writeFile(image, physicalVolume(await readFile(image)));
+      if (layout === 'ext4 on LVM') await writeFile(image, buildLvmPhysicalVolume(await readFile(image)));
       return image;
     default:
       return layout satisfies never;
   }
 }
 
-async function sized(file: string, bytes: number): Promise<void> {
+async function createSparseFile(file: string, bytes: number): Promise<void> {
   const handle = await open(file, 'w');
   await handle.truncate(bytes);
   await handle.close();
 }
 
 /** One disk with a partition table, from the EFI partition and, where there is one, what GRUB's folder lies on. */
-export async function joined(folder: string, esp: string, second: string | undefined, tools: LoaderTools): Promise<string> {
+export async function assembleDiskImage(folder: string, esp: string, second: string | undefined, tools: EmulatorTools): Promise<string> {
   const disk = join(folder, 'disk.img');
-  await sized(disk, mib + partitionBytes + secondBytes + mib);
+  await createSparseFile(disk, mib + partitionBytes + bootPartitionBytes + mib);
   const table = [
     `start=2048,size=${partitionBytes / 512},type=U`,
-    `start=${(mib + partitionBytes) / 512},size=${secondBytes / 512},type=L`,
+    `start=${(mib + partitionBytes) / 512},size=${bootPartitionBytes / 512},type=L`,
   ];
   await run([join(tools.machine, 'sbin/sfdisk'), '-q', disk], { env: tools.env, input: `label: gpt\n${table.join('\n')}\n` });
   const handle = await open(disk, 'r+');
@@ -183,7 +188,7 @@ export async function joined(folder: string, esp: string, second: string | undef
 }
 
 /** A machine's own variables, fresh. */
-export async function freshVariables(folder: string, { machine }: LoaderTools): Promise<string> {
+export async function createEfiVariablesFile(folder: string, { machine }: EmulatorTools): Promise<string> {
   const file = join(folder, 'variables.fd');
   await cp(join(machine, 'usr/share/OVMF/OVMF_VARS_4M.fd'), file);
   return file;

@@ -10,7 +10,7 @@ const dataAt = mib;
 const extentBytes = 4 * mib;
 
 /** @param inside the file system of the logical volume @returns the physical volume, with that in its first extents */
-export function physicalVolume(inside: Uint8Array): Buffer {
+export function buildLvmPhysicalVolume(inside: Uint8Array): Buffer {
   const extents = Math.ceil(inside.length / extentBytes);
   const bytes = Buffer.alloc(dataAt + (extents + 1) * extentBytes);
   bytes.write('LABELONE', sector, 'latin1');
@@ -18,13 +18,13 @@ export function physicalVolume(inside: Uint8Array): Buffer {
   bytes.writeUInt32LE(32, sector + 20);
   bytes.write('LVM2 001', sector + 24, 'latin1');
   const header = sector + 32;
-  bytes.write(uuid(1), header, 'latin1');
+  bytes.write(buildUuid(1), header, 'latin1');
   bytes.writeBigUInt64LE(BigInt(bytes.length), header + 32);
   // Where the data begins, an end, where the metadata lies, an end.
   bytes.writeBigUInt64LE(BigInt(dataAt), header + 40);
   bytes.writeBigUInt64LE(BigInt(metadataAt), header + 72);
   bytes.writeBigUInt64LE(BigInt(dataAt - metadataAt), header + 80);
-  const text = metadata(extents, bytes.length);
+  const text = formatMetadata(extents, bytes.length);
   bytes.write(' LVM2 x[5A%r0N*>', metadataAt + 4, 'latin1');
   bytes.writeUInt32LE(1, metadataAt + 20);
   bytes.writeBigUInt64LE(BigInt(metadataAt), metadataAt + 24);
@@ -36,17 +36,17 @@ export function physicalVolume(inside: Uint8Array): Buffer {
   return bytes;
 }
 
-function uuid(seed: number): string {
+function buildUuid(seed: number): string {
   return Array.from({ length: 32 }, (_, at) => String.fromCharCode(97 + ((at * 7 + seed) % 26))).join('');
 }
 
-function dashed(id: string): string {
+function formatUuid(id: string): string {
   return [0, 6, 10, 14, 18, 22, 26].map((from, at, all) => id.slice(from, all[at + 1])).join('-');
 }
 
-function metadata(extents: number, size: number): string {
+function formatMetadata(extents: number, size: number): string {
   return `pve {
-id = "${dashed(uuid(2))}"
+id = "${formatUuid(buildUuid(2))}"
 seqno = 1
 format = "lvm2"
 status = ["RESIZEABLE", "READ", "WRITE"]
@@ -59,7 +59,7 @@ metadata_copies = 0
 physical_volumes {
 
 pv0 {
-id = "${dashed(uuid(1))}"
+id = "${formatUuid(buildUuid(1))}"
 device = "/dev/vda2"
 
 status = ["ALLOCATABLE"]
@@ -73,7 +73,7 @@ pe_count = ${extents}
 logical_volumes {
 
 root {
-id = "${dashed(uuid(3))}"
+id = "${formatUuid(buildUuid(3))}"
 status = ["READ", "WRITE", "VISIBLE"]
 flags = []
 segment_count = 1

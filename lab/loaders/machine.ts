@@ -3,12 +3,12 @@ import { readFile, rm } from 'node:fs/promises';
 import { setTimeout } from 'node:timers/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import type { LoaderTools } from './tools.ts';
+import type { EmulatorTools } from './tools.ts';
 
-const patienceMs = 120_000;
-const lookMs = 200;
+const bootTimeoutMs = 120_000;
+const pollIntervalMs = 200;
 /** What GRUB writes, it has written before it boots anything; a loader that would write later gets the chance. */
-const afterwardsMs = 1500;
+const powerOffDelayMs = 1500;
 
 /**
  * Switches it on and waits until it says `LAB: …`, then pulls its plug.
@@ -16,13 +16,13 @@ const afterwardsMs = 1500;
  * @returns what it said, and its complaints before
  * @throws Error when it says nothing
  */
-export async function powerCycle(
+export async function powerCycleEmulator(
   folder: string,
   disk: string,
   variables: string,
-  tools: LoaderTools,
+  tools: EmulatorTools,
 ): Promise<{ readonly said: string; readonly complaint?: string }> {
-  return switchedOn(folder, [disk], variables, tools, patienceMs, (text) => {
+  return runEmulatorUntil(folder, [disk], variables, tools, bootTimeoutMs, (text) => {
     const [, said] = /^(?:.*[^"])?LAB: ([^\r\n\x1b"]+)/m.exec(text.replace(/echo LAB: .*/g, '')) ?? [];
     if (said === undefined) return undefined;
     const [, complaint] = /error: ([^\r\n\x1b]+)/.exec(text) ?? [];
@@ -36,11 +36,11 @@ export async function powerCycle(
  * @param enough reads all that was on its serial port @returns nothing as long as more is to come
  * @throws Error when its time is up
  */
-export async function switchedOn<T>(
+export async function runEmulatorUntil<T>(
   folder: string,
   disks: readonly string[],
   variables: string,
-  { machine, env }: LoaderTools,
+  { machine, env }: EmulatorTools,
   timeMs: number,
   enough: (text: string) => T | undefined,
 ): Promise<T> {
@@ -57,11 +57,11 @@ export async function switchedOn<T>(
   ];
   const emulator = execa(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, reject: false, stdin: 'ignore' });
   try {
-    for (let waitedMs = 0; waitedMs < timeMs; waitedMs += lookMs) {
-      await setTimeout(lookMs);
+    for (let waitedMs = 0; waitedMs < timeMs; waitedMs += pollIntervalMs) {
+      await setTimeout(pollIntervalMs);
       const found = enough(await readFile(serial, 'latin1').catch(() => ''));
       if (found === undefined) continue;
-      await setTimeout(afterwardsMs);
+      await setTimeout(powerOffDelayMs);
       return found;
     }
     throw new Error(

@@ -1,6 +1,6 @@
 /** What each boot loader did. */
 import { z } from 'zod';
-import { onRecord } from '../outcomes.ts';
+import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   loader: z.string(),
@@ -9,6 +9,6 @@ const rowSchema = z.strictObject({
   complaint: z.string().optional(),
 });
 
-export type LoaderRow = z.infer<typeof rowSchema>;
+export type BootLoaderOutcomeRow = z.infer<typeof rowSchema>;
 
-export const loaderOutcomes = onRecord(new URL('outcomes.json', import.meta.url), rowSchema, ({ loader }) => loader);
+export const bootLoaderOutcomes = openRecordedOutcomes(new URL('outcomes.json', import.meta.url), rowSchema, ({ loader }) => loader);

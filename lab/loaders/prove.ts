@@ -2,46 +2,52 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { verdictsText } from '../proof-text.ts';
+import { formatVerdicts } from '../verification/report.ts';
 import type { Suite } from '../suite.ts';
-import type { Verdict } from '../verdict.ts';
-import { freshVariables, grubDisk, grubLayouts, systemdBootDisk } from './disk.ts';
-import { powerCycle } from './machine.ts';
-import { loaderOutcomes, type LoaderRow } from './outcomes.ts';
-import { loaderTools, type LoaderTools } from './tools.ts';
+import type { Verdict } from '../verification/verdict.ts';
+import { createEfiVariablesFile, buildGrubDisk, grubLayouts, buildSystemdBootDisk } from './disk.ts';
+import { powerCycleEmulator } from './machine.ts';
+import { bootLoaderOutcomes, type BootLoaderOutcomeRow } from './outcomes.ts';
+import { prepareEmulatorTools, type EmulatorTools } from './tools.ts';
 
 /** Prints a line for each loader. The verdicts say whether that is what `outcomes.json` has. */
 export async function proveLoaders(suite: Suite, record: boolean): Promise<readonly Verdict[]> {
-  const tools = await loaderTools(suite);
-  const rows: LoaderRow[] = [await inFolder((folder) => systemdBoot(folder, tools))];
+  const tools = await prepareEmulatorTools(suite);
+  const rows: BootLoaderOutcomeRow[] = [await withTemporaryFolder((folder) => observeSystemdBoot(folder, tools))];
   for (const layout of grubLayouts)
     rows.push(
-      await inFolder(async (folder) => {
-        const disk = await grubDisk(folder, layout, tools);
-        return seen(`GRUB, /boot on ${layout}`, folder, disk, await freshVariables(folder, tools), tools);
+      await withTemporaryFolder(async (folder) => {
+        const disk = await buildGrubDisk(folder, layout, tools);
+        return observeThreeBoots(`GRUB, /boot on ${layout}`, folder, disk, await createEfiVariablesFile(folder, tools), tools);
       }),
     );
   for (const { loader, boots, complaint } of rows)
     console.log(`${suite}: ${loader}: ${boots.join(', then ')}${complaint === undefined ? '' : ` (${complaint})`}`);
-  if (record) await loaderOutcomes.record(suite, rows);
-  const verdicts = await loaderOutcomes.compare(suite, rows);
-  console.log(verdictsText(verdicts));
+  if (record) await bootLoaderOutcomes.record(suite, rows);
+  const verdicts = await bootLoaderOutcomes.compare(suite, rows);
+  console.log(formatVerdicts(verdicts));
   return verdicts;
 }
 
 /** The variable is set by the firmware's own shell, in the place of the system that runs. */
-async function systemdBoot(folder: string, tools: LoaderTools): Promise<LoaderRow> {
-  const variables = await freshVariables(folder, tools);
-  await powerCycle(folder, await systemdBootDisk(folder, 'setter', tools), variables, tools);
-  return seen('systemd-boot', folder, await systemdBootDisk(folder, 'loader', tools), variables, tools);
+async function observeSystemdBoot(folder: string, tools: EmulatorTools): Promise<BootLoaderOutcomeRow> {
+  const variables = await createEfiVariablesFile(folder, tools);
+  await powerCycleEmulator(folder, await buildSystemdBootDisk(folder, 'setter', tools), variables, tools);
+  return observeThreeBoots('systemd-boot', folder, await buildSystemdBootDisk(folder, 'loader', tools), variables, tools);
 }
 
 /** A boot and two power cuts. */
-async function seen(loader: string, folder: string, disk: string, variables: string, tools: LoaderTools): Promise<LoaderRow> {
+async function observeThreeBoots(
+  loader: string,
+  folder: string,
+  disk: string,
+  variables: string,
+  tools: EmulatorTools,
+): Promise<BootLoaderOutcomeRow> {
   const boots: string[] = [];
   let complained: string | undefined;
   for (let boot = 1; boot <= 3; boot++) {
-    const { said, complaint } = await powerCycle(folder, disk, variables, tools);
+    const { said, complaint } = await powerCycleEmulator(folder, disk, variables, tools);
     boots.push(said.replace(/ boots$/, ''));
     complained ??= complaint;
   }
@@ -49,7 +55,7 @@ async function seen(loader: string, folder: string, disk: string, variables: str
 }
 
 /** A folder of its own for one machine. */
-export async function inFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
+export async function withTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promise<T> {
   const folder = await mkdtemp(join(tmpdir(), 'proxroll-loaders-'));
   try {
     return await work(folder);

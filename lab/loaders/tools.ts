@@ -6,7 +6,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../command.ts';
-import { mirror } from '../rootfs.ts';
+import { findDebianMirror } from '../rootfs.ts';
 import type { Suite } from '../suite.ts';
 import { cacheFolder, exists, keep } from '../tools.ts';
 
@@ -14,7 +14,7 @@ const machinePackages = ['qemu-system-x86', 'ovmf', 'grub-common', 'mtools', 'do
 const loaderPackages = ['grub-efi-amd64-bin', 'systemd-boot-efi'];
 const asRoot = ['-o', 'APT::Sandbox::User=root'];
 
-export interface LoaderTools {
+export interface EmulatorTools {
   /** A folder with the file systems of the packages that run here. */
   readonly machine: string;
   /** The same with the loaders of the release. */
@@ -24,14 +24,16 @@ export interface LoaderTools {
 }
 
 /** Needs the network the first time. */
-export async function loaderTools(suite: Suite): Promise<LoaderTools> {
-  const machine = await extracted('machine', await readFile('/etc/os-release', 'utf8'), (archives) => machineArchives(archives));
-  const loaders = await extracted(suite, suite, (archives) => suiteArchives(archives, suite, loaderPackages));
+export async function prepareEmulatorTools(suite: Suite): Promise<EmulatorTools> {
+  const machine = await extractIntoCache('machine', await readFile('/etc/os-release', 'utf8'), (archives) =>
+    downloadEmulatorPackages(archives),
+  );
+  const loaders = await extractIntoCache(suite, suite, (archives) => downloadSuitePackages(archives, suite, loaderPackages));
   const libraries = ['usr/lib/x86_64-linux-gnu', 'lib/x86_64-linux-gnu'].map((path) => join(machine, path)).join(':');
   return { machine, loaders, env: { LD_LIBRARY_PATH: libraries, MTOOLS_SKIP_CHECK: '1' } };
 }
 
-async function extracted(name: string, made: string, download: (archives: string) => Promise<void>): Promise<string> {
+async function extractIntoCache(name: string, made: string, download: (archives: string) => Promise<void>): Promise<string> {
   const hash = createHash('sha256')
     .update([made, ...machinePackages, ...loaderPackages].join('\0'))
     .digest('hex')
@@ -50,18 +52,18 @@ async function extracted(name: string, made: string, download: (archives: string
 }
 
 /** With what they need and the machine does not have. */
-async function machineArchives(archives: string): Promise<void> {
+async function downloadEmulatorPackages(archives: string): Promise<void> {
   const simulated = await run(['apt-get', '-s', 'install', '--no-install-recommends', ...machinePackages]);
   const missing = [...simulated.matchAll(/^Inst (\S+)/gm)].map(([, name]) => name ?? '');
   await run(['apt-get', ...asRoot, 'download', ...new Set([...missing, ...machinePackages])], { cwd: archives });
 }
 
 /** Archives of a release, whatever runs here. Needs the network. */
-export async function suiteArchives(archives: string, suite: Suite, packages: readonly string[]): Promise<void> {
+export async function downloadSuitePackages(archives: string, suite: Suite, packages: readonly string[]): Promise<void> {
   const lists = join(archives, 'lists');
   await mkdir(join(lists, 'partial'), { recursive: true });
   const sources = join(archives, 'sources.list');
-  await writeFile(sources, `deb ${await mirror()} ${suite} main\n`);
+  await writeFile(sources, `deb ${await findDebianMirror()} ${suite} main\n`);
   const own = [...asRoot, '-o', `Dir::Etc::SourceList=${sources}`, '-o', 'Dir::Etc::SourceParts=-', '-o', `Dir::State::Lists=${lists}`];
   await run(['apt-get', ...own, 'update']);
   await run(['apt-get', ...own, 'download', ...packages.map((name) => `${name}/${suite}`)], { cwd: archives });

@@ -1,18 +1,18 @@
 /** What stands in for products in the lab: a backup server whose commands the simulated cluster answers, and OpenMediaVault's two of its own. */
-import { debianKernel } from '../patching/packages.ts';
-import type { DebianPackage, ReleaseName } from '../release.ts';
+import { listDebianKernelPackages } from '../patching/packages.ts';
+import type { DebianPackage, ReleaseName } from '../packages/proxmox-packages.ts';
 
 const client = '/usr/local/lib/proxroll-lab/client';
 
 export const backupServerPort = 8007;
 /** Read by the lab, which tells its simulated half what is installed. */
-export const versionFile = '/usr/lib/proxmox-backup/version';
-export const pendingFile = '/var/lib/openmediavault/dirtymodules.json';
+export const backupServerVersionFile = '/usr/lib/proxmox-backup/version';
+export const omvPendingChangesFile = '/var/lib/openmediavault/dirtymodules.json';
 
-const service = (description: string, exec: string): string =>
+const formatServiceUnit = (description: string, exec: string): string =>
   `[Unit]\nDescription=${description}\nAfter=network.target\n[Service]\nExecStart=${exec}\n[Install]\nWantedBy=multi-user.target\n`;
 
-export function backupServer(release: ReleaseName): readonly DebianPackage[] {
+export function listBackupServerPackages(release: ReleaseName): readonly DebianPackage[] {
   const version = release === 'v1' ? '4.0.20-1' : '4.1.0-1';
   const serve = `import { createServer } from 'node:http';\ncreateServer((_, answer) => answer.end('ok')).listen(${backupServerPort});\n`;
   return [
@@ -20,13 +20,16 @@ export function backupServer(release: ReleaseName): readonly DebianPackage[] {
       name: 'proxmox-backup-server',
       version,
       files: [
-        { path: versionFile, text: version },
+        { path: backupServerVersionFile, text: version },
         { path: '/usr/lib/proxmox-backup/serve.mjs', text: serve },
         {
           path: '/usr/lib/systemd/system/proxmox-backup-proxy.service',
-          text: service('Proxmox Backup API Proxy Server', '/usr/bin/node /usr/lib/proxmox-backup/serve.mjs'),
+          text: formatServiceUnit('Proxmox Backup API Proxy Server', '/usr/bin/node /usr/lib/proxmox-backup/serve.mjs'),
         },
-        { path: '/usr/lib/systemd/system/proxmox-backup.service', text: service('Proxmox Backup API Server', '/usr/bin/sleep infinity') },
+        {
+          path: '/usr/lib/systemd/system/proxmox-backup.service',
+          text: formatServiceUnit('Proxmox Backup API Server', '/usr/bin/sleep infinity'),
+        },
       ],
       links: [
         ['/usr/sbin/proxmox-backup-manager', client],
@@ -34,7 +37,7 @@ export function backupServer(release: ReleaseName): readonly DebianPackage[] {
       ],
       configure: 'systemctl try-restart proxmox-backup proxmox-backup-proxy',
     },
-    ...debianKernel(release),
+    ...listDebianKernelPackages(release),
   ];
 }
 
@@ -44,12 +47,12 @@ const { readFileSync, writeFileSync } = require('node:fs');
 const [, , , , service, method, given] = process.argv;
 if (service !== 'Config' || method !== 'applyChanges') process.exit(1);
 const { modules } = JSON.parse(given);
-const pending = JSON.parse(readFileSync('${pendingFile}', 'utf8'));
-writeFileSync('${pendingFile}', JSON.stringify(pending.filter((part) => !modules.includes(part))));
+const pending = JSON.parse(readFileSync('${omvPendingChangesFile}', 'utf8'));
+writeFileSync('${omvPendingChangesFile}', JSON.stringify(pending.filter((part) => !modules.includes(part))));
 console.log(JSON.stringify(modules.filter((part) => pending.includes(part))));
 `;
 
-export function openMediaVault(release: ReleaseName): readonly DebianPackage[] {
+export function listOpenMediaVaultPackages(release: ReleaseName): readonly DebianPackage[] {
   // Somebody has changed settings of its NFS server; the upgrade changes those of Samba.
   const pending = release === 'v1' ? '["nfs"]' : '["nfs","samba"]';
   return [
@@ -60,13 +63,13 @@ export function openMediaVault(release: ReleaseName): readonly DebianPackage[] {
         { path: '/usr/sbin/omv-salt', text: '#!/bin/sh\nexit 0\n', executable: true },
         { path: '/usr/sbin/omv-rpc', text: rpc, executable: true },
       ],
-      always: `mkdir -p /var/lib/openmediavault\necho '${pending}' >${pendingFile}`,
+      always: `mkdir -p /var/lib/openmediavault\necho '${pending}' >${omvPendingChangesFile}`,
     },
-    ...debianKernel(release),
+    ...listDebianKernelPackages(release),
   ];
 }
 
 /** A machine without anything of its own. */
-export function player(release: ReleaseName): readonly DebianPackage[] {
-  return [{ name: 'player', version: release === 'v1' ? '1.0-1' : '1.1-1' }, ...debianKernel(release)];
+export function listMediaPlayerPackages(release: ReleaseName): readonly DebianPackage[] {
+  return [{ name: 'player', version: release === 'v1' ? '1.0-1' : '1.1-1' }, ...listDebianKernelPackages(release)];
 }

@@ -5,38 +5,40 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { transform } from 'esbuild';
-import { LabCluster } from '../cluster.ts';
-import { install, publishUpgrade } from '../install.ts';
-import type { LabRun } from '../lab-run.ts';
-import { first, tell, tellMust, told } from '../operator.ts';
-import { heading, seconds, section, verdictsText } from '../proof-text.ts';
-import type { Request } from '../request.ts';
-import { untilOver } from '../service.ts';
-import { until } from '../ssh.ts';
-import { verdict, type Verdict } from '../verdict.ts';
-import { giveWorld, usualGuests } from '../world.ts';
-import { visitor } from './visitor.ts';
+import { LabCluster } from '../cluster/lab-cluster.ts';
+import { installProxroll, publishUpgrade } from '../operator/install.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOperator } from '../operator/terminal.ts';
+import { printHeading, formatSeconds, printSection, formatVerdicts } from '../verification/report.ts';
+import type { LabRequest } from '../cli/request.ts';
+import { waitForServiceEnd } from '../operator/service.ts';
+import { pollUntil } from '../hosts/ssh.ts';
+import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
+import { createPageVisitor } from './visitor.ts';
 
 /** @returns every obligation with whether it held */
-export async function provePage(labRun: LabRun, { deb, suite, nodes }: Request): Promise<readonly Verdict[]> {
-  heading(`page, ${suite}, ${nodes} nodes`);
+export async function provePage(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
+  printHeading(`page, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  await giveWorld(cluster, usualGuests(nodes));
-  await install(cluster, { deb });
+  await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
+  await installProxroll(cluster, { deb });
   await publishUpgrade(cluster);
   const { root } = cluster.node('pve1').host;
   await writeFile(join(root, 'etc/proxroll/config.yaml'), `timer: approved-plans\n${nodes === 1 ? 'guests: { default: shutdown }\n' : ''}`);
-  await givePvedaemon(cluster, root);
-  await tellMust(cluster, 'systemctl start proxroll.timer && proxroll page on');
-  const power = flat((await told(cluster, insideScript)).stdout);
+  await installFakePvedaemon(cluster, root);
+  await runAsOperatorOrThrow(cluster, 'systemctl start proxroll.timer && proxroll page on');
+  const power = joinLines((await captureAsOperator(cluster, sandboxProbeScript)).stdout);
 
-  const anna = visitor(first(cluster), 'anna@pam');
+  const anna = createPageVisitor(getFirstNodeAddress(cluster), 'anna@pam');
   const holds = `${await anna.press('/', 'hold')}; ${await anna.press('/', 'unhold')}`;
   await anna.press('/', 'look');
   const approved = await anna.press('/plan', 'approve', 180_000);
-  const partialPlan = await until('the plan for an account with one node', 60_000, () => visitor(first(cluster), 'bob@pve').open('/plan'));
-  await tellMust(cluster, soonScript);
+  const partialPlan = await pollUntil('the plan for an account with one node', 60_000, () =>
+    createPageVisitor(getFirstNodeAddress(cluster), 'bob@pve').open('/plan'),
+  );
+  await runAsOperatorOrThrow(cluster, triggerTimerScript);
   const beganMs = Date.now();
   const answered: number[] = [];
   let isOver = false;
@@ -51,54 +53,62 @@ export async function provePage(labRun: LabRun, { deb, suite, nodes }: Request):
     await anna.press('/', 'pause', 180_000);
     resumed = await anna.press('/', 'resume', 600_000);
   }
-  const ended = await untilOver(cluster);
-  const last = await until('the page after the run', 60_000, () => anna.open('/'));
+  const ended = await waitForServiceEnd(cluster);
+  const last = await pollUntil('the page after the run', 60_000, () => anna.open('/'));
   isOver = true;
   await watching;
   const gaps = answered.slice(1).map((atMs, index) => atMs - (answered[index] ?? atMs));
-  const { stdout: log } = await told(
+  const { stdout: log } = await captureAsOperator(
     cluster,
     'journalctl -u proxroll -u proxroll-resume --no-pager --output=cat | grep -E " by | paused|resumed"',
   );
-  await tell(cluster, 'journalctl -b -u "proxroll-page*" --no-pager | tail -n 30; systemctl --failed --no-legend; proxroll page off');
-  const left = (await told(cluster, 'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket')).stdout.trim();
+  await runAsOperator(
+    cluster,
+    'journalctl -b -u "proxroll-page*" --no-pager | tail -n 30; systemctl --failed --no-legend; proxroll page off',
+  );
+  const left = (
+    await captureAsOperator(cluster, 'find /var/lib/proxroll -group proxroll-page; systemctl is-active proxroll-page.socket')
+  ).stdout.trim();
 
   const says = (text: string, wanted: RegExp) => (wanted.test(text) ? [] : [text]);
   const verdicts = [
-    verdict('what faces the network reads runs and plans alone, and writes nothing', says(power, /^reads runs; 9 refused; 0 open$/)),
-    verdict(
+    createVerdict('what faces the network reads runs and plans alone, and writes nothing', says(power, /^reads runs; 9 refused; 0 open$/)),
+    createVerdict(
       'the sandboxed root process sets and ends a hold',
       says(holds, /^The timer starts no runs .*; The hold on the cluster was released/),
     ),
-    verdict('an account with one node sees only that node, and cannot start', [
+    createVerdict('an account with one node sees only that node, and cannot start', [
       ...says(partialPlan, /<b>pve1<\/b>/),
       ...(partialPlan.match(/pve[2-9]|\b(?:vm|ct) \d+|<form/g) ?? []),
     ]),
-    verdict('a plan was approved on the page', says(approved, /The plan is approved/)),
-    verdict('the timer carried it out', says(log, /began on pve1 .* by the timer/)),
+    createVerdict('a plan was approved on the page', says(approved, /The plan is approved/)),
+    createVerdict('the timer carried it out', says(log, /began on pve1 .* by the timer/)),
     ...(nodes === 1
       ? []
       : [
-          verdict('the run was paused and resumed on the page, by name', [
+          createVerdict('the run was paused and resumed on the page, by name', [
             ...says(resumed, /^The run continues/),
             ...says(log, /resumed by anna@pam/),
           ]),
         ]),
-    verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    verdict('the page came back by itself after the reboot of its node, and shows the end', says(last, /finished|patched/)),
-    verdict('turned off, it leaves nothing open', left === 'inactive' ? [] : [left]),
+    createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
+    createVerdict('the page came back by itself after the reboot of its node, and shows the end', says(last, /finished|patched/)),
+    createVerdict('turned off, it leaves nothing open', left === 'inactive' ? [] : [left]),
   ];
-  section('figures', `  the run took ${seconds(Date.now() - beganMs)}; the page did not answer for ${seconds(Math.max(...gaps))} at most`);
-  section('obligations', verdictsText(verdicts));
+  printSection(
+    'figures',
+    `  the run took ${formatSeconds(Date.now() - beganMs)}; the page did not answer for ${formatSeconds(Math.max(...gaps))} at most`,
+  );
+  printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }
 
-function flat(text: string): string {
+function joinLines(text: string): string {
   return text.trim().replaceAll('\n', '; ');
 }
 
 /** It answers about logins as Proxmox VE's own, and is restarted with each upgrade like that one. */
-async function givePvedaemon(cluster: LabCluster, root: string): Promise<void> {
+async function installFakePvedaemon(cluster: LabCluster, root: string): Promise<void> {
   const source = await readFile(new URL('../../test/web/fake-proxmox-login.ts', import.meta.url), 'utf8');
   const { code } = await transform(source, { loader: 'ts', format: 'esm' });
   // The guests are read for each request, because /etc/pve may be mounted later than this starts.
@@ -110,7 +120,7 @@ await proxmoxLogin({
   port: 85,
 });`;
   await writeFile(join(root, 'usr/local/lib/pvedaemon.mjs'), `${code}\n${start}\n`);
-  await tellMust(
+  await runAsOperatorOrThrow(
     cluster,
     `cd /etc/pve/local && openssl req -x509 -newkey rsa:2048 -nodes -days 30 -subj /CN=pve1 -keyout pve-ssl.key -out pve-ssl.pem 2>/dev/null && chmod 640 pve-ssl.key
 mkdir -p /etc/systemd/system/pvedaemon.service.d
@@ -120,7 +130,7 @@ systemctl daemon-reload && systemctl restart pvedaemon`,
 }
 
 /** As the page's own user, in the mounts and without the powers of its process. */
-const insideScript = `pid=$(systemctl show -p MainPID --value proxroll-page)
+const sandboxProbeScript = `pid=$(systemctl show -p MainPID --value proxroll-page)
 inside() { nsenter -t "$pid" -m -n -i setpriv --reuid proxroll-page --regid proxroll-page --clear-groups --bounding-set=-all --no-new-privs -- "$@" 2>/dev/null; }
 mkdir -p /var/lib/proxroll/ssh && echo secret >/var/lib/proxroll/ssh/id && echo secret >/var/lib/proxroll/request.env
 inside ls /var/lib/proxroll/runs >/dev/null && echo 'reads runs'
@@ -132,6 +142,6 @@ rm -r /var/lib/proxroll/ssh /var/lib/proxroll/request.env
 echo "$refused refused"; echo "$open open"`;
 
 /** The timer is due in a moment. */
-const soonScript = `mkdir -p /etc/systemd/system/proxroll.timer.d
+const triggerTimerScript = `mkdir -p /etc/systemd/system/proxroll.timer.d
 printf '[Timer]\\nOnCalendar=\\nOnActiveSec=2\\nAccuracySec=1s\\n' >/etc/systemd/system/proxroll.timer.d/lab.conf
 systemctl daemon-reload && systemctl restart proxroll.timer`;

@@ -1,16 +1,16 @@
 /** A person with a browser without scripts: opens the page of a host, and presses its buttons. */
 import { request } from 'node:https';
 import { createTicket } from '../../test/web/fake-proxmox-login.ts';
-import { until } from '../ssh.ts';
+import { pollUntil } from '../hosts/ssh.ts';
 
-export interface Visitor {
+export interface PageVisitor {
   /** @returns the page, or nothing while it does not answer */
   open(path: string): Promise<string | undefined>;
   /** Waits for the button and presses it once. @returns what the page answers */
   press(path: string, wish: string, deadlineMs?: number): Promise<string>;
 }
 
-export function visitor(address: string, name: string): Visitor {
+export function createPageVisitor(address: string, name: string): PageVisitor {
   const origin = `https://${address}:8016`;
   const send = (path: string, body?: string): Promise<string | undefined> =>
     new Promise((resolve) => {
@@ -34,7 +34,7 @@ export function visitor(address: string, name: string): Visitor {
   return {
     open: (path) => send(path),
     press: async (path, wish, deadlineMs = 60_000) => {
-      const fields = await until(`the button ${wish} at ${path}`, deadlineMs, async () => {
+      const fields = await pollUntil(`the button ${wish} at ${path}`, deadlineMs, async () => {
         const [, form = ''] = new RegExp(`<form id="do-${wish}"[^>]*>([^]*?)</form>`).exec((await send(path)) ?? '') ?? [];
         const inputs = [...form.matchAll(/name="([^"]*)" value="([^"]*)"/g)];
         if (inputs.length === 0) return undefined;

@@ -3,18 +3,18 @@ import { join } from 'node:path';
 import { serveAgent, type Ended } from '../../test/guest-agent-server.ts';
 import type { Server } from 'node:net';
 import type { World } from '../../sim/world/world.ts';
-import type { Caller } from '../answers.ts';
-import type { LabCluster } from '../cluster.ts';
-import type { GuestSystem, System } from './systems.ts';
+import type { CommandCaller } from '../cluster/command-socket.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { BootedGuestSystem, GuestOperatingSystem } from './systems.ts';
 
 /** Of each output; the rest is read and dropped. Source: `qga/commands.c`, GUEST_EXEC_MAX_OUTPUT. */
-const mostBytes = 16 * 1024 * 1024;
+const maxOutputBytes = 16 * 1024 * 1024;
 
 /** @returns what the agent has of a program when it has ended, or nothing where there is no agent */
-export async function heardByAgent(
-  system: System,
+export async function runThroughGuestAgent(
+  system: GuestOperatingSystem,
   argv: readonly string[],
-  { stdin, killed }: Omit<Caller, 'print'>,
+  { stdin, killed }: Omit<CommandCaller, 'print'>,
 ): Promise<Ended | undefined> {
   const kept = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const bytes = { stdout: 0, stderr: 0 };
@@ -23,17 +23,17 @@ export async function heardByAgent(
     killed,
     print: (stream, chunk) => {
       bytes[stream] += chunk.length;
-      if (bytes[stream] <= mostBytes) kept[stream].push(chunk);
+      if (bytes[stream] <= maxOutputBytes) kept[stream].push(chunk);
       return Promise.resolve();
     },
   });
   if (exitCode === undefined) return undefined;
   const [stdout, stderr] = [Buffer.concat(kept.stdout), Buffer.concat(kept.stderr)];
-  return { exitCode, stdout, stderr, isCut: Math.max(bytes.stdout, bytes.stderr) > mostBytes };
+  return { exitCode, stdout, stderr, isCut: Math.max(bytes.stdout, bytes.stderr) > maxOutputBytes };
 }
 
 /** As recorded: `test/recorded/pve-9.2-guests/qm-guest-exec-*.txt`. qm takes each byte that a program printed for a character. */
-export function textAsQm({ exitCode, stdout, stderr, isCut = false }: Ended): string {
+export function formatQmGuestExecOutput({ exitCode, stdout, stderr, isCut = false }: Ended): string {
   const told = (name: string, printed: string | Buffer) =>
     printed.length === 0 ? {} : { [`${name}-data`]: Buffer.from(printed).toString('latin1'), [`${name}-truncated`]: isCut ? 1 : 0 };
   const said = { ...told('err', stderr), exitcode: exitCode, exited: 1, ...told('out', stdout) };
@@ -42,7 +42,11 @@ export function textAsQm({ exitCode, stdout, stderr, isCut = false }: Ended): st
 }
 
 /** Each agent has its socket on the node where its VM runs, from now on. */
-export async function showAgents(cluster: LabCluster, world: World, systems: ReadonlyMap<number, GuestSystem>): Promise<void> {
+export async function serveGuestAgentSockets(
+  cluster: LabCluster,
+  world: World,
+  systems: ReadonlyMap<number, BootedGuestSystem>,
+): Promise<void> {
   const servers = new Map<number, Promise<Server | undefined>>();
   const show = (vmid: number, node: string | undefined): Promise<Server | undefined> => {
     const system = systems.get(vmid);
@@ -53,7 +57,7 @@ export async function showAgents(cluster: LabCluster, world: World, systems: Rea
       return serveAgent(join(cluster.agents, node, `${vmid}.qga`), {
         answers: () => system.isReady,
         run: async (argv, stdin = '') => {
-          const ended = await heardByAgent(system, argv, { stdin, killed: new AbortController().signal });
+          const ended = await runThroughGuestAgent(system, argv, { stdin, killed: new AbortController().signal });
           return ended ?? { exitCode: 255, stdout: '', stderr: '' };
         },
       });

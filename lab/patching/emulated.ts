@@ -10,24 +10,24 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { run } from '../command.ts';
-import { loaderTools, suiteArchives } from '../loaders/tools.ts';
+import { prepareEmulatorTools, downloadSuitePackages } from '../loaders/tools.ts';
 import { bootstrap } from '../rootfs.ts';
-import { until } from '../ssh.ts';
+import { pollUntil } from '../hosts/ssh.ts';
 import { cacheFolder, exists, hashOf, keep } from '../tools.ts';
-import type { System } from './systems.ts';
+import type { GuestOperatingSystem } from './systems.ts';
 import type { SimGuest } from '../../sim/guests/guest.ts';
-import type { Caller } from '../answers.ts';
-import type { Repository } from '../repository.ts';
+import type { CommandCaller } from '../cluster/command-socket.ts';
+import type { LabAptRepository } from '../packages/repository.ts';
 import type { Suite } from '../suite.ts';
-import type { Tools } from '../tools.ts';
+import type { LabTools } from '../tools.ts';
 
 const agent = 'qemu-guest-agent';
 const included = ['linux-image-cloud-amd64', 'initramfs-tools', agent, 'systemd-sysv', 'udev', 'dbus', 'iproute2', 'procps', 'apt-utils'];
 const diskBytes = 1536 * 1024 * 1024;
 
 /** Its disk, kernel and initrd, and the archive of the agent. Needs the network the first time. */
-export async function emulatedDisk(suite: Suite, tools: Tools): Promise<string> {
-  await loaderTools(suite);
+export async function prepareEmulatedVmDisk(suite: Suite, tools: LabTools): Promise<string> {
+  await prepareEmulatorTools(suite);
   const folder = join(cacheFolder, `vm-${suite}-${hashOf([suite, ...included, `${diskBytes}`])}`);
   if (await exists(folder)) return folder;
   const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
@@ -48,7 +48,7 @@ export async function emulatedDisk(suite: Suite, tools: Tools): Promise<string> 
   await run(['systemctl', `--root=${root}`, 'mask', 'apt-daily.timer', 'apt-daily-upgrade.timer', 'getty.target']);
   const archives = join(fresh, 'archives');
   await mkdir(archives);
-  await suiteArchives(archives, suite, [agent]);
+  await downloadSuitePackages(archives, suite, [agent]);
   // Hosts of the lab are entered by its own key; this one only by its agent.
   await rm(join(root, 'etc/apt/sources.list'), { force: true });
   await run(['mke2fs', '-q', '-t', 'ext4', '-d', root, join(fresh, 'disk'), `${diskBytes / 1024}`]);
@@ -58,7 +58,7 @@ export async function emulatedDisk(suite: Suite, tools: Tools): Promise<string> 
 }
 
 /** Debian's own agent under a later version, for the lab's repository. @returns that version */
-export async function laterAgent(disk: string, folder: string, repository: Repository): Promise<string> {
+export async function publishNewerGuestAgent(disk: string, folder: string, repository: LabAptRepository): Promise<string> {
   const archives = join(disk, 'archives');
   const archive = (await readdir(archives)).find((name) => name.startsWith(`${agent}_`));
   if (archive === undefined) throw new Error('the lab has no archive of the agent');
@@ -74,7 +74,7 @@ export async function laterAgent(disk: string, folder: string, repository: Repos
   return version;
 }
 
-export class EmulatedSystem implements System {
+export class EmulatedVm implements GuestOperatingSystem {
   boots = 0;
   #machine: ChildProcess | undefined;
   #power: Promise<void> = Promise.resolve();
@@ -88,7 +88,7 @@ export class EmulatedSystem implements System {
     private readonly suite: Suite,
   ) {}
 
-  async prepare({ path, text }: Repository['sources']): Promise<void> {
+  async prepare({ path, text }: LabAptRepository['sources']): Promise<void> {
     await mkdir(this.folder, { recursive: true });
     await run(['cp', '--sparse=always', join(this.disk, 'disk'), join(this.folder, 'disk')]);
     const sources = join(this.folder, 'sources');
@@ -102,7 +102,7 @@ export class EmulatedSystem implements System {
   switchOn(): Promise<void> {
     return this.#next(async () => {
       this.boots++;
-      const { machine, env } = await loaderTools(this.suite);
+      const { machine, env } = await prepareEmulatorTools(this.suite);
       const argv = [
         ...['-L', join(machine, 'usr/share/qemu'), '-L', join(machine, 'usr/share/seabios')],
         ...['-machine', 'q35', '-accel', 'tcg', '-cpu', 'max', '-smp', '1', '-m', '512', '-display', 'none', '-nodefaults'],
@@ -115,7 +115,7 @@ export class EmulatedSystem implements System {
       const screen = await open(join(this.folder, 'screen'), 'a');
       this.#machine = spawn(join(machine, 'usr/bin/qemu-system-x86_64'), argv, { env, stdio: ['ignore', screen.fd, screen.fd] });
       this.#machine.once('exit', () => void screen.close());
-      await until(`an answer from the agent of ${this.guest.title}`, 300_000, async () =>
+      await pollUntil(`an answer from the agent of ${this.guest.title}`, 300_000, async () =>
         (await this.#ask('guest-ping')) === undefined ? undefined : true,
       );
     });
@@ -135,12 +135,14 @@ export class EmulatedSystem implements System {
     });
   }
 
-  async run([path = '', ...arg]: readonly string[], { stdin, print }: Caller): Promise<number | undefined> {
+  async run([path = '', ...arg]: readonly string[], { stdin, print }: CommandCaller): Promise<number | undefined> {
     const input = Buffer.from(stdin).toString('base64');
-    const begun = (await this.#ask('guest-exec', { path, arg, 'input-data': input, 'capture-output': true })) as Begun | undefined;
+    const begun = (await this.#ask('guest-exec', { path, arg, 'input-data': input, 'capture-output': true })) as
+      | GuestExecStarted
+      | undefined;
     if (begun === undefined) return undefined;
     for (;;) {
-      const status = (await this.#ask('guest-exec-status', begun)) as Ended | undefined;
+      const status = (await this.#ask('guest-exec-status', begun)) as GuestExecStatus | undefined;
       if (status === undefined) return undefined;
       if (status.exited) {
         await print('stdout', Buffer.from(status['out-data'] ?? '', 'base64'));
@@ -155,7 +157,7 @@ export class EmulatedSystem implements System {
   async #ask(execute: string, more?: Readonly<Record<string, unknown>>): Promise<unknown> {
     const socket = connect(this.socket);
     try {
-      return await answerOf(socket, { execute, ...(more === undefined ? {} : { arguments: more }) });
+      return await queryGuestAgent(socket, { execute, ...(more === undefined ? {} : { arguments: more }) });
     } catch {
       return undefined;
     } finally {
@@ -169,11 +171,11 @@ export class EmulatedSystem implements System {
   }
 }
 
-interface Begun extends Record<string, unknown> {
+interface GuestExecStarted extends Record<string, unknown> {
   readonly pid: number;
 }
 
-interface Ended {
+interface GuestExecStatus {
   readonly exited: boolean;
   readonly exitcode?: number;
   readonly 'out-data'?: string;
@@ -181,9 +183,9 @@ interface Ended {
 }
 
 /** What an earlier question left unread is dropped by the number that `guest-sync` gives back. */
-async function answerOf(socket: Socket, question: object): Promise<unknown> {
+async function queryGuestAgent(socket: Socket, question: object): Promise<unknown> {
   const id = randomBytes(4).readUInt32BE() >>> 1;
-  const tooLate = setTimeoutOf(socket, 10_000);
+  const tooLate = destroySocketAfter(socket, 10_000);
   try {
     socket.write(`${JSON.stringify({ execute: 'guest-sync', arguments: { id } })}\n`);
     let synced = false;
@@ -200,6 +202,6 @@ async function answerOf(socket: Socket, question: object): Promise<unknown> {
   }
 }
 
-function setTimeoutOf(socket: Socket, ms: number): NodeJS.Timeout {
+function destroySocketAfter(socket: Socket, ms: number): NodeJS.Timeout {
   return globalThis.setTimeout(() => void socket.destroy(new Error('too late')), ms);
 }

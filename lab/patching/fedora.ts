@@ -6,10 +6,10 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { run } from '../command.ts';
-import { included, mirror } from '../rootfs.ts';
+import { basePackages, findDebianMirror } from '../rootfs.ts';
 import { cacheFolder, exists, hashOf, keep } from '../tools.ts';
 import type { Suite } from '../suite.ts';
-import type { Tools } from '../tools.ts';
+import type { LabTools } from '../tools.ts';
 
 const tools = ['dnf', 'createrepo-c', 'rpm'];
 
@@ -27,20 +27,20 @@ const osRelease = 'NAME="Fedora Linux"\nID=fedora\nVERSION_ID=41\nPRETTY_NAME="F
 const repo = (release: string) => `[fedora]\nname=fedora\nbaseurl=file:///srv/${release}\ngpgcheck=0\n`;
 
 /** What is run in it to get from one release to the next. */
-export const offerAfter = `printf '${repo('after').replaceAll('\n', '\\n')}' >/etc/yum.repos.d/fedora.repo`;
+export const publishRpmUpgradeScript = `printf '${repo('after').replaceAll('\n', '\\n')}' >/etc/yum.repos.d/fedora.repo`;
 
 /** A base for a guest, with both releases in it and the first one installed. Needs the network the first time. */
-export async function fedoraLike(suite: Suite, { path }: Tools): Promise<string> {
-  const folder = join(cacheFolder, `fedora-${suite}-${hashOf([suite, ...included, ...tools, JSON.stringify(packages)])}`);
+export async function prepareFedoraLikeFileSystem(suite: Suite, { path }: LabTools): Promise<string> {
+  const folder = join(cacheFolder, `fedora-${suite}-${hashOf([suite, ...basePackages, ...tools, JSON.stringify(packages)])}`);
   if (await exists(folder)) return folder;
   const fresh = `${folder}.${randomBytes(4).toString('hex')}`;
   const options = [
     '--mode=root',
     '--variant=minbase',
-    `--include=${[...included, ...tools].join(',')}`,
+    `--include=${[...basePackages, ...tools].join(',')}`,
     '--aptopt=Acquire::Check-Valid-Until "false"',
   ];
-  await run(['mmdebstrap', ...options, suite, fresh, await mirror()], { env: { PATH: path } });
+  await run(['mmdebstrap', ...options, suite, fresh, await findDebianMirror()], { env: { PATH: path } });
   const inRoot = (...argv: readonly string[]) =>
     run(['chroot', fresh, ...argv], { env: { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/root' } });
   for (const [at, release] of ['before', 'after'].entries()) {
@@ -64,4 +64,4 @@ export async function fedoraLike(suite: Suite, { path }: Tools): Promise<string>
 }
 
 /** As `rpm -q` tells them. */
-export const installedAfter = packages.map(({ name, versions: [, after] }) => `${name}-${after}.noarch`);
+export const upgradedRpmPackages = packages.map(({ name, versions: [, after] }) => `${name}-${after}.noarch`);

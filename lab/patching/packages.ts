@@ -1,23 +1,23 @@
 /** What guests of the lab run: a shop that answers on a port with its version, and a kernel of Debian. `v1` is installed, `v2` the upgrade. */
-import type { DebianPackage, ReleaseName } from '../release.ts';
+import type { DebianPackage, ReleaseName } from '../packages/proxmox-packages.ts';
 
 export const shopPort = 8080;
 
 /** Where it exists, the new shop does not start. */
-export const staysDownFile = '/etc/proxroll-lab-stays-down';
+export const shopStaysDownFile = '/etc/proxroll-lab-stays-down';
 /** Where it exists, the shop takes its time to be set up. */
-export const slowFile = '/etc/proxroll-lab-slow';
+export const slowUpgradeFile = '/etc/proxroll-lab-slow';
 
 const versions = {
   v1: { shop: '1.4.0-1', kernel: '6.12.48', revision: '6.12.48-1' },
   v2: { shop: '1.4.1-1', kernel: '6.12.57', revision: '6.12.57-1' },
 } as const;
 
-export function shopVersion(release: ReleaseName): string {
+export function getShopVersion(release: ReleaseName): string {
   return versions[release].shop;
 }
 
-export function guestPackages(release: ReleaseName): readonly DebianPackage[] {
+export function listGuestPackages(release: ReleaseName): readonly DebianPackage[] {
   const { shop } = versions[release];
   return [
     {
@@ -30,19 +30,19 @@ export function guestPackages(release: ReleaseName): readonly DebianPackage[] {
         },
         {
           path: '/usr/lib/systemd/system/shop.service',
-          text: `[Unit]\nDescription=Shop\n${release === 'v2' ? `ConditionPathExists=!${staysDownFile}\n` : ''}[Service]\nExecStart=/usr/bin/node /usr/lib/shop/serve.mjs\n[Install]\nWantedBy=multi-user.target\n`,
+          text: `[Unit]\nDescription=Shop\n${release === 'v2' ? `ConditionPathExists=!${shopStaysDownFile}\n` : ''}[Service]\nExecStart=/usr/bin/node /usr/lib/shop/serve.mjs\n[Install]\nWantedBy=multi-user.target\n`,
         },
       ],
       // Long enough for its guest to move meanwhile.
-      configure: `if [ -e ${slowFile} ]; then sleep 10; fi\nsystemctl daemon-reload\nsystemctl restart shop`,
+      configure: `if [ -e ${slowUpgradeFile} ]; then sleep 10; fi\nsystemctl daemon-reload\nsystemctl restart shop`,
     },
-    ...debianKernel(release),
+    ...listDebianKernelPackages(release),
     // In the repository, and installed nowhere.
     ...(release === 'v2' ? [{ name: 'qemu-guest-agent', version: '1:10.0.3', files: [{ path: '/usr/sbin/qemu-ga', text: '' }] }] : []),
   ];
 }
 
-export function debianKernel(release: ReleaseName): readonly DebianPackage[] {
+export function listDebianKernelPackages(release: ReleaseName): readonly DebianPackage[] {
   const { kernel, revision } = versions[release];
   const image = `linux-image-${kernel}+deb13-amd64`;
   return [

@@ -7,46 +7,51 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { World } from '../../sim/world/world.ts';
 import { SeededRandom } from '../../sim/runtime/random.ts';
-import { LabCluster } from '../cluster.ts';
-import { install } from '../install.ts';
-import { first, tell, tellMust, told } from '../operator.ts';
-import { heading, section, seconds, verdictsText } from '../proof-text.ts';
-import { memoryIn, memoryScript, serviceRun, untilOver } from '../service.ts';
-import { verdict } from '../verdict.ts';
-import { giveWorld } from '../world.ts';
-import { cases, stranger, type Case } from './cases.ts';
-import { babblers, leftByNonsense, listed, turn } from './nonsense.ts';
-import { guestPackages, shopPort } from './packages.ts';
+import { LabCluster } from '../cluster/lab-cluster.ts';
+import { installProxroll } from '../operator/install.ts';
+import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow, captureAsOperator } from '../operator/terminal.ts';
+import { printHeading, printSection, formatSeconds, formatVerdicts } from '../verification/report.ts';
+import { parsePeakMemoryMib, peakMemoryScript, runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import { attachSimulatedCluster } from '../cluster/simulated-cluster.ts';
+import { guestPatchingCases, unconfiguredGuest, type GuestPatchingCase } from './cases.ts';
+import {
+  misbehavingGuests,
+  verifyMisbehaviorContained,
+  verifyMisbehavingGuestsListed,
+  installMisbehavingPrograms,
+} from './misbehaving-guests.ts';
+import { listGuestPackages, shopPort } from './packages.ts';
 import { verifyGuest } from './verify-guest.ts';
-import { bootSystems, type GuestSystem } from './systems.ts';
-import type { LabRun } from '../lab-run.ts';
-import type { Request } from '../request.ts';
-import type { Verdict } from '../verdict.ts';
+import { bootGuestSystems, type BootedGuestSystem } from './systems.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { LabRequest } from '../cli/request.ts';
+import type { Verdict } from '../verification/verdict.ts';
 
 /** What the node's sendmail was given. */
 const mailFile = '/var/mail/root';
 
 /** On a lone node a few of the guests, and a few kills. @returns every obligation with whether it held */
-export async function provePatching(labRun: LabRun, { deb, suite, nodes }: Request): Promise<readonly Verdict[]> {
+export async function provePatching(labRun: LabRun, { deb, suite, nodes }: LabRequest): Promise<readonly Verdict[]> {
   const isShort = nodes === 1;
-  heading(`patching of guests, ${suite}, ${nodes} nodes`);
+  printHeading(`patching of guests, ${suite}, ${nodes} nodes`);
   const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const named = Object.entries(cases).filter(([, { short }]) => !isShort || short === true);
+  const named = Object.entries(guestPatchingCases).filter(([, { short }]) => !isShort || short === true);
   const here = <T extends { readonly on: string }>(spec: T): T => (isShort ? { ...spec, on: 'pve1' } : spec);
   const guests = Object.fromEntries(named.map(([vmid, { spec }]) => [vmid, here(spec)]));
-  const liars = Object.entries(babblers);
+  const liars = Object.entries(misbehavingGuests);
   for (const [vmid, { spec }] of liars) guests[vmid] = here(spec);
-  const world = await giveWorld(cluster, { ...guests, [stranger.vmid]: here(stranger.spec) });
+  const world = await attachSimulatedCluster(cluster, { ...guests, [unconfiguredGuest.vmid]: here(unconfiguredGuest.spec) });
   const disks = Object.fromEntries(named.flatMap(([vmid, { disk }]) => (disk === undefined ? [] : [[vmid, disk]])));
-  const systems = await bootSystems(cluster, world, labRun, disks);
-  const of = (vmid: number | string): GuestSystem => {
+  const systems = await bootGuestSystems(cluster, world, labRun, disks);
+  const of = (vmid: number | string): BootedGuestSystem => {
     const system = systems.get(Number(vmid));
     if (system === undefined) throw new Error(`the lab has no guest ${vmid}`);
     return system;
   };
-  const inside = ({ address }: GuestSystem, script: string) => cluster.ssh.run(address, script);
-  await install(cluster, { deb });
+  const inside = ({ address }: BootedGuestSystem, script: string) => cluster.ssh.run(address, script);
+  await installProxroll(cluster, { deb });
   const patch = named.map(([vmid, { spec, overSsh }]) => {
     const way = overSsh === undefined ? '' : `, ssh: root@${of(vmid).address}`;
     return `    ${vmid}: { name: ${spec.name}, snapshot: true, checks: ['http://:${shopPort}/']${way} }\n`;
@@ -54,88 +59,88 @@ export async function provePatching(labRun: LabRun, { deb, suite, nodes }: Reque
   for (const [vmid, { spec }] of liars) patch.push(`    ${vmid}: ${spec.name ?? ''}\n`);
   const config = `guests:\n  default: ${isShort ? 'shutdown' : 'migrate'}\n  patch:\n${patch.join('')}`;
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
-  for (const [vmid, { overSsh }] of named) if (overSsh === true) await letIn(cluster, of(vmid));
+  for (const [vmid, { overSsh }] of named) if (overSsh === true) await grantGuestSshAccess(cluster, of(vmid));
   const carrier = cluster.node('pve1').host.root;
   await writeFile(join(carrier, 'usr/sbin/sendmail'), `#!/bin/sh\ncat >>${mailFile}\n`, { mode: 0o755 });
-  await cluster.repository.add(guestPackages('v2'));
+  await cluster.repository.add(listGuestPackages('v2'));
   for (const [vmid, { before }] of named) await inside(of(vmid), `${before ?? 'true'}; apt-get -q update || true`);
-  for (const [vmid, babbler] of liars) await turn(of(vmid), babbler);
-  const sane = await listed(cluster);
+  for (const [vmid, babbler] of liars) await installMisbehavingPrograms(of(vmid), babbler);
+  const sane = await verifyMisbehavingGuestsListed(cluster);
   const textfiles = '/var/lib/prometheus/node-exporter';
-  await tellMust(cluster, `mkdir -p ${textfiles} && systemctl start proxroll-metrics.service`);
-  const { stdout: figures } = await told(cluster, `grep packages_pending ${textfiles}/proxroll.prom`);
+  await runAsOperatorOrThrow(cluster, `mkdir -p ${textfiles} && systemctl start proxroll-metrics.service`);
+  const { stdout: figures } = await captureAsOperator(cluster, `grep packages_pending ${textfiles}/proxroll.prom`);
 
   const startedMs = Date.now();
   // Who follows it may go; the run does not need anybody.
-  await tellMust(
+  await runAsOperatorOrThrow(
     cluster,
     `proxroll run --yes --stage guests & until systemctl --quiet is-active proxroll; do sleep 0.2; done; sleep 2; kill $!`,
   );
   const wanted = isShort ? 2 : 10;
   const moved = isShort ? Promise.resolve() : moveWhilePatched(cluster, of(160));
-  const { killed, memoryMib } = await killAgain(cluster, wanted);
-  const ended = await untilOver(cluster);
+  const { killed, memoryMib } = await killServiceRepeatedly(cluster, wanted);
+  const ended = await waitForServiceEnd(cluster);
   await moved;
   const tookMs = Date.now() - startedMs;
-  const status = await cluster.ssh.try(first(cluster), 'proxroll status');
-  const { stdout: report } = await cluster.ssh.try(first(cluster), 'proxroll report');
-  const left = await leftByNonsense(cluster, Math.max(memoryMib, ended.memoryMib));
+  const status = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll status');
+  const { stdout: report } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll report');
+  const left = await verifyMisbehaviorContained(cluster, Math.max(memoryMib, ended.memoryMib));
   const said = report.replaceAll(/\s+/g, ' ');
   const subjects = (await readFile(join(carrier, mailFile), 'utf8')).match(/^Subject: .*(\n[ \t].*)*/gm)?.join('; ') ?? 'no mail';
   const verdicts = [
-    verdict(
+    createVerdict(
       'the service for metrics gets into every guest',
       named.flatMap(([, { spec }]) =>
         new RegExp(`^proxroll_machine_packages_pending\\{.*${spec.name}.*\\} [1-9]`, 'm').test(figures) ? [] : [spec.name ?? ''],
       ),
     ),
-    verdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
-    verdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
-    verdict('the exit code says that not all is done', status.exitCode === 6 ? [] : [`exit code ${status.exitCode}`]),
+    createVerdict(`proxroll was killed ${wanted} times`, killed === wanted ? [] : [`${killed} times; the run was over before`]),
+    createVerdict('the run finished', ended.phase === 'finished' ? [] : [`it is ${ended.phase}`]),
+    createVerdict('the exit code says that not all is done', status.exitCode === 6 ? [] : [`exit code ${status.exitCode}`]),
     ...(isShort
       ? []
-      : [verdict('roams moved to pve1 while it was patched', world.guest(160).node === 'pve1' ? [] : [world.guest(160).node])]),
-    verdict(
+      : [createVerdict('roams moved to pve1 while it was patched', world.guest(160).node === 'pve1' ? [] : [world.guest(160).node])]),
+    createVerdict(
       'no snapshot is left',
       world.guests.all.flatMap(({ name, snapshots }) => snapshots.map((snapshot) => `${name}: ${snapshot}`)),
     ),
-    verdict(
+    createVerdict(
       'no node was rebooted',
       cluster.nodes.filter(({ name }) => cluster.record.boots(name).length !== 1).map(({ name }) => name),
     ),
-    ...(await agentsBrought(named, world, of, inside)),
-    verdict('root has a mail that names the guest that failed', /\(mail\).* failed/.test(subjects) ? [] : [subjects]),
+    ...(await verifyGuestAgentsInstalled(named, world, of, inside)),
+    createVerdict('root has a mail that names the guest that failed', /\(mail\).* failed/.test(subjects) ? [] : [subjects]),
     sane,
     ...left.verdicts,
-    ...(await verifyGuest(of(stranger.vmid), { release: 'v1', boots: 1 }, inside)),
+    ...(await verifyGuest(of(unconfiguredGuest.vmid), { release: 'v1', boots: 1 }, inside)),
   ];
   for (const [vmid, { first: outcome, told: words }] of named) {
     verdicts.push(...(await verifyGuest(of(vmid), outcome, inside)));
     if (words !== undefined)
-      verdicts.push(verdict(`${of(vmid).guest.name} is named with its trouble`, words.test(said) ? [] : [words.source]));
+      verdicts.push(createVerdict(`${of(vmid).guest.name} is named with its trouble`, words.test(said) ? [] : [words.source]));
   }
 
-  heading('the troubles are over, and the next run takes those that were left');
+  printHeading('the troubles are over, and the next run takes those that were left');
   for (const [vmid, { mended }] of named) if (mended !== undefined) await inside(of(vmid), `${mended}; apt-get -q update`);
-  await serviceRun(cluster);
+  await runServiceToEnd(cluster);
   for (const [vmid, { second }] of named) verdicts.push(...(await verifyGuest(of(vmid), second, inside)));
-  await tell(cluster, 'proxroll status; proxroll loans; proxroll guests');
+  await runAsOperator(cluster, 'proxroll status; proxroll loans; proxroll guests');
   const journal = 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short';
-  section('journalctl -u proxroll', await cluster.ssh.run(first(cluster), journal));
-  section(
+  printSection('journalctl -u proxroll', await cluster.ssh.run(getFirstNodeAddress(cluster), journal));
+  printSection(
     'figures',
-    `  ${named.length} guests, ${killed} kills: ${seconds(tookMs)}\n  beside ${liars.length} that answer with nonsense: ${left.figures}`,
+    `  ${named.length} guests, ${killed} kills: ${formatSeconds(tookMs)}\n  beside ${liars.length} that answer with nonsense: ${left.figures}`,
   );
-  section('obligations', verdictsText(verdicts));
+  printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }
 
 /** A VM without an agent that is reached over ssh gets one with the restart that was due. */
-async function agentsBrought(
-  named: readonly (readonly [string, Case])[],
+async function verifyGuestAgentsInstalled(
+  named: readonly (readonly [string, GuestPatchingCase])[],
   world: World,
-  of: (vmid: string) => GuestSystem,
-  inside: (system: GuestSystem, script: string) => Promise<string>,
+  of: (vmid: string) => BootedGuestSystem,
+  inside: (system: BootedGuestSystem, script: string) => Promise<string>,
 ): Promise<readonly Verdict[]> {
   const without = named.filter(([, { overSsh }]) => overSsh === true);
   return Promise.all(
@@ -143,27 +148,27 @@ async function agentsBrought(
       const installed = await inside(of(vmid), 'ls /usr/sbin/qemu-ga || true');
       const isOn = /^agent: 1$/m.test(world.guest(Number(vmid)).config);
       const lacks = [...(installed === '' ? ['its program'] : []), ...(isOn ? [] : ['its device'])];
-      return verdict(`${spec.name ?? ''} has a guest agent now`, lacks);
+      return createVerdict(`${spec.name ?? ''} has a guest agent now`, lacks);
     }),
   );
 }
 
 /** As an administrator does it who sits at both machines. */
-async function letIn(cluster: LabCluster, { address, guest }: GuestSystem): Promise<void> {
-  const { stdout: key } = await told(cluster, 'proxroll key');
+async function grantGuestSshAccess(cluster: LabCluster, { address, guest }: BootedGuestSystem): Promise<void> {
+  const { stdout: key } = await captureAsOperator(cluster, 'proxroll key');
   await cluster.ssh.run(address, `echo '${key.trim()}' >>/root/.ssh/authorized_keys`);
   const [, fingerprint = ''] = (await cluster.ssh.run(address, 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub')).split(' ');
-  await tellMust(cluster, `proxroll trust ${guest.name} --fingerprint ${fingerprint}`);
+  await runAsOperatorOrThrow(cluster, `proxroll trust ${guest.name} --fingerprint ${fingerprint}`);
 }
 
 const killScript = `pid=$(systemctl show --property=MainPID --value proxroll.service)
 [ "$pid" != 0 ] || exit 3
-${memoryScript}
+${peakMemoryScript}
 systemctl kill -s KILL proxroll.service
 while [ "$(systemctl show --property=MainPID --value proxroll.service)" = "$pid" ]; do sleep 0.02; done
 systemctl reset-failed proxroll.service; systemctl start proxroll.service`;
 
-export interface Killed {
+export interface KillSummary {
   /** How often there was a process to kill before the run was over. */
   readonly killed: number;
   /** What one of them had at most. */
@@ -171,14 +176,14 @@ export interface Killed {
 }
 
 /** At moments chosen by chance. */
-export async function killAgain(cluster: LabCluster, times: number): Promise<Killed> {
+export async function killServiceRepeatedly(cluster: LabCluster, times: number): Promise<KillSummary> {
   const moments = new SeededRandom(7).stream('kills');
   let memoryMib = 0;
   for (let killed = 0; killed < times; killed++) {
     await delay(5_000 + 14_000 * moments.next());
     const stdout = await killWhenRunning(cluster);
     if (stdout === undefined) return { killed, memoryMib };
-    memoryMib = Math.max(memoryMib, memoryIn(stdout));
+    memoryMib = Math.max(memoryMib, parsePeakMemoryMib(stdout));
     console.log(`lab: killed ${killed + 1} times`);
   }
   return { killed: times, memoryMib };
@@ -191,19 +196,19 @@ export async function killAgain(cluster: LabCluster, times: number): Promise<Kil
  */
 async function killWhenRunning(cluster: LabCluster): Promise<string | undefined> {
   for (const endMs = Date.now() + 5 * 60_000; Date.now() < endMs; await delay(2_000)) {
-    const kill = await cluster.ssh.try(first(cluster), killScript);
+    const kill = await cluster.ssh.try(getFirstNodeAddress(cluster), killScript);
     if (kill.exitCode === 0) return kill.stdout;
-    const status = await cluster.ssh.try(first(cluster), 'proxroll status --json');
+    const status = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll status --json');
     if (/"phase": "(?!running")/.test(status.stdout)) break;
   }
   return undefined;
 }
 
 /** Somebody moves it while its packages are being set up. */
-async function moveWhilePatched(cluster: LabCluster, { address }: GuestSystem): Promise<void> {
+async function moveWhilePatched(cluster: LabCluster, { address }: BootedGuestSystem): Promise<void> {
   for (const endMs = Date.now() + 10 * 60_000; Date.now() < endMs; await delay(200)) {
     // Not to be found by its own words.
     const { exitCode } = await cluster.ssh.try(address, 'pgrep -f "[s]hop.postinst configure" >/dev/null');
-    if (exitCode === 0) return void (await told(cluster, 'qm migrate 160 pve1 --online 1', 'pve3'));
+    if (exitCode === 0) return void (await captureAsOperator(cluster, 'qm migrate 160 pve1 --online 1', 'pve3'));
   }
 }

@@ -7,36 +7,36 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { posixQuoteAll } from '../../src/model/text/posix-quote.ts';
 import { explainGuestUnreachable } from '../../sim/runtime/shell.ts';
-import { LabHost, type HostEvent, type HostPlan } from '../host.ts';
-import { letLabIn } from '../keys.ts';
-import { layer, masked } from '../layer.ts';
-import { hostAddress } from '../network.ts';
-import { baseFileSystem } from '../rootfs.ts';
+import { LabHost, type HostEvent, type LabHostOptions } from '../hosts/lab-host.ts';
+import { authorizeLabSshKey } from '../hosts/keys.ts';
+import { buildOverlayLayer, maskedUnits } from '../hosts/overlay-layer.ts';
+import { getHostAddress } from '../hosts/network.ts';
+import { prepareBaseFileSystem } from '../rootfs.ts';
 import { prepareTools } from '../tools.ts';
-import { heardByAgent, showAgents, textAsQm } from './agents.ts';
-import { guestPackages } from './packages.ts';
+import { runThroughGuestAgent, serveGuestAgentSockets, formatQmGuestExecOutput } from './agents.ts';
+import { listGuestPackages } from './packages.ts';
 import type { SimGuest } from '../../sim/guests/guest.ts';
 import type { World } from '../../sim/world/world.ts';
-import type { Caller } from '../answers.ts';
-import type { LabCluster } from '../cluster.ts';
-import type { LabRun } from '../lab-run.ts';
-import type { DebianPackage } from '../release.ts';
+import type { CommandCaller } from '../cluster/command-socket.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { DebianPackage } from '../packages/proxmox-packages.ts';
 
 /** Those of the nodes come before. */
 const firstIndex = 21;
 
 /** What is behind a guest of the simulated cluster. */
-export interface System {
+export interface GuestOperatingSystem {
   readonly guest: SimGuest;
   /** How often it was switched on. */
   readonly boots: number;
   switchOn(): Promise<void>;
   switchOff(): Promise<void>;
   /** Runs a program in it, which prints through its caller. @returns its exit code, or nothing where nobody gets in */
-  run(argv: readonly string[], caller: Caller): Promise<number | undefined>;
+  run(argv: readonly string[], caller: CommandCaller): Promise<number | undefined>;
 }
 
-export class GuestSystem implements System {
+export class BootedGuestSystem implements GuestOperatingSystem {
   readonly address: string;
   /** How often it was switched on. */
   boots = 0;
@@ -50,7 +50,7 @@ export class GuestSystem implements System {
     readonly host: LabHost,
     private readonly cluster: LabCluster,
   ) {
-    this.address = hostAddress(host.plan.index);
+    this.address = getHostAddress(host.plan.index);
   }
 
   /** Whether its services run. */
@@ -85,7 +85,7 @@ export class GuestSystem implements System {
     return () => void (this.#goesBackTo = kept);
   }
 
-  async run(argv: readonly string[], caller: Caller): Promise<number | undefined> {
+  async run(argv: readonly string[], caller: CommandCaller): Promise<number | undefined> {
     // A container can be entered as soon as it is started, a VM once its agent runs.
     if (!this.#ready && this.guest.kind === 'qemu') return undefined;
     if (!this.#ready) await this.#power;
@@ -102,74 +102,82 @@ export class GuestSystem implements System {
  * Boots a Debian for each of the guests, and from then on lets it do what is asked of the guest.
  * @param disks sizes of those that have a small one, by vmid, in MiB
  */
-export async function bootSystems(
+export async function bootGuestSystems(
   cluster: LabCluster,
   world: World,
   labRun: LabRun,
   disks: Readonly<Record<number, number>> = {},
-): Promise<ReadonlyMap<number, GuestSystem>> {
-  const layers = await layersOn(await baseFileSystem(cluster.plan.suite, await prepareTools()), cluster, labRun);
-  const systems = new Map<number, GuestSystem>();
-  for (const guest of world.guests.all) systems.set(guest.vmid, await systemOf(guest, layers, cluster, labRun, diskOf(disks[guest.vmid])));
+): Promise<ReadonlyMap<number, BootedGuestSystem>> {
+  const layers = await buildMachineLayers(await prepareBaseFileSystem(cluster.plan.suite, await prepareTools()), cluster, labRun);
+  const systems = new Map<number, BootedGuestSystem>();
+  for (const guest of world.guests.all)
+    systems.set(guest.vmid, await createGuestSystem(guest, layers, cluster, labRun, toDiskOption(disks[guest.vmid])));
   await Promise.all([...systems.values()].map((system) => system.switchOn()));
-  followPower(world, systems);
-  enter(cluster, world, systems);
-  await showAgents(cluster, world, systems);
+  mirrorGuestPowerState(world, systems);
+  routeGuestExecCommands(cluster, world, systems);
+  await serveGuestAgentSockets(cluster, world, systems);
   return systems;
 }
 
-function diskOf(diskMiB: number | undefined): { readonly diskMiB?: number } {
+function toDiskOption(diskMiB: number | undefined): { readonly diskMiB?: number } {
   return diskMiB === undefined ? {} : { diskMiB };
 }
 
 /** What is installed in a machine besides its base system. */
-export interface Installed {
+export interface InstalledSoftware {
   readonly name: string;
   readonly packages: readonly DebianPackage[];
   readonly enabled: readonly string[];
 }
 
-const aShop: Installed = { name: 'shop', packages: guestPackages('v1'), enabled: ['shop'] };
+const shopSoftware: InstalledSoftware = { name: 'shop', packages: listGuestPackages('v1'), enabled: ['shop'] };
 
 /** What a machine of the lab is above a base system: its packages, and the lab's way in. */
-export async function layersOn(
+export async function buildMachineLayers(
   base: string,
   cluster: LabCluster,
   labRun: LabRun,
-  { name, packages, enabled }: Installed = aShop,
+  { name, packages, enabled }: InstalledSoftware = shopSoftware,
 ): Promise<readonly string[]> {
   const archives = await cluster.repository.add(packages);
-  const plan = { name, archives, chosen: name, masked: [...masked, 'corosync.service'], enabled: ['ssh', ...enabled], standIns: [] };
-  return [await layer(labRun, base, cluster.repository, plan), base];
+  const plan = { name, archives, chosen: name, masked: [...maskedUnits, 'corosync.service'], enabled: ['ssh', ...enabled], standIns: [] };
+  return [await buildOverlayLayer(labRun, base, cluster.repository, plan), base];
 }
 
 /** @returns a host that is no node, switched off, with the lab's way in */
-export async function plainHost(plan: HostPlan, labRun: LabRun, onEvent: (event: HostEvent) => void = () => undefined): Promise<LabHost> {
+export async function createStandaloneHost(
+  plan: LabHostOptions,
+  labRun: LabRun,
+  onEvent: (event: HostEvent) => void = () => undefined,
+): Promise<LabHost> {
   const host = new LabHost(plan, labRun, await prepareTools(), onEvent, 1_000);
   await host.prepare();
   await writeFile(join(host.root, 'etc/hostname'), `${plan.name}\n`);
   await writeFile(join(host.root, 'etc/machine-id'), `${randomBytes(16).toString('hex')}\n`);
-  await letLabIn({ name: plan.name, address: hostAddress(plan.index), root: host.root }, labRun.folder);
+  await authorizeLabSshKey({ name: plan.name, address: getHostAddress(plan.index), root: host.root }, labRun.folder);
   return host;
 }
 
 /** @returns the system of a guest, switched off */
-export async function systemOf(
+export async function createGuestSystem(
   guest: SimGuest,
   layers: readonly string[],
   cluster: LabCluster,
   labRun: LabRun,
-  { diskMiB, binds = [] }: Partial<Pick<HostPlan, 'diskMiB' | 'binds'>> = {},
-): Promise<GuestSystem> {
+  { diskMiB, binds = [] }: Partial<Pick<LabHostOptions, 'diskMiB' | 'binds'>> = {},
+): Promise<BootedGuestSystem> {
   // Hosts of guests hang on the same switch, behind those of the nodes.
   const index = firstIndex + Math.floor((guest.vmid - 100) / 10);
-  const host = await plainHost({ name: guest.name, index, layers, binds, ...(diskMiB === undefined ? {} : { diskMiB }) }, labRun);
-  const system = new GuestSystem(guest, host, cluster);
+  const host = await createStandaloneHost(
+    { name: guest.name, index, layers, binds, ...(diskMiB === undefined ? {} : { diskMiB }) },
+    labRun,
+  );
+  const system = new BootedGuestSystem(guest, host, cluster);
   guest.keepSystem = () => system.keep();
   return system;
 }
 
-export function followPower(world: World, systems: ReadonlyMap<number, System>): void {
+export function mirrorGuestPowerState(world: World, systems: ReadonlyMap<number, GuestOperatingSystem>): void {
   world.log.listen(({ event }) => {
     const work =
       event.type === 'guest.stopped'
@@ -182,7 +190,7 @@ export function followPower(world: World, systems: ReadonlyMap<number, System>):
 }
 
 /** What is run in a guest goes to its system; all else is answered as before. */
-export function enter(cluster: LabCluster, world: World, systems: ReadonlyMap<number, System>): void {
+export function routeGuestExecCommands(cluster: LabCluster, world: World, systems: ReadonlyMap<number, GuestOperatingSystem>): void {
   const { asked } = cluster;
   cluster.asked = async (node, argv, caller) => {
     const words = argv.join(' ');
@@ -197,7 +205,9 @@ export function enter(cluster: LabCluster, world: World, systems: ReadonlyMap<nu
     if (shut !== undefined) return failed(255, shut);
     const program = argv.slice(argv.indexOf('--') + 1);
     if (kind === 'lxc') return { exitCode: (await system.run(program, caller)) ?? 255, stdout: '', stderr: '' };
-    const ended = await heardByAgent(system, program, caller);
-    return ended === undefined ? failed(255, 'QEMU guest agent is not running') : { exitCode: 0, stdout: textAsQm(ended), stderr: '' };
+    const ended = await runThroughGuestAgent(system, program, caller);
+    return ended === undefined
+      ? failed(255, 'QEMU guest agent is not running')
+      : { exitCode: 0, stdout: formatQmGuestExecOutput(ended), stderr: '' };
   };
 }

@@ -1,13 +1,13 @@
-import { verdict, type Verdict } from '../verdict.ts';
-import type { Outcome } from './cases.ts';
-import { shopPort, shopVersion } from './packages.ts';
-import type { GuestSystem } from './systems.ts';
+import { createVerdict, type Verdict } from '../verification/verdict.ts';
+import type { ExpectedGuestState } from './cases.ts';
+import { shopPort, getShopVersion } from './packages.ts';
+import type { BootedGuestSystem } from './systems.ts';
 
 /** Checks inside a guest that it has the expected release, serves with it, and has booted as often as expected. */
 export async function verifyGuest(
-  system: GuestSystem,
-  { release, boots }: Outcome,
-  inside: (system: GuestSystem, script: string) => Promise<string>,
+  system: BootedGuestSystem,
+  { release, boots }: ExpectedGuestState,
+  inside: (system: BootedGuestSystem, script: string) => Promise<string>,
 ): Promise<readonly Verdict[]> {
   const { name } = system.guest;
   const pending = release === 'v2' ? 'apt-get -s dist-upgrade | grep ^Inst || true' : 'true';
@@ -15,10 +15,10 @@ export async function verifyGuest(
   const served = await inside(system, `curl --silent --max-time 10 http://127.0.0.1:${shopPort}/ || true`);
   const what = release === 'v2' ? 'all that is new' : 'what it had before';
   return [
-    verdict(`${name} is whole, with ${what}, and serves with it`, [
+    createVerdict(`${name} is whole, with ${what}, and serves with it`, [
       ...left.split('\n').filter((line) => line !== ''),
-      ...(served === `shop ${shopVersion(release)}\n` ? [] : [`it serves ${served}`]),
+      ...(served === `shop ${getShopVersion(release)}\n` ? [] : [`it serves ${served}`]),
     ]),
-    verdict(`${name} was switched on as often as it must be: ${boots}`, system.boots === boots ? [] : [`${system.boots} times`]),
+    createVerdict(`${name} was switched on as often as it must be: ${boots}`, system.boots === boots ? [] : [`${system.boots} times`]),
   ];
 }

@@ -3,31 +3,31 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { MiB, type GuestSpec } from '../../sim/world/spec.ts';
 import type { World } from '../../sim/world/world.ts';
-import { again, putBack } from '../afterwards.ts';
-import { LabCluster } from '../cluster.ts';
-import { gather } from '../gather.ts';
-import { install, installPackage, publishUpgrade } from '../install.ts';
-import type { LabRun } from '../lab-run.ts';
-import { first, tell, tellMust } from '../operator.ts';
-import { laterVersion } from '../own-repository.ts';
-import { previousPackage } from '../previous-release.ts';
-import { guestsText, heading, section, verdictsText } from '../proof-text.ts';
-import type { Request } from '../request.ts';
-import { serviceRun, untilOver } from '../service.ts';
+import { verifySecondRunIsIdle, verifyTemporaryChangesReverted } from '../verification/after-run.ts';
+import { LabCluster } from '../cluster/lab-cluster.ts';
+import { gatherEvidence } from '../verification/gather-evidence.ts';
+import { installProxroll, installPackage, publishUpgrade } from '../operator/install.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import { getFirstNodeAddress, runAsOperator, runAsOperatorOrThrow } from '../operator/terminal.ts';
+import { buildNewerProxrollPackage } from '../packages/proxroll-repository.ts';
+import { buildPreviousReleasePackage } from '../previous-release.ts';
+import { formatGuestTable, printHeading, printSection, formatVerdicts } from '../verification/report.ts';
+import type { LabRequest } from '../cli/request.ts';
+import { runServiceToEnd, waitForServiceEnd } from '../operator/service.ts';
 import type { Suite } from '../suite.ts';
-import { startService, statusOf } from '../trouble/carry-on.ts';
-import { begins, entriesOn, journalsOn, untilNoted } from '../trouble/journal.ts';
-import { journalsWhole, nothingOnLoan } from '../trouble/obligations.ts';
-import { judge, verdict, type Verdict } from '../verdict.ts';
-import { giveWorld } from '../world.ts';
-import type { Outcome } from './cases.ts';
-import { guestPackages, shopPort } from './packages.ts';
-import { bootSystems, type GuestSystem } from './systems.ts';
+import { startService, readProxrollStatus } from '../operator/resume.ts';
+import { matchStepStarted, readLatestJournalEntries, readRunJournals, waitForJournalEvent } from '../verification/journal.ts';
+import { verifyJournalsIntact, verifyNoTemporaryChanges } from '../trouble/final-state.ts';
+import { verifyRunEvidence, createVerdict, type Verdict } from '../verification/verdict.ts';
+import { attachSimulatedCluster } from '../cluster/simulated-cluster.ts';
+import type { ExpectedGuestState } from './cases.ts';
+import { listGuestPackages, shopPort } from './packages.ts';
+import { bootGuestSystems, type BootedGuestSystem } from './systems.ts';
 import { verifyGuest } from './verify-guest.ts';
 
 const vm = { memoryBytes: 512 * MiB, config: { agent: '1' } };
 
-const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expected: Outcome }>> = {
+const guests: Readonly<Record<number, { readonly spec: GuestSpec; readonly expected: ExpectedGuestState }>> = {
   // A container restarts when it leaves its node and when it returns.
   110: { spec: { on: 'pve2', name: 'dns1', kind: 'lxc', memoryBytes: 512 * MiB }, expected: { release: 'v2', boots: 3 } },
   // It migrates live, and restarts once for its new kernel.
@@ -50,50 +50,50 @@ const buildConfig = (mailSnapshot: 'true' | 'keep'): string => `guests:
 interface Setup {
   readonly cluster: LabCluster;
   readonly world: World;
-  readonly systems: ReadonlyMap<number, GuestSystem>;
+  readonly systems: ReadonlyMap<number, BootedGuestSystem>;
   readonly beganMs: number;
 }
 
-export async function provePatchedGuests(labRun: LabRun, { deb, suite }: Request): Promise<readonly Verdict[]> {
-  heading(`nodes and guests in one run, ${suite}`);
+export async function provePatchedGuests(labRun: LabRun, { deb, suite }: LabRequest): Promise<readonly Verdict[]> {
+  printHeading(`nodes and guests in one run, ${suite}`);
   const setup = await setUp(labRun, suite, deb, buildConfig('keep'));
-  const { phase } = await serviceRun(setup.cluster);
-  return judgeRun(setup, phase, []);
+  const { phase } = await runServiceToEnd(setup.cluster);
+  return verifyRun(setup, phase, []);
 }
 
 /** The previous release pauses while a node is drained and a guest is upgraded but not yet restarted. */
-export async function proveHandover(labRun: LabRun, { deb, suite, previous }: Request): Promise<readonly Verdict[]> {
-  heading(`a run that the previous release paused, ${suite}`);
+export async function proveHandover(labRun: LabRun, { deb, suite, previous }: LabRequest): Promise<readonly Verdict[]> {
+  printHeading(`a run that the previous release paused, ${suite}`);
   // 0.3.0 shared the restart with either setting, and its plan is kept.
-  const setup = await setUp(labRun, suite, previous ?? (await previousPackage()), buildConfig('true'));
+  const setup = await setUp(labRun, suite, previous ?? (await buildPreviousReleasePackage()), buildConfig('true'));
   const { cluster } = setup;
   const carrier = cluster.node('pve1');
   await startService(cluster);
-  await untilNoted(carrier, 'the upgrade of pve2', 15 * 60_000, begins('pve/pve2/upgrade'));
-  await tellMust(cluster, 'proxroll pause');
-  await untilOver(cluster);
-  const paused = await statusOf(cluster);
-  const done = (await entriesOn(carrier)).flatMap(({ event }) => (event.type === 'step.done' ? [event.step] : []));
+  await waitForJournalEvent(carrier, 'the upgrade of pve2', 15 * 60_000, matchStepStarted('pve/pve2/upgrade'));
+  await runAsOperatorOrThrow(cluster, 'proxroll pause');
+  await waitForServiceEnd(cluster);
+  const paused = await readProxrollStatus(cluster);
+  const done = (await readLatestJournalEntries(carrier)).flatMap(({ event }) => (event.type === 'step.done' ? [event.step] : []));
   const mailSteps = done.filter((step) => step.startsWith('guests/vm 130 (mail)/'));
 
   // Until the version is raised for a release, only a suffix tells the two packages apart in the journal.
-  const current = await laterVersion(cluster, deb);
+  const current = await buildNewerProxrollPackage(cluster, deb);
   await installPackage(cluster, current.deb, carrier.name);
-  await tell(cluster, 'proxroll --version; proxroll status');
-  await tell(cluster, 'proxroll resume');
-  const { phase } = await untilOver(cluster);
-  const runs = (await journalsOn(carrier)).map(({ run }) => run);
-  const resumedBy = (await entriesOn(carrier)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
-  return judgeRun(setup, phase, [
-    verdict('the previous release paused with temporary changes in place', [
+  await runAsOperator(cluster, 'proxroll --version; proxroll status');
+  await runAsOperator(cluster, 'proxroll resume');
+  const { phase } = await waitForServiceEnd(cluster);
+  const runs = (await readRunJournals(carrier)).map(({ run }) => run);
+  const resumedBy = (await readLatestJournalEntries(carrier)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
+  return verifyRun(setup, phase, [
+    createVerdict('the previous release paused with temporary changes in place', [
       ...(paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),
       ...(paused.loans.length > 0 ? [] : ['there are none']),
     ]),
-    verdict(
+    createVerdict(
       'the previous release paused between the upgrade and the restart of a guest',
       mailSteps.at(-1)?.endsWith('/upgrade') === true ? [] : [`done: ${mailSteps.join(', ')}`],
     ),
-    verdict('this package continued the same run', [
+    createVerdict('this package continued the same run', [
       ...(runs.length === 1 && runs[0] === paused.run ? [] : [`runs: ${runs.join(', ')}`]),
       ...(resumedBy.length > 0 && resumedBy.every((version) => version === current.version) ? [] : [`resumed by: ${resumedBy.join(', ')}`]),
     ]),
@@ -103,21 +103,25 @@ export async function proveHandover(labRun: LabRun, { deb, suite, previous }: Re
 async function setUp(labRun: LabRun, suite: Suite, deb: string, config: string): Promise<Setup> {
   const cluster = await LabCluster.make({ suite, nodes: 3, firmwareMs: 2_000 }, labRun);
   await cluster.start();
-  const world = await giveWorld(cluster, Object.fromEntries(Object.entries(guests).map(([vmid, { spec }]) => [vmid, spec])));
-  const systems = await bootSystems(cluster, world, labRun);
+  const world = await attachSimulatedCluster(cluster, Object.fromEntries(Object.entries(guests).map(([vmid, { spec }]) => [vmid, spec])));
+  const systems = await bootGuestSystems(cluster, world, labRun);
   const beganMs = Date.now();
-  await install(cluster, { deb });
+  await installProxroll(cluster, { deb });
   await writeFile(join(cluster.node('pve1').host.root, 'etc/proxroll/config.yaml'), config);
   await publishUpgrade(cluster);
-  await cluster.repository.add(guestPackages('v2'));
+  await cluster.repository.add(listGuestPackages('v2'));
   for (const { address } of systems.values()) await cluster.ssh.run(address, 'apt-get -q update');
-  await tell(cluster, 'proxroll plan');
+  await runAsOperator(cluster, 'proxroll plan');
   return { cluster, world, systems, beganMs };
 }
 
-async function judgeRun({ cluster, world, systems, beganMs }: Setup, phase: string, more: readonly Verdict[]): Promise<readonly Verdict[]> {
-  const exitCode = await tell(cluster, 'proxroll status');
-  const gathered = await gather(cluster, world, beganMs);
+async function verifyRun(
+  { cluster, world, systems, beganMs }: Setup,
+  phase: string,
+  more: readonly Verdict[],
+): Promise<readonly Verdict[]> {
+  const exitCode = await runAsOperator(cluster, 'proxroll status');
+  const gathered = await gatherEvidence(cluster, world, beganMs);
   const evidence = {
     ...gathered,
     // How often a patched guest restarts is verified on its own system below.
@@ -129,26 +133,26 @@ async function judgeRun({ cluster, world, systems, beganMs }: Setup, phase: stri
   };
   const verdicts = [
     ...more,
-    verdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
-    verdict('proxroll status exits with 0', exitCode === 0 ? [] : [`exit code ${exitCode}`]),
-    ...judge(evidence),
-    verdict(
+    createVerdict('the run finished', phase === 'finished' ? [] : [`it is ${phase}`]),
+    createVerdict('proxroll status exits with 0', exitCode === 0 ? [] : [`exit code ${exitCode}`]),
+    ...verifyRunEvidence(evidence),
+    createVerdict(
       'no snapshot is left',
       world.guests.all.flatMap(({ name, snapshots }) => snapshots.map((snapshot) => `${name}: ${snapshot}`)),
     ),
-    ...(await putBack(cluster)),
-    await nothingOnLoan(cluster),
-    await journalsWhole(cluster),
+    ...(await verifyTemporaryChangesReverted(cluster)),
+    await verifyNoTemporaryChanges(cluster),
+    await verifyJournalsIntact(cluster),
   ];
   for (const [vmid, { expected }] of Object.entries(guests)) {
     const system = systems.get(Number(vmid));
     if (system === undefined) throw new Error(`the lab has no guest ${vmid}`);
     verdicts.push(...(await verifyGuest(system, expected, ({ address }, script) => cluster.ssh.run(address, script))));
   }
-  if (phase === 'finished') verdicts.push(...(await again(cluster, world, evidence)));
-  section('guests', guestsText(evidence));
-  const log = await cluster.ssh.run(first(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short');
-  section('journalctl -u proxroll', log);
-  section('obligations', verdictsText(verdicts));
+  if (phase === 'finished') verdicts.push(...(await verifySecondRunIsIdle(cluster, world, evidence)));
+  printSection('guests', formatGuestTable(evidence));
+  const log = await cluster.ssh.run(getFirstNodeAddress(cluster), 'journalctl -u proxroll -u proxroll-resume --no-pager --output=short');
+  printSection('journalctl -u proxroll', log);
+  printSection('obligations', formatVerdicts(verdicts));
   return verdicts;
 }

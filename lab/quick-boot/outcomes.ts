@@ -1,6 +1,6 @@
 /** What became of each quick boot. */
 import { z } from 'zod';
-import { onRecord } from '../outcomes.ts';
+import { openRecordedOutcomes } from '../verification/recorded-outcomes.ts';
 
 const rowSchema = z.strictObject({
   what: z.string(),
@@ -8,6 +8,6 @@ const rowSchema = z.strictObject({
   course: z.array(z.string()).readonly(),
 });
 
-export type QuickBootRow = z.infer<typeof rowSchema>;
+export type QuickBootOutcomeRow = z.infer<typeof rowSchema>;
 
-export const quickBootOutcomes = onRecord(new URL('outcomes.json', import.meta.url), rowSchema, ({ what }) => what);
+export const quickBootOutcomes = openRecordedOutcomes(new URL('outcomes.json', import.meta.url), rowSchema, ({ what }) => what);

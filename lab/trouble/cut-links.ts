@@ -1,17 +1,17 @@
 /** The link of each node is cut once for a while: of one that is being patched, of the own one, and of one that another waits for. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { cutLink } from '../faults.ts';
-import { until } from '../ssh.ts';
-import { verdict } from '../verdict.ts';
-import { carryOn, nothingToRepair, startService } from './carry-on.ts';
-import { begins, entriesOn, inFlight, untilNoted } from './journal.ts';
-import { endedWell } from './obligations.ts';
-import { makeStage, say } from './stage.ts';
-import { showEvidence } from './shown.ts';
-import type { Verdict } from '../verdict.ts';
-import type { Stage, TroublePlan } from './stage.ts';
+import { setLinkCut } from '../cluster/faults.ts';
+import { pollUntil } from '../hosts/ssh.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import { resumeUntilFinished, skipRepair, startService } from '../operator/resume.ts';
+import { matchStepStarted, readLatestJournalEntries, describeRunningSteps, waitForJournalEvent } from '../verification/journal.ts';
+import { verifyFinalState } from './final-state.ts';
+import { createClusterFixture, logWithElapsedTime } from './fixture.ts';
+import { gatherAndPrintEvidence } from './print-evidence.ts';
+import type { Verdict } from '../verification/verdict.ts';
+import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
-interface Cut {
+interface LinkOutage {
   readonly host: string;
   readonly fromMs: number;
   readonly toMs: number;
@@ -27,44 +27,44 @@ const cutsToMake = [
 /** Longer than corosync needs to miss a node (8 s), shorter than a watchdog's patience (60 s). */
 const cutMs = 20_000;
 
-export async function proveCutLinks(plan: TroublePlan): Promise<readonly Verdict[]> {
-  const stage = await makeStage(plan);
+export async function proveCutLinks(plan: FaultProofOptions): Promise<readonly Verdict[]> {
+  const stage = await createClusterFixture(plan);
   const startedMs = Date.now();
   await startService(stage.cluster);
-  const cuts: Cut[] = [];
+  const cuts: LinkOutage[] = [];
   for (const { host, step } of cutsToMake) {
-    await untilNoted(stage.carrier, `${step} begins`, 8 * 60_000, begins(step));
-    cuts.push(await cutFor(stage, host));
+    await waitForJournalEvent(stage.carrier, `${step} begins`, 8 * 60_000, matchStepStarted(step));
+    cuts.push(await cutLinkTemporarily(stage, host));
   }
-  const ending = await carryOn(stage, nothingToRepair);
-  const evidence = await showEvidence(stage, startedMs);
+  const ending = await resumeUntilFinished(stage, skipRepair);
+  const evidence = await gatherAndPrintEvidence(stage, startedMs);
   return [
-    verdict('no node was rebooted while the link of another was cut', rebootedMeanwhile(stage, cuts)),
-    ...(await endedWell(stage, evidence, ending, { cuts: cuts.map((cut) => ({ ...cut, toMs: cut.toMs + 10_000 })) })),
+    createVerdict('no node was rebooted while the link of another was cut', findRebootsDuringOutages(stage, cuts)),
+    ...(await verifyFinalState(stage, evidence, ending, { cuts: cuts.map((cut) => ({ ...cut, toMs: cut.toMs + 10_000 })) })),
   ];
 }
 
-async function cutFor(stage: Stage, host: string): Promise<Cut> {
+async function cutLinkTemporarily(stage: ClusterFixture, host: string): Promise<LinkOutage> {
   const { cluster, carrier, world } = stage;
   const node = cluster.node(host);
   const others = cluster.nodes.filter(({ name }) => name !== host);
   const fromMs = Date.now();
-  await cutLink(node, true, world);
-  say(stage, `link of ${host} cut, in flight: ${inFlight(await entriesOn(carrier))}`);
-  await until(`the others to miss ${host}`, 60_000, () =>
+  await setLinkCut(node, true, world);
+  logWithElapsedTime(stage, `link of ${host} cut, in flight: ${describeRunningSteps(await readLatestJournalEntries(carrier))}`);
+  await pollUntil(`the others to miss ${host}`, 60_000, () =>
     Promise.resolve(others.every(({ name }) => cluster.record.quorumOn(name)?.members.length === 2) || undefined),
   );
   // The length of the fault itself: nothing is waited for.
   await delay(Math.max(0, fromMs + cutMs - Date.now()));
-  say(stage, `link of ${host} healed, in flight: ${inFlight(await entriesOn(carrier))}`);
-  await cutLink(node, false, world);
+  logWithElapsedTime(stage, `link of ${host} healed, in flight: ${describeRunningSteps(await readLatestJournalEntries(carrier))}`);
+  await setLinkCut(node, false, world);
   await cluster.whole(node, 60_000);
   const toMs = Date.now();
-  say(stage, `${host} is a member again`);
+  logWithElapsedTime(stage, `${host} is a member again`);
   return { host, fromMs, toMs };
 }
 
-function rebootedMeanwhile({ cluster }: Stage, cuts: readonly Cut[]): string[] {
+function findRebootsDuringOutages({ cluster }: ClusterFixture, cuts: readonly LinkOutage[]): string[] {
   return cluster.record.entries.flatMap((entry) => {
     if (entry.type !== 'went-down') return [];
     const cut = cuts.find(({ host, fromMs, toMs }) => host !== entry.host && entry.atMs >= fromMs && entry.atMs <= toMs);

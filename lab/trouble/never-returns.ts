@@ -1,60 +1,63 @@
 /** A peer that does not come back from its reboot: the run pauses, touches nothing else, and goes on when the node is back. */
-import { versionsOn } from '../evidence.ts';
-import { neverReturns, plugIn, returnsAfter } from '../faults.ts';
-import { first, tell } from '../operator.ts';
-import { packagesOf } from '../release.ts';
-import { untilOver } from '../service.ts';
-import { verdict } from '../verdict.ts';
-import { carryOn, nothingToRepair, startService, statusOf } from './carry-on.ts';
-import { endedWell } from './obligations.ts';
-import { makeStage, onCarrier, say } from './stage.ts';
-import { showEvidence } from './shown.ts';
-import type { Verdict } from '../verdict.ts';
-import type { Stage, TroublePlan } from './stage.ts';
+import { readPackageVersions } from '../verification/evidence.ts';
+import { stayOffAfterReboot, restoreNodePower, setRebootDelay } from '../cluster/faults.ts';
+import { getFirstNodeAddress, runAsOperator } from '../operator/terminal.ts';
+import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
+import { waitForServiceEnd } from '../operator/service.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import { resumeUntilFinished, skipRepair, startService, readProxrollStatus } from '../operator/resume.ts';
+import { verifyFinalState } from './final-state.ts';
+import { createClusterFixture, runOnOwnNode, logWithElapsedTime } from './fixture.ts';
+import { gatherAndPrintEvidence } from './print-evidence.ts';
+import type { Verdict } from '../verification/verdict.ts';
+import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 const others = ['pve1', 'pve3'] as const;
 
-export async function proveNeverReturns(plan: TroublePlan): Promise<readonly Verdict[]> {
-  const stage = await makeStage(plan, { config: ['deadlines:', '  reboot: 1', '  rejoin: 2'] });
+export async function proveNeverReturns(plan: FaultProofOptions): Promise<readonly Verdict[]> {
+  const stage = await createClusterFixture(plan, { config: ['deadlines:', '  reboot: 1', '  rejoin: 2'] });
   const { cluster } = stage;
   const lost = cluster.node('pve2');
-  neverReturns(lost);
+  stayOffAfterReboot(lost);
   const startedMs = Date.now();
   await startService(cluster);
-  const { phase } = await untilOver(cluster);
-  say(stage, `pve2 went down for its reboot and stays dark; the run is ${phase}`);
-  await tell(cluster, 'proxroll status');
-  await tell(cluster, 'corosync-quorumtool -s');
-  const { paused } = await statusOf(cluster);
+  const { phase } = await waitForServiceEnd(cluster);
+  logWithElapsedTime(stage, `pve2 went down for its reboot and stays dark; the run is ${phase}`);
+  await runAsOperator(cluster, 'proxroll status');
+  await runAsOperator(cluster, 'corosync-quorumtool -s');
+  const { paused } = await readProxrollStatus(cluster);
   const stood = [
-    verdict('the run paused with reboot.deadline', paused?.code === 'reboot.deadline' ? [] : [`${phase}: ${paused?.code ?? 'no code'}`]),
-    verdict(
+    createVerdict(
+      'the run paused with reboot.deadline',
+      paused?.code === 'reboot.deadline' ? [] : [`${phase}: ${paused?.code ?? 'no code'}`],
+    ),
+    createVerdict(
       'it names the node and what to do',
       paused !== undefined && /pve2/.test(paused.what) && paused.next !== '' ? [] : [paused?.what ?? ''],
     ),
-    verdict(
+    createVerdict(
       'the others kept quorum',
       others.filter((name) => cluster.record.quorumOn(name)?.quorate !== true),
     ),
-    verdict('no other node was touched', await touched(stage)),
-    verdict('every VM runs, away from the lost node', strandedGuests(stage)),
-    verdict('proxroll loans names what is borrowed, and how to give it back', await unnamedLoans(stage)),
+    createVerdict('no other node was touched', await listChangesOnOtherNodes(stage)),
+    createVerdict('every VM runs, away from the lost node', findStrandedGuests(stage)),
+    createVerdict('proxroll loans names what is borrowed, and how to give it back', await findUnlistedTemporaryChanges(stage)),
   ];
-  returnsAfter(lost, 2_000);
-  plugIn(lost);
+  setRebootDelay(lost, 2_000);
+  restoreNodePower(lost);
   await cluster.whole(lost, 120_000);
-  say(stage, 'pve2 is back, and a member');
-  await tell(cluster, 'proxroll resume');
-  const ending = await carryOn(stage, nothingToRepair);
-  const evidence = await showEvidence(stage, startedMs);
-  return [...stood, ...(await endedWell(stage, evidence, ending))];
+  logWithElapsedTime(stage, 'pve2 is back, and a member');
+  await runAsOperator(cluster, 'proxroll resume');
+  const ending = await resumeUntilFinished(stage, skipRepair);
+  const evidence = await gatherAndPrintEvidence(stage, startedMs);
+  return [...stood, ...(await verifyFinalState(stage, evidence, ending))];
 }
 
-async function touched({ cluster }: Stage): Promise<readonly string[]> {
-  const old = new Map(packagesOf('trixie', 'v1').map(({ name, version }) => [name, version]));
+async function listChangesOnOtherNodes({ cluster }: ClusterFixture): Promise<readonly string[]> {
+  const old = new Map(listProxmoxPackages('trixie', 'v1').map(({ name, version }) => [name, version]));
   const changed = await Promise.all(
     others.map(async (host) =>
-      [...(await versionsOn(cluster, host))].flatMap(([name, now]) => (old.get(name) === now ? [] : [`${host}: ${name} ${now}`])),
+      [...(await readPackageVersions(cluster, host))].flatMap(([name, now]) => (old.get(name) === now ? [] : [`${host}: ${name} ${now}`])),
     ),
   );
   const rebooted = cluster.record.entries.flatMap((entry) =>
@@ -63,16 +66,16 @@ async function touched({ cluster }: Stage): Promise<readonly string[]> {
   return [...changed.flat(), ...rebooted];
 }
 
-function strandedGuests({ world }: Stage): string[] {
+function findStrandedGuests({ world }: ClusterFixture): string[] {
   return world.guests.all.flatMap(({ title, node, status }) =>
     node === 'pve2' || status !== 'running' ? [`${title} ${status} on ${node}`] : [],
   );
 }
 
 /** HA maintenance and both of its guests. */
-async function unnamedLoans(stage: Stage): Promise<string[]> {
-  const { stdout } = await stage.cluster.ssh.try(first(stage.cluster), 'proxroll loans');
-  console.log(`\nproxroll loans\n${await onCarrier(stage, 'proxroll loans')}`);
+async function findUnlistedTemporaryChanges(stage: ClusterFixture): Promise<string[]> {
+  const { stdout } = await stage.cluster.ssh.try(getFirstNodeAddress(stage.cluster), 'proxroll loans');
+  console.log(`\nproxroll loans\n${await runOnOwnNode(stage, 'proxroll loans')}`);
   const wanted = ['pve2 is in HA maintenance', 'vm 111', 'vm 112', 'node-maintenance disable pve2'];
   return wanted.filter((text) => !stdout.includes(text)).map((text) => `it does not say: ${text}`);
 }

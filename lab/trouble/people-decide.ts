@@ -1,99 +1,99 @@
 /** What people decide: the plan that the timer may carry out, a pause after a node, and windows in which it goes on. */
-import { putBack } from '../afterwards.ts';
-import { packageChanges } from '../evidence.ts';
-import { told } from '../operator.ts';
-import { packagesOf } from '../release.ts';
-import { untilOver } from '../service.ts';
-import { until } from '../ssh.ts';
-import { verdict } from '../verdict.ts';
-import { statusOf } from './carry-on.ts';
-import { untilNoted } from './journal.ts';
-import { endedWell, nothingOnLoan } from './obligations.ts';
-import { showEvidence } from './shown.ts';
-import { configure, makeStage, onCarrier, say } from './stage.ts';
+import { verifyTemporaryChangesReverted } from '../verification/after-run.ts';
+import { readPackageChanges } from '../verification/evidence.ts';
+import { captureAsOperator } from '../operator/terminal.ts';
+import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
+import { waitForServiceEnd } from '../operator/service.ts';
+import { pollUntil } from '../hosts/ssh.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import { readProxrollStatus } from '../operator/resume.ts';
+import { waitForJournalEvent } from '../verification/journal.ts';
+import { verifyFinalState, verifyNoTemporaryChanges } from './final-state.ts';
+import { gatherAndPrintEvidence } from './print-evidence.ts';
+import { writeProxrollConfig, createClusterFixture, runOnOwnNode, logWithElapsedTime } from './fixture.ts';
 import type { RunEvent } from '../../src/model/run/event.ts';
-import type { Verdict } from '../verdict.ts';
-import type { Stage, TroublePlan } from './stage.ts';
+import type { Verdict } from '../verification/verdict.ts';
+import type { ClusterFixture, FaultProofOptions } from './fixture.ts';
 
 /** It is published when all others of the release are approved. */
-const late = 'pve-firewall';
+const latePackage = 'pve-firewall';
 
-export async function provePeopleDecide(plan: TroublePlan): Promise<readonly Verdict[]> {
-  const stage = await makeStage(plan, { upgrade: false });
+export async function provePeopleDecide(plan: FaultProofOptions): Promise<readonly Verdict[]> {
+  const stage = await createClusterFixture(plan, { upgrade: false });
   const { cluster, carrier, world } = stage;
   const homes = new Map(world.guests.all.map(({ vmid, node }) => [vmid, node]));
-  await configure(stage, withWindow(0, 24));
-  await cluster.repository.add(packagesOf('trixie', 'v2').filter(({ name }) => name !== late));
-  await told(cluster, 'proxroll approve --yes');
+  await writeProxrollConfig(stage, buildWindowConfig(0, 24));
+  await cluster.repository.add(listProxmoxPackages('trixie', 'v2').filter(({ name }) => name !== latePackage));
+  await captureAsOperator(cluster, 'proxroll approve --yes');
   await cluster.repository.publish('v2');
-  const waited = await byTimer(stage);
-  const untouched = (await packageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`);
+  const waited = await runFromTimer(stage);
+  const untouched = (await readPackageChanges(cluster)).map(({ host, name }) => `${name} on ${host}`);
 
-  await told(cluster, 'proxroll approve --yes');
+  await captureAsOperator(cluster, 'proxroll approve --yes');
   const startedMs = Date.now();
-  const running = byTimer(stage);
+  const running = runFromTimer(stage);
   const isUpgrade = (event: RunEvent) => event.type === 'step.started' && /^pve\/\w+\/upgrade$/.test(event.step);
-  await untilNoted(carrier, 'the first upgrade', 5 * 60_000, isUpgrade);
+  await waitForJournalEvent(carrier, 'the first upgrade', 5 * 60_000, isUpgrade);
   const logs = 'cat /var/lib/proxroll/runs/*/upgrade-*.log 2>/dev/null || true';
-  const begun = await until('the log of apt', 60_000, async () => (await onCarrier(stage, logs)).trimEnd() || undefined, 100);
-  await told(cluster, 'proxroll pause --after-node');
+  const begun = await pollUntil('the log of apt', 60_000, async () => (await runOnOwnNode(stage, logs)).trimEnd() || undefined, 100);
+  await captureAsOperator(cluster, 'proxroll pause --after-node');
   await running;
-  const whole = await onCarrier(stage, logs);
-  const paused = await statusOf(cluster);
+  const whole = await runOnOwnNode(stage, logs);
+  const paused = await readProxrollStatus(cluster);
   const away = world.guests.all.filter(({ vmid, node }) => homes.get(vmid) !== node).map(({ title }) => title);
   const between = [
-    verdict('pause --after-node: the first node is finished, and no other one is begun', [
+    createVerdict('pause --after-node: the first node is finished, and no other one is begun', [
       ...(paused.phase === 'paused' && paused.paused?.code === 'asked' ? [] : [`it is ${paused.phase} ${paused.paused?.code ?? ''}`]),
       ...(paused.nodes.map(({ status }) => status).join(' ') === 'done waiting waiting' ? [] : [JSON.stringify(paused.nodes)]),
     ]),
-    verdict('pause --after-node: no guest is away from home', away),
-    ...(await putBack(cluster)),
-    await nothingOnLoan(cluster),
+    createVerdict('pause --after-node: no guest is away from home', away),
+    ...(await verifyTemporaryChangesReverted(cluster)),
+    await verifyNoTemporaryChanges(cluster),
   ];
 
-  await configure(stage, withWindow(3, 1));
-  await told(cluster, 'proxroll resume');
-  const closed = await statusOf(cluster);
-  await configure(stage, withWindow(0, 24));
-  await byTimer(stage);
-  const { phase } = await statusOf(cluster);
-  const evidence = await showEvidence(stage, startedMs);
+  await writeProxrollConfig(stage, buildWindowConfig(3, 1));
+  await captureAsOperator(cluster, 'proxroll resume');
+  const closed = await readProxrollStatus(cluster);
+  await writeProxrollConfig(stage, buildWindowConfig(0, 24));
+  await runFromTimer(stage);
+  const { phase } = await readProxrollStatus(cluster);
+  const evidence = await gatherAndPrintEvidence(stage, startedMs);
   return [
-    verdict('a package that was added since the approval is named, and the timer waits', [
-      ...(/has changed since plan \w+ was approved/.test(waited) && waited.includes(`${late} from `) ? [] : [waited]),
+    createVerdict('a package that was added since the approval is named, and the timer waits', [
+      ...(/has changed since plan \w+ was approved/.test(waited) && waited.includes(`${latePackage} from `) ? [] : [waited]),
       ...untouched,
     ]),
-    verdict(
+    createVerdict(
       "apt's log is in the run's folder while it grows",
       whole.startsWith(begun) && whole.trimEnd().length > begun.length ? [] : [`first: ${begun}`, `then: ${whole}`],
     ),
     ...between,
-    verdict('outside of its windows the run waits', closed.paused?.code === 'window.closed' ? [] : [JSON.stringify(closed.paused)]),
-    ...(await endedWell(stage, evidence, { phase, pauses: [], resumes: 2 })),
+    createVerdict('outside of its windows the run waits', closed.paused?.code === 'window.closed' ? [] : [JSON.stringify(closed.paused)]),
+    ...(await verifyFinalState(stage, evidence, { phase, pauses: [], resumes: 2 })),
   ];
 }
 
 /** @param inHours when it opens, from the beginning of this hour on */
-function withWindow(inHours: number, hours: number): readonly string[] {
+function buildWindowConfig(inHours: number, hours: number): readonly string[] {
   const from = new Date().getUTCHours() + inHours;
   const clock = (hour: number) => `${String(hour % 24).padStart(2, '0')}:00`;
   return ['timer: approved-plans', 'time_zone: UTC', 'windows:', `  - daily ${clock(from)}-${clock(from + hours)}`];
 }
 
 /** Lets the timer start the service at once, and waits for the end. @returns its log */
-async function byTimer(stage: Stage): Promise<string> {
-  const invocation = () => onCarrier(stage, 'systemctl show --property=InvocationID --value proxroll.service');
+async function runFromTimer(stage: ClusterFixture): Promise<string> {
+  const invocation = () => runOnOwnNode(stage, 'systemctl show --property=InvocationID --value proxroll.service');
   const before = await invocation();
   const now = '[Timer]\\nOnCalendar=\\nOnActiveSec=1\\nAccuracySec=100ms\\n';
-  say(stage, 'the time of proxroll.timer has come');
-  await onCarrier(
+  logWithElapsedTime(stage, 'the time of proxroll.timer has come');
+  await runOnOwnNode(
     stage,
     `mkdir -p /run/systemd/system/proxroll.timer.d; printf '${now}' >/run/systemd/system/proxroll.timer.d/lab.conf
 systemctl daemon-reload; systemctl restart proxroll.timer`,
   );
-  await until('the timer to start the service', 30_000, async () => ((await invocation()) === before ? undefined : true));
-  await untilOver(stage.cluster);
-  const log = await onCarrier(stage, 'journalctl --unit=proxroll.service --output=cat --no-pager --lines=40');
+  await pollUntil('the timer to start the service', 30_000, async () => ((await invocation()) === before ? undefined : true));
+  await waitForServiceEnd(stage.cluster);
+  const log = await runOnOwnNode(stage, 'journalctl --unit=proxroll.service --output=cat --no-pager --lines=40');
   console.log(log);
   return log;
 }

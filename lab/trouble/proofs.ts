@@ -1,16 +1,16 @@
 /** Every trouble the lab makes, in the order in which they are run. */
-import type { Verdict } from '../verdict.ts';
-import type { TroublePlan } from './stage.ts';
+import type { Verdict } from '../verification/verdict.ts';
+import type { FaultProofOptions } from './fixture.ts';
 
-export interface Proof {
+export interface FaultProof {
   readonly name: string;
   readonly title: string;
   /** @returns every obligation with whether it held; the evidence has been printed @throws Error when it could not be carried out */
-  readonly prove: () => Promise<(plan: TroublePlan) => Promise<readonly Verdict[]>>;
+  readonly prove: () => Promise<(plan: FaultProofOptions) => Promise<readonly Verdict[]>>;
 }
 
 /** Each is loaded when it is run, in a lab of its own. */
-export const proofs: readonly Proof[] = [
+export const faultProofs: readonly FaultProof[] = [
   { name: 'kills', title: 'proxroll killed at twenty moments of a run', prove: async () => (await import('./kills.ts')).proveKills },
   {
     name: 'unplug-own',
@@ -50,6 +50,6 @@ export const proofs: readonly Proof[] = [
   },
 ];
 
-export function proofNamed(name: string): Proof | undefined {
-  return proofs.find((proof) => proof.name === name);
+export function findFaultProof(name: string): FaultProof | undefined {
+  return faultProofs.find((proof) => proof.name === name);
 }

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Pmxcfs } from '../../../lab/pmxcfs.ts';
+import { Pmxcfs } from '../../../lab/cluster/pmxcfs.ts';
 import { haFilesQuery, buildHaFacts, haManagerStatusQuery, normalizeHaRequestedState } from '../../../src/clients/proxmox/ha-manager.ts';
 import { SeededRandom, type RandomStream } from '../../../sim/runtime/random.ts';
 import { fiveNodeWorld } from '../../../sim/world/presets.ts';

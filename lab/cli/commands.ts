@@ -1,0 +1,72 @@
+/** The commands that need hosts, run inside the lab's namespaces. */
+import { proveApt } from '../apt/prove.ts';
+import { isProofName, type ProofName } from '../catalog.ts';
+import { proveCertificates } from '../certificates/prove.ts';
+import { LabCluster } from '../cluster/lab-cluster.ts';
+import { proveDevices } from '../devices/prove.ts';
+import { proveExporters } from '../exporters/prove.ts';
+import { proveGuests } from '../guests/prove.ts';
+import { proveLoaders } from '../loaders/prove.ts';
+import { proveMachines } from '../machines/prove.ts';
+import { provePage } from '../page/prove.ts';
+import { proveSystems } from '../patching/other-systems.ts';
+import { provePatching } from '../patching/prove.ts';
+import { proveHandover, provePatchedGuests } from '../patching/with-nodes.ts';
+import { proveQuickBoots } from '../quick-boot/prove.ts';
+import { proveRehearsal } from '../nodes/prove-rehearsal.ts';
+import { proveRun } from '../nodes/prove-run.ts';
+import { runLabSelfCheck } from './selfcheck.ts';
+import { proveSoftReboot } from '../nodes/prove-soft-reboot.ts';
+import { proveFaultInCurrentLab } from '../trouble/runner.ts';
+import { attachSimulatedCluster, buildDefaultGuests } from '../cluster/simulated-cluster.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { LabRequest } from './request.ts';
+import type { Verdict } from '../verification/verdict.ts';
+
+/** The type ties this table to the catalog, so a proof cannot be run without being part of `prove-all`. */
+const implementations: Readonly<Record<ProofName, (labRun: LabRun, request: LabRequest) => Promise<readonly Verdict[]>>> = {
+  machines: proveMachines,
+  patching: provePatching,
+  systems: (labRun, { deb, suite }) => proveSystems(labRun, deb, suite),
+  'patched-guests': provePatchedGuests,
+  handover: proveHandover,
+  guests: (labRun, { deb, suite, record }) => proveGuests(labRun, deb, suite, record === true),
+  'quick-boot': (_labRun, { suite, record }) => proveQuickBoots(suite, record === true),
+  run: proveRun,
+  apt: (labRun, { deb, suite, only, record }) => proveApt(labRun, deb, suite, only, record === true),
+  trouble: (labRun, { deb, only, seed }) => proveFaultInCurrentLab(only[0] ?? '', labRun, deb, seed),
+  page: provePage,
+  loaders: (_labRun, { suite, record }) => proveLoaders(suite, record === true),
+  'soft-reboot': proveSoftReboot,
+  devices: proveDevices,
+  certificates: proveCertificates,
+  exporters: proveExporters,
+  rehearse: proveRehearsal,
+};
+
+/** @returns the exit code, or `undefined` for a command that is not one of these */
+export async function runLabCommand(request: LabRequest, labRun: LabRun): Promise<number | undefined> {
+  if (isProofName(request.command)) return printVerdictCounts(await implementations[request.command](labRun, request));
+  const { suite, nodes } = request;
+  switch (request.command) {
+    case 'selfcheck':
+      await runLabSelfCheck(labRun, suite, nodes);
+      return 0;
+    case 'up': {
+      const cluster = await LabCluster.make({ suite, nodes, firmwareMs: 2_000 }, labRun);
+      await cluster.start();
+      await attachSimulatedCluster(cluster, buildDefaultGuests(nodes));
+      console.log('the lab is up; Ctrl-C ends it');
+      return new Promise(() => undefined);
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** Ends with the counts that build.sh adds up. */
+function printVerdictCounts(verdicts: readonly Verdict[]): number {
+  const held = verdicts.filter((each) => each.held).length;
+  console.log(`\n# pass ${held}\n# fail ${verdicts.length - held}`);
+  return held === verdicts.length ? 0 : 1;
+}

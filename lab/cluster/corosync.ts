@@ -1,0 +1,44 @@
+/** corosync.conf in the form Proxmox VE writes it. */
+export interface CorosyncMember {
+  readonly name: string;
+  readonly index: number;
+  readonly address: string;
+  /** Of its second link. */
+  readonly second?: string;
+}
+
+export function formatCorosyncConf(cluster: string, members: readonly CorosyncMember[]): string {
+  const nodes = members.map(
+    ({ name, index, address, second }) => `  node {
+    name: ${name}
+    nodeid: ${index}
+    quorum_votes: 1
+    ring0_addr: ${address}
+${second === undefined ? '' : `    ring1_addr: ${second}\n`}  }
+`,
+  );
+  return `logging {
+  debug: off
+  to_syslog: yes
+}
+
+nodelist {
+${nodes.join('')}}
+
+quorum {
+  provider: corosync_votequorum
+}
+
+totem {
+  cluster_name: ${cluster}
+  config_version: ${members.length}
+  interface {
+    linknumber: 0
+  }
+${members.some(({ second }) => second !== undefined) ? '  interface {\n    linknumber: 1\n  }\n' : ''}  ip_version: ipv4-6
+  link_mode: passive
+  secauth: on
+  version: 2
+}
+`;
+}

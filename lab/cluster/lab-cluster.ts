@@ -1,0 +1,175 @@
+/** A cluster of booted hosts on one switch, with its repository, keys, /etc/pve and corosync: from nothing to quorate. */
+import { mkdir, writeFile } from 'node:fs/promises';
+import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
+import { serveCommandSocket } from './command-socket.ts';
+import { formatCorosyncConf } from './corosync.ts';
+import { LabHost } from '../hosts/lab-host.ts';
+import { generateCorosyncKey, installClusterSshKeys } from '../hosts/keys.ts';
+import { buildNodeLayer } from '../hosts/overlay-layer.ts';
+import { getHostAddress, createSecondSwitch, createSwitch, getSecondLinkAddress } from '../hosts/network.ts';
+import { Pmxcfs } from './pmxcfs.ts';
+import { LabEventLog } from './event-log.ts';
+import { LabAptRepository } from '../packages/repository.ts';
+import { prepareBaseFileSystem } from '../rootfs.ts';
+import { LabSsh, pollUntil } from '../hosts/ssh.ts';
+import { prepareTools } from '../tools.ts';
+import type { CommandReply, CommandCaller } from './command-socket.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { Suite } from '../suite.ts';
+
+export interface LabClusterOptions {
+  readonly suite: Suite;
+  readonly nodes: number;
+  /** What follows the power-on of a rebooted host: the time its firmware takes. */
+  readonly firmwareMs: number;
+  /** corosync has a second one, over a switch of its own. */
+  readonly secondLink?: true;
+}
+
+export const labClusterName = 'lab';
+
+/** Answers a Proxmox program that was called on a host. */
+export type ProxmoxCommandHandler = (host: string, argv: readonly [string, ...string[]], caller: CommandCaller) => Promise<CommandReply>;
+
+/** One call of a Proxmox program. */
+export interface ProxmoxCommandCall {
+  readonly host: string;
+  readonly argv: readonly string[];
+  readonly atMs: number;
+  /** Missing as long as it runs. */
+  endMs: number | undefined;
+}
+
+export interface LabNode {
+  readonly name: string;
+  readonly index: number;
+  readonly address: string;
+  readonly host: LabHost;
+}
+
+export class LabCluster {
+  readonly record = new LabEventLog();
+  /** Every call of a Proxmox program so far. */
+  readonly calls: ProxmoxCommandCall[] = [];
+  /** What answers `pvesh`, `qm` and the like. Replaced by the simulated cluster. */
+  asked: ProxmoxCommandHandler = (_host, [program]) =>
+    Promise.resolve({ exitCode: 111, stdout: '', stderr: `${program}: no simulated cluster in this lab\n` });
+
+  private constructor(
+    readonly plan: LabClusterOptions,
+    readonly folder: string,
+    readonly nodes: readonly LabNode[],
+    readonly pmxcfs: Pmxcfs,
+    readonly repository: LabAptRepository,
+    readonly ssh: LabSsh,
+  ) {}
+
+  /** Makes the hosts, powered off. Call it inside the lab's namespaces, once. */
+  static async make(plan: LabClusterOptions, labRun: LabRun): Promise<LabCluster> {
+    const tools = await prepareTools();
+    const base = await prepareBaseFileSystem(plan.suite, tools);
+    const repository = new LabAptRepository(plan.suite, join(labRun.folder, 'repository'), tools);
+    const layer = await buildNodeLayer(labRun, base, repository, await repository.publish('v1'));
+    await createSwitch();
+    if (plan.secondLink === true) await createSecondSwitch();
+    await repository.serve();
+
+    const names = Array.from({ length: plan.nodes }, (_, at) => `pve${at + 1}`);
+    const pmxcfs = new Pmxcfs(join(labRun.folder, 'pve'), names);
+    await pmxcfs.prepare();
+    const answers = join(labRun.folder, 'answers');
+    const nodes: LabNode[] = [];
+    const cluster = new LabCluster(plan, labRun.folder, nodes, pmxcfs, repository, new LabSsh(labRun.folder));
+    for (const [at, name] of names.entries()) {
+      const index = at + 1;
+      const agents = join(cluster.agents, name);
+      await mkdir(agents, { recursive: true });
+      const binds = [...pmxcfs.binds(name), [answers, '/run/proxroll-lab'] as const, [agents, '/run/qemu-server'] as const];
+      const more = plan.secondLink === true ? { secondLink: true as const } : {};
+      const hostPlan = { name, index, layers: [layer, base], binds, ...more };
+      const host = new LabHost(hostPlan, labRun, tools, (event) => cluster.record.add(event), plan.firmwareMs);
+      await host.prepare();
+      nodes.push({ name, index, address: getHostAddress(index), host });
+    }
+    await cluster.#settle(labRun);
+    await serveCommandSocket(answers, {
+      announced: (host, words) => cluster.#announced(host, words),
+      asked: async (host, argv, caller) => {
+        const call: ProxmoxCommandCall = { host, argv, atMs: Date.now(), endMs: undefined };
+        cluster.calls.push(call);
+        const answered = await cluster.asked(host, argv, caller);
+        call.endMs = Date.now();
+        return answered;
+      },
+    });
+    return cluster;
+  }
+
+  /** Powers all hosts on and waits until ssh answers and, with two or more, corosync has all votes on every one. */
+  async start(): Promise<void> {
+    for (const node of this.nodes) node.host.powerOn();
+    await Promise.all(this.nodes.map((node) => this.whole(node, 600_000)));
+  }
+
+  /** Waits until a node answers ssh and every node sees all nodes of the cluster. */
+  async whole(node: LabNode, deadlineMs: number): Promise<void> {
+    await pollUntil(`ssh to ${node.name}`, deadlineMs, async () =>
+      (await this.ssh.try(node.address, 'true')).exitCode === 0 ? true : undefined,
+    );
+    const { length } = this.nodes;
+    if (length === 1) return;
+    await pollUntil(`${length} members as seen by every node`, deadlineMs, () => {
+      const views = this.nodes.map(({ name }) => this.record.quorumOn(name));
+      return Promise.resolve(views.every((view) => view?.quorate === true && view.members.length === length) ? true : undefined);
+    });
+  }
+
+  /** Has a folder for each node, which it sees as /run/qemu-server: there are the sockets of guest agents. */
+  get agents(): string {
+    return join(this.folder, 'agents');
+  }
+
+  /** The configuration that corosync has on every host. */
+  get corosyncConf(): string {
+    const members = this.nodes.map((node) => ({
+      ...node,
+      ...(this.plan.secondLink === true ? { second: getSecondLinkAddress(node.index) } : {}),
+    }));
+    return formatCorosyncConf(labClusterName, members);
+  }
+
+  node(name: string): LabNode {
+    const node = this.nodes.find((each) => each.name === name);
+    if (node === undefined) throw new Error(`the lab has no ${name}`);
+    return node;
+  }
+
+  /** What a host is before its first boot: name, keys, membership. */
+  async #settle(labRun: LabRun): Promise<void> {
+    const hosts = this.nodes.map(({ name, address, host }) => ({ name, address, root: host.root }));
+    const names = this.nodes.map(({ name, address }) => `${address} ${name}.lab.test ${name}\n`);
+    await installClusterSshKeys(hosts, this.pmxcfs.shared, labRun.folder);
+    const key = generateCorosyncKey();
+    const conf = this.corosyncConf;
+    for (const { name, root } of hosts) {
+      await writeFile(join(root, 'etc/hostname'), `${name}\n`);
+      await writeFile(join(root, 'etc/hosts'), `127.0.0.1 localhost\n${names.join('')}`);
+      await writeFile(join(root, 'etc/machine-id'), `${randomBytes(16).toString('hex')}\n`);
+      if (this.nodes.length === 1) continue;
+      await mkdir(join(root, 'etc/corosync'), { recursive: true });
+      await writeFile(join(root, 'etc/corosync/corosync.conf'), conf);
+      await writeFile(join(root, 'etc/corosync/authkey'), key, { mode: 0o400 });
+    }
+  }
+
+  #announced(host: string, words: readonly string[]): void {
+    const [what, first, ...rest] = words;
+    if (what === 'booted') {
+      // Nobody outside sees a soft reboot begin.
+      if (first?.includes('+') === true) this.record.add({ type: 'went-down', host, how: 'reboot' });
+      this.record.add({ type: 'booted', host, bootId: first ?? '', kernel: rest[0] ?? '' });
+    } else if (what === 'quorum') this.record.add({ type: 'quorum', host, quorate: first === 'Yes', members: rest.map(Number) });
+    else throw new Error(`${host} announces ${words.join(' ')}, which the lab does not know`);
+  }
+}

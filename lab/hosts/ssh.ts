@@ -1,0 +1,83 @@
+/** The lab's own way onto its hosts: ssh from the switch, with a key that only the lab has. */
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { tryCommand } from '../command.ts';
+import type { CommandCaller } from '../cluster/command-socket.ts';
+import type { CommandOutcome } from '../command.ts';
+
+export class LabSsh {
+  /** @param folder holds `lab_key` and `known_hosts` (names and addresses of all hosts) */
+  constructor(private readonly folder: string) {}
+
+  /** Arguments for `ssh`, up to and without the command. Over the connection that is there already: a new one costs both ends more than most commands. */
+  argv(address: string): readonly string[] {
+    const options = {
+      BatchMode: 'yes',
+      ConnectTimeout: '3',
+      ServerAliveInterval: '2',
+      ServerAliveCountMax: '2',
+      LogLevel: 'ERROR',
+      IdentitiesOnly: 'yes',
+      IdentityFile: join(this.folder, 'lab_key'),
+      UserKnownHostsFile: join(this.folder, 'known_hosts'),
+      GlobalKnownHostsFile: 'none',
+      StrictHostKeyChecking: 'yes',
+      ControlMaster: 'auto',
+      ControlPath: join(this.folder, 'ssh-%C'),
+      ControlPersist: '60',
+    };
+    return ['-F', 'none', ...Object.entries(options).flatMap(([key, value]) => ['-o', `${key}=${value}`]), `root@${address}`];
+  }
+
+  /** Runs a shell line as root. Exit code 255 is ssh's own, or the command's. */
+  async try(address: string, script: string, timeoutMs = 120_000): Promise<CommandOutcome> {
+    return tryCommand(['ssh', ...this.argv(address), '--', script], { timeoutMs });
+  }
+
+  /** Runs a shell line as root for somebody who hears it as it speaks. @returns its exit code */
+  async hand(address: string, script: string, { stdin, killed, print }: CommandCaller): Promise<number> {
+    const child = spawn('ssh', [...this.argv(address), '--', script], {
+      stdio: 'pipe',
+      signal: killed,
+      env: { ...process.env, LC_ALL: 'C' },
+    });
+    // It may end without having read its input.
+    child.stdin.on('error', () => undefined);
+    child.stdin.end(stdin);
+    const ended = new Promise<number>((resolve) => {
+      child.on('error', () => resolve(255));
+      child.on('close', (exitCode) => resolve(exitCode ?? 255));
+    });
+    const listen = async (stream: 'stdout' | 'stderr') => {
+      for await (const bytes of child[stream] as AsyncIterable<Buffer>) await print(stream, bytes);
+    };
+    await Promise.all([listen('stdout'), listen('stderr')]);
+    return ended;
+  }
+
+  /** Runs a shell line that must succeed. @returns its stdout @throws Error with what it printed */
+  async run(address: string, script: string, timeoutMs = 120_000): Promise<string> {
+    const outcome = await this.try(address, script, timeoutMs);
+    if (outcome.exitCode === 0) return outcome.stdout;
+    throw new Error(`on ${address}: ${script}\nexit code ${outcome.exitCode}\n${outcome.stdout}${outcome.stderr}`);
+  }
+
+  /** @returns once the host has booted, with all of its services or without some of them */
+  async booted(name: string, address: string): Promise<void> {
+    await pollUntil(`an answer from ${name}`, 300_000, async () =>
+      (await this.try(address, '/usr/bin/systemctl is-system-running --wait')).exitCode === 255 ? undefined : true,
+    );
+  }
+}
+
+/** Asks until the answer is there. @throws Error with `what` when the deadline is over */
+export async function pollUntil<T>(what: string, deadlineMs: number, ask: () => Promise<T | undefined>, everyMs = 100): Promise<T> {
+  const end = Date.now() + deadlineMs;
+  for (;;) {
+    const answer = await ask();
+    if (answer !== undefined) return answer;
+    if (Date.now() > end) throw new Error(`not within ${deadlineMs / 1000} s: ${what}`);
+    await delay(everyMs);
+  }
+}

@@ -1,0 +1,16 @@
+/** How an administrator who sits at both machines lets proxroll into one that is no node. */
+import { captureAsOperator, runAsOperatorOrThrow } from './terminal.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+
+/** @param name as the configuration calls it */
+export async function grantProxrollSshAccess(
+  cluster: LabCluster,
+  { name, address }: { readonly name: string; readonly address: string },
+  user = 'root',
+): Promise<void> {
+  const { stdout: key } = await captureAsOperator(cluster, 'proxroll key');
+  const home = user === 'root' ? '/root' : `/home/${user}`;
+  await cluster.ssh.run(address, `install -d -m 700 -o ${user} ${home}/.ssh; echo '${key.trim()}' >>${home}/.ssh/authorized_keys`);
+  const [, fingerprint = ''] = (await cluster.ssh.run(address, 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub')).split(' ');
+  await runAsOperatorOrThrow(cluster, `proxroll trust ${name} --fingerprint ${fingerprint}`);
+}

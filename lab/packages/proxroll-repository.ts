@@ -1,0 +1,75 @@
+/** proxroll from a signed repository of its own, as `./build.sh repository` makes it, and a later version of it to find there. */
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { run } from '../command.ts';
+import { switchAddress } from '../hosts/network.ts';
+import { runAsOperatorOrThrow } from '../operator/terminal.ts';
+import { prepareTools } from '../tools.ts';
+import { readLatestJournalEntries } from '../verification/journal.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { Verdict } from '../verification/verdict.ts';
+
+const script = new URL('../../debian/make-repository', import.meta.url).pathname;
+
+/** Puts a package into the repository. @returns the source entry for a node */
+export async function publishProxrollPackage(cluster: LabCluster, deb: string): Promise<string> {
+  const folder = join(cluster.repository.folder, 'proxroll');
+  const { path } = await prepareTools();
+  await run([script, folder, `http://${switchAddress}/proxroll`, deb], {
+    env: { PATH: path, PROXROLL_REPOSITORY_KEY: join(cluster.folder, 'repository.key') },
+  });
+  return readFile(join(folder, 'proxroll.sources'), 'utf8');
+}
+
+export async function installFromRepository(cluster: LabCluster, deb: string, node: string): Promise<void> {
+  const sources = await publishProxrollPackage(cluster, deb);
+  await writeFile(join(cluster.node(node).host.root, 'etc/apt/sources.list.d/proxroll.sources'), sources);
+  await runAsOperatorOrThrow(
+    cluster,
+    'apt-get -q --error-on=any update && DEBIAN_FRONTEND=noninteractive apt-get -q -y install proxroll',
+    node,
+  );
+}
+
+export interface NewerPackage {
+  readonly deb: string;
+  readonly version: string;
+}
+
+/** The same program under a later version. */
+export async function buildNewerProxrollPackage(cluster: LabCluster, deb: string): Promise<NewerPackage> {
+  const tree = join(cluster.folder, 'later');
+  await run(['dpkg-deb', '--raw-extract', deb, tree]);
+  const control = await readFile(join(tree, 'DEBIAN/control'), 'utf8');
+  const [, now = ''] = /^Version: (.+)$/m.exec(control) ?? [];
+  const version = `${now}+later`;
+  await writeFile(join(tree, 'DEBIAN/control'), control.replace(/^Version: .+$/m, `Version: ${version}`));
+  for (const name of ['proxroll.mjs', 'program.mjs', 'page.mjs']) {
+    const path = join(tree, 'usr/share/proxroll', name);
+    const text = await readFile(path, 'utf8');
+    await writeFile(path, text.replaceAll(`"${now}"`, `"${version}"`).replaceAll(`'${now}\\n'`, `'${version}\\n'`));
+  }
+  const later = join(cluster.folder, `proxroll_${version}_all.deb`);
+  await run(['dpkg-deb', '--root-owner-group', '-Zgzip', '--build', tree, later]);
+  await rm(tree, { recursive: true });
+  return { deb: later, version };
+}
+
+/** What must be true after a run in which proxroll came in a later version. @param enabled whether `systemctl enable proxroll` was typed before */
+export async function verifyProxrollUpgradedItself(
+  cluster: LabCluster,
+  { version }: NewerPackage,
+  enabled: boolean,
+): Promise<readonly Verdict[]> {
+  const carrier = cluster.node('pve1');
+  const installed = (await cluster.ssh.run(carrier.address, "dpkg-query -W -f='${Version}' proxroll")).trim();
+  const { stdout: timer } = await cluster.ssh.try(carrier.address, 'systemctl is-enabled proxroll.timer');
+  const carriedBy = (await readLatestJournalEntries(carrier)).flatMap(({ event }) => (event.type === 'run.resumed' ? [event.version] : []));
+  const wanted = enabled ? 'enabled' : 'disabled';
+  return [
+    createVerdict('the run has upgraded proxroll from its own repository', installed === version ? [] : [installed]),
+    createVerdict('the new version has carried the run to its end', carriedBy.at(-1) === version ? [] : carriedBy),
+    createVerdict(`the weekly timer is still ${wanted}`, timer.trim() === wanted ? [] : [timer.trim()]),
+  ];
+}

@@ -1,0 +1,135 @@
+/** What must hold when the run is over, whatever has been done to it on the way. */
+import { verifyTemporaryChangesReverted } from '../verification/after-run.ts';
+import {
+  verifyGuestsRunOnOriginalNodes,
+  findOverlappingTurns,
+  findOwnNodeNotPatchedLast,
+  findUpgradesDuringAbsence,
+  findQuorumLosses,
+  createVerdict,
+  findWrongKernels,
+  findWrongVersions,
+} from '../verification/verdict.ts';
+import { getFirstNodeAddress } from '../operator/terminal.ts';
+import { pauseCodes } from '../../src/model/run/pause.ts';
+import type { Interval } from '../verification/evidence.ts';
+import type { LabCluster } from '../cluster/lab-cluster.ts';
+import type { RunEvidence, Verdict } from '../verification/verdict.ts';
+import type { RunEndSummary } from '../operator/resume.ts';
+import type { ClusterFixture } from './fixture.ts';
+
+export interface InjectedFaults {
+  /** The nodes that were to be patched; all when missing. */
+  readonly patched?: readonly string[];
+  /** A node whose plug was pulled: its guests lost power with it. */
+  readonly unplugged?: string;
+  /** When a node's link was cut. */
+  readonly cuts?: readonly (Interval & { readonly host: string })[];
+}
+
+/** Everything that a run must have done and given back at its end. */
+export async function verifyFinalState(
+  stage: ClusterFixture,
+  evidence: RunEvidence,
+  ending: RunEndSummary,
+  struck: InjectedFaults = {},
+): Promise<readonly Verdict[]> {
+  const { cluster } = stage;
+  const patched = struck.patched ?? evidence.hosts;
+  const theirs: RunEvidence = {
+    ...evidence,
+    hosts: patched,
+    after: pickHosts(evidence.after, patched),
+    kernels: pickHosts(evidence.kernels, patched),
+  };
+  const cutAway = [...evidence.away, ...(struck.cuts ?? [])];
+  return [
+    createVerdict('the run ended as finished', ending.phase === 'finished' ? [] : [`it is ${ending.phase}`]),
+    createVerdict(
+      'every pause on the way stated its reason and what to do',
+      ending.pauses.filter(({ code, next }) => !isPauseCode(code) || next === '').map(({ code, what }) => `${code}: ${what}`),
+    ),
+    createVerdict('every package of the new release is on every node to be patched', findWrongVersions(theirs)),
+    createVerdict(
+      'dpkg is whole on every node',
+      [...evidence.audit].filter(([, text]) => text.trim() !== '').map(([host, text]) => `${host}: ${text}`),
+    ),
+    createVerdict('every node to be patched was rebooted exactly once', findWrongRebootCounts(cluster, patched)),
+    createVerdict('no boot id changed for another cause than that reboot or the lab', findUnexpectedBoots(cluster, evidence)),
+    createVerdict('every patched node runs the new kernel', findWrongKernels(theirs)),
+    ...verifyGuestsRunOnOriginalNodes(evidence),
+    createVerdict(
+      struck.unplugged === undefined ? 'no VM was interrupted' : `no VM was interrupted but those that lost power with ${struck.unplugged}`,
+      findInterruptedVms(stage, struck.unplugged),
+    ),
+    createVerdict('no node was patched while another was away', findUpgradesDuringAbsence(evidence)),
+    createVerdict('no two nodes were patched or away at the same time', findOverlappingTurns(theirs)),
+    createVerdict(
+      'the node that carries proxroll was patched last',
+      patched.includes(evidence.hosts[0] ?? '') ? findOwnNodeNotPatchedLast(evidence) : [],
+    ),
+    createVerdict('quorum was never lost but on a node cut off by the lab', findQuorumLosses({ ...evidence, away: toAbsences(cutAway) })),
+    ...(await verifyTemporaryChangesReverted(cluster)),
+    await verifyNoTransientUnits(cluster),
+    await verifyNoTemporaryChanges(cluster),
+    await verifyJournalsIntact(cluster),
+  ];
+}
+
+/** Transient units of a run, on any node. */
+export async function verifyNoTransientUnits(cluster: LabCluster): Promise<Verdict> {
+  const list = "systemctl list-units --all --plain --no-legend --no-pager 'proxroll-*'";
+  const left = await Promise.all(
+    cluster.nodes.map(async ({ name, address }) => {
+      const lines = (await cluster.ssh.run(address, list)).split('\n').filter((line) => line !== '');
+      return lines.filter((line) => !/^proxroll-(resume|lab-\w+)\.service /.test(line)).map((line) => `${name}: ${line}`);
+    }),
+  );
+  return createVerdict('no transient unit of a run is left on any node', left.flat());
+}
+
+export async function verifyNoTemporaryChanges(cluster: LabCluster): Promise<Verdict> {
+  const said = (await cluster.ssh.run(getFirstNodeAddress(cluster), 'proxroll loans')).trim();
+  return createVerdict('proxroll loans: no temporary changes are in place', said === 'No temporary changes are in place.' ? [] : [said]);
+}
+
+export async function verifyJournalsIntact(cluster: LabCluster): Promise<Verdict> {
+  const { exitCode, stdout, stderr } = await cluster.ssh.try(getFirstNodeAddress(cluster), 'proxroll history verify');
+  return createVerdict('proxroll history verify: every journal is whole', exitCode === 0 ? [] : [`${stdout}${stderr}`.trim()]);
+}
+
+/** Reboots that were ordered, counted by how the host went down. */
+function findWrongRebootCounts({ record }: LabCluster, patched: readonly string[]): string[] {
+  return patched.flatMap((host) => {
+    const { length } = record.entries.filter((entry) => entry.type === 'went-down' && entry.host === host && entry.how === 'reboot');
+    return length === 1 ? [] : [`${host}: ${length} times`];
+  });
+}
+
+/** One boot for each time a host was powered on, each with an id of its own. */
+function findUnexpectedBoots({ record }: LabCluster, { boots }: RunEvidence): string[] {
+  return [...boots].flatMap(([host, ids]) => {
+    const { length } = record.entries.filter((entry) => entry.type === 'powered-on' && entry.host === host);
+    return ids.length === length && new Set(ids).size === length ? [] : [`${host}: powered on ${length} times, booted ${ids.join(' ')}`];
+  });
+}
+
+function findInterruptedVms({ world }: ClusterFixture, unplugged: string | undefined): string[] {
+  return world.guests.all.flatMap((guest) => {
+    if (guest.kind === 'lxc') return [];
+    const told = guest.interruptions.filter(({ why }) => !(unplugged !== undefined && why === 'its node lost power'));
+    return told.map(({ why }) => `${guest.title}: ${why}`);
+  });
+}
+
+function toAbsences(intervals: readonly (Interval & { readonly host: string })[]): RunEvidence['away'] {
+  return intervals;
+}
+
+function pickHosts<T>(of: ReadonlyMap<string, T>, hosts: readonly string[]): ReadonlyMap<string, T> {
+  return new Map([...of].filter(([host]) => hosts.includes(host)));
+}
+
+function isPauseCode(code: string): boolean {
+  return pauseCodes.some((known) => known === code);
+}

@@ -1,0 +1,110 @@
+/** Runs troubles one after the other or a few at once, each in a lab of its own, and adds up what held. */
+import { open, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { runInLabNamespaces } from '../isolation/namespaces.ts';
+import { createLabRun, removeLabRun } from '../isolation/lab-run.ts';
+import { printHeading, printSection, formatSeconds, formatTable } from '../verification/report.ts';
+import { exists } from '../tools.ts';
+import { createVerdict } from '../verification/verdict.ts';
+import { findFaultProof, faultProofs } from './proofs.ts';
+import type { LabRun } from '../isolation/lab-run.ts';
+import type { Verdict } from '../verification/verdict.ts';
+
+export interface FaultProofRequest {
+  readonly deb: string;
+  /** Names of proofs; empty means all. */
+  readonly only: readonly string[];
+  readonly seed: number;
+  /** How many labs at the same time. */
+  readonly atOnce: number;
+}
+
+interface FaultProofResult {
+  readonly name: string;
+  readonly tookMs: number;
+  readonly verdicts: readonly Verdict[];
+}
+
+/** Where the process inside leaves its verdicts for the one outside. */
+const verdictsFileName = 'verdicts.json';
+
+/** @returns names that no proof has */
+export function findUnknownFaultProofs(only: readonly string[]): readonly string[] {
+  return only.filter((name) => findFaultProof(name) === undefined);
+}
+
+/** @returns the exit code */
+export async function runFaultProofs(request: FaultProofRequest, stop: AbortSignal): Promise<number> {
+  const names = faultProofs.map(({ name }) => name).filter((name) => request.only.length === 0 || request.only.includes(name));
+  const waiting = [...names];
+  const proved: FaultProofResult[] = [];
+  const beganMs = Date.now();
+  const work = async () => {
+    for (let name = waiting.shift(); name !== undefined && !stop.aborted; name = waiting.shift())
+      proved.push(await runFaultProofInNewLab(name, request, stop, names.length > 1 && request.atOnce > 1));
+  };
+  await Promise.all(Array.from({ length: request.atOnce }, work));
+  if (stop.aborted) return 130;
+  printSummary(
+    names.flatMap((name) => proved.filter((each) => each.name === name)),
+    Date.now() - beganMs,
+  );
+  return proved.every(({ verdicts }) => verdicts.every(({ held }) => held)) ? 0 : 1;
+}
+
+/** Inside the lab: carries out one proof and leaves its verdicts. @throws Error when it could not be carried out */
+export async function proveFaultInCurrentLab(name: string, labRun: LabRun, deb: string, seed: number): Promise<readonly Verdict[]> {
+  const proof = findFaultProof(name);
+  if (proof === undefined) throw new Error(`the lab has no trouble called ${name}`);
+  printHeading(`trouble ${name}: ${proof.title}`);
+  const prove = await proof.prove();
+  const verdicts = await prove({ labRun, deb, seed });
+  printSection(`obligations of ${name}`, formatVerdictLines(verdicts));
+  await writeFile(join(labRun.folder, verdictsFileName), JSON.stringify(verdicts));
+  return verdicts;
+}
+
+/** @param aside its output is shown when it is over, as others go on at the same time */
+async function runFaultProofInNewLab(
+  name: string,
+  { deb, seed }: FaultProofRequest,
+  stop: AbortSignal,
+  aside: boolean,
+): Promise<FaultProofResult> {
+  const labRun = await createLabRun();
+  const beganMs = Date.now();
+  const screen = aside ? await open(join(labRun.folder, 'output'), 'w+') : undefined;
+  try {
+    const exitCode = await runInLabNamespaces(labRun, ['trouble', deb, '--only', name, '--seed', String(seed)], stop, screen?.fd);
+    if (screen !== undefined) process.stdout.write(await readFile(join(labRun.folder, 'output'), 'utf8'));
+    return { name, tookMs: Date.now() - beganMs, verdicts: await readVerdicts(labRun, exitCode) };
+  } finally {
+    await screen?.close();
+    await removeLabRun(labRun);
+  }
+}
+
+async function readVerdicts(labRun: LabRun, exitCode: number): Promise<readonly Verdict[]> {
+  const path = join(labRun.folder, verdictsFileName);
+  if (await exists(path)) return JSON.parse(await readFile(path, 'utf8')) as Verdict[];
+  return [createVerdict('it could be carried out', [`it broke off with exit code ${exitCode}`])];
+}
+
+function printSummary(proved: readonly FaultProofResult[], tookMs: number): void {
+  printHeading(`troubles, ${formatSeconds(tookMs)} in all`);
+  const held = (verdicts: readonly Verdict[]) => verdicts.filter((each) => each.held).length;
+  console.log(
+    formatTable(
+      ['trouble', 'time', 'obligations', 'held'],
+      proved.map(({ name, tookMs: own, verdicts }) => [name, formatSeconds(own), String(verdicts.length), String(held(verdicts))]),
+    ),
+  );
+  const broken = proved.flatMap(({ name, verdicts }) =>
+    verdicts.filter((each) => !each.held).map((each) => ({ ...each, obligation: `${name}: ${each.obligation}` })),
+  );
+  if (broken.length > 0) printSection('what did not hold', formatVerdictLines(broken));
+}
+
+function formatVerdictLines(verdicts: readonly Verdict[]): string {
+  return verdicts.map(({ obligation, held, seen }) => `  ${held ? 'ok' : 'not ok'}  ${obligation}${held ? '' : `: ${seen}`}`).join('\n');
+}

@@ -1,0 +1,150 @@
+/** What a whole run must have done, judged on the evidence alone. */
+import { listProxmoxPackages } from '../packages/proxmox-packages.ts';
+import type { NodeAbsence, PackageChange, QuorumLine, PackageVersions } from './evidence.ts';
+import type { Suite } from '../suite.ts';
+
+export interface Verdict {
+  readonly obligation: string;
+  readonly held: boolean;
+  /** What was seen, when it did not hold. */
+  readonly seen: string;
+}
+
+export interface RunEvidence {
+  readonly suite: Suite;
+  readonly hosts: readonly string[];
+  readonly after: ReadonlyMap<string, PackageVersions>;
+  readonly audit: ReadonlyMap<string, string>;
+  /** Boot ids of each host, the first one first. */
+  readonly boots: ReadonlyMap<string, readonly string[]>;
+  readonly kernels: ReadonlyMap<string, string>;
+  readonly changes: readonly PackageChange[];
+  readonly away: readonly NodeAbsence[];
+  readonly quorum: readonly QuorumLine[];
+  readonly guests: readonly GuestEvidence[];
+  /** When all of it was up, before anything began. */
+  readonly beganMs: number;
+  readonly lastKernel: string;
+}
+
+export interface GuestEvidence {
+  readonly vmid: number;
+  readonly title: string;
+  readonly home: string;
+  readonly node: string;
+  readonly running: boolean;
+  readonly interruptions: number;
+  /** Moves by a restart, or is stopped with its node by policy: then it may be interrupted. */
+  readonly mayStop: boolean;
+  readonly inHa: boolean;
+}
+
+export function verifyRunEvidence(evidence: RunEvidence): readonly Verdict[] {
+  const always = [
+    createVerdict('every package of the new release is on every node', findWrongVersions(evidence)),
+    createVerdict(
+      'dpkg has nothing half done',
+      [...evidence.audit].filter(([, text]) => text.trim() !== '').map(([host, text]) => `${host}: ${text}`),
+    ),
+    createVerdict('every boot id changed exactly once', findWrongBootCounts(evidence)),
+    createVerdict('every node runs the new kernel', findWrongKernels(evidence)),
+    ...verifyGuestsRunOnOriginalNodes(evidence),
+  ];
+  if (evidence.hosts.length === 1)
+    return [
+      ...always,
+      createVerdict(
+        'every guest was stopped once at most',
+        findInterruptedGuests(evidence, (guest) => guest.interruptions > 1),
+      ),
+    ];
+  return [
+    ...always,
+    createVerdict(
+      'no running VM was stopped',
+      findInterruptedGuests(evidence, (guest) => !guest.mayStop && guest.interruptions > 0),
+    ),
+    createVerdict('no node was patched while another was away', findUpgradesDuringAbsence(evidence)),
+    createVerdict('no two nodes were patched or away at the same time', findOverlappingTurns(evidence)),
+    createVerdict('the node that carries proxroll was patched last', findOwnNodeNotPatchedLast(evidence)),
+    createVerdict('quorum was never lost', findQuorumLosses(evidence)),
+  ];
+}
+
+/** What is true of the guests after every run, with trouble or without. */
+export function verifyGuestsRunOnOriginalNodes({ guests }: RunEvidence): readonly Verdict[] {
+  return [
+    createVerdict(
+      'every guest runs',
+      guests.filter(({ running }) => !running).map(({ title }) => title),
+    ),
+    createVerdict(
+      'guests are back on their nodes',
+      guests.filter(({ node, home, inHa }) => node !== home && !inHa).map(({ title, node }) => `${title} on ${node}`),
+    ),
+  ];
+}
+
+/** @param wrong what speaks against it */
+export function createVerdict(obligation: string, wrong: readonly string[]): Verdict {
+  return { obligation, held: wrong.length === 0, seen: wrong.join('; ') };
+}
+
+export function findWrongVersions({ suite, after }: RunEvidence): string[] {
+  return [...after].flatMap(([host, versions]) =>
+    listProxmoxPackages(suite, 'v2').flatMap(({ name, version }) =>
+      versions.get(name) === version ? [] : [`${host}: ${name} ${versions.get(name) ?? 'is missing'}`],
+    ),
+  );
+}
+
+function findWrongBootCounts({ boots }: RunEvidence): string[] {
+  return [...boots].flatMap(([host, ids]) => (ids.length === 2 && new Set(ids).size === 2 ? [] : [`${host}: ${ids.join(' ')}`]));
+}
+
+export function findWrongKernels({ kernels, lastKernel }: RunEvidence): string[] {
+  return [...kernels].flatMap(([host, kernel]) => (kernel === lastKernel ? [] : [`${host}: ${kernel}`]));
+}
+
+export function findUpgradesDuringAbsence({ changes, away }: RunEvidence): string[] {
+  return away.flatMap(({ host, fromMs, toMs }) =>
+    changes
+      .filter((change) => change.host !== host && change.atMs >= fromMs && change.atMs <= toMs)
+      .map((change) => `${change.name} on ${change.host} while ${host} was away`),
+  );
+}
+
+/** Each node's time of trouble, from its first package to its return, must be over before the next one's begins. */
+export function findOverlappingTurns({ hosts, changes, away }: RunEvidence): string[] {
+  const spans = hosts
+    .map((host) => {
+      const times = [
+        ...changes.filter((change) => change.host === host).map(({ atMs }) => atMs),
+        ...away.filter((each) => each.host === host).flatMap(({ fromMs, toMs }) => [fromMs, toMs]),
+      ];
+      return { host, fromMs: Math.min(...times), toMs: Math.max(...times) };
+    })
+    .filter(({ fromMs }) => Number.isFinite(fromMs))
+    .sort((a, b) => a.fromMs - b.fromMs);
+  return spans.flatMap((span, at) => {
+    const next = spans[at + 1];
+    return next !== undefined && next.fromMs < span.toMs ? [`${next.host} began before ${span.host} was done`] : [];
+  });
+}
+
+export function findOwnNodeNotPatchedLast({ hosts, changes }: RunEvidence): string[] {
+  const last = changes.at(-1)?.host;
+  return last === hosts[0] ? [] : [`the last one was ${last ?? 'none'}`];
+}
+
+function findInterruptedGuests({ guests }: RunEvidence, tooOften: (guest: GuestEvidence) => boolean): string[] {
+  return guests.filter(tooOften).map(({ title, interruptions }) => `${title}: ${interruptions}`);
+}
+
+/** A host that boots is without quorum until it has met the others; at any other time nobody may be. */
+export function findQuorumLosses({ quorum, away, beganMs }: RunEvidence): string[] {
+  return quorum
+    .filter(({ atMs, quorate }) => quorate === false && atMs >= beganMs)
+    .filter(({ atMs, host }) => !away.some((each) => each.host === host && atMs >= each.fromMs && atMs <= each.toMs))
+    .map(({ host, atMs, text }) => `${host} at ${new Date(atMs).toISOString()}: ${text}`);
+}
