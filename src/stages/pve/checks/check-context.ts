@@ -8,9 +8,9 @@ import { buildNodePlan, findNodeSkipReason } from '../plan/plan.ts';
 
 export type CheckScope =
   /**
-   * The checks run before anything is changed. If a run already exists, `run` and `loans` identify its lock and temporary changes, which
-   * are not reported. `only` lists the requested nodes and is empty for all nodes. `refreshed` is true once all package lists are up to
-   * date.
+   * The checks run before anything is changed. If a run already exists, `run` is its ID and `loans` lists its temporary changes, so that
+   * its own lock and changes are not reported as problems. `only` lists the requested nodes and is empty for all nodes. `refreshed` is true
+   * once all package lists are up to date.
    */
   | {
       readonly when: 'start';
@@ -19,7 +19,7 @@ export type CheckScope =
       readonly only?: readonly string[];
       readonly refreshed?: boolean;
     }
-  /** The checks run before one node's turn. The run's temporary changes are not reported. */
+  /** The checks run just before one node is patched. `loans` lists the run's own temporary changes, which are not reported. */
   | {
       readonly when: 'before-node';
       readonly node: string;
@@ -42,13 +42,13 @@ export interface CheckContext {
   readonly cluster: ClusterState;
   readonly config: Config;
   readonly scope: CheckScope;
-  /** These are all nodes to be patched, or only the node whose turn it is. */
+  /** At the start of a run, all nodes to be patched. Later, only the node that is patched next. */
   readonly checkedNodes: readonly NodeFacts[];
-  /** These are the checked nodes that are reachable. Only the SSH check reports unreachable ones. */
+  /** The reachable nodes among `checkedNodes`. Only the SSH check reports unreachable ones. */
   readonly hosts: readonly ReachableNode[];
-  /** These are all reachable nodes, including those that will not be patched. */
+  /** All reachable nodes, including those that will not be patched. */
   readonly allHosts: readonly ReachableNode[];
-  /** Predicts whether the node will be drained or rebooted. If so, an obstacle is a blocker; otherwise it is a warning. */
+  /** Predicts whether the node will be drained or rebooted. If not, a problem that would prevent a drain is only a warning. */
   readonly willEvacuate: (node: string) => boolean;
   readonly ownedByRun: RunOwnedState;
 }
@@ -111,8 +111,8 @@ function isInScope(node: NodeFacts, config: Config, scope: CheckScope): boolean 
 }
 
 /**
- * A node is assumed to be evacuated while its pending packages are unknown. The same goes for a node whose turn it is but that has nothing
- * left to do: it has just been patched, and this is the last check before its reboot.
+ * Predicts whether a node will be drained or rebooted. The answer is yes if its pending packages are unknown. It is also yes for the
+ * current node when nothing is left to install: that node has just been patched, and this is the last check before its reboot.
  */
 function willBeEvacuated(node: NodeFacts, cluster: ClusterState, config: Config, scope: CheckScope): boolean {
   if (!node.host.answered || !node.host.facts.pending.known) return true;

@@ -2,7 +2,7 @@
 import type { Explanation } from '../../../model/run/finding.ts';
 import type { CheckName } from './preflight.ts';
 
-/** `approval` is checked before all other checks, and only when the timer starts the run. */
+/** The explanations by check name. `approval` is not a preflight check: it is verified first, and only when the timer starts the run. */
 export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Explanation>> = {
   approval: {
     means:

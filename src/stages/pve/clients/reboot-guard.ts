@@ -59,7 +59,7 @@ export async function writeGuardNotifications(target: HostShell, run: string, te
 }
 
 /**
- * Succeeds even if the file does not exist.
+ * Removes the guard's stored notifications from a peer node. It succeeds even if there are none.
  *
  * @throws CommandFailedError, ShellError
  */
@@ -85,7 +85,7 @@ function buildStartGuardCommand({ run, node, afterS, haMaintenance, noout }: Reb
 }
 
 /**
- * The timer is running once the promise resolves.
+ * Starts the reboot guard's timer on a peer node. The timer is running once the promise resolves.
  *
  * @throws CommandFailedError, ShellError
  */

@@ -5,7 +5,7 @@ import { nonEmptyLines, textQuery, unparsableOutput, type Query } from '../../..
 export interface ReplicationState {
   /** A job ID looks like `101-0`. */
   readonly job: string;
-  /** This is a Unix timestamp, or 0 if the job has never run. */
+  /** The Unix time of the last synchronisation, or 0 if the job has never run. */
   readonly lastSyncS: number;
 }
 

@@ -25,7 +25,7 @@ export interface PmxcfsVersion {
 }
 
 /**
- * The file is read every second and only compared, so it is not fully parsed.
+ * Reads the change counters from /etc/pve/.version. The file is read every second and only compared, so it is not fully parsed.
  *
  * @throws CommandFailedError, UnparsableOutputError
  */
@@ -44,7 +44,7 @@ export const pmxcfsVersionQuery: Query<PmxcfsVersion> = textQuery(
   },
 );
 
-/** This is a pure cache of the last task list. It is valid while the pmxcfs counters are unchanged. */
+/** Caches the last task list, which stays valid while the pmxcfs counters are unchanged. */
 const taskCache = new WeakMap<HostShell['shell'], { readonly counts: string; readonly tasks: readonly ClusterTask[] }>();
 
 /**
@@ -71,8 +71,8 @@ async function readTaskVersion(local: HostShell): Promise<string | undefined> {
 }
 
 /**
- * Reads the running tasks of one node. The node updates this file before it notifies the cluster. Every boot leaves a task in it, so an
- * empty file is an error. Source: read_active_workers and write_active_workers in PVE::INotify, and PVE::UPID.
+ * Reads the running tasks of one node. The node updates this file before it notifies the cluster. Every boot records at least one task
+ * there, so an empty file is an error. Source: read_active_workers and write_active_workers in PVE::INotify, and PVE::UPID.
  *
  * @throws CommandFailedError, UnparsableOutputError
  */

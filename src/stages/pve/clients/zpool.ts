@@ -42,7 +42,7 @@ function parsePool(text: string): ZfsPoolFacts {
   const field = (name: string) => fields.get(name) ?? '';
   const devices = parseDevices(text);
   const unhealthy = devices.filter(({ isHealthy }) => !isHealthy);
-  // A mirror is degraded because one of its disks is, so the disk is reported instead of the mirror.
+  // A group such as a mirror is degraded only because of its disks, so those disks are reported instead of the group.
   const disks = unhealthy.filter(({ isGroup }) => !isGroup);
   const descriptions = (disks.length > 0 ? disks : unhealthy).map(({ description }) => description);
   const state = field('state');
@@ -66,7 +66,7 @@ function parseFields(text: string): ReadonlyMap<string, string> {
 }
 
 interface PoolDevice {
-  /** This gives the device's name and state, and its error counts if there are any. */
+  /** The device's name and state, and its error counts if there are any. */
   readonly description: string;
   readonly isHealthy: boolean;
   readonly isGroup: boolean;

@@ -13,7 +13,7 @@ import type { ClusterState, StorageFacts } from '../../../model/cluster/cluster-
 import type { Runtime } from '../../../engine/runtime.ts';
 import { storedBackupsQuery } from '../clients/stored-backups.ts';
 
-/** Archives are named in local time, so a node in another time zone can date them up to a day ahead. */
+/** A backup may be dated up to a day in the future, because its name uses the local time of a node that may be in another time zone. */
 const maxClockLeadMs = 86_400_000;
 
 /**

@@ -33,7 +33,8 @@ export async function readBackupServerTasks(
 
 function isInterruptedBackupServer(guest: GuestFacts, cluster: ClusterState, { config }: QueryRuntime): boolean {
   const machine = findMachineConfigByVmid(config, guest.vmid)?.[1];
-  // A different name means that the VMID was reused. The name is briefly unknown after the guest's node boots.
+  // If the guest's name differs from the configured one, its VMID was reused. An empty name is accepted, because guest names are briefly
+  // unknown after a node boots.
   const isServer = machine?.kind === 'pbs' && (guest.name === '' || machine.name === guest.name);
   return isServer && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind);
 }

@@ -1,4 +1,4 @@
-/** Reads what currently depends on a machine, as input for the disruption gate. */
+/** Reads what currently depends on a machine, so that `assessDisruption` can decide whether the machine may be stopped or restarted. */
 import { tryQuery } from '../../../clients/core/query.ts';
 import { quorumQuery } from '../../../clients/proxmox/cluster/quorum.ts';
 import { identifyGuest, listServedStorages, listStorageConsumers, type MachineIdentity } from '../../../gates/dependencies.ts';
@@ -32,7 +32,8 @@ export async function readStorageDependencies(
   const consumers: string[] = [];
   for (const guest of new Set(machines.flatMap((machine) => listStorageConsumers(machine, cluster)))) {
     if (chooseEvacuationMethod(guest, cluster, context.runtime.config) === 'leave') continue;
-    // The broadcast state is up to ten seconds old, so a guest that this run has stopped may still be listed as running.
+    // The guest states that pvestatd broadcasts are up to ten seconds old, so a guest that this run has stopped may still appear to be
+    // running.
     if (!wasStoppedByRun(guest, context) || (await isGuestUp(guest, context))) consumers.push(formatGuestTitle(guest));
   }
   return [knownValue({ kind: 'storage', consumers })];
@@ -62,7 +63,7 @@ export async function readQuorumDependency(context: RunContext): Promise<QueryRe
   });
 }
 
-/** Asks the disruption gate whether a node's turn may shut this guest down or restart it elsewhere. */
+/** Decides whether a drain may shut this guest down or restart it elsewhere, given the backup tasks and storages that depend on it. */
 export async function assessGuestRestart(guest: GuestFacts, cluster: ClusterState, context: RunContext): Promise<DisruptionVerdict> {
   if (!methodRestartsGuest(chooseEvacuationMethod(guest, cluster, context.runtime.config), guest.kind)) return { kind: 'proceed' };
   const { serverTasks } = await readBackupServerTasks(guest, cluster, context.runtime);

@@ -49,7 +49,7 @@ export async function discoverCluster(runtime: Pick<Runtime, 'ports' | 'config'>
   const { shell, clock } = runtime.ports;
   const members = await readClusterMembers({ shell, host: { name: 'this node', own: true } });
   const local: HostShell = { shell, host: { name: members.ownNode, own: true } };
-  // If a node did not report its tasks last time, the slow cluster-wide task list is read in parallel with everything else.
+  // If a node's own task list was unreadable last time, the slow cluster-wide list is probably needed again, so it is read in parallel.
   const needsTaskList = previous?.nodes.some(({ host }) => getReportedTasks(host) === undefined) ?? false;
   const [{ quorum, configured }, view, tasks, ceph, lock, nodes] = await Promise.all([
     members.kind === 'lone' ? { quorum: unknownValue('there is no cluster'), configured: knownValue(noVotes) } : observeQuorum(local),
@@ -202,7 +202,7 @@ async function addNodeFiles(
   });
   if (hosts.length < 2 || paths.length === 0) return nodes;
   const all = [...new Set(paths.map(([, path]) => path))];
-  // Kernel paths are queried separately, because `stat` hangs on a network share whose server is down.
+  // Paths under /dev, /proc and /sys get their own `stat` call, because the other call may hang on a network share whose server is down.
   const groups = [all.filter((path) => kernelPathPattern.test(path)), all.filter((path) => !kernelPathPattern.test(path))].filter(
     ({ length }) => length > 0,
   );

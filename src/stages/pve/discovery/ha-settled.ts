@@ -11,15 +11,15 @@ export function listHaServices({ ha }: ClusterState): readonly HaServiceFacts[] 
 
 export interface UnsettledHaState {
   readonly seen: string;
-  /** This tells the administrator what to do if waiting does not help. */
+  /** What the administrator should do if waiting does not help. */
   readonly next: string;
   /** The HA manager has given up, so waiting will not help. */
   readonly isPermanent: boolean;
-  /** This many services have not settled. The HA manager is making progress as long as the number falls. */
+  /** The number of services that have not settled. The HA manager is making progress as long as this number falls. */
   readonly services: number;
 }
 
-/** Records when the HA manager last made progress, measured on the clock's `elapsed`. */
+/** Records when the number of unsettled services last fell. `sinceMs` is a value of the monotonic `clock.elapsed()`. */
 export interface HaSettleProgress {
   readonly sinceMs: number;
   readonly services: number;
@@ -33,8 +33,8 @@ export function updateHaSettleProgress({ services }: UnsettledHaState, last: HaS
 type ActiveHa = Extract<HaFacts, { kind: 'used' }>;
 
 /**
- * Returns what has not settled yet after this node's maintenance. Nothing is awaited for a node that is down. A node that responds counts
- * as up, even if the local node has just booted and does not list it as online yet.
+ * Returns what has not settled yet after this node's maintenance. The result is `undefined` for a node that is down, because there is
+ * nothing to wait for. A node that responds counts as up, even if the local node has just booted and does not list it as online yet.
  *
  * @param cluster The cluster state, with fresh guest and HA data.
  */
@@ -47,7 +47,7 @@ export function findUnsettledHaState(node: string, cluster: ClusterState): Unset
 
 const checkStatusAdvice = 'check ha-manager status, then: proxroll resume';
 
-/** A run cannot start while a service is in the `error` state, so these services failed during this run. */
+/** Finds HA services in the `error` state. They failed during this run, because a run cannot start while any service is in that state. */
 export function findFailedHaServices(cluster: ClusterState): UnsettledHaState | undefined {
   const services = listHaServices(cluster).filter(({ state, requested }) => state === 'error' && requested !== 'ignored');
   const [first] = services;

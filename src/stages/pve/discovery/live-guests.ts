@@ -28,7 +28,7 @@ export async function isGuestUp(guest: Pick<GuestFacts, 'node' | 'vmid' | 'kind'
 
 export interface NodeBootState {
   readonly uptimeS: number;
-  /** The node booted so recently that its broadcast guest states may predate the boot. */
+  /** The node booted so recently that the guest states from pvestatd may date from before the boot. */
   readonly isRecent: boolean;
   readonly startsGuests: boolean;
   /** This is the systemd state of pve-guests.service. */
@@ -55,7 +55,7 @@ export function hasBootedSince(atMs: number, { uptimeS }: NodeBootState, context
 }
 
 /**
- * Detects guests that are starting on a node although none was seen running. The node is queried only if it may have just booted.
+ * Detects guests that are starting on a node that appears to have none running. The node is queried only if it may have just booted.
  *
  * @param guests The broadcast state of the guests on all nodes.
  * @returns A description of what is starting or has just started, or `undefined`.

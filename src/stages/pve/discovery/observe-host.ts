@@ -217,7 +217,10 @@ async function observeAll<const Q extends Readonly<Record<string, Query<unknown>
   return { ...results, ...slower, ...(await readPackageState(target, aptFiles)) };
 }
 
-/** A soft reboot activates updated programs, but microcode, firmware and kernel modules need the kernel to restart. */
+/**
+ * Lists the packages that have changed since they were last loaded. Core libraries count from the last start of user space, which includes
+ * a soft reboot. Microcode, firmware and kernel modules count from the last start of the kernel.
+ */
 function listPackagesNeedingRestart(
   times: QueryResult<PackageInstallTimes>,
   hostMs: QueryResult<number>,
@@ -238,7 +241,9 @@ function listPackagesNeedingRestart(
   );
 }
 
-/** Tasks that a power failure ended are still listed as running until the node cleans up its task list after booting. */
+/**
+ * Drops tasks that started before the last boot. After a power failure they stay listed as running until the node cleans up its task list.
+ */
 function filterTasksSinceBoot(
   tasks: QueryResult<readonly TaskFacts[]>,
   hostMs: QueryResult<number>,
@@ -270,7 +275,10 @@ async function readSelectedUpgrades(
   return { pending: set };
 }
 
-/** No update is this large. Asking apt for the download size takes as long as a simulation, so it is done only below this limit. */
+/**
+ * With this much free space, any update fits. Asking apt for the download size takes as long as simulating the upgrade, so it is asked only
+ * if less is free.
+ */
 const ampleSpaceBytes = 4 * gib;
 
 /** needrestart takes seconds to inspect every process, so it runs only if its result could avoid a reboot. */

@@ -1,6 +1,6 @@
 /**
- * Decides when a step that waits for guests, nodes or the HA manager polls again. A full poll reads every guest's configuration, which is
- * megabytes on a large cluster. Asking pmxcfs whether any file has changed takes only a few milliseconds.
+ * Decides how often to poll while waiting for guests, nodes or the HA manager. A full poll reads every guest's configuration, which is
+ * megabytes on a large cluster. Asking the cluster file system (pmxcfs) whether any file has changed takes only a few milliseconds.
  */
 import { runQuery } from '../../../clients/core/query.ts';
 import { getLocalShell, type RunContext } from '../../../engine/run-context.ts';
@@ -38,20 +38,21 @@ export async function waitForPmxcfsChange(before: string | undefined, timeoutMs:
   }
 }
 
-/** Describes the last poll of all guests. Times are measured on the clock's `elapsed`. */
+/** Describes the last poll of all guests. Times are values of the monotonic `clock.elapsed()`. */
 export interface GuestPollState {
-  /** This describes what the step was waiting for. */
+  /** A description of what the step was waiting for. */
   readonly seen: string;
-  /** These guests have been awaited since `sinceMs`. They are compared instead of the description, which changes with every HA state. */
+  /**
+   * The comma-separated VMIDs that the step has been waiting for since `sinceMs`. Progress is detected by comparing this field, because
+   * `seen` changes with every HA state.
+   */
   readonly waitingVmids: string;
   readonly sinceMs: number;
-  /** This many guest operations were running after the last successful poll. A different number triggers another poll. */
+  /** The number of migrations, starts and stops that were running after the last successful poll. A change triggers another poll. */
   readonly operations: number;
   /** The next poll is due at this time even if nothing changes. */
   readonly nextMs: number;
-  /**
-   * These are pmxcfs's change counters from before the poll. They are absent if unknown, or if the step waits only for guest operations.
-   */
+  /** The pmxcfs change counters from before the poll. They are `undefined` if unknown, or if the step waits only for guest operations. */
   readonly files: string | undefined;
 }
 
@@ -76,8 +77,8 @@ interface PollResult {
   readonly waiting: readonly { readonly vmid: number }[];
   readonly operations: number;
   /**
-   * This says what the step waits for besides guest operations. Every HA manager action changes a pmxcfs counter, but a released lock,
-   * freed memory or a booting guest may not.
+   * What the step waits for besides its own guest operations. `ha-manager` needs little polling, because every HA manager action changes a
+   * pmxcfs counter. `anything` needs frequent polling, because a released lock, freed memory or a booting guest may change none.
    */
   readonly waitsFor: 'nothing' | 'ha-manager' | 'anything';
   readonly files: string | undefined;

@@ -10,7 +10,10 @@ export const getQuickBootHistoryPath = (node: string) => `quick-boots/${node}`;
 
 const earnedMarker = 'earned\n';
 
-/** @param bootId The node's current boot ID. An attempt recorded with this ID has not happened yet, so it does not count as a failure. */
+/**
+ * @param bootId The node's current boot ID. If an attempt was recorded under this ID, the node has not rebooted yet, so the attempt has not
+ *   failed.
+ */
 export async function readQuickBootHistory(store: StateStore, node: string, bootId: string): Promise<FastRestartFacts['quickBoots']> {
   const text = await store.read(getQuickBootHistoryPath(node));
   if (text === undefined) return 'not yet';

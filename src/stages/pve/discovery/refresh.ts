@@ -65,7 +65,7 @@ export async function refreshClusterState(context: RunContext): Promise<Refreshe
  * Nodes broadcast their ZFS cache as used memory, although it shrinks when guests need it. A node with such a cache is therefore queried
  * directly. If it does not respond, the cache counts as used.
  *
- * @returns `undefined` for a node that is powered off, because Proxmox VE reports no memory for it (measured).
+ * @returns `undefined` for a node that is powered off, because Proxmox VE was observed to report no memory for such a node.
  */
 async function readNodeMemory(
   { name, memoryBytes, maxMemoryBytes }: NodeResource,

@@ -15,10 +15,10 @@ import { isLiveMigration, type EvacuationMethod } from '../../../model/guests/ev
 export interface MigrationPreconditions {
   /** The guest may migrate to these nodes. Some releases do not report this. */
   readonly allowed?: readonly string[];
-  /** These are the objections to each node. A node without objections may be absent or have an empty list. */
+  /** For each node, the reasons why the guest cannot migrate there. A node without any may be absent or have an empty list. */
   readonly against: Readonly<Record<string, readonly string[]>>;
   readonly localDisks: readonly LocalDisk[];
-  /** The local resources include mapped devices. */
+  /** The config keys that tie the guest to its node, such as passed-through devices. They include the keys in `mapped`. */
   readonly localResources: readonly string[];
   readonly mapped: readonly string[];
 }

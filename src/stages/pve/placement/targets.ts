@@ -29,19 +29,19 @@ export interface PlacementConfig extends GuestPolicyConfig {
 export interface PlacementOptions extends MigrationCheckOptions {
   /** These nodes must not be used as targets. */
   readonly exclude?: readonly string[];
-  /** For each node, this is the memory of the guests that are migrating to it. */
+  /** For each node, the memory of the guests that are currently migrating to it. */
   readonly reservedBytes?: Readonly<Record<string, number>>;
   /** These guests will be migrated soon, so a target that leaves capacity for them is preferred. */
   readonly alsoLeaving?: readonly GuestFacts[];
   /** For each node, these are additional obstacles that the cluster state does not show. */
   readonly against?: Readonly<Record<string, readonly string[]>>;
-  /** This is the target from the plan. It is used if it has no obstacles now. */
+  /** The target that the plan chose. It is used if the guest can still migrate there. */
   readonly planned?: string;
 }
 
 export interface MigrationTarget {
   readonly node: string;
-  /** The obstacles include a lack of memory. */
+  /** Why the guest cannot migrate to this node, including a lack of memory. */
   readonly obstacles: readonly string[];
   readonly capacityBytes: QueryResult<number>;
 }
@@ -224,7 +224,7 @@ export function getMemoryCapacity(name: string, cluster: ClusterState, config: P
   return knownValue(Math.min(availableBytes, totalBytes - committed.value) - reserve);
 }
 
-// This is a pure cache. The totals are needed very often, so they are computed once for each guest list.
+// The memory totals per node are needed very often, so they are computed once for each guest list. The cache never changes a result.
 const committedMemoryCache = new WeakMap<readonly GuestFacts[], ReadonlyMap<string, QueryResult<number>>>();
 
 function sumCommittedMemory(guests: readonly GuestFacts[]): ReadonlyMap<string, QueryResult<number>> {

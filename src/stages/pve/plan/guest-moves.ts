@@ -34,7 +34,7 @@ export interface MoveSearchResult {
   readonly solution: PlacementSolution;
 }
 
-// This is a pure cache. The checks and the planner need the same search, which is the most expensive part of both.
+// The checks and the planner need the same search, which is the most expensive part of both. The cache never changes a result.
 const searchCache = new WeakMap<ClusterState, Map<string, MoveSearchResult>>();
 
 /**
@@ -104,7 +104,7 @@ function buildPlacementProblem(
   const guests: GuestFacts[] = [];
   const placementGuests: PlacementGuest[] = [];
   const masks = new Map<string, readonly boolean[]>();
-  // Guests on all remaining nodes stay where they are.
+  // Only guests on these nodes may move. Guests on any other node stay where they are.
   for (const name of [...leaving, ...otherNodes])
     for (const guest of listActiveGuests(cluster, name)) {
       if (!isMigratedOnDrain(guest, cluster, config)) continue;
@@ -167,7 +167,10 @@ function countOtherHaServices(names: readonly string[], guests: readonly GuestFa
   return names.map((name) => listHaServicesOnNode(name, cluster).filter((sid) => !includedSids.has(sid)).length);
 }
 
-/** Reported memory matters only if a node has a ZFS cache. Otherwise the load that the HA manager sees matches the real capacity. */
+/**
+ * Returns each node's memory size and ZFS cache, because the HA manager counts that cache as used memory. If no node has a ZFS cache, the
+ * manager sees the real free memory and nothing is returned.
+ */
 function getReportedMemory({ nodes }: ClusterState): Pick<PlacementProblem, 'reportedMemory'> {
   const reportedMemory = nodes.map(({ host }) => {
     const memory = host.answered && host.facts.memory.known ? host.facts.memory.value : undefined;
@@ -196,7 +199,7 @@ export function searchMovesForNodePlans(tracks: readonly NodePlan[], cluster: Cl
   return searchGuestMoves(leaving, listNodesUpgradingQemu(drained), cluster, config);
 }
 
-/** Upgrading this package gives a newer QEMU to guests that are then migrated to the node. */
+/** This package contains QEMU. A VM that migrates to a node where it was upgraded runs on the newer QEMU from then on. */
 const qemuPackage = 'pve-qemu-kvm';
 
 /**

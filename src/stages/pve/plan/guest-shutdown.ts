@@ -12,8 +12,8 @@ import { isShutdownMethod, chooseEvacuationMethod } from '../../../model/guests/
 import { getHostFacts, guestAutostartTimeoutS, isAutostartingGuests } from '../discovery/node-selectors.ts';
 
 /**
- * Debian's maintainer scripts stop openvswitch-switch and frr before unpacking the new version. Other upgrades do not affect guests: QEMU
- * and container processes are not restarted, and lxcfs reloads in place.
+ * Upgrading these packages interrupts the guests' network; Debian's maintainer scripts stop openvswitch-switch and frr before unpacking.
+ * Other upgrades do not affect guests: QEMU and container processes are not restarted, and lxcfs reloads in place.
  */
 const cutsNetwork = /^(openvswitch-switch|ifupdown2|frr)$/;
 
@@ -59,7 +59,7 @@ export function deferGuestShutdown(steps: readonly Step[], node: string): readon
 }
 
 /**
- * Repeats the shutdown step on a node where guests have started again after it.
+ * Adds the guest shutdown step to the steps that a resumed run repeats, if they include a drain, because guests may have started again.
  *
  * @param stop The original shutdown step.
  */

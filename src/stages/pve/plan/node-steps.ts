@@ -152,9 +152,9 @@ function hasOldKernels({ kernel }: HostFacts): boolean {
 }
 
 /**
- * Plans the steps to repeat when a run resumes before this node's reboot. The node is drained again if guests are running or about to
- * start there, or if someone ended its HA maintenance. Ceph's noout flag is read from the cluster and not from the journal, because a
- * reboot guard that fired in the meantime has removed it.
+ * Plans the steps to repeat when a run resumes before this node's reboot. The node is drained again if guests are running or about to start
+ * there, or if someone ended its HA maintenance. Ceph's noout flag is read from the cluster and not from the journal, because the reboot
+ * guard (a timer on a peer node) removes the flag if it fires in the meantime.
  *
  * @param isShutdownPending Whether guests that will be shut down for the reboot may still be running.
  */
@@ -208,7 +208,7 @@ function planDrainSteps(name: string, cluster: ClusterState, why: string): reado
   ];
 }
 
-/** Two peers are enough for the reboot guard to survive the failure of one. */
+/** Picks the nodes that raise an alert if this node does not come back from its reboot. With two of them, one may fail. */
 function chooseGuardPeers(name: string, cluster: ClusterState): readonly string[] {
   return cluster.nodes
     .filter((node) => node.name !== name && node.online && node.host.answered)

@@ -131,7 +131,10 @@ function planGuestEvacuation(guest: GuestFacts, cluster: ClusterState, config: C
   };
 }
 
-/** Nodes with the least guest memory to migrate come first. The local node comes last, after the nodes it relies on are known to work. */
+/**
+ * Nodes with the least guest memory to migrate come first. The node that runs proxroll comes last, so that the other nodes have proved to
+ * work before it goes down.
+ */
 function sortNodePlans(tracks: readonly NodePlan[], ownNode: string): readonly NodePlan[] {
   const sumMigratedBytes = (track: NodePlan) =>
     track.guests.reduce((sum, guest) => sum + (needsTargetNode(guest.way) ? (guest.memoryBytes ?? 0) : 0), 0);

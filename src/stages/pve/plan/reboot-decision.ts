@@ -9,7 +9,7 @@ import { listCurrentRebootReasons, predictRebootReasons, listRebootReasonsAfterU
 import { getHostFacts, listActiveGuests } from '../discovery/node-selectors.ts';
 
 /**
- * Checks that all facts are known that decide whether a patched node reboots and which guests must leave or return.
+ * Finds a fact that could not be read but is needed to decide whether a patched node reboots and which guests must leave or return.
  *
  * @returns Why the first unknown fact could not be read, or `undefined` if all are known.
  */
@@ -23,7 +23,10 @@ export function findUnreadableRebootFact(name: string, cluster: ClusterState): s
   return undefined;
 }
 
-/** Decides on fresh facts after the upgrade whether the node reboots. `left` explains a reboot that is needed but not allowed. */
+/**
+ * Decides whether the node reboots, using facts read after its upgrade. If a reboot is needed but not allowed, `reasons` is empty and
+ * `left` explains why.
+ */
 export function decideReboot(
   name: string,
   cluster: ClusterState,

@@ -52,7 +52,7 @@ function listKernelRebootReasons({ kernel }: HostFacts): readonly string[] {
   return [`kernel ${expected} ${pinned ? 'is pinned' : 'is installed'}, ${running} is running`];
 }
 
-/** The list holds only a placeholder if the flag file names no package. */
+/** If /run/reboot-required exists but no package is named as the cause, `packages` contains only `(unnamed)`. */
 function describeRebootFlag(packages: readonly string[]): string {
   return packages.includes('(unnamed)') ? '/run/reboot-required exists' : `required by ${packages.join(', ')}`;
 }
@@ -72,7 +72,7 @@ function listNonKernelRebootReasons(facts: HostFacts, omitted: readonly string[]
 
 /**
  * Returns why the node needs a reboot after its upgrade. If the node lost power in the meantime, it has already booted with the packages
- * installed until then, and they do not cause a second reboot.
+ * installed until then, so those packages do not cause a second reboot.
  *
  * @param facts The node's facts, read after `installed` was installed.
  */
@@ -83,7 +83,7 @@ export function listRebootReasonsAfterUpgrade(facts: HostFacts, installed: Packa
   const changes = installed.changes.filter(
     ({ name }) => (changedNames?.has(stripArchitecture(name)) ?? true) && !isUpdateInEffect(stripArchitecture(name), facts),
   );
-  // Packages from this upgrade are listed with their versions instead.
+  // `names` is omitted from the second list, because the third one reports those packages with their versions.
   return [
     ...listKernelRebootReasons(facts),
     ...listNonKernelRebootReasons(facts, names),

@@ -13,10 +13,10 @@ import { canEvacuateWithPolicy } from '../placement/policy-feasibility.ts';
 import { searchMovesForNodePlans } from './guest-moves.ts';
 
 export interface WhyNotReason {
-  /** This names the node or guest. */
+  /** The node or guest that the reason is about. */
   readonly subject: string;
   readonly why: string;
-  /** This describes the change that would fix it. It is empty if no change is needed. */
+  /** The change that would remove the obstacle, or an empty string if no change is needed. */
   readonly lift: string;
 }
 
@@ -143,7 +143,7 @@ function isSolvable(problem: PlacementProblem): boolean {
   return solvePlacement(problem).kind === 'planned';
 }
 
-/** A stopped guest stays on its node, and its memory remains reserved there. */
+/** Returns the problem with one guest shut down instead of migrated. The guest stays on its node, and its memory remains reserved there. */
 function withoutGuest(index: number, problem: PlacementProblem): PlacementProblem {
   const node = problem.guests[index]?.node;
   const bytes = problem.guests[index]?.bytes ?? 0;

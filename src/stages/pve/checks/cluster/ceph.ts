@@ -14,8 +14,8 @@ import {
 } from '../check-context.ts';
 
 /**
- * According to Ceph's documentation, new packages or a daemon restart clear these codes. Ceph raises DAEMON_OLD_VERSION as an error once
- * three versions are running, and MGR_MODULE_ERROR always.
+ * According to Ceph's documentation, an upgrade or a daemon restart clears these health codes, so they do not block a run even as errors.
+ * DAEMON_OLD_VERSION becomes an error once three versions are running, and MGR_MODULE_ERROR is always an error.
  */
 const codesClearedByPatching: readonly string[] = [
   'DAEMON_OLD_VERSION',
@@ -147,7 +147,7 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
   return findings;
 }
 
-/** States saved by older releases do not record which codes are errors, so any code may be the error. */
+/** A cluster state saved by an older proxroll release does not say which health codes are errors, so the result is false for it. */
 function hasOnlyErrorsClearedByPatching({ errors = [] }: PresentCeph): boolean {
   return errors.length > 0 && errors.every((code) => codesClearedByPatching.includes(code));
 }
@@ -182,7 +182,10 @@ function checkUnmatchedCrushHosts({ osdsByHost }: PresentCeph, context: CheckCon
   });
 }
 
-/** Ceph stops without a monitor quorum, and its state is unknown without a manager. */
+/**
+ * Checks that Ceph keeps its monitor quorum and a manager while a node is down. Ceph stops without that quorum, and its health cannot be
+ * read without a manager.
+ */
 function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: CheckContext): readonly FindingDraft[] {
   return context.checkedNodes.flatMap(({ name }): readonly FindingDraft[] => {
     const toFinding = (what: string, seen: string, next: string): FindingDraft => ({
@@ -217,8 +220,8 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
 }
 
 /**
- * Reports outdated daemons that this run will not upgrade and restart. All Ceph packages on a node come from one repository, so one
- * package gives the version. The check runs only at the start, because the run itself makes the versions differ.
+ * Reports outdated daemons that this run will not upgrade and restart. All Ceph packages on a node come from one repository, so the version
+ * of ceph-common stands for all of them. The check runs only at the start, because the run itself makes the versions differ.
  */
 function checkOutdatedDaemons(ceph: PresentCeph, context: CheckContext): CheckResult {
   if (!ceph.checks.includes('DAEMON_OLD_VERSION') || context.scope.when !== 'start') return [];
@@ -253,7 +256,10 @@ interface CephForecast {
   readonly node: string;
   /** The version is empty if it is unknown. */
   readonly version: string;
-  /** Says whether daemons that will be older than the installed version are restarted by the run. */
+  /**
+   * `comes` means that the run reboots the node, which restarts its outdated daemons. `wanted` means that they need a restart that the run
+   * will not do. `needless` means that no daemon will be outdated.
+   */
   readonly restart: 'comes' | 'wanted' | 'needless';
 }
 

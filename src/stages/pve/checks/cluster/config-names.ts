@@ -60,7 +60,7 @@ function checkConfiguredVmids(guests: ClusterState['guests'], config: Config, sc
         `guest ${vmid}`,
         'no VM or container has this VMID',
       ),
-      // The guest was deleted during the run.
+      // All configured VMIDs existed at the start, so this guest was deleted during the run and is not a typo.
       ...(scope.when === 'before-node' ? { severity: 'warning' as const } : {}),
     }));
 }

@@ -96,7 +96,10 @@ function checkClockOffset({ allHosts, config, cluster }: CheckContext): CheckRes
   };
 }
 
-/** A remote clock cannot be read more precisely than this. The finding's `seen` field has the measured offsets. */
+/**
+ * Rounds offsets of a second or more to whole seconds, because a remote clock cannot be read more precisely. The details of the finding
+ * still show the measured values.
+ */
 function roundToSeconds(ms: number): number {
   return ms < 1000 ? ms : Math.round(ms / 1000) * 1000;
 }

@@ -114,7 +114,7 @@ const stableStates = ['started', 'stopped', 'ignored', 'disabled'];
 
 function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckContext): CheckResult {
   const { sid, node, state, target, failback } = service;
-  // The HA manager records the maintenance node even for a service that will not fail back.
+  // `maintenanceNode` is the node that the service left for maintenance. The HA manager records it even if the service will not return.
   const maintenanceNode = failback === false ? undefined : service.maintenanceNode;
   if (service.requested === 'ignored') return [];
   const seen = `its state is ${state} on ${node}${target === undefined ? '' : `, moving to ${target}`}; the requested state is ${service.requested}`;

@@ -113,7 +113,10 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
   return { severity, subject: node, what, seen: `${seen}; ${consequence}`, next: formatFixes(fixes), fixes };
 }
 
-/** This finding is only informational, because even a healthy three-node cluster cannot lose a second node. */
+/**
+ * Reports nodes during whose reboot one more failure would break quorum. This is only informational, because it is true of every healthy
+ * three-node cluster.
+ */
 function checkQuorumMargin(quorum: QuorumFacts, { cluster, checkedNodes }: CheckContext): CheckResult {
   const withoutMargin = checkedNodes.filter((node) => {
     const verdict = assessQuorumWithoutNode(quorum, cluster.nodes, node.name);
@@ -149,8 +152,8 @@ export type QuorumVerdict =
   | { readonly kind: 'loses-quorum'; readonly votesLeft: number; readonly threshold: number; readonly pair: boolean };
 
 /**
- * Applies corosync's rule that quorum needs more than half of the expected votes (`man votequorum`). It must be evaluated again just
- * before a reboot, not only during planning.
+ * Applies corosync's rule that quorum needs more than half of the expected votes (`man votequorum`). Call this again just before a reboot,
+ * not only during planning.
  *
  * @param nodes All nodes of the cluster, including the one that goes down.
  * @param leaving The node that goes down. If it is already offline, no votes are lost.
@@ -175,7 +178,10 @@ export function assessQuorumWithoutNode(
   return { kind: 'yes', votesLeft, threshold, spareVotes: votesLeft - threshold, survivesOneMore: votesLeft - largest >= threshold };
 }
 
-/** Corosync's total should equal the votes of the online nodes. While the two differ, the smaller number is the safe one. */
+/**
+ * Counts the votes present now. Corosync's total should equal the sum over the online nodes and the quorum device; if the two differ, the
+ * smaller number is the safe one.
+ */
 function countCurrentVotes(quorum: QuorumFacts, nodes: readonly VotingNode[]): number {
   return Math.min(quorum.totalVotes, sumVotes(nodes.filter((node) => node.online)) + countQdeviceVotes(quorum));
 }

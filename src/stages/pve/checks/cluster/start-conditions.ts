@@ -35,7 +35,8 @@ export const checkClusterLock: PreflightCheck = ({ cluster, scope, ownedByRun })
   }
   const { node, run, sinceMs } = lock.value;
   if (run === ownedByRun.run) return [];
-  // A run holds the lock of the state folder as well, so a lock with this node's name was left by a process that has ended.
+  // Only one run at a time can lock this node's state folder, and this run has done so. A cluster lock that names this node must therefore
+  // have been left by a process that has ended.
   if (scope.when === 'start' && ownedByRun.run !== undefined && node === cluster.ownNode) return [];
   return {
     severity: 'blocker',

@@ -13,7 +13,7 @@ interface GuestWithoutBackup {
   readonly why: string;
 }
 
-/** This check runs only at the start, because a backup may become too old during a long run. */
+/** Backups are checked only at the start, so that a backup that passes its age limit during a long run does not stop that run. */
 export const checkBackups: PreflightCheck = (context) => {
   const { cluster, config, scope, checkedNodes } = context;
   if (scope.when !== 'start' || !cluster.guests.known) return [];

@@ -14,7 +14,7 @@ export const checkMemoryCapacity: PreflightCheck = (context) => {
   const moves = planCheckedMoves(context);
   // The whole run is planned at once, because a guest that does not fit now may fit after another guest has moved.
   const isSolvable = moves === undefined || moves.kind === 'planned';
-  // The cluster has enough memory, but not on the node that the HA manager would pick.
+  // `sentTo` is the node that the HA manager would pick. If it is set, that node is the problem, not the cluster's total memory.
   if (!isSolvable && moves.sentTo !== undefined) return describeFailedPlan(moves, context);
   const perNodeFindings = context.checkedNodes.flatMap((node) =>
     isSolvable && context.willEvacuate(node.name) ? [] : describeMemoryShortage(getNodePlacement(node.name, context), node.name, context),

@@ -121,8 +121,8 @@ function diagnoseUnmovableGuest(
 }
 
 /**
- * The HA manager copies local disks without confirmation and ignores replicas when it picks a target. A guest can therefore rely on its
- * replica only if every possible target has a recent one. Any other disk copy must be allowed by the guest's policy.
+ * Reports HA guests whose local disks would be copied although their policy does not allow it. The HA manager copies disks without asking
+ * and ignores replicas when it picks a target, so a replica helps only if every possible target has a recent one.
  */
 function checkHaDiskCopies(guests: readonly GuestFacts[], node: string, context: CheckContext): readonly FindingDraft[] {
   const { cluster, config } = context;
@@ -236,7 +236,7 @@ function checkOptionalDevices(guests: readonly GuestFacts[], node: string, { clu
   };
 }
 
-/** A VM can be live-migrated without these files, but it cannot be started again without them. */
+/** Reports VMs whose target node lacks a file that is read only at startup. Such a VM can be live-migrated, but cannot be started there. */
 function checkFilesNeededAtStart(guests: readonly GuestFacts[], node: string, { cluster, config }: CheckContext): readonly FindingDraft[] {
   const stuck = guests.flatMap((guest) => {
     if (!cluster.nodes.some((target) => findPathsMissingAtStart(guest, target, cluster).length > 0)) return [];

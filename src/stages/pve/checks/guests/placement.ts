@@ -5,7 +5,7 @@ import { needsTargetNode, chooseEvacuationMethod } from '../../../../model/guest
 import { listActiveGuests } from '../../discovery/node-selectors.ts';
 import type { CheckContext } from '../check-context.ts';
 
-// This is a pure cache. Placement is the most expensive part of the checks, and two of them need it.
+// Placement is the most expensive part of the checks, and two checks need it. The cache never changes a result.
 const placementCache = new WeakMap<CheckContext, Map<string, GuestPlacement>>();
 
 export function getNodePlacement(node: string, context: CheckContext): GuestPlacement {

@@ -54,7 +54,10 @@ function hasOwnPolicy(guest: GuestFacts, config: Config): boolean {
   return getGuestPolicyConfigPath(guest, config)[1] === 'by_vmid';
 }
 
-/** If no running guest can be evacuated under its current policy, changing the default is the better fix. It also covers future guests. */
+/**
+ * Returns whether to suggest changing `guests.default` instead of one key per guest. That is the better fix if no other running guest can
+ * leave its node under its current policy either, and it also covers future guests.
+ */
 function shouldChangeDefault(guests: readonly GuestFacts[], cluster: ClusterState, config: Config): boolean {
   if (guests.length === 1 || !cluster.guests.known || isSetInConfigFile(config, ['guests', 'default'])) return false;
   if (guests.some((guest) => getGuestPolicyConfigPath(guest, config)[1] !== 'default')) return false;

@@ -26,7 +26,7 @@ function listBootFindings({ hosts, scope, config, willEvacuate }: CheckContext):
   const isImminent = scope.when === 'before-node' && scope.reboots === true;
   return hosts.flatMap(({ node, facts }) => {
     const pending = facts.pending.known && !isImminent ? facts.pending.value : emptyPackageSet;
-    // During a kernel trial the running kernel is pinned, but the next boot uses the new one.
+    // While a new kernel is being tested, the running kernel is pinned as the fallback, but the next boot uses the new one.
     const [trial] = (scope.loans ?? []).flatMap((change) =>
       change.kind === 'kernel-trial' && change.node === node ? [change.kernel] : [],
     );

@@ -9,7 +9,7 @@ import { unknownFinding, type ReachableNode, type PreflightCheck, type CheckScop
 
 /** This estimate for a large update is used when apt cannot report the download size. The kernel, firmware and QEMU make up most of it. */
 const estimatedDownloadBytes = gib;
-/** This is added to apt's download size, because refreshed package lists are stored on the same file system. */
+/** This margin is added to apt's download size, because refreshed package lists are stored on the same file system. */
 const downloadMarginBytes = 64 * mib;
 
 export const checkRootSpace: PreflightCheck = ({ hosts, config, scope }) =>
@@ -20,7 +20,7 @@ export const checkBootSpace: PreflightCheck = ({ hosts, config, scope }) =>
     .filter((host) => mayInstallPackages(host, scope))
     .flatMap((host) => listKernelPaths(host).flatMap((path) => checkKernelSpace(host, path, config.limits.boot_free_mib * mib)));
 
-/** Plain GRUB reads its kernels from `/boot` and keeps only the boot loader on the EFI partition. */
+/** Lists the paths that need space for a new kernel. Plain GRUB reads kernels from `/boot`, so its EFI partition needs no space. */
 function listKernelPaths({ facts: { kernel } }: ReachableNode): readonly string[] {
   return kernel.known && kernel.value.loader?.kind === 'grub' ? ['/boot'] : ['/boot', '/boot/efi'];
 }
@@ -28,7 +28,10 @@ function listKernelPaths({ facts: { kernel } }: ReachableNode): readonly string[
 export const checkAptCacheSpace: PreflightCheck = ({ hosts, scope }) =>
   hosts.filter((host) => mayInstallPackages(host, scope)).flatMap(checkDownloadSpace);
 
-/** A node whose packages are installed needs no more space to reboot. At the start of a run, a list refresh may still find updates. */
+/**
+ * Disk space matters only while packages remain to be installed; a reboot needs none. At the start of a run every node counts, because
+ * refreshing the package lists may still find updates.
+ */
 function mayInstallPackages({ facts }: ReachableNode, scope: CheckScope): boolean {
   return scope.when === 'start' || !facts.pending.known || !isEmptyPackageSet(facts.pending.value);
 }

@@ -24,8 +24,8 @@ export const checkDpkg: PreflightCheck = ({ hosts, scope }) =>
   });
 
 /**
- * A busy dpkg finishes by itself, so it is only a warning until the package lists are refreshed. After that it blocks, because the pending
- * and broken packages are not known until it is done.
+ * Reports that another program is running dpkg. That program normally finishes by itself, so this is only a warning at first. Once the run
+ * has refreshed the package lists it is a blocker, because pending and broken packages are unknown until dpkg is done.
  */
 function describeBusyDpkg(node: string, audit: string, scope: CheckScope): FindingDraft {
   const isBlocking = scope.when === 'before-node' || scope.refreshed === true;
@@ -35,7 +35,8 @@ function describeBusyDpkg(node: string, audit: string, scope: CheckScope): Findi
     what: `another program is changing packages on ${node}`,
     seen: `the dpkg database is locked; still being installed: ${formatList(listAuditedPackages(audit)) || 'unnamed packages'}`,
     next: `wait until it has finished; look for an apt-get, dpkg or unattended-upgrade process on ${node}`,
-    // Before a node's turn the run waits only briefly, because the other program may be changing what was planned.
+    // `passes` lets the run wait for the blocker to clear. Just before a node is patched the run waits only briefly, because the other
+    // program may be changing the packages that were planned.
     ...(scope.when === 'start' ? { passes: true } : {}),
   };
 }

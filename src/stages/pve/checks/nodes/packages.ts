@@ -17,8 +17,8 @@ function checkPendingChanges(host: ReachableNode, allowed: readonly string[]): C
 }
 
 /**
- * If a repository changes between two refreshes, the nodes would get different versions in one run. This is checked only after a refresh,
- * because stale package lists differ anyway.
+ * Checks that all nodes would get the same package versions, which may not be so if a repository changed while their package lists were
+ * being refreshed. The check runs only after a refresh, because stale lists differ anyway.
  */
 function checkVersionMismatch(hosts: readonly ReachableNode[]): CheckResult {
   const versions = new Map<string, Map<string, string[]>>();

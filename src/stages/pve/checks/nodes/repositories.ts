@@ -57,8 +57,9 @@ function checkDebianRelease({ node, facts }: ReachableNode, rows: readonly Repos
 }
 
 /**
- * This finding is only informational. Vendors often lag behind a new release or use one repository for all releases, and their tools keep
- * working. If such a repository contains system packages, the package check reports the downgrade or release change.
+ * Reports third-party repositories for another Debian release. This is only informational, because vendors often lag behind a new release
+ * or use one repository for all releases, and their tools keep working. If such a repository supplies system packages,
+ * `checkPendingPackages` reports the resulting downgrade or release change.
  */
 function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
   const nodeRelease = facts.codename.known ? facts.codename.value : undefined;
@@ -75,7 +76,10 @@ function checkThirdPartyReleases({ node, facts }: ReachableNode, rows: readonly 
   };
 }
 
-/** Without a verified signature, packages can be tampered with in transit. apt accepts such a repository only if it is configured to. */
+/**
+ * Blocks on repositories without a valid signature, because their packages can be tampered with in transit. apt uses such a repository only
+ * if it has been configured to allow that.
+ */
 function checkSignatures({ node }: ReachableNode, rows: readonly RepositoryFacts[]): CheckResult {
   const untrusted = rows.filter((row) => row.trusted === false);
   if (untrusted.length === 0) return [];

@@ -5,7 +5,7 @@ import { formatGuestTitle } from '../../../../model/guests/guest.ts';
 import type { BackupServerTask } from '../../../../model/cluster/node.ts';
 import type { QueryResult } from '../../../../model/query-result.ts';
 
-/** The task list does not show the target node of these tasks. */
+/** These task types are migrations. The task list shows only their source node, so any other node may be the target. */
 export const migrationTaskTypes = ['qmigrate', 'vzmigrate'];
 
 /** Checks that no task is running on the checked nodes. A reboot aborts a backup, and package triggers can kill a task. */
@@ -42,9 +42,9 @@ export const checkRunningTasks: PreflightCheck = ({ cluster, checkedNodes, scope
 };
 
 interface BackupServer {
-  /** An example is `the backup server on pve1`. */
+  /** The name used in messages, such as `the backup server on pve1`. */
   readonly name: string;
-  /** The administrator runs the server's commands on this machine. */
+  /** The node or guest on which the administrator can run `proxmox-backup-manager`. */
   readonly on: string;
   readonly tasks: QueryResult<readonly BackupServerTask[]>;
 }

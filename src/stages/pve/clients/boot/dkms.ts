@@ -5,10 +5,13 @@ import { runQueries, nonEmptyLines, matchOrThrow, textQuery, type Query } from '
 import { listKernelsWithHeaders, type DkmsBuild, type DkmsFacts } from '../../../../model/cluster/boot.ts';
 import { knownValue, type QueryResult } from '../../../../model/query-result.ts';
 
-/** Names end up in commands that the administrator is advised to run, so they may contain no shell syntax. */
+/** Matches a line of `dkms status`. Shell syntax is rejected, because the names appear in commands suggested to the administrator. */
 const statusRow = /^(\w[\w.+-]{0,99})\/([\w.+~:-]{1,100})(?:, ([\w.+~-]{1,100}), \w{1,20})?: ([a-z-]{1,20})( \(.*)?$/;
 
-/** dkms 3.0 begins these remarks with `WARNING!`. Its other remark, that it has saved an original module, is harmless. */
+/**
+ * Matches the remarks with which `dkms status` flags a damaged build; dkms 3.0 begins them with `WARNING!`. The remark that an original
+ * module was saved is harmless and does not match.
+ */
 const damagedBuildPattern = /WARNING!|Differences between|modules are missing/;
 
 export const dkmsStatusQuery: Query<readonly DkmsBuild[]> = textQuery(
@@ -35,7 +38,7 @@ export const dkmsModulesQuery: Query<DkmsFacts['modules']> = textQuery(
     }),
 );
 
-/** A row ends with the module's taint flags, if it has any; `O` means out of tree. */
+/** Lists the loaded out-of-tree modules. In /proc/modules, their line ends with taint flags that include `O`. */
 export const outOfTreeModulesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/modules'),
   (text, source) =>

@@ -5,8 +5,8 @@ import { readOnlyCommand, commandTimeoutsMs } from '../../../../clients/core/com
 import { nonEmptyLines, textQuery, type Query } from '../../../../clients/core/query.ts';
 
 /**
- * journalctl returns the last lines. The limit is high so that months of repeated errors do not push out the boot messages, which would
- * then look new after the next boot.
+ * At most this many of the newest kernel errors are read. The limit is high so that months of repeated errors do not push out the errors
+ * logged at boot, which would then look new after the next boot.
  */
 const maxLines = 5_000;
 
@@ -45,7 +45,7 @@ export const dmesgErrorsQuery: Query<readonly string[]> = textQuery(
 );
 
 /**
- * Boot messages may have been rotated out of the journal but still be in the ring buffer, or the other way round.
+ * Merges the kernel errors from the journal and the ring buffer, because either one may have dropped the messages from the boot.
  *
  * @returns The errors from both sources, or only those from the journal if the ring buffer is unreadable.
  */

@@ -108,9 +108,9 @@ export const panicDelayQuery: Query<string> = textQuery(
  * Builds the command that loads a kernel for kexec. It adds `panic=30`, so that the node reboots through its firmware if the kernel panics
  * or the initramfs cannot find its disk.
  *
- * A systemd credential restores the original delay once systemd is running, because systemd-sysctl applies it after all its files.
- * `sysctl.kernel.panic=` would apply before the initramfs, so a driver panic there would hang the node. This was observed in
- * `lab/quick-boot`.
+ * The original `kernel.panic` value is passed as a systemd credential, which systemd-sysctl applies after its configuration files once the
+ * system is up. The kernel parameter `sysctl.kernel.panic=` would restore the value before the initramfs runs, so a driver panic in the
+ * initramfs would hang the node. This was observed in `lab/quick-boot`.
  *
  * @param panicDelay The running kernel's `kernel.panic` value.
  */
@@ -132,7 +132,7 @@ export const isKexecLoadedQuery: Query<boolean> = optionalFileQuery(
 );
 
 /**
- * While a kernel is loaded, `systemctl reboot` starts it with kexec (in systemd 257, but not in 252). This command succeeds even if none
- * is loaded.
+ * Unloads the kexec kernel, and succeeds even if none is loaded. Otherwise a later `systemctl reboot` would start that kernel and skip the
+ * firmware (in systemd 257, but not in 252).
  */
 export const kexecUnloadCommand: ShellCommand = mutatingCommand(commandTimeoutsMs.loader, 'kexec', '--unload');

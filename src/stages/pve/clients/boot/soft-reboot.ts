@@ -33,10 +33,10 @@ export const isWatchdogUnstoppableQuery: Query<boolean> = rawQuery(
 const fileExistsQuery = (path: string): Query<boolean> =>
   optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', path), false, () => true);
 
-/** The next boot applies pending network settings. After a soft reboot they would be applied to a network that is still up. */
+/** Reads whether network changes are waiting for the next boot. A soft reboot would apply them to a network that is still up. */
 export const hasPendingNetworkConfigQuery = fileExistsQuery('/etc/network/interfaces.new');
 
-/** pve-sdn-commit completes the SDN setup once per boot. It stays active across a soft reboot, so it would not run again. */
+/** Reads whether SDN is configured. pve-sdn-commit sets up SDN once per boot and would not run again after a soft reboot. */
 export const hasSdnConfigQuery = fileExistsQuery('/etc/network/interfaces.d/sdn');
 
 /**
@@ -61,7 +61,10 @@ export const softRebootUnsafeUnitsQuery: Query<readonly string[]> = textQuery(
     }),
 );
 
-/** All mount points are listed, joined by an escaped newline, because the service's sandbox mounts the root file system several times. */
+/**
+ * Lists the block devices and whether each holds the root file system. lsblk is asked for all mount points, which it joins with an escaped
+ * newline, because systemd's sandbox for the proxroll service mounts the root file system several times.
+ */
 export const blockDevicesQuery: Query<readonly BlockDevice[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'lsblk', '--raw', '--noheadings', '--output', 'NAME,TYPE,MOUNTPOINTS'),
   (text, source) => {

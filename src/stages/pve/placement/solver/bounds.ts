@@ -28,7 +28,7 @@ export function computeMinMovedBytes(problem: PlacementProblem): number {
 export interface MemoryShortage {
   readonly node: number;
   readonly missingBytes: number;
-  /** The affected guests may use these nodes. The list contains all nodes if only the total memory is short. */
+  /** The nodes that the affected guests may run on. It lists all nodes if the cluster as a whole has too little memory. */
   readonly among: readonly number[];
 }
 
@@ -114,7 +114,7 @@ export function simulateGreedyMoves(
 /** Describes the memory that would be missing if a second node failed while one is being patched. */
 export interface FailoverShortage {
   readonly node: number;
-  /** This node must not fail while `node` is down. */
+  /** The second node, whose failure while `node` is down would cause the shortage. */
   readonly also: number;
   readonly missingBytes: number;
 }

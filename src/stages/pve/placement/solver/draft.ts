@@ -4,7 +4,7 @@
  */
 import { getGuestBytes, canBeDisplaced, canMoveTo, type PlacementMove, type PlacementProblem, type PlacementState } from './problem.ts';
 
-/** A lower rank is better. Ties are broken by free memory. */
+/** Ranks a node as a migration target. A lower rank is better, and ties are broken by free memory. */
 export type NodeRanking = (node: number) => number;
 /**
  * `even` prefers the node with the most free memory, which spreads the load. `full` prefers the one with the least, which preserves space
@@ -12,7 +12,7 @@ export type NodeRanking = (node: number) => number;
  */
 export type PackingStrategy = 'even' | 'full';
 
-/** This limits how many shifts are tried for one unplaced guest. */
+/** At most this many moves or swaps of other guests are tried to make room for one unplaced guest. */
 const maxShiftAttempts = 40;
 
 export class PlacementDraft {
@@ -326,7 +326,10 @@ export class PlacementDraft {
     return true;
   }
 
-  /** A displaced guest must be able to move back, and it cannot migrate from a patched node to an unpatched one. */
+  /**
+   * Returns whether a guest may move to `to` to make room for another. If guests move back afterwards, the way back must not lead from a
+   * patched node to an unpatched one with an older QEMU.
+   */
   #canShift(guest: number, to: number): boolean {
     if (!canMoveTo(guest, to, this.#problem, this.#state)) return false;
     const { returns, oneWay } = this.#problem;

@@ -33,7 +33,7 @@ export interface SearchBudget {
   steps: number;
 }
 
-/** The budget amounts to a few seconds of CPU time at most. */
+/** Creates the step budget for one whole plan, which amounts to a few seconds of CPU time at most. */
 export function createSearchBudget(): SearchBudget {
   return { steps: 8 * maxStepsPerSearch };
 }
@@ -57,7 +57,7 @@ export function solveNodeEvacuation(
     const sequenced = draft.unplaced.length === 0 ? sequenceMoves(draft.listMoves(), node, problem, state) : undefined;
     if (sequenced !== undefined) return { kind: 'emptied', moves: sequenced };
   }
-  // Repacking finds the cheapest solution if it finishes in time, which it does on small clusters.
+  // Repacking finds the cheapest solution but finishes in time only on small clusters, so large clusters try shifting first.
   const solvers =
     problem.guests.length <= maxGuestsToRepackFirst ? [solveByRepacking, solveByShifting] : [solveByShifting, solveByRepacking];
   for (const solve of solvers) {
@@ -109,7 +109,8 @@ function solveByRepacking(
   const queue = new MinHeap<{ readonly choice: readonly number[]; readonly bytes: number }>((one, other) => one.bytes - other.bytes);
   const costOf = (index: number) => getGuestBytes(others[index] ?? 0, problem);
   let remainingSteps = Math.min(maxStepsPerSearch, budget.steps);
-  // Each set has two successors: one adds the next larger guest, and the other replaces the last guest with it.
+  // Sets of guests to displace are tried in order of total memory. Each set leads to two more: one adds the next larger guest, and the
+  // other replaces the set's last guest with that guest.
   for (
     let next: { readonly choice: readonly number[]; readonly bytes: number } | undefined = { choice: [], bytes: 0 };
     next !== undefined;

@@ -27,7 +27,7 @@ interface SearchState {
   readonly action?: PlacementMove | number;
 }
 
-/** Gives up at once if any guest cannot be placed freely, such as an HA guest. */
+/** Returns `too-many` without searching if the problem is too large or has a guest that cannot be placed freely, such as an HA guest. */
 export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearchResult {
   const { nodes, guests, turns, last } = problem;
   if (guests.some((_, guest) => !canBeDisplaced(guest, problem))) return { kind: 'too-many' };
@@ -73,7 +73,10 @@ export function searchAllPlacements(problem: PlacementProblem): ExhaustiveSearch
   return { kind: 'none' };
 }
 
-/** Each move is assigned to the turn that follows it. Moves after the last turn become that turn's return moves. */
+/**
+ * Converts the search path into one turn per node. A move belongs to the next node that is patched; moves after the last node become that
+ * node's return moves.
+ */
 function reconstructTurns(end: SearchState): readonly PlacementTurn[] {
   const steps: (PlacementMove | number)[] = [];
   for (let state: SearchState | undefined = end; state !== undefined; state = state.parent)

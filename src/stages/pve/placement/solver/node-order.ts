@@ -2,9 +2,10 @@
  * Chooses the order of nodes when guests do not move back, so that most guests move only once, to a node that is already patched. The
  * calculation uses only memory totals. Whether the individual guests fit is checked when each turn is planned.
  *
- * A turn needs as much free memory on patched nodes as its node's guests use, and afterwards adds its node's capacity. Whatever does not
- * fit goes to unpatched nodes and must move again. This is the classic problem of scheduling jobs that consume and return a resource. Jobs
- * with a net gain come first, smallest need first, and the rest follow, largest return first. No other order has a lower peak.
+ * Draining a node uses up free memory on the patched nodes, and once that node is patched, its own capacity becomes available. Guests that
+ * do not fit go to unpatched nodes and must move again. This is the classic problem of scheduling jobs that consume and return a resource.
+ * Nodes that add more memory than their guests need come first, smallest need first. The rest follow, largest capacity first. No other
+ * order has a lower peak of memory waiting on unpatched nodes.
  */
 import { createPlacementState, type PlacementProblem } from './problem.ts';
 

@@ -5,7 +5,7 @@
 
 export interface PlacementNode {
   readonly name: string;
-  /** This is the memory available to the guests of the problem. It is negative if the node is already overcommitted. */
+  /** The memory available to movable guests. It is negative if the node is already overcommitted. */
   readonly capacityBytes: number;
 }
 
@@ -15,9 +15,9 @@ export interface PlacementGuest {
   readonly node: number;
   /** For each node index, this says whether the guest may move there. Its own node is included if it may move back. */
   readonly allowed: readonly boolean[];
-  /** The HA manager picks the targets of its guests itself, and moves them back when their node returns. */
+  /** Who picks the target: proxroll (`us`) or the HA manager, which also moves its guests back when their node returns. */
   readonly mover: 'us' | 'manager';
-  /** This holds the HA service ID and the guest's priority for each node. If it is absent, all nodes have the same priority. */
+  /** The guest's HA service ID and its HA priority for each node. If this is absent, all nodes have the same priority. */
   readonly managed?: { readonly sid: string; readonly priorities: readonly (number | undefined)[] };
   /** If true, the HA manager does not move the guest back when its node returns. */
   readonly noFailback?: boolean;
@@ -34,18 +34,18 @@ export interface PlacementRule {
 export interface PlacementProblem {
   readonly nodes: readonly PlacementNode[];
   readonly guests: readonly PlacementGuest[];
-  /** These nodes are drained. This order is kept unless another one is better. */
+  /** The indexes of the nodes to drain, in the preferred order. The solver changes the order only if another one is better. */
   readonly turns: readonly number[];
-  /** This node runs proxroll, so it is drained last. */
+  /** The index of the node that runs proxroll, which is drained last. */
   readonly last?: number;
   /** If true, guests move back as soon as their node returns. Otherwise they stay on their new node. */
   readonly returns: boolean;
-  /** If true, guests cannot move from a patched node to an unpatched one, because it has an older QEMU. */
+  /** If true, guests cannot move from a patched node to an unpatched one, because the unpatched node has an older QEMU. */
   readonly oneWay: boolean;
   readonly rules?: readonly PlacementRule[];
-  /** This counts each node's other HA services. It is set only if the HA scheduler counts services and ignores memory. */
+  /** For each node, the number of HA services that are not in `guests`. It is set only if the HA scheduler balances by service count. */
   readonly services?: readonly number[];
-  /** This is set if the HA scheduler uses the memory usage that nodes report and that usage includes a ZFS cache. */
+  /** Each node's memory size and ZFS cache. It is set only if the HA scheduler balances by reported usage and a node has such a cache. */
   readonly reportedMemory?: readonly ReportedMemory[];
 }
 

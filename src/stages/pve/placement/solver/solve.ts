@@ -41,7 +41,7 @@ export function solvePlacement(problem: PlacementProblem): PlacementSolution {
     : { kind: 'not-found', node, unplaced, missingBytes, ...(sentTo === undefined ? {} : { sentTo }) };
 }
 
-/** The heuristics solve nearly every problem that has a solution. */
+/** Solves the problem without an exhaustive search. This finds a solution for nearly every problem that has one. */
 export function solveWithHeuristics(problem: PlacementProblem, boundBytes: number): HeuristicResult {
   return problem.returns ? solveWithReturn(problem) : solveWithRotation(problem, boundBytes);
 }
@@ -65,7 +65,7 @@ function solveWithReturn(problem: PlacementProblem): HeuristicResult {
   return { kind: 'planned', turns, movedBytes: sumTurnBytes(turns, problem) };
 }
 
-/** Tries the candidate orders until one reaches the lower bound. */
+/** Plans a run in which guests do not move back. Node orders are tried until one moves no more than `boundBytes`, the known minimum. */
 function solveWithRotation(problem: PlacementProblem, boundBytes: number): HeuristicResult {
   let best: HeuristicResult | undefined;
   const budget = createSearchBudget();
@@ -106,7 +106,7 @@ function rankTargets(index: number, order: readonly number[], state: PlacementSt
   return (node) => (state.settled[node] === true ? 0 : 1 + order.length - Math.max(index, positions.get(node) ?? index));
 }
 
-/** If guests do not return, only those that the HA manager fails back are moved back. */
+/** Plans the moves back to `node` that the HA manager makes even when other guests stay. Returns `undefined` if they do not fit. */
 function planHaFailback(
   node: number,
   out: readonly PlacementMove[],
