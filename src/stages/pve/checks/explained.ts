@@ -128,7 +128,7 @@ export const pveCheckExplanations: Readonly<Record<CheckName | 'approval', Expla
     fix: '',
   },
   'new-kernel': {
-    means: 'This says what happens if the new kernel does not boot. Most nodes have no automatic fallback.',
+    means: 'The node will boot a new kernel, and the finding says what happens if that boot fails. Most nodes have no automatic fallback.',
     fix: 'Keep console access ready (IPMI or a monitor). The old kernel is in the boot menu; GRUB lists it under "Advanced options".',
     more: 'With `new_kernel: try`, a power cycle boots the old kernel again. This works with systemd-boot managed by proxmox-boot-tool, and with GRUB if `/boot` is ext4 or FAT on a plain partition. It does not work with GRUB on LVM, RAID, ZFS or btrfs. `proxmox-boot-tool kernel pin VERSION --next-boot` is not a fallback, because that pin is removed only after a successful boot.',
   },

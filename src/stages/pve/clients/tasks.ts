@@ -36,7 +36,7 @@ export const pmxcfsVersionQuery: Query<PmxcfsVersion> = textQuery(
     const [, started] = /"starttime":\s*(\d+)/.exec(files ?? '') ?? [];
     const [, members] = /"clinfo":\s*(\d+)/.exec(files ?? '') ?? [];
     if (files?.includes('"vmlist":') !== true || started === undefined || members === undefined)
-      throw unparsableOutput(source, 'the counts', text);
+      throw unparsableOutput(source, 'the change counters', text);
     const tasks = [...text.slice(files.length).matchAll(/"([^"]+)":\s*\{[^{}]*"tasklist":\s*(\d+)/g)].map(
       ([, node, count]) => `${node} ${count}`,
     );

@@ -103,7 +103,7 @@ function findStoppedHaGuests(ha: ActiveHa, cluster: ClusterState): UnsettledHaSt
   if (stopped.length === 0) return undefined;
   const unlock = suggestUnlock(stopped);
   return {
-    seen: `not seen running: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
+    seen: `HA guests not running yet: ${stopped.map((guest) => `${formatGuestTitle(guest)} on ${guest.node}${formatLock(guest)}`).join(', ')}`,
     next: unlock === undefined ? checkStatusAdvice : `${unlock}proxroll resume`,
     isPermanent: false,
     services: stopped.length,

@@ -64,7 +64,7 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
     return `it did not come back healthy from its last quick boot (to try again: rm /var/lib/proxroll/${getQuickBootHistoryPath(name)})`;
   for (const result of [kernel, changedSinceBoot, isLockedDown, isKexecOff, watchdogStays, unreadyDrivers])
     if (result?.known === false) return result.why;
-  if (isLockedDown.known && isLockedDown.value) return 'Secure Boot forbids it';
+  if (isLockedDown.known && isLockedDown.value) return 'Secure Boot does not allow kexec';
   if (isKexecOff.known && isKexecOff.value) return 'kexec is switched off (kernel.kexec_load_disabled)';
   if (watchdogStays.known && watchdogStays.value) return 'its watchdog cannot be switched off';
   if (kernel.known && kernel.value.loader?.kind === 'managed' && kernel.value.loader.grub === true)
@@ -79,7 +79,7 @@ export function findKexecBlocker(name: string, cluster: ClusterState, pendingPac
   if (driver !== undefined) return `devices that use the ${driver} driver need a hardware reset`;
   // A reboot that no package requires may be meant to activate new firmware.
   if (predictRebootReasons(facts, pendingPackages).length === 0)
-    return 'no package requires this reboot, so it may be meant for new firmware';
+    return 'no package requires this reboot, so it may be intended to activate new firmware';
   return findPassthroughBlocker(name, cluster);
 }
 

@@ -148,7 +148,7 @@ const quickCases: readonly (readonly [obligation: string, now: ClusterState, com
     'a reboot that a person wants may be for new firmware',
     seen({}),
     emptyPackageSet,
-    /^no package requires this reboot, so it may be meant for new firmware$/,
+    /^no package requires this reboot, so it may be intended to activate new firmware$/,
   ],
   ['a stick that a guest has does not', seen({}, ['usb0']), kernel, undefined],
   ['what is unknown speaks against it', seen({ fastRestarts: { ...safe, isLockedDown: unknownValue('cat hung') } }), kernel, /^cat hung$/],

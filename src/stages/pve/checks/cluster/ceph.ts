@@ -131,7 +131,7 @@ function checkCephHealth(ceph: PresentCeph, context: CheckContext): readonly Fin
     findings.push({
       severity: 'warning',
       subject: 'cluster',
-      what: `${formatList(ceph.flags ?? [])} is set for all of Ceph`,
+      what: `${formatList(ceph.flags ?? [])} is set for the whole Ceph cluster`,
       seen: 'proxroll did not set it and will not unset it',
       next: `if it is no longer needed: ${(ceph.flags ?? []).map((flag) => `ceph osd unset ${flag}`).join('; ')}`,
     });
@@ -202,7 +202,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
             toFinding(
               `Ceph would lose monitor quorum without ${name}`,
               `${monitors.inQuorum.length} of ${monitors.configured} are in quorum, and ${needed} are needed`,
-              'bring the others back (ceph mon stat), or add a monitor on another node',
+              'start the monitors that are down (see ceph mon stat), or add a monitor on another node',
             ),
           ]
         : []),
@@ -210,7 +210,7 @@ function checkDaemonRedundancy({ monitors, managers }: PresentCeph, context: Che
         ? [
             toFinding(
               `Ceph would have no manager without ${name}`,
-              'its manager is the active one, and there is no standby',
+              'this node runs the active Ceph manager, and there is no standby',
               'add a manager on another node: pveceph mgr create',
             ),
           ]

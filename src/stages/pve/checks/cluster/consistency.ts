@@ -53,7 +53,7 @@ function describeUnsupportedVersion({ node, version }: { readonly node: string; 
     severity: 'blocker',
     subject: node,
     what: `${node} runs Proxmox VE ${version}, which is too old`,
-    seen: `${minSupportedMajor} is the oldest release that is supported`,
+    seen: `${minSupportedMajor} is the oldest supported major release`,
     next: `upgrade ${node} to Proxmox VE ${minSupportedMajor} or newer`,
   };
 }

@@ -25,7 +25,7 @@ export const checkHa: PreflightCheck = (context) => {
 type ActiveHa = HaFacts & { readonly kind: 'used' };
 
 function checkHaMaster(ha: ActiveHa): CheckResult {
-  const next = 'on each node: systemctl status pve-ha-crm; the HA manager needs a master before anything moves';
+  const next = 'on each node: systemctl status pve-ha-crm; HA guests cannot be moved until there is a master';
   if (ha.master === undefined || ha.master === '')
     return {
       severity: 'blocker',
@@ -134,7 +134,7 @@ function checkHaService(service: HaServiceFacts, ha: ActiveHa, context: CheckCon
       subject: sid,
       what: `${sid} is in an unrecognised HA state`,
       seen: `the HA manager reports ${state}`,
-      next: 'ha-manager status; wait until it is started or stopped',
+      next: 'wait until ha-manager status shows it as started or stopped',
     };
   // A service stays on another node while its original node is in maintenance, and moves back right afterwards.
   const home = maintenanceNode === undefined ? undefined : ha.nodes[maintenanceNode];

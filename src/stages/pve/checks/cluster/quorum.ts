@@ -56,7 +56,7 @@ function describeUnreliableQdevice(seen: string): FindingDraft {
     subject: 'cluster',
     what: 'the quorum device is not voting reliably',
     seen,
-    next: 'get corosync-qdevice to connect and vote on every node (pvecm status shows A,V for each), or remove the device with: pvecm qdevice remove',
+    next: 'make sure that corosync-qdevice is connected and voting on every node (pvecm status must show A,V for each), or remove the device with: pvecm qdevice remove',
   };
 }
 
@@ -81,7 +81,7 @@ function checkQuorumWithoutNode(node: string, quorum: QuorumFacts, context: Chec
       subject: node,
       what: `the cluster would lose quorum while ${node} is down: the quorum device runs in ${formatGuestTitle(qdeviceGuest)}, which goes down with it`,
       seen: `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`,
-      next: `let it move (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
+      next: `allow that guest to migrate (guests.by_vmid.${qdeviceGuest.vmid}: migrate), or run corosync-qnetd on a machine outside the cluster`,
     };
   const seen = `${verdict.votesLeft} of ${quorum.expectedVotes} votes would be left, ${verdict.threshold} are needed`;
   const what = `the cluster would lose quorum while ${node} is down`;

@@ -41,7 +41,7 @@ function describeFailedPlan({ kind, node, missingBytes, guests, sentTo }: Failed
       severity: getEvacuationSeverity(node, context),
       subject: node,
       what: `the HA manager would send ${guests[0] ?? ''} from ${node} to ${sentTo}, where it cannot run`,
-      seen: `${targetObstacles.join('; ')}; the manager does not check that`,
+      seen: `${targetObstacles.join('; ')}; the HA manager does not check this when it picks a node`,
       next: `fix that on ${sentTo}, exclude that node with an HA rule, or give the guest the shutdown policy`,
     };
   if (sentTo !== undefined)

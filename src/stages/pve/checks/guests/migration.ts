@@ -49,7 +49,7 @@ export const checkGuestMoves: PreflightCheck = (context) => {
 };
 
 /** In a small cluster, many guests often cannot migrate for one of these reasons. */
-type SharedCause = 'have local disks' | 'use devices of their node';
+type SharedCause = 'have local disks' | 'use host devices';
 
 interface UnmovableGuest {
   readonly guest: GuestFacts;
@@ -186,13 +186,13 @@ function checkOlderQemuTargets(guests: readonly GuestFacts[], node: string, { cl
 function findManualFix(guest: GuestFacts, { cluster, config }: CheckContext): Pick<UnmovableGuest, 'cause' | 'manualFix'> {
   if (!guest.config.known) return { manualFix: 'find out why its config cannot be read' };
   if (cluster.nodes.some(({ name }) => findHaRuleObstacles(guest, name, cluster).length > 0))
-    return { manualFix: 'let its HA rules allow another node' };
+    return { manualFix: 'change its HA rules to allow another node' };
   const { pinnedBy, volumes, mapped = [], snapshots } = guest.config.value;
   const method = chooseEvacuationMethod(guest, cluster, config);
   const unmappedDevices = pinnedBy.filter((key) => !mapped.some((device) => device.key === key));
   if (unmappedDevices.length > 0)
     return {
-      cause: 'use devices of their node',
+      cause: 'use host devices',
       manualFix: 'replace the devices with resource mappings that exist on every node',
     };
   // A guest with mapped devices can migrate while it is stopped.
@@ -203,7 +203,8 @@ function findManualFix(guest: GuestFacts, { cluster, config }: CheckContext): Pi
   if (iso !== undefined) return { manualFix: `eject the ISO image from ${iso.key}` };
   const disks = listLocalDisks(guest, cluster);
   const mayBeCopied = findDiskCopyObstacles(guest, disks, cluster, config.limits).length === 0;
-  if (disks.length === 0 || (method === 'disk-migration' && mayBeCopied)) return { manualFix: 'fix that on one of the other nodes' };
+  if (disks.length === 0 || (method === 'disk-migration' && mayBeCopied))
+    return { manualFix: 'make at least one other node meet the requirements of this guest' };
   const keys = formatList(disks.map(({ key }) => key));
   if (method === 'disk-migration')
     return { manualFix: `${snapshots === undefined ? '' : 'remove its snapshots, or '}move ${keys} to shared storage` };

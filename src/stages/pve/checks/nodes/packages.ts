@@ -61,7 +61,7 @@ function checkRemovals({ node, facts }: ReachableNode, allowed: readonly string[
       subject: node,
       what: `apt on ${node} would remove ${pluralize(surprising.length, 'package')} without your permission`,
       seen: formatList(surprising),
-      next: `see why, on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
+      next: `to see why, run on ${node}: apt-get -s dist-upgrade; add packages that may be removed to allow_removals`,
     }),
     ...reportIfAny(expected, {
       severity: 'info',

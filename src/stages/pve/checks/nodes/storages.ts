@@ -25,7 +25,7 @@ export const checkStorages: PreflightCheck = ({ cluster, checkedNodes, scope }) 
         seen: `${row.node} reports no status for it; type ${row.plugin}, content: ${row.content.length === 0 ? 'none' : row.content.join(', ')}`,
         next: isServerStopped
           ? 'no action needed if it is served by a guest that this run has stopped'
-          : `on ${row.node}: pvesm status --storage ${row.storage}; bring it back, or disable it there`,
+          : `on ${row.node}: pvesm status --storage ${row.storage}; make the storage available again, or disable it on that node`,
       };
     });
 };

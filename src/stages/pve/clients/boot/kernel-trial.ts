@@ -50,7 +50,8 @@ export const oneShotBootEntryQuery: Query<string | 'none'> = rawQuery(
     if (isFileNotFound(result)) return 'none';
     if (result.exitCode !== 0) throw fail();
     const bytes = result.stdout.trim().split(/\s+/);
-    if (bytes.length < 6 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte))) throw unparsableOutput(source, 'the bytes', result.stdout);
+    if (bytes.length < 6 || bytes.some((byte) => !/^[0-9a-f]{2}$/.test(byte)))
+      throw unparsableOutput(source, 'the bytes of the EFI variable', result.stdout);
     // The variable has four attribute bytes and then a null-terminated UTF-16 string.
     const text = Buffer.from(bytes.slice(4).join(''), 'hex')
       .toString('utf16le')
@@ -88,7 +89,7 @@ export function parseGrubEntries(text: string, source: OutputOrigin): ReadonlyMa
     const [, kernel] = /^gnulinux-(.+)-advanced-./.exec(id) ?? [];
     return kernel === undefined ? [] : [[kernel, id] as const];
   });
-  if (submenu === undefined || entries.length === 0) throw unparsableOutput(source, 'the kernels below the advanced options', '');
+  if (submenu === undefined || entries.length === 0) throw unparsableOutput(source, 'the kernels in the advanced options submenu', '');
   return new Map(entries.map(([kernel, id]) => [kernel, `${submenu}>${id}`]));
 }
 

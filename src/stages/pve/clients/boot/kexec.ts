@@ -38,14 +38,14 @@ export const kexecUnsafeDriversQuery: Query<readonly string[]> = rawQuery(
 export const isKernelLockedDownQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/sys/kernel/security/lockdown'),
   false,
-  (text, source) => matchOrThrow(text, /^(?:\w+ )*\[(\w+)\](?: \w+)*\s*$/, 'the lockdown', source)[0] !== 'none',
+  (text, source) => matchOrThrow(text, /^(?:\w+ )*\[(\w+)\](?: \w+)*\s*$/, 'the kernel lockdown mode', source)[0] !== 'none',
 );
 
 /** Reads whether kexec is disabled until the next boot or missing from the kernel. */
 export const isKexecDisabledQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/sys/kernel/kexec_load_disabled'),
   true,
-  (text, source) => matchOrThrow(text, /^([01])\s*$/, 'whether it is off', source)[0] === '1',
+  (text, source) => matchOrThrow(text, /^([01])\s*$/, 'whether kexec is disabled', source)[0] === '1',
 );
 
 /**

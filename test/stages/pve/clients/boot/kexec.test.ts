@@ -20,7 +20,7 @@ test('a kernel that is locked down takes no other', () => {
   assert.equal(parsed(isKernelLockedDownQuery, '', missing('/sys/kernel/security/lockdown')), false);
   assertUnparsable(() => parsed(isKernelLockedDownQuery, 'odd\n'), {
     command: 'cat /sys/kernel/security/lockdown',
-    field: /^the lockdown$/,
+    field: /^the kernel lockdown mode$/,
   });
 });
 
