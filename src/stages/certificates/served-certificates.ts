@@ -62,7 +62,10 @@ export function getInstalledCertificate({ certificate }: Pick<CertificateTarget,
   return parseCertificateChain(certificate)?.[0];
 }
 
-/** A newer certificate means that somebody replaced ours on the server, so a reload would not help. */
+/**
+ * Returns whether the server serves a newer certificate than the given one. Somebody has then replaced it on the server, so a reload would
+ * not help.
+ */
 export function servesNewerCertificate(served: readonly ServedCertificate[], { fingerprint, validFromMs: fromMs }: Certificate): boolean {
   return served.some(
     (entry) => 'certificate' in entry && entry.certificate.fingerprint !== fingerprint && entry.certificate.validFromMs > fromMs,

@@ -40,7 +40,7 @@ const steps = {
   tidy: deleteUnusedKeysHandler,
 };
 
-/** The prefix keeps a certificate apart from a machine of the same name. */
+/** Returns the certificate's title in reports. The prefix distinguishes it from a machine of the same name. */
 function formatCertificateTitle(certificate: string): string {
   return `certificate ${certificate}`;
 }
@@ -49,13 +49,13 @@ function buildStep(certificate: string, stepWord: keyof typeof steps, why: strin
   return { ...createMachineStep(name, formatCertificateTitle(certificate), stepWord, steps[stepWord], why), certificate };
 }
 
-/** The warning comes early, because it takes time to make every client trust a new CA. */
+/** How long before a CA expires proxroll starts warning. The period is long, because it takes time to make every client trust a new CA. */
 const caExpiryWarningMs = 90 * 86_400_000;
 
 interface CertificateState {
   readonly target: CertificateTarget;
   readonly served: readonly ServedCertificate[];
-  /** This is `undefined` if the CA cannot be reached. */
+  /** The CA's root certificates, or `undefined` if the CA cannot be reached. */
   readonly roots: readonly Certificate[] | undefined;
 }
 

@@ -70,11 +70,11 @@ export function findUnconfiguredNames(names: readonly string[], wanted: readonly
 export interface SigningRequest {
   readonly subject: string;
   readonly names: readonly string[];
-  /** These are the requested extensions other than names, such as the right to sign certificates. */
+  /** The requested extensions other than subject alternative names, such as the right to sign certificates. */
   readonly otherExtensions: readonly string[];
 }
 
-/** RFC 5280 sets this limit (ub-common-name). */
+/** The maximum length of a common name (`ub-common-name` in RFC 5280). */
 const maxCommonNameLength = 64;
 
 /** Clients ignore the subject, but Smallstep's `step` prompts for one if the request has none. */
@@ -82,7 +82,7 @@ export function buildCertificateSubject(names: readonly string[]): string {
   return `CN=${names.find((name) => name.length <= maxCommonNameLength) ?? 'proxroll'}`;
 }
 
-/** Returns the reasons not to sign a request. They must be found here, because a CA signs whatever it is given. */
+/** Returns the reasons not to sign a request. proxroll has to check this itself, because a CA signs whatever it is given. */
 export function findSigningRequestProblems(
   { subject, names, otherExtensions: others }: SigningRequest,
   wanted: readonly string[],
@@ -108,13 +108,13 @@ export function isCertificateValidForName({ pem }: Certificate, name: string): b
 export interface IssuedCertificateWithKey {
   /** The PEM text includes the intermediate certificates. */
   readonly certificate: string;
-  /** This is the public half of the key for which the certificate was requested. */
+  /** The public key for which the certificate was requested. */
   readonly publicKey: string;
 }
 
 export interface CertificateRequirements {
   readonly names: readonly string[];
-  /** This PEM text holds the CA certificates that clients trust. */
+  /** The CA certificates that clients trust, in PEM format. */
   readonly root: string;
   readonly nowMs: number;
 }

@@ -28,7 +28,10 @@ import type { SkipReason } from '../../model/plan/plan.ts';
 
 export interface ExporterSetup {
   readonly package: ExporterPackageState;
-  /** These hold its file in `/etc/default` and our systemd drop-in. Each is `undefined` if the file does not exist. */
+  /**
+   * The contents of the exporter's file in `/etc/default` (`defaults`) and of proxroll's systemd drop-in (`patience`). Each is `undefined`
+   * if the file does not exist.
+   */
   readonly defaults?: string;
   readonly patience?: string;
   readonly service: ExporterServiceState;
@@ -37,7 +40,7 @@ export interface ExporterSetup {
 }
 
 export interface ExporterState extends ExporterSetup {
-  /** This is the command line of the running exporter, or empty if it is not running. */
+  /** The command line of the running exporter, or empty if it is not running. */
   readonly commandLine: string;
   readonly answer: MetricsResponse;
 }
@@ -89,7 +92,10 @@ export async function readExporterState(
   return mapQueryResult(combineQueryResults(runtimeFacts), (values) => ({ ...setup.value, ...values }));
 }
 
-/** Without `listen` in the configuration, the exporter keeps its current setting. An empty address means all interfaces. */
+/**
+ * Returns where the exporter should listen. Without `listen` in the configuration, it keeps its current setting. An empty address means all
+ * interfaces.
+ */
 export function getExporterListenAddress(
   kind: ExporterName,
   flags: ExporterRef['flags'],
@@ -109,7 +115,10 @@ export function formatExporterListenAddress(...wanted: Parameters<typeof getExpo
   return address === '' ? `port ${port}` : formatSocketAddress(address, port);
 }
 
-/** Returns the new contents by path. Existing settings that have the desired effect are left as the administrator wrote them. */
+/**
+ * Returns the files that have to change, as a map from path to new content. Existing settings that have the desired effect are left as the
+ * administrator wrote them.
+ */
 export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: ExporterSetup): Readonly<Record<string, string>> {
   const { defaults = '' } = state;
   const wanted = setFlagsInDefaultsFile(defaults, flags);
@@ -123,7 +132,10 @@ export function getExporterFilesToWrite({ kind, flags }: ExporterRef, state: Exp
   };
 }
 
-/** Compares only the flags that proxroll manages, because `ps` loses the quoting of the others. */
+/**
+ * Returns whether the running exporter uses the flags in its defaults file. Only the flags that proxroll manages are compared, because `ps`
+ * loses the quoting of the others.
+ */
 export function runsWithConfiguredFlags(defaults: string, commandLine: string): boolean {
   return [listenAddressFlag, textfileDirectoryFlag].every((name) => {
     const value = getFlagFromDefaultsFile(defaults, name);

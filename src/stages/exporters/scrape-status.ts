@@ -12,9 +12,9 @@ import { getExporterListenAddress, type ExporterSetup } from './exporter-state.t
 
 export interface ExporterEndpoint {
   readonly kind: ExporterName;
-  /** This is the hostname of the exporter's machine. */
+  /** The hostname of the exporter's machine. */
   readonly name: string;
-  /** These are the addresses of the exporter's machine, starting with the one it listens on. */
+  /** The addresses of the exporter's machine, starting with the one that the exporter listens on. */
   readonly addresses: readonly string[];
   readonly port: number;
   readonly isOnPrometheusHost: boolean;
@@ -52,7 +52,7 @@ export function findTargetsOfExporter(
   return targets.filter((target) => target.port === port && isOwnAddress(target.address));
 }
 
-/** `host` also matches if it is `name` followed by a domain. */
+/** Returns whether `host` is `name`, with or without a domain. */
 export function matchesHostname(host: string, name: string): boolean {
   return isIP(host) === 0 && (host === name || host.startsWith(`${name}.`));
 }
@@ -83,7 +83,7 @@ export interface PrometheusTargetList {
   readonly all: readonly PrometheusTarget[];
 }
 
-/** Call this only if the configuration names a Prometheus server. */
+/** Fetches the scrape targets from Prometheus. Call this only if the configuration names a Prometheus server. */
 export async function readPrometheusTargets({ config, logins, ports }: Runtime): Promise<PrometheusTargetList | SkipReason> {
   const settings = getPrometheusConfig(config);
   const login = logins?.['prometheus'];

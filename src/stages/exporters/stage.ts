@@ -1,6 +1,6 @@
 /**
- * This stage installs, configures and verifies Prometheus exporters after all other stages. Later updates reach an exporter with its
- * machine's packages.
+ * This stage installs, configures and verifies Prometheus exporters after all other stages. It does not update them, because that happens
+ * when their machines are patched.
  */
 import { applianceMarkerFilesQuery, detectAppliance, osReleaseQuery } from '../../clients/linux/os-facts.ts';
 import { holdFilesQuery } from '../../clients/linux/host.ts';
@@ -47,7 +47,7 @@ const steps = {
 };
 
 interface DiscoveredExporter {
-  /** The exporter's turn needs a title of its own, because its machine may have a turn in the same run. */
+  /** A title such as `node exporter on pve1`. It differs from the machine's title, because the same run may also patch that machine. */
   readonly title: string;
   readonly wave: number;
   readonly found: SkipReason | { readonly exporterHost: ExporterHost; readonly id: ExporterRef; readonly state: ExporterState };
@@ -218,7 +218,7 @@ export const exportersStage: MachineStage = {
       const packages = found.state.package.is === 'whole' ? 0 : 1;
       return [{ machine, stage: name, packages, security: 0, restartDue: false }];
     }),
-  // A machine whose own turn has failed gets no exporter.
+  // The exporter is skipped if patching its machine failed earlier in this run.
   findSkipReason: ({ steps: [first] }, context) => {
     const on = first?.exporter?.on;
     const hasFailed = context.state().nodesDone.some(({ node, failed }) => node === on && failed === true);

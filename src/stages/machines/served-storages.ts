@@ -41,7 +41,8 @@ export interface GuestBackupActivity {
 }
 
 /**
- * A running backup task does not name its storage, so every one counts if the machine holds any backup storage.
+ * Lists the running and scheduled guest backups that write to this machine. A running backup task does not name its storage, so all of them
+ * count if the machine serves any backup storage.
  *
  * @throws UnreadableStateError, ShellError
  */

@@ -44,10 +44,10 @@ export interface ServerUsage {
   readonly activities: readonly {
     /** The text reads like `backup of tank:vm/105 by pve@pbs, for 3 min`. */
     readonly text: string;
-    /** This is the client's address, if it is known. */
+    /** The client's address, if it is known. */
     readonly from?: string;
   }[];
-  /** This counts the bytes written over NFS. Somebody is writing only if it grows between two checks. */
+  /** The total bytes written over NFS. A client is writing only if this number grows between two checks. */
   readonly written?: number;
   /** These addresses are connected over NFS. */
   readonly clients?: readonly string[];

@@ -30,7 +30,7 @@ interface InspectedMachine {
 
 export type PatchableMachineInspection = Extract<MachineInspection, { kind: 'patchable' }>;
 
-/** @param stop If it is given, machines that are still booting are awaited until this signal aborts. */
+/** @param stop Pass a signal to wait for machines that are still booting. Aborting the signal ends the wait. */
 function inspectMachines(
   machines: readonly MachineToPatch[],
   cluster: ClusterState,
@@ -42,7 +42,7 @@ function inspectMachines(
   );
 }
 
-/** An unexpected error becomes a skip reason, so that it does not affect the other machines. */
+/** Inspects a machine. After an unexpected error only this machine is skipped, so the others can still be patched. */
 export async function inspectMachineOrSkip(
   machine: MachineToPatch,
   cluster: ClusterState,
@@ -141,7 +141,7 @@ function skipGuestsWithoutBackup({ machines, left }: MachineSelection, config: C
 interface StageSpecifics {
   readonly wave: number | undefined;
   readonly steps?: ExtraMachineSteps;
-  /** Guests with disks on the machine may be shut down during its turn. */
+  /** Whether guests that have disks on this machine may be shut down while it is patched. */
   readonly stopsGuests?: boolean;
 }
 
@@ -223,8 +223,8 @@ async function planStage(
 }
 
 /**
- * If two machines claim a storage address, neither choice is safe: a restart may cut guests off from their disks, and shutting them down
- * may be pointless.
+ * Explains why a machine is skipped when another machine reports the same storage server address. If this machine is the real server,
+ * restarting it cuts guests off from their disks. If it is not, those guests would be shut down for nothing.
  */
 function explainDisputedAddress(address: string, by: string, guests: readonly string[]): SkipReason {
   return {

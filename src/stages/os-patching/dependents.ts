@@ -15,13 +15,13 @@ export interface MachineNetworkIdentity extends MachineIdentity {
 }
 
 export interface MachineDependents {
-  /** Others lose these services while the machine restarts, so it restarts alone and before the machines that need it. */
+  /** Why other machines depend on this one, such as `it is a DNS server`. Such a machine is patched on its own and before the others. */
   readonly sharedServices: readonly string[];
   /** These running guests have disks on the machine. */
   readonly guestsWithDisks: readonly GuestFacts[];
 }
 
-/** A machine reports its own addresses, so they cannot be trusted blindly. */
+/** The addresses that a machine reports, split into those that only it reports (`own`) and those that may belong to another machine. */
 export interface AddressClaims {
   readonly own: readonly string[];
   /** Another machine reports these addresses too. */

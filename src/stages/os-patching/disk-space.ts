@@ -6,14 +6,17 @@ import { stripArchitecture, type PackageSet } from '../../model/packages/package
 import type { SkipReason } from '../../model/plan/plan.ts';
 import { isKernelImagePackage } from './plan-machine.ts';
 
-/** No upgrade needs more than this, so with this much free space the percentage does not matter. */
+/** A file system other than `/` with this much free space is large enough for any upgrade, however high its usage percentage is. */
 const ampleFreeBytes = gib;
 
 /** These packages write a new initrd next to the old one. Source: `man update-initramfs` and the triggers of Debian's packages. */
 const rebuildsInitrdPattern =
   /^(udev|kmod|lvm2|mdadm|plymouth|busybox.*|firmware-.*|linux-firmware|.*-microcode|microcode_ctl|.*initramfs.*|dracut.*|mkinitfs)$/;
 
-/** This is checked before anything else, because even apt's simulation fails on a full disk. */
+/**
+ * Returns a skip reason if a file system is too full for an upgrade. Call this before other checks, because even apt's simulation fails on
+ * a full disk.
+ */
 export function findFullFileSystem(
   fileSystems: readonly FileSystemFacts[],
   { root_used_percent }: Config['limits'],
@@ -42,7 +45,8 @@ export function findFullBootPartition(
   const names = changes.map(({ name }) => stripArchitecture(name));
   if (!names.some((name) => isKernelImagePackage(name, kernels) || rebuildsInitrdPattern.test(name))) return undefined;
   for (const { mountPoint, totalBytes, freeBytes } of fileSystems) {
-    // Half of the used space estimates one kernel, because there are usually two. On small boards that is far below the limit.
+    // `/boot` usually holds two kernels, so a new one needs about half of the used space. On single-board computers that is far less than
+    // `boot_free_mib`.
     const wantedBytes = Math.min(boot_free_mib * mib, (totalBytes - freeBytes) / 2);
     if (!isBootMount(mountPoint) || freeBytes >= wantedBytes) continue;
     return {

@@ -76,7 +76,7 @@ export type MachineInspection =
       readonly identity: MachineNetworkIdentity;
       /** The machine listens on these sockets, each written as `ADDRESS:PORT`. */
       readonly ports: readonly string[];
-      /** This is apt's proxy URL, or empty if it has none. */
+      /** The proxy URL that apt uses, or empty if there is none. */
       readonly proxy: string;
       readonly lacksAgent: boolean;
       /** unattended-upgrades also installs packages on this machine. */
@@ -99,7 +99,7 @@ const agentBootGraceS = 180;
 
 const quickDisconnectMs = 10_000;
 
-/** @param stop If it is given, a booting VM's guest agent is awaited until this signal aborts. */
+/** @param stop Pass a signal to wait for the guest agent of a VM that is still booting. Aborting the signal ends the wait. */
 export async function inspectMachine(
   machine: MachineToPatch,
   cluster: ClusterState,
@@ -128,7 +128,7 @@ function skipMachine(why: string, lift?: string, system?: OsRelease): MachineIns
   return { kind: 'skipped', reason: { why, ...omitUndefined({ lift }) }, ...omitUndefined({ system }) };
 }
 
-/** Reports already print the machine's name in front of the reason. */
+/** Removes the leading `NAME: ` from an error message, because reports already print the machine's name. */
 function stripHostPrefix(why: string, { name }: Host): string {
   return why.startsWith(`${name}: `) ? why.slice(name.length + 2) : why;
 }
@@ -161,7 +161,8 @@ async function inspectReachableMachine(
   );
   const fullDisk = findFullFileSystem(facts.known ? facts.value.fileSystems : valueOrDefault(results.fileSystems, []), config.limits);
   if (!facts.known && fullDisk !== undefined) return { kind: 'skipped', system, reason: fullDisk };
-  // If another process is installing packages, the machine's turn waits for it. Until it finishes, apt may report conflicts.
+  // Another process that is installing packages is normally no reason to skip the machine, because patching waits for that process. While
+  // it runs, however, apt may report conflicts, which makes planning impossible.
   const isBusy = wasDpkgBusyDuringAudit(valueOrDefault(results.audit, ''));
   if (!facts.known && isBusy)
     return skipMachine(describeRunningInstall(valueOrDefault(results.audit, '')), 'wait for that to finish, then: proxroll run', system);
@@ -170,8 +171,8 @@ async function inspectReachableMachine(
   if (!facts.known) return skipMachine(stripHostPrefix(facts.why, host), undefined, system);
   const { pending, kernels } = facts.value;
   const restart = listDueRestartReasons(facts.value, guest?.kind);
-  // With `upgrade: security`, the selected packages may come from the next release without including the package that carries the release
-  // version.
+  // A release upgrade is detected from all available updates, not only the selected ones. With `upgrade: security`, the selection may
+  // contain packages of the next release but not the package that reveals the release version.
   const offered = [...pending.changes, ...valueOrDefault(available, emptyPackageSet).changes];
   const reason =
     fullDisk ?? findSkipReason({ ...facts.value, offered, audit: isBusy ? '' : facts.value.audit, nowMs: ports.clock.now() }, config);
@@ -196,7 +197,7 @@ async function inspectReachableMachine(
   };
 }
 
-/** The guest agent is installed only in VMs that have an `ssh` login under `guests.patch`. */
+/** Returns whether proxroll should set up the guest agent. It does so only in VMs that have an `ssh` login under `guests.patch`. */
 async function needsGuestAgent(guest: GuestFacts | undefined, hostShell: HostShell, config: Config): Promise<boolean> {
   if (guest?.kind !== 'qemu' || !guest.config.known || findGuestConfigByVmid(config, guest.vmid)?.ssh === undefined) return false;
   return !isGuestAgentEnabled(guest.config.value.agent) || !valueOrDefault(await tryQuery(hostShell, guestAgentInstalledQuery), true);
@@ -204,9 +205,9 @@ async function needsGuestAgent(guest: GuestFacts | undefined, hostShell: HostShe
 
 interface SkipFacts {
   readonly pending: PackageSet;
-  /** This is everything that the repositories offer, including updates that the configuration leaves out. */
+  /** All updates that the repositories offer, including those that the configuration leaves out. */
   readonly offered: PackageSet['changes'];
-  /** This is dpkg's report of unfinished packages. It is empty while another process is still working on them. */
+  /** The output of `dpkg --audit`, which lists partly installed packages. Empty while another process is still installing them. */
   readonly audit: string;
   readonly hold: readonly HoldFacts[];
   readonly kernels: readonly string[];

@@ -26,7 +26,7 @@ export interface MachineToPatch {
 
 /** An appliance is a system that its vendor updates as a whole. */
 export interface Appliance {
-  /** This is the name that is detected on the machine itself. */
+  /** The product name as it is detected on the machine, such as `OpenMediaVault`. */
   readonly name: string;
 }
 

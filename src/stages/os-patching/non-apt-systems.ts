@@ -61,12 +61,12 @@ const detachedJobRunner: BackgroundJobRunner = {
 };
 
 export interface NonAptSystem {
-  /** This is matched against `ID` and `ID_LIKE` in `/etc/os-release`. */
+  /** The distribution family, which is matched against `ID` and `ID_LIKE` in `/etc/os-release`. */
   readonly family: string;
   readonly tool: 'dnf' | 'apk';
   readonly marksSecurityUpdates: boolean;
   readonly jobs: BackgroundJobRunner;
-  /** This is set if the system's jobs run as systemd units. */
+  /** Whether upgrades on this system run as systemd units. */
   readonly needsSystemd: boolean;
   readonly refreshArgv: Argv;
   upgradeArgv(set: PackageSet): Argv;
@@ -140,7 +140,7 @@ const alpine: NonAptSystem = {
       fileSystems: posixDiskSpaceQuery,
       running: runningKernelQuery,
     });
-    // The suffix of the release names the package: `6.12.8-0-lts` comes from `linux-lts`.
+    // The suffix of the kernel release identifies its package: `6.12.8-0-lts` comes from `linux-lts`.
     return { ...results, changed: knownValue([]), kernels: mapQueryResult(running, (release) => [`linux-${release.replace(/.*-/s, '')}`]) };
   },
 };

@@ -38,7 +38,7 @@ export function filterPackagesNeedingRestart(
   );
 }
 
-/** A machine reports these facts about its installed packages. */
+/** Facts about a machine's installed packages that show whether it needs a restart. */
 export interface RestartFacts {
   /** These packages created `/run/reboot-required`. */
   readonly rebootRequiredBy: readonly string[];
@@ -100,7 +100,7 @@ export interface MachinePlanInput {
   /** These installed packages contain a kernel. */
   readonly kernels: readonly string[];
   readonly snapshot: boolean;
-  /** Other machines lose these services while this one restarts. */
+  /** Why other machines depend on this one, such as `it is a DNS server`. */
   readonly needed: readonly string[];
   /** The cluster's quorum device runs on this machine. */
   readonly isVoting?: boolean;
@@ -109,13 +109,13 @@ export interface MachinePlanInput {
   /** The machine is a VM that gets the guest agent together with its next restart. */
   readonly lacksAgent?: boolean;
   readonly isUnattended?: boolean;
-  /** This setting says what to do if unattended-upgrades is active on the machine. */
+  /** What to do if unattended-upgrades is active on the machine. */
   readonly unattended?: Config['unattended_upgrades'];
-  /** This setting says what to remove after the upgrade. */
+  /** What to remove after the upgrade. */
   readonly cleanUp?: Config['clean_up'];
 }
 
-/** A stage can insert these steps into a machine's turn. */
+/** Additional steps that a stage inserts into the standard sequence for patching a machine. */
 export interface ExtraMachineSteps {
   /** These steps run before anything is changed. */
   readonly before?: readonly ExtraMachineStep[];
@@ -230,19 +230,22 @@ export function planMachineTurn(
   };
 }
 
-/** The clean-up keeps two kernels, the running one and the previous one, so it has work only if there are more. */
+/** Returns whether more than two kernels will be installed. The clean-up always keeps the running kernel and the previous one. */
 function mayHaveOldKernels({ changes }: PackageSet, kernels: readonly string[]): boolean {
   return (
     new Set([...kernels, ...changes.map(({ name }) => stripArchitecture(name))].filter((name) => kernelImagePattern.test(name))).size > 2
   );
 }
 
-/** proxroll does not restart an HA container, because the shutdown goes through the HA manager, which may start it again too early. */
+/**
+ * Returns whether the machine is a container that HA manages. proxroll does not restart those, because the shutdown goes through the HA
+ * manager, which may start the container again too early.
+ */
 export function isRestartedByHa({ guest }: MachineToPatch): boolean {
   return guest?.kind === 'lxc' && guest.ha !== undefined;
 }
 
-/** Within each wave, the machines that others depend on come first. */
+/** Sorts machines by wave, the group in which they are patched. Within a wave, machines that others depend on come first. */
 export function sortMachinesByWave(machines: readonly PlannedMachine[]): readonly PlannedMachine[] {
   const getWave = ({ wave = Number.POSITIVE_INFINITY }: PlannedMachine): number => wave;
   const getRank = ({ alone }: PlannedMachine): number => (alone === true ? 0 : 1);

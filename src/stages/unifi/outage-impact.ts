@@ -10,7 +10,7 @@ import type { ClusterState } from '../../model/cluster/cluster-state.ts';
 import type { NetworkTopology, NodeCabling } from './topology.ts';
 
 export interface DeviceOutageImpact {
-  /** These nodes lose this network while the device restarts. */
+  /** The nodes that are disconnected from the UniFi network while the device restarts. */
   readonly nodes: readonly string[];
   /** If this is set, the device must not be restarted. */
   readonly blocker?: SkipReason;
@@ -27,7 +27,7 @@ const gatewaySide = 'outside';
 
 export function assessDeviceOutage(device: string, network: NetworkTopology, cluster: ClusterFacts): DeviceOutageImpact {
   const { nodes, devices, wired } = network;
-  // The controller lists no clients for a device that it has lost contact with, so such a device may carry anything.
+  // The controller lists no clients for a device that it has lost contact with, so any machine may be connected through such a device.
   const isAway = devices.find(({ mac }) => mac === device)?.condition.is === 'away';
   const carriesTraffic = isAway || wired.some(({ at }) => at === device || listUplinkChain(at, devices).includes(device));
   if (!carriesTraffic) return { nodes: [] };
@@ -36,7 +36,10 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
       nodes: [],
       blocker: { why: `cannot tell which nodes are connected to the device: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
     };
-  /** Machines in the same partition can still reach each other during the restart. */
+  /**
+   * Returns the network partition that a MAC address is in while the device is down. Machines in the same partition can still reach each
+   * other during the restart.
+   */
   const getPartition: GetPartition = (mac) => {
     const uplink = wired.find((client) => client.mac === mac)?.at;
     if (uplink === undefined) return otherNetwork;
@@ -57,8 +60,9 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
 type GetPartition = (mac: string | undefined) => string;
 
 /**
- * A controller may omit a machine whose port is up, and is slow to list one after its link was down. An unlisted link may therefore run
- * through this device. Only if no node at all is listed is the cluster assumed to use another network.
+ * Treats every link that is missing from the controller's client list as cut off, because it may run through the restarting device.
+ * Controllers sometimes omit connected machines, especially after a link was down. If no node is listed at all, the cluster is assumed to
+ * be on another network.
  */
 function isolateUnlistedLinks(getPartition: GetPartition, { wired }: NetworkTopology, nodes: readonly NodeCabling[]): GetPartition {
   const isListed = (mac: string | undefined) => wired.some((client) => client.mac === mac);
@@ -75,7 +79,7 @@ function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkT
   };
 }
 
-/** A node loses the network if none of its listed interfaces still leads to the gateway. */
+/** Returns whether none of the node's interfaces that the controller lists still leads to the gateway. */
 function losesNetwork({ interfaces }: NodeCabling, getPartition: GetPartition): boolean {
   const parts = interfaces.map(({ mac }) => getPartition(mac)).filter((part) => part !== otherNetwork);
   return parts.length > 0 && !parts.includes(gatewaySide);
@@ -120,7 +124,10 @@ function hasActiveWatchdog(node: string, ha: Extract<ClusterFacts['ha'], { known
   return ha.nodes[node]?.lrmState === 'active' || ha.services.some((service) => service.node === node && service.requested !== 'ignored');
 }
 
-/** Many guests report I/O errors if a disk does not respond for minutes. */
+/**
+ * Returns a skip reason if the restart would cut running guests off from their disks. Many guests get I/O errors when that lasts for
+ * minutes.
+ */
 function findStorageRisk(
   nodes: readonly NodeCabling[],
   getPartition: GetPartition,

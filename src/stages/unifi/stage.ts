@@ -102,8 +102,8 @@ async function getDeviceSkipReason(
 }
 
 /**
- * Checks whether a device that has lost contact with its controller can be restarted over SSH. Only access points qualify, because nobody
- * knows what is plugged into a disconnected switch.
+ * Checks whether a device that has lost contact with its controller can be restarted over SSH. Only access points qualify, because the
+ * controller cannot tell what is plugged into a switch that it has lost contact with.
  */
 async function findSshRestartBlocker(
   controller: string,

@@ -17,16 +17,18 @@ export interface NetworkTopology {
   readonly devices: readonly NetworkDevice[];
   readonly wired: readonly WiredClient[];
   readonly nodes: QueryResult<readonly NodeCabling[]>;
-  /** The list is empty if the cluster does not use Ceph. */
+  /** The networks that Ceph uses. Empty if the cluster has no Ceph. */
   readonly cephNetworks: readonly string[];
 }
 
-/** Describes a node by the MAC addresses that switches see. */
+/** A node's network interfaces and corosync links, identified by the MAC addresses that switches see. */
 export interface NodeCabling {
   readonly name: string;
   readonly votes: number;
   readonly interfaces: readonly Omit<NetworkInterface, 'addresses'>[];
-  /** Each corosync link has its MAC address here, or `undefined` if that is unknown or the link is down. A standalone node has no links. */
+  /**
+   * The MAC address of each corosync link, or `undefined` if the address is unknown or the link is down. A standalone node has no links.
+   */
   readonly links: readonly (string | undefined)[];
 }
 

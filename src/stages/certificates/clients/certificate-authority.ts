@@ -8,11 +8,14 @@ import { CommandFailedError, summarizeCommandOutput, runOrThrow, readOnlyCommand
 /** This line separates the new certificate from the CA certificate in the output. */
 const caCertificateMarker = 'proxroll: authority';
 
-/** `runuser` keeps the caller's home folder, so the script switches to that of the CA's user. */
+/** Changes to the home folder of the CA's user, because `runuser` keeps the caller's `HOME`. */
 const enterHomeScript = 'umask 077; HOME=$(getent passwd "$(id -un)" | cut -d: -f6); export HOME; cd "$HOME" || exit 1';
 const scriptPrologue = [enterHomeScript, `d=$(mktemp -d) || exit 1; trap 'rm -rf "$d"' EXIT; cat >"$d/request"`];
 
-/** The arguments are the CA's certificate, its key, the lifetime in days, and a passphrase file or an empty string. */
+/**
+ * Signs the request on stdin with openssl. The arguments are the CA's certificate, its key, the lifetime in days, and a passphrase file or
+ * an empty string.
+ */
 export const opensslSignScript = [
   ...scriptPrologue,
   `printf '%s\\n' basicConstraints=critical,CA:FALSE keyUsage=critical,digitalSignature extendedKeyUsage=serverAuth \\`,
@@ -25,8 +28,8 @@ export const opensslSignScript = [
 ].join('\n');
 
 /**
- * The arguments are the provisioner, its password file, and the lifetime in days. The script checks which `step` is installed, because
- * Debian ships a physics simulator of the same name.
+ * Signs the request on stdin with Smallstep's `step`. The arguments are the provisioner, its password file, and the lifetime in days. The
+ * script checks which `step` is installed, because Debian ships a physics simulator of the same name.
  */
 export const stepCaSignScript = [
   ...scriptPrologue,
@@ -35,7 +38,7 @@ export const stepCaSignScript = [
   `cat "$d/issued"; echo '${caCertificateMarker}'; step ca root`,
 ].join('\n');
 
-/** The only argument is the path of the CA certificate. */
+/** Prints the CA certificate, whose path is the only argument. */
 export const opensslRootScript = `${enterHomeScript}; cat "$1"`;
 export const stepCaRootScript = `${enterHomeScript}; step ca root`;
 

@@ -1,6 +1,6 @@
 /**
- * Manages a key and certificate on disk. The next pair and, until that is verified, the previous pair are stored beside them as hidden
- * files, which servers that load a whole folder ignore.
+ * Manages a key and certificate on disk. The new pair waits in the same folder until it is installed, and the old pair stays there until
+ * the new one is verified. Both use hidden files, so a server that loads the whole folder ignores them.
  */
 import { isIP } from 'node:net';
 import { parseSubjectAltNames, buildCertificateSubject, type SigningRequest } from '../x509.ts';
@@ -10,7 +10,7 @@ import { rawQuery, runQuery, nonEmptyLines, textQuery, optionalFileQuery, type Q
 
 export interface KeyFiles {
   readonly certificate: string;
-  /** This equals `certificate` if one file holds both, with the certificate first. */
+  /** The path of the key. It equals `certificate` if one file holds both, with the certificate first. */
   readonly key: string;
   /** New files belong to this user, or to root if it is not set. */
   readonly owner?: string;
@@ -51,7 +51,10 @@ const safeOpenFunction = [
 /** This shell function writes the content of `$1` into the existing file `$2`. */
 const safeCopyFunction = `${safeOpenFunction}\ncopy() { reach "$1"; exec 4<&3; reach "$2"; cat <&4 >/proc/self/fd/3; }`;
 
-/** The arguments are the key file and the command that generates the key. `set -C` keeps the shell from overwriting a file. */
+/**
+ * Generates a private key. The arguments are the key file and the command that generates the key. `set -C` keeps the shell from overwriting
+ * a file.
+ */
 export const newKeyScript = 'umask 077; rm -f "$1"; set -C\nexec 3>"$1" || exit 1; shift; exec "$@" -keyout /proc/self/fd/3';
 
 /**
@@ -80,7 +83,7 @@ const headings = new Set(['Attributes:', '(none)', 'Requested Extensions:']);
 
 /**
  * Parses a request with openssl on a trusted machine. The request is re-encoded first, so that the CA receives only what was checked. A
- * second call prints its contents, because a name in the request could imitate any separator within a single output.
+ * separate openssl call prints the contents: if both came in one output, a crafted name could fake the separator between them.
  *
  * @returns `undefined` if the request is invalid.
  */
@@ -122,7 +125,7 @@ export function signingRequestQuery(request: string): Query<SigningRequest | und
   });
 }
 
-/** The result is `undefined` if no new key has been generated. */
+/** Reads the public key of the newly generated private key, or `undefined` if there is none. */
 export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
   const command = readOnlyCommand(commandTimeoutsMs.file, 'openssl', 'pkey', '-in', getNextKeyPath(files), '-pubout');
   return rawQuery(command, (result, _source, fail) => {
@@ -135,7 +138,7 @@ export function nextPublicKeyQuery(files: KeyFiles): Query<string | undefined> {
 /** The script prints only certificates, so a key in the same file never leaves the host. */
 export const printCertificatesScript = `[ -e "$1" ] || exit 0; sed -n '/-----BEGIN CERTIFICATE-----/,/-----END CERTIFICATE-----/p' "$1"`;
 
-/** The result is empty if the file does not exist. */
+/** Reads the certificates in the current, next or previous certificate file. The result is empty if the file does not exist. */
 export function certificateFileQuery({ certificate }: KeyFiles, generation: KeyPairGeneration): Query<string> {
   return textQuery(
     readOnlyCommand(commandTimeoutsMs.file, 'sh', '-c', printCertificatesScript, 'read', getGenerationPath(certificate, generation)),
@@ -143,13 +146,13 @@ export function certificateFileQuery({ certificate }: KeyFiles, generation: KeyP
   );
 }
 
-/** The result is a secret and must not be logged. It is `undefined` if the file does not exist. */
+/** Reads a private key, which must never be logged. The result is `undefined` if the file does not exist. */
 export function privateKeyQuery(files: KeyFiles, generation: KeyPairGeneration): Query<string | undefined> {
   const path = generation === 'next' ? getNextKeyPath(files) : getGenerationPath(files.key, generation);
   return optionalFileQuery(readOnlyCommand(commandTimeoutsMs.file, 'cat', path), undefined, (text) => text);
 }
 
-/** The arguments are the file to write, its umask, and optionally a key file to append. */
+/** Writes stdin to a file. The arguments are the file, its umask, and optionally a key file to append. */
 export const savePemScript = `${safeOpenFunction}
 umask "$2"; [ -z "$3" ] || reach "$3"; rm -f "$1"; set -C; cat - \${3:+/proc/self/fd/3} >"$1"`;
 
@@ -182,9 +185,9 @@ export async function savePreviousKeyPair(
 }
 
 /**
- * The first argument is the owner of new files, or empty. Three paths follow for each file: the live file, its replacement and its backup.
- * An existing file is overwritten in place, because it may be a symlink target or mounted into a container, and so keeps its permissions.
- * After an error its old content is restored.
+ * Installs new key and certificate files. The first argument is the owner of new files, or empty. Three paths follow for each file: the
+ * live file, its replacement and its backup. An existing file is overwritten in place, because it may be a symlink target or mounted into a
+ * container. This also keeps its permissions. If writing fails, the old content is restored.
  */
 export const installKeyPairScript = [
   safeCopyFunction,
@@ -204,7 +207,10 @@ export const installKeyPairScript = [
   'done',
 ].join('\n');
 
-/** It is safe to call this twice. The certificate is installed last, so its presence proves that the key is in place too. */
+/**
+ * Replaces the live key and certificate with the new ones, and is safe to call twice. The certificate is installed last, so its presence
+ * proves that the key is in place too.
+ */
 export async function installNextKeyPair(hostShell: HostShell, files: KeyFiles): Promise<void> {
   const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [
     path,
@@ -217,11 +223,11 @@ export async function installNextKeyPair(hostShell: HostShell, files: KeyFiles):
   );
 }
 
-/** The script takes two paths for each file: the live file and its backup. */
+/** Restores files from their backups. The script takes two paths for each file: the live file and its backup. */
 export const restoreKeyPairScript = `${safeCopyFunction}
 while [ $# -gt 0 ]; do if [ -e "$2" ]; then copy "$2" "$1" && rm -f "$2" || exit 1; fi; shift 2; done`;
 
-/** It is safe to call this twice. */
+/** Restores the previous key and certificate from their backups. It is safe to call this twice. */
 export async function restorePreviousKeyPair(hostShell: HostShell, files: KeyFiles): Promise<void> {
   const paths = [...new Set([files.key, files.certificate])].flatMap((path) => [path, getGenerationPath(path, 'before')]);
   await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.file, 'sh', '-c', restoreKeyPairScript, 'back', ...paths));

@@ -16,7 +16,7 @@ export interface ProxyManagerCertificate {
   readonly name: string;
   /** Uploaded certificates have the provider `other`. */
   readonly provider: string;
-  /** This is the PEM chain with the server's certificate first. It is empty before the first upload. */
+  /** The PEM chain, with the server's certificate first. It is empty before the first upload. */
   readonly certificate: string;
   readonly hosts: readonly ProxyManagerHost[];
 }
@@ -32,7 +32,7 @@ export interface ProxyManagerHost {
   readonly served: boolean;
 }
 
-/** From these versions on, the certificate list can include each kind of host. Older versions reject the request. */
+/** The first version of Nginx Proxy Manager whose certificate list can include each kind of host. Older versions reject the request. */
 const minVersionByHostKind = { proxy_hosts: '2.12.3', redirection_hosts: '2.12.3', dead_hosts: '2.12.3', streams: '2.13.0' } as const;
 type HostKind = keyof typeof minVersionByHostKind;
 const allKinds = Object.keys(minVersionByHostKind) as readonly HostKind[];
@@ -70,7 +70,7 @@ const requestTimeoutMs = 60_000;
 /** Responses can be large, because each certificate comes with its key and all of its hosts, of which there may be thousands. */
 const maxResponseBytes = 64 * 1024 * 1024;
 
-/** A session outlives the client, which is created again whenever the server is looked up. Its token is valid for a day. */
+/** Holds the API token, which is valid for a day, so that each new `ProxyManagerClient` can reuse it instead of logging in again. */
 export class ProxyManagerSession {
   token: string | undefined;
 }

@@ -24,7 +24,7 @@ export interface CertificateStepDefinition<R extends StepMemo> {
 }
 
 /**
- * An error that only the administrator can fix ends the turn of that certificate.
+ * Creates a step handler. If an error needs the administrator, this certificate fails and the others continue.
  *
  * @param what Completes the headline of a failure, such as `was not renewed`.
  */

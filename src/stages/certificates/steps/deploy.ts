@@ -15,8 +15,8 @@ import { certificateFileQuery, deleteUnusedKeyFiles, unusedKeyFilesQuery } from 
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
 /**
- * The journal stores this before the installation. For each of `names`, `shown` has the fingerprint that clients received, or an empty
- * string.
+ * The state that is saved in the journal before a certificate is installed. `fingerprint` identifies the new certificate and `before` the
+ * old one. For each of `names`, `shown` has the fingerprint that clients received, or an empty string.
  */
 export type CertificateDeployment = {
   readonly fingerprint: string;

@@ -66,7 +66,7 @@ export const issueCertificateHandler = defineCertificateStep(
       const [leaf, ...intermediates] = parseCertificateChain(certificate) ?? [];
       const [authority] = parseCertificateChain(root) ?? [];
       if (leaf === undefined || authority === undefined) throw new Error('a validated certificate could not be parsed');
-      // Clients have the root certificate but not an intermediate one, so the server has to send that.
+      // If the signing CA is an intermediate, its certificate is added to the chain, because clients have only the root certificate.
       const chain = intermediates.length === 0 && (wantsRoot === true || !isSelfSignedCertificate(authority)) ? [authority] : intermediates;
       await saveNextCertificate(hostShell, files, [leaf, ...chain].map(({ pem }) => pem).join(''));
       const expiringIssuer = findIssuerChain(certificate, parseCertificateChain(root) ?? [])?.find(

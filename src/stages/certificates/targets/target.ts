@@ -4,15 +4,15 @@ import type { ServerAddress } from '../../../ports/net.ts';
 import type { KeyFiles } from '../clients/key-files.ts';
 
 export interface CertificateTarget {
-  /** The next key is generated on this host. */
+  /** The host on which the new private key is generated. */
   readonly hostShell: HostShell;
   readonly files: KeyFiles;
-  /** This is the installed PEM chain, or empty if there is none. The server may not have loaded it yet. */
+  /** The installed PEM chain, or empty if there is none. The server may not have loaded it yet. */
   readonly certificate: string;
   /** Clients connect to this address and should get the certificate under each of `names`. */
   readonly server: ServerAddress;
   readonly names: readonly string[];
-  /** These names are served with the certificate but are missing from the configuration. */
+  /** Hostnames that the server uses this certificate for, but that are missing from the configuration. */
   readonly unconfiguredNames: readonly string[];
   /** The server needs the CA certificate in the chain, even if there is no intermediate CA. */
   readonly needsCaCertificate?: true;

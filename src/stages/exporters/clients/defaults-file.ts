@@ -51,7 +51,7 @@ function setFlag(args: string, name: string, wanted: string): string {
   return `${deduplicated.slice(0, first.from)}${argument}${deduplicated.slice(first.to)}`;
 }
 
-/** `trimEnd` would be wrong here, because an escaped blank belongs to the last word. */
+/** Removes the whitespace after the last word. `trimEnd` would also remove an escaped space, which belongs to that word. */
 function trimTrailingBlanks(args: string): string {
   return args.slice(0, splitWords(args).at(-1)?.to ?? 0);
 }
@@ -77,7 +77,7 @@ function splitWords(args: string): readonly Token[] {
   });
 }
 
-/** These four characters are special inside double quotes. */
+/** Wraps a value in double quotes and escapes the four characters that are special there. */
 function quoteValue(value: string): string {
   return `"${value.replace(/["\\$`]/g, '\\$&')}"`;
 }
@@ -105,9 +105,9 @@ function findArgsAssignment(text: string): Token | undefined {
  */
 function parseValue(text: string, start: number): Token {
   let value = '';
-  /** This tracks whether the parser is inside quotes, inside an unquoted word, or neither. */
+  /** Whether the parser is inside quotes, inside an unquoted word, or neither. */
   let within: 'nothing' | 'word' | '"' | "'" = 'nothing';
-  /** The first `kept` characters are never trimmed, because trailing blanks count if they are quoted or escaped. */
+  /** The length of `value` up to its last quoted or escaped character. Trailing whitespace is trimmed only after this point. */
   let kept = 0;
   let position = start;
   for (; position < text.length; position++) {

@@ -47,7 +47,10 @@ export function getExporterDefaultsPath(kind: ExporterName): string {
   return `/etc/default/${getExporterPackageName(kind)}`;
 }
 
-/** The drop-in slows restarts down. Without it, systemd tries Debian's exporter services five times within a second and then gives up. */
+/**
+ * Returns the path of the systemd drop-in that adds a delay between restarts. Without it, systemd restarts a failing exporter five times
+ * within a second and then gives up.
+ */
 export function getRestartDropInPath(kind: ExporterName): string {
   return `/etc/systemd/system/${getExporterPackageName(kind)}.service.d/proxroll.conf`;
 }
@@ -68,7 +71,7 @@ export function fileContentQuery(path: string): Query<string | undefined> {
 export interface ExporterServiceState {
   /** `trying` means that the process has exited and systemd will start it again. */
   readonly is: 'running' | 'trying' | 'failed' | 'down';
-  /** This says whether the service starts at boot. A masked service cannot be started at all. */
+  /** Whether the service starts at boot. A masked service cannot be started at all. */
   readonly starts: 'yes' | 'no' | 'masked';
   readonly pid: number;
 }
@@ -109,7 +112,7 @@ export const fetchMetricsScript =
   'exec 3<>"/dev/tcp/$1/$2" || exit 7; printf "GET /metrics HTTP/1.0\\r\\nHost: %s\\r\\n\\r\\n" "$1" >&3; IFS= read -r first <&3; printf "%s\\n" "$first"; grep -a "^$3{" <&3; exit 0';
 
 export interface MetricsResponse {
-  /** This is the HTTP status, or 0 if there was no response. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
   readonly isExpectedExporter: boolean;
 }

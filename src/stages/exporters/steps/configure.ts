@@ -20,7 +20,7 @@ export const exporterConfigStepTraits = {
   work: 'settings of the cluster',
 } as const;
 
-/** The journal stores these, so that a failed change can be undone. */
+/** The exporter's settings before the change. They are saved in the journal, so that a failed change can be undone. */
 export interface PreviousExporterSettings extends StepMemo {
   readonly defaults: string;
   readonly hadPatience: boolean;

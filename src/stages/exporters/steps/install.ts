@@ -1,4 +1,4 @@
-/** Installs an exporter's package without its recommendations. apt runs as a systemd unit, so it survives a lost connection. */
+/** Installs an exporter's package without the packages that it recommends. apt runs as a systemd unit, so it survives a lost connection. */
 import { aptInstallArgv, aptUpdateArgv } from '../../../clients/apt/apt-get.ts';
 import {
   wasDpkgBusyDuringAudit,
@@ -109,7 +109,10 @@ export const installExporterHandler: MachineStepHandler = {
   ),
 };
 
-/** By default only packages that this step left unfinished are repaired. `repair_dpkg: always` extends that to all packages. */
+/**
+ * Returns whether proxroll may repair the partly installed packages. By default it repairs only those that this step left behind;
+ * `repair_dpkg: always` allows all of them.
+ */
 function mayRepair(audit: string, { kind }: LocatedExporter['id'], wasDpkgClean: boolean, { runtime }: RunContext): boolean {
   const { repair_dpkg: policy } = runtime.config;
   if (policy === 'always') return true;

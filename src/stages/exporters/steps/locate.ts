@@ -11,7 +11,7 @@ export interface LocatedExporter {
   readonly id: ExporterRef;
 }
 
-/** A guest is looked up again on every call, because it may have migrated. */
+/** Returns a shell on the exporter's machine. A guest is looked up again on every call, because it may have migrated. */
 export async function locateExporter(step: MachineStep, context: RunContext): Promise<LocatedExporter> {
   const { exporter: id } = step;
   if (id === undefined) throw new Error(`step ${step.id} has no exporter`);

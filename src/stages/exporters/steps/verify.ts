@@ -24,7 +24,7 @@ const giveUpAfterMs = 60_000;
 /** The exporter has to keep working for this long, because a service may crash right after it starts. */
 const stableForMs = 5_000;
 
-/** Maps a step ID to its latest observation and the time at which that was first made. */
+/** Stores, by step ID, the result that the step last saw and since when that result has been unchanged. */
 const lastObservations = createPerRunState(() => new Map<string, { readonly what: string; readonly sinceMs: number }>());
 
 function measureUnchangedMs({ id }: MachineStep, what: string, context: RunContext): number {

@@ -16,11 +16,11 @@ export interface MdArray {
   readonly name: string;
   /** An array is complete if no disk is missing or being rebuilt. */
   readonly isComplete: boolean;
-  /** This names a running `check`, `resync`, `recovery` or `reshape`, with its progress. */
+  /** The running `check`, `resync`, `recovery` or `reshape`, with its progress. */
   readonly work?: string;
 }
 
-/** The list is empty if the kernel has no md driver. The format was recorded with mdadm 4.4. */
+/** Lists the software RAID arrays, or none if the kernel has no md driver. The format was recorded with mdadm 4.4. */
 export const mdArraysQuery: Query<readonly MdArray[]> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/mdstat'),
   [],
@@ -64,7 +64,10 @@ export const btrfsMountsQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** In its first seconds a scrub has no status yet, only an estimated end. The format was recorded with btrfs-progs 6.2 and 6.14. */
+/**
+ * Checks whether a btrfs scrub is running. In its first seconds a scrub has no status yet, only an estimated end. The format was recorded
+ * with btrfs-progs 6.2 and 6.14.
+ */
 export function btrfsScrubRunningQuery(mount: string): Query<boolean> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.zpool, 'btrfs', 'scrub', 'status', assertNotOption(mount)), (text) =>
     /^(Status:\s+running|ETA:|Time left:)/m.test(text),
@@ -111,7 +114,7 @@ export function btrfsDeviceErrorsQuery(mount: string): Query<Readonly<Record<str
 
 const disksSchema = z.object({ devices: optionalField(z.array(z.object({ name: z.string() }))) });
 
-/** The list is empty if smartmontools is not installed. Source: `man smartctl`. */
+/** Lists the disks that `smartctl` finds, or none if smartmontools is not installed. Source: `man smartctl`. */
 export const smartDisksQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.zpool, 'smartctl', '--json', '--scan'),
   ({ exitCode, stdout }, source, fail) => {
@@ -124,8 +127,8 @@ export const smartDisksQuery: Query<readonly string[]> = rawQuery(
 const healthSchema = z.object({ smart_status: optionalField(z.object({ passed: z.boolean() })) });
 
 /**
- * The result is `undefined` for a disk without SMART data, like most virtual disks. The exit code is ignored, because it is a bit mask that
- * is also set for a failing disk.
+ * Checks whether a disk passes its SMART health check. The result is `undefined` for a disk without SMART data, like most virtual disks.
+ * The exit code is ignored, because it is a bit mask that is also set for a failing disk.
  */
 export function smartHealthQuery(disk: string): Query<boolean | undefined> {
   return rawQuery(

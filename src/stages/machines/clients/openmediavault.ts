@@ -14,9 +14,9 @@ export const omvPendingModulesQuery: Query<readonly string[]> = optionalFileQuer
 );
 
 /**
- * Only the administrator may apply these modules. Applying the network replaces `/etc/network/interfaces`, removes the installer's netplan
- * files and runs `netplan apply`, so a hand-configured machine becomes unreachable. Upgrades from versions before 7.5.0, 8.2.1 and 8.2.3
- * mark the network as changed.
+ * proxroll never applies these OpenMediaVault modules. Applying the network settings replaces `/etc/network/interfaces`, removes the
+ * installer's netplan files and runs `netplan apply`, so a hand-configured machine becomes unreachable. Upgrades from versions before
+ * 7.5.0, 8.2.1 and 8.2.3 mark the network as changed.
  */
 export const omvNetworkModules: readonly string[] = ['systemd-networkd'];
 

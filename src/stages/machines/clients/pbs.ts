@@ -15,7 +15,10 @@ export interface PbsDatastore {
   readonly maintenance?: string;
 }
 
-/** This query also works while the server's daemons are down. The schema follows the PBS API types of 2026. */
+/**
+ * Lists the datastores of a Proxmox Backup Server. This also works while the server's daemons are down. The schema follows the PBS API
+ * types of 2026.
+ */
 export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'datastore', 'list', ...jsonOutputArgs),
   z.array(z.object({ name: z.string(), 'maintenance-mode': optionalField(z.string()) })),
@@ -24,7 +27,7 @@ export const pbsDatastoresQuery: Query<readonly PbsDatastore[]> = jsonQuery(
 
 const maintenanceMessage = 'proxroll';
 
-/** The message tells our maintenance mode apart from one that an administrator has set. */
+/** Returns whether proxroll, not an administrator, set the datastore's maintenance mode. The mode's message shows which. */
 export function isTakenOfflineByProxroll({ maintenance = '' }: PbsDatastore): boolean {
   return new RegExp(`\\bmessage="?${maintenanceMessage}\\b`).test(maintenance);
 }
@@ -71,7 +74,7 @@ export const usableDatastoresQuery: Query<readonly string[]> = jsonQuery(
       .sort(),
 );
 
-/** The count includes clients that have no task, such as a mounted backup. */
+/** Counts the active reads and writes on a datastore, including those of clients that have no task, such as a mounted backup. */
 export function datastoreOperationsQuery(store: string): Query<number> {
   return jsonQuery(
     apiGetCommand(`/admin/datastore/${store}/active-operations`),
@@ -105,7 +108,7 @@ export const pbsDaemonVersionQuery: Query<PbsDaemonVersion> = jsonQuery(
   },
 );
 
-/** Clients pin this fingerprint, so it must not change. */
+/** Reads the fingerprint of the server's TLS certificate. Clients pin it, so an upgrade must not change it. */
 export const pbsFingerprintQuery: Query<string> = textQuery(
   readOnlyCommand(commandTimeoutsMs.guestTool, managerProgram, 'cert', 'info'),
   (text, source) => {

@@ -103,7 +103,7 @@ export const shutDownDependentGuestsHandler = defineMachineStep(
   },
 );
 
-/** A guest that fails to start remains an open temporary change, which `proxroll loans` lists. */
+/** Starts the guests that were shut down for this machine. A guest that fails to start is listed by `proxroll loans`. */
 export const startDependentGuestsHandler = defineMachineStep(
   {
     deadlineKeys: ['guest'],

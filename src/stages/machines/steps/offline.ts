@@ -1,4 +1,4 @@
-/** Takes a server offline for its clients while it is patched. This is a temporary change, so it is reverted however the turn ends. */
+/** Takes a server offline for its clients while it is patched. The server is brought back online afterwards, even if patching fails. */
 import { runOrThrow } from '../../../clients/core/command.ts';
 import type { TemporaryChange } from '../../../model/run/temporary-change.ts';
 import { PauseError } from '../../../model/run/pause.ts';
@@ -90,8 +90,8 @@ async function describeActivity(step: MachineStep, context: RunContext): Promise
 }
 
 /**
- * Pausing a run brings the server back online. Before the wrapped step continues, this waits for any new clients and takes the server
- * offline again.
+ * Wraps a step so that it runs only while the server is offline. Pausing a run brings the server back online, so after a pause the wrapper
+ * waits for new clients to finish and takes the server offline again.
  */
 export function withServerOffline(inner: MachineStepHandler): MachineStepHandler {
   return {

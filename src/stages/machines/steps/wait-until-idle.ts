@@ -11,10 +11,13 @@ import { getServerDriver, type ServerUsage } from '../server-drivers.ts';
 const idleIntervalMs = 60_000;
 const idleOnceMessage = 'the server is idle; checking again in a minute';
 
-/** Maps a step ID to the first check in which its server was idle. */
+/** Stores, by step ID, the server's usage at the moment when it was first seen idle. */
 const firstIdleObservations = createPerRunState(() => new Map<string, ServerUsage & { readonly atMs: number }>());
 
-/** Estimates an upper limit for the machine's turn. 19 of 20 steps take less than twice their usual time. */
+/**
+ * Estimates the longest time that patching the machine may take. Each step counts with twice its usual time, which 19 of 20 steps stay
+ * below.
+ */
 function estimateTurnMs({ node }: MachineStep, context: RunContext): number {
   const { steps = [] } = context.state().plan?.machines?.find((planned) => planned.node === node) ?? {};
   return steps.reduce((sum, { usuallyS = 0 }) => sum + 2 * usuallyS * 1000, 0);

@@ -6,7 +6,7 @@ import { filterEnabledServices, type ListeningPort } from '../../../clients/linu
 export interface ProcessOwner {
   readonly pid: number;
   readonly parent: number;
-  /** Login sessions, containers and the system's own processes belong to no service. */
+  /** The systemd service of the process. Absent for login sessions, containers and the system's own processes. */
   readonly service?: string;
 }
 
@@ -26,7 +26,10 @@ export const processOwnersQuery: Query<readonly ProcessOwner[]> = textQuery(
 
 const networkFileSystemPattern = /^(nfs4?|cifs|smb3|ceph|glusterfs|fuse\.sshfs)$/;
 
-/** Network shares marked `nofail` are left out, because they may be missing after a boot. Source: `man fstab`, `man systemd.mount`. */
+/**
+ * Lists the mount points that `/etc/fstab` mounts at boot. Network shares marked `nofail` are left out, because they may be missing after a
+ * boot. Source: `man fstab`, `man systemd.mount`.
+ */
 export const mountedAtBootQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/etc/fstab'),
   (text, source) =>
@@ -58,7 +61,7 @@ export function autostartContainersQuery(program: 'docker' | 'podman', names: re
   );
 }
 
-/** The count is 0 if the machine is not a Swarm manager. */
+/** Counts the nodes of the machine's Docker Swarm. The count is 0 if the machine is not a Swarm manager. */
 export const swarmNodeCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'docker', 'info', '--format', '{{.Swarm.Nodes}}'),
   ({ exitCode, stdout }, source, fail) => {
@@ -80,7 +83,10 @@ export function isSwarmTask(name: string): boolean {
   return swarmTaskPattern.test(name);
 }
 
-/** These facts show what a machine brings up by itself. A guest is rolled back only if one of those items is missing. */
+/**
+ * Facts that show which ports, mounts and containers come up automatically at boot. A missing one justifies a rollback only if it is among
+ * those.
+ */
 export interface AutostartFacts {
   /** These services are enabled to start at boot. */
   readonly enabled: readonly string[];
@@ -96,7 +102,7 @@ export interface AutostartFacts {
   readonly isSwarmAlone: boolean;
 }
 
-/** Returns the items as keys made by `buildAutostartKey`. */
+/** Lists the ports, mounts and containers that come up automatically at boot, as keys such as `mounts /srv`. */
 export function listAutostartedItems({ enabled, listeners, owners, ...facts }: AutostartFacts): readonly string[] {
   const byPid = new Map(owners.map((owner) => [owner.pid, owner]));
   const ports = listeners.filter(({ pids = [] }) => pids.some((pid) => isAutostartedPort(byPid.get(pid), enabled)));

@@ -1,6 +1,6 @@
 /**
- * Runs a long command on a machine without systemd. The job survives a lost connection and leaves its result in a folder under `/run`.
- * Neither survives a reboot.
+ * Runs a long command on a machine without systemd. The job survives a lost connection and leaves its result in a folder under `/run`. A
+ * reboot ends the job and deletes the folder.
  */
 import type { Argv, ShellCommand } from '../../../ports/shell.ts';
 import { mutatingCommand, readOnlyCommand, commandTimeoutsMs } from '../../../clients/core/command.ts';
@@ -14,7 +14,10 @@ export const startDetachedJobScript = [
   'echo $! >"$d/pid"',
 ].join('\n');
 
-/** The process ID may have been reused, so the job counts as running only if that process's command line names the folder. */
+/**
+ * Prints `working`, `absent` or `ended CODE` for the job folder in `$1`. The job's process ID may have been reused, so the job counts as
+ * running only if that process's command line names the folder.
+ */
 export const detachedJobStateScript = [
   'ended() { [ -f "$1/exit" ] && echo "ended $(cat "$1/exit")"; }',
   'ended "$1" && exit',

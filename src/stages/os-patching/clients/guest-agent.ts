@@ -32,7 +32,7 @@ export function withGuestAgentEnabled(value = ''): string {
   return ['1', ...value.split(',').filter((part) => part.includes('=') && !part.startsWith('enabled='))].join(',');
 }
 
-/** The result includes pending changes, which take effect at the VM's next start. */
+/** Reads the VM's `agent` option, including pending changes, which take effect at the VM's next start. */
 export function guestAgentSettingQuery(vmid: number): Query<string | undefined> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, 'qm', 'config', `${vmid}`), (text, source) => {
     const lines = nonEmptyLines(text);
@@ -41,7 +41,9 @@ export function guestAgentSettingQuery(vmid: number): Query<string | undefined> 
   });
 }
 
-/** The option takes effect only after the VM is shut down and started. Source: the recording `qm-set-agent-running`. */
+/**
+ * Sets the VM's `agent` option, which takes effect only after a shutdown and a start. Source: the recorded output `qm-set-agent-running`.
+ */
 export async function setGuestAgentOption(hostShell: HostShell, vmid: number, value: string): Promise<void> {
   await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.guestTool, 'qm', 'set', `${vmid}`, '--agent', assertNotOption(value)));
 }

@@ -7,7 +7,10 @@ import { assertValidRunId } from '../../../clients/linux/unit-names.ts';
 
 type GuestRef = Pick<GuestAccess, 'kind' | 'vmid'>;
 
-/** Keeps the tool's order and drops the pseudo-snapshot `current`. Source: the recordings `qm-listsnapshot`. */
+/**
+ * Lists a guest's snapshots in the order that `qm` or `pct` prints them, without the pseudo-snapshot `current`. Source: the recordings
+ * `qm-listsnapshot`.
+ */
 export function guestSnapshotsQuery({ kind, vmid }: GuestRef): Query<readonly string[]> {
   return textQuery(readOnlyCommand(commandTimeoutsMs.guestTool, getGuestCliTool(kind), 'listsnapshot', `${vmid}`), (text, source) => {
     const names = nonEmptyLines(text).map((line) => {

@@ -26,7 +26,7 @@ export const openrcEnabledServicesQuery: Query<readonly string[]> = textQuery(
   },
 );
 
-/** This replaces `ss` where that is missing, but it cannot name the listening programs. Source: BusyBox 1.35. */
+/** Lists listening TCP ports with `netstat`, for systems without `ss`. The result has no program names. Source: BusyBox 1.35. */
 export const netstatListenersQuery: Query<readonly ListeningPort[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'netstat', '-l', '-t', '-n'),
   (text, source) => {

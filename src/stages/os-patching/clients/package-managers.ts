@@ -38,7 +38,9 @@ export interface RpmPackage {
   readonly installedAtS: number;
 }
 
-/** A kernel package is listed once for each installed version. Source: `man rpm` and the recordings `rpm-*`. */
+/**
+ * Lists the installed RPM packages. A kernel package appears once for each installed version. Source: `man rpm` and the recordings `rpm-*`.
+ */
 export const rpmInstalledQuery: Query<readonly RpmPackage[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'rpm', '-qa', '--qf', '%{NAME} %{EPOCHNUM}:%{VERSION}-%{RELEASE} %{INSTALLTIME}\\n'),
   (text, source) => {
@@ -71,12 +73,15 @@ export function dnfRefreshArgv(): Argv {
   return ['dnf', '-q', 'makecache', '--refresh'];
 }
 
-/** The command installs exactly these versions and their dependencies. */
+/** Builds the command that installs exactly these versions and their dependencies. */
 export function dnfUpgradeArgv(changes: readonly Pick<PackageChange, 'name' | 'to'>[]): Argv {
   return ['dnf', '-y', 'upgrade', ...changes.map(({ name, to }) => assertNotOption(`${name}-${to}`))];
 }
 
-/** Once a package script has failed, apk exits with 1 and prints an error count on every later call, so that alone is not a failure. */
+/**
+ * Lists the pending apk updates. Exit code 1 alone is not a failure: once a package script has failed, every later apk call exits with 1
+ * and prints an error count.
+ */
 export const apkSimulationQuery: Query<PackageSet> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'apk', '-s', 'upgrade'),
   (result, source, fail) => {
@@ -105,7 +110,10 @@ export function apkUpgradeArgv(): Argv {
   return ['apk', 'upgrade'];
 }
 
-/** pacman exits with 1 both when there are no updates and when it has no package lists. Ignored packages are not counted. */
+/**
+ * Counts the pending pacman updates, except ignored packages. pacman exits with 1 both when there are no updates and when it has no package
+ * lists, but prints nothing only in the first case.
+ */
 export const pacmanUpdateCountQuery: Query<number> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.aptSimulate, 'pacman', '-Qu'),
   (result, source, fail) => {

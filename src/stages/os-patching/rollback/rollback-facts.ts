@@ -11,7 +11,10 @@ import { getRunSnapshotName } from '../clients/guest-snapshots.ts';
 import { getGuestNodeShell } from '../steps/define-step.ts';
 import { formatDeleteSnapshotCommand, isGuestUnderHa, getTurnSnapshotName } from './snapshot-steps.ts';
 
-/** Counts from the first attempt of the snapshot step, which may have been interrupted after the snapshot was taken. */
+/**
+ * Returns the age of the guest's snapshot. It counts from the first attempt of the snapshot step, because that attempt may have been
+ * interrupted after the snapshot was taken.
+ */
 export function getSnapshotAgeMs(step: MachineStep, context: RunContext): number | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
   return taken?.status === 'done' ? context.runtime.ports.clock.now() - (taken.firstAtMs ?? taken.startedAtMs) : undefined;
@@ -41,8 +44,8 @@ const refusalTexts: Readonly<Record<RollbackRefusal, string>> = {
 };
 
 /**
- * Consults the gate again before each step of a planned rollback, because the run may have been interrupted in between. The cause of the
- * failure was already judged when the rollback was planned.
+ * Checks that a planned rollback is still allowed. Each rollback step calls this, because the run may have been interrupted in between. The
+ * cause of the failure was already judged when the rollback was planned.
  *
  * @throws PauseError
  */

@@ -33,7 +33,7 @@ const untouchedPauseCodes: readonly PauseCode[] = ['plan.moved', 'check.blocked'
 const upgradeWords: readonly string[] = ['upgrade', 'dnf-upgrade', 'apk-upgrade'];
 
 /**
- * Plans what follows the failure of a guest with a snapshot.
+ * Decides what to do after patching a guest with a snapshot has failed: roll back, only delete the snapshot, or nothing.
  *
  * @returns `undefined` if the guest and its snapshot stay as they are.
  */
@@ -89,7 +89,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
     run: async (step, { hostShell, guest, unit }, context) => {
       await saveGuestJournal(step, context);
       assertRollbackAllowed(step, context);
-      // The temporary change is recorded first, so that an interrupted run still knows that it stopped the guest.
+      // The shutdown is written to the journal first, so that a run that is interrupted here still knows that it stopped the guest.
       await context.record({ type: 'loan.taken', loan: buildGuestStoppedChange(step, hostShell.host.name) });
       if (!(await isGuestStopped(hostShell, guest))) await requestGuestShutdown(hostShell, unit, guest);
     },
@@ -105,7 +105,7 @@ export const shutDownForRollbackHandler = defineGuestJobStep(
   },
 );
 
-/** Detects that the node lost power after the rollback was requested and then started the guest at boot. */
+/** Returns whether the guest has started since this step began. That happens if its node loses power and starts the guest at boot. */
 async function hasStartedSince(step: MachineStep, { hostShell, guest }: GuestJobOnNode, context: RunContext): Promise<boolean> {
   const upS = await readGuestUptimeS(hostShell, guest);
   return upS !== undefined && upS * 1000 < getStepElapsedMs(step, context);
@@ -129,8 +129,8 @@ export const rollBackGuestHandler = defineGuestJobStep(
       });
       const name = getTurnSnapshotName(step, context) ?? '';
       if (tool.job.kind === 'succeeded') return { yes: true, detail: name };
-      // A second rollback would discard what the guest has written since it started. If the first one never happened, the verification
-      // notices.
+      // A second rollback would discard what the guest has written since it started. If the first rollback never happened, the verification
+      // step will find the guest still broken.
       if (await hasStartedSince(step, tool, context)) return { yes: true, detail: 'the guest has already been started again' };
       return (
         (await repairInterruptedSnapshot(step, tool, name, 'roll-back', context)) ?? {

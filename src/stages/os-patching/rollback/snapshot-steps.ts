@@ -34,7 +34,7 @@ const stepTraits = { attempts: 'other', usuallyS: 15, work: 'settings of the clu
 export const takeSnapshotHandler = defineGuestJobStep(
   { ...stepTraits, deadlineKeys: ['drain'], awaited: 'the snapshot to be taken' },
   {
-    // HA is queried again, because the cached cluster state may date from when the node's turn had taken the guest out of HA.
+    // The HA state is read fresh. proxroll takes guests out of HA while it patches their node, and the cached state may date from then.
     remember: async ({ guest }, context) => {
       const { resources } = await readHaState(getLocalShell(context));
       const sid = guest === undefined ? '' : getHaServiceId(guest);
@@ -100,7 +100,10 @@ export const deleteSnapshotHandler = defineGuestJobStep(
   },
 );
 
-/** An earlier run kept these snapshots for the administrator, and they may hold the only working state of the guest. */
+/**
+ * Warns about snapshots that earlier runs left behind. They are never deleted automatically, because they may hold the only working state
+ * of the guest.
+ */
 async function warnOfEarlierSnapshots(
   step: MachineStep,
   { hostShell, guest }: GuestJobOnNode,
@@ -116,13 +119,19 @@ async function warnOfEarlierSnapshots(
     });
 }
 
-/** Returns the name of this turn's snapshot. In a journal from 0.3.0 or older, that may be a snapshot from an earlier run. */
+/**
+ * Returns the name of the snapshot that protects this guest in the current run. If proxroll 0.3.0 or older started the run, it may be a
+ * snapshot from an earlier run.
+ */
 export function getTurnSnapshotName(step: MachineStep, context: RunContext): string | undefined {
   const taken = context.state().steps.get(getSiblingStepId(step, 'snapshot'));
   return taken?.status === 'done' ? taken.detail : undefined;
 }
 
-/** For an HA guest, `qm` and `pct` only pass requests on to the HA manager, which executes them at some later time. */
+/**
+ * Returns whether HA manages the guest. For such a guest, `qm` and `pct` only pass requests on to the HA manager, which executes them at
+ * some later time.
+ */
 export function isGuestUnderHa(step: MachineStep, context: RunContext): boolean {
   const { guest } = step;
   const { guests } = context.getClusterState();

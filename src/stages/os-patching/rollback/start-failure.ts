@@ -12,7 +12,10 @@ import { getGuestNodeShell } from '../steps/define-step.ts';
 /** Nodes publish the state of their storages every ten seconds. */
 const storageStatusLagMs = 15_000;
 
-/** Returns the error that ends the guest's turn. Only the code `reboot.deadline` can lead to a rollback. */
+/**
+ * Returns the error for a guest that failed to start. Its code is `reboot.deadline`, which permits a rollback, only if the upgrade is the
+ * likely cause.
+ */
 export async function classifyGuestStartFailure(
   step: MachineStep,
   { log, cause }: Extract<SystemdJobState, { kind: 'failed' }>,

@@ -14,7 +14,7 @@ import { getSiblingStepId } from '../../../engine/steps/step-ids.ts';
 import { queryBeforeChanges } from '../../../engine/steps/transient-errors.ts';
 import { getStepMemo } from '../../../engine/journal/run-state.ts';
 
-/** Updates the run's host registry, so that later commands reach the machine where it is now. */
+/** Looks up how to reach the machine, such as the node that a guest runs on now, and stores that in `context.hosts` for later commands. */
 export async function locateMachine(step: MachineStep, context: RunContext): Promise<void> {
   const { node: title, guest } = step;
   const access = getMachineSshTarget(context.runtime.config, step);
@@ -32,7 +32,10 @@ function createMachineGonePause(title: string, seen: string, next: string): Paus
   return new PauseError('guest.lost', { what: `${title} can no longer be found`, seen, next });
 }
 
-/** Call this only after `locateMachine`, which every step made by `defineMachineStep` runs first. */
+/**
+ * Returns a shell on the node that runs the guest. `locateMachine` must have been called first; `defineMachineStep` does that for its
+ * steps.
+ */
 export function getGuestNodeShell(
   { node: title }: MachineStep,
   context: RunContext,
@@ -43,7 +46,7 @@ export function getGuestNodeShell(
   return { hostShell: { shell: context.runtime.ports.shell, host }, guest };
 }
 
-/** Returns one list of the baseline that the first step of this machine's turn recorded. */
+/** Returns one of the lists, such as `ports` or `addresses`, that were recorded before the machine was patched. */
 export function getBaselineList(step: MachineStep, what: string, context: RunContext): readonly string[] | undefined {
   const noted = getStepMemo(context.state(), getSiblingStepId(step, 'look'))?.[what];
   return Array.isArray(noted) ? noted : undefined;

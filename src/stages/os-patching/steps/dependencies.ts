@@ -1,4 +1,4 @@
-/** Reads what depends on a guest or another machine before its own turn restarts it or rolls it back. */
+/** Finds out what would be disrupted if a guest or another machine were restarted or rolled back now. */
 import { machineStartIdQuery } from '../../../clients/linux/os-facts.ts';
 import { runQuery } from '../../../clients/core/query.ts';
 import { findMachineConfig } from '../../../config/machine-settings.ts';
@@ -13,7 +13,7 @@ import { excludeOtherMachinesAddresses } from '../dependents.ts';
 import { readDnsDependency, isDnsServer } from '../verification/service-probes.ts';
 import { locateMachine, getBaselineList } from './define-step.ts';
 
-/** Uses the addresses from the start of the machine's turn, because a broken machine cannot report them. */
+/** Returns the machine's name and addresses. The addresses were recorded before patching, because a broken machine cannot report them. */
 function identifyMachine(step: MachineStep, context: RunContext): MachineIdentity {
   const { config } = context.runtime;
   const guest = valueOrDefault(context.getClusterState().guests, []).find(({ vmid }) => vmid === step.guest?.vmid);
@@ -26,14 +26,17 @@ function identifyMachine(step: MachineStep, context: RunContext): MachineIdentit
   };
 }
 
-/** DNS is not considered here, because a machine that needs a rollback is not working anyway. */
+/**
+ * Returns the storages and the quorum vote that a rollback would interrupt. DNS is left out, because a machine that needs a rollback is not
+ * working anyway.
+ */
 export async function readRollbackDependencies(step: MachineStep, context: RunContext): Promise<readonly QueryResult<Dependency>[]> {
   const machine = identifyMachine(step, context);
   const votes = step.isVoting === true || providesQuorumVote(machine, context.getClusterState());
   return [...(await readStorageDependencies([machine], context)), ...(votes ? [await readQuorumDependency(context)] : [])];
 }
 
-/** @param start The ID of the boot that the restart is meant to end. */
+/** @param start The machine's boot ID from before the restart. */
 export async function readRestartDependencies(
   step: MachineStep,
   start: string,

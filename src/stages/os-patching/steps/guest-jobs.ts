@@ -1,6 +1,6 @@
 /**
- * A node starts, shuts down and snapshots its guests in systemd units, which finish even if proxroll is interrupted. Each guest has at most
- * one such job at a time.
+ * Guest operations (start, shutdown, snapshot) run as systemd units on the guest's node, so they finish even if proxroll is interrupted.
+ * Each guest has at most one such job at a time.
  */
 import type { HostShell } from '../../../clients/core/command.ts';
 import { guestStatusQuery, guestShutdownArgv, guestStartArgv } from '../../../clients/proxmox/guests/qm-pct.ts';
@@ -26,13 +26,13 @@ export interface GuestJobOnNode {
   readonly hostShell: HostShell;
   readonly guest: GuestRef;
   readonly unit: string;
-  /** This is the state of the last job. A finished job is reported only once, because reading it removes its unit. */
+  /** The state of the guest's last job. A finished job is reported only once, because reading it removes its unit. */
   readonly job: SystemdJobState;
 }
 
 interface GuestJobStepDefinition extends Pick<StepHandler<MachineStep>, 'remember' | 'onTimeout'> {
   run(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<void>;
-  /** This is called only while no job is running. */
+  /** Checks whether the step has reached its goal. It is called only while no job is running. */
   satisfied(step: MachineStep, tool: GuestJobOnNode, context: RunContext): Promise<StepProbeResult>;
 }
 
@@ -71,8 +71,8 @@ export function assertGuestJobNotFailed({ job }: GuestJobOnNode, code: PauseCode
 }
 
 /**
- * Each repair applies only to these locks. A rollback is repeated only under the lock `rollback`, which proves that the guest has not run
- * since.
+ * Maps each repair to the guest locks that it may clear. A rollback is repeated only if the guest still has the lock `rollback`, which
+ * proves that the guest has not run since the first attempt.
  */
 const repairableLocks: Readonly<Record<keyof typeof snapshotRepairScripts, readonly (string | undefined)[]>> = {
   'remove-and-start': ['snapshot', 'snapshot-delete', 'rollback'],

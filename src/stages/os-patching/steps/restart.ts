@@ -25,19 +25,22 @@ function getRestartUnit({ guest }: MachineStep, context: RunContext): string {
   return guestUnitName(guest?.vmid ?? 0, context.state().run, 0);
 }
 
-/** If the guest does not come back, this record says which guest to start when the run ends. */
+/** Builds the journal entry for a guest that proxroll stops. If the guest does not come back, the run starts it before ending. */
 export function buildGuestStoppedChange({ node: title, guest }: MachineStep, home: string): TemporaryChange {
   return { kind: 'guest-stopped', vmid: guest?.vmid ?? 0, guest: guest?.kind ?? 'qemu', title, home };
 }
 
-/** The wait for an unresponsive guest ends this long before its snapshot gets too old for a rollback, which leaves time to shut it down. */
+/**
+ * Time reserved for shutting a guest down before a rollback. proxroll gives up on an unresponsive guest this long before its snapshot
+ * becomes too old to roll back to.
+ */
 const rollbackMarginMs = 6 * 60_000;
 /** A guest gets at least this long to boot. */
 const minBootS = 10 * 60;
 
 /**
- * Reads the ID of the guest's current boot. `deadlines.reboot` may be longer than a rollback is allowed for, so an unresponsive guest that
- * can be rolled back fails earlier.
+ * Reads the ID of the guest's current boot. If the guest does not respond and its snapshot will soon be too old for a rollback, the restart
+ * fails now instead of after `deadlines.reboot`.
  *
  * @throws PauseError, ShellError
  */
@@ -59,7 +62,8 @@ function describeNotBack(machine: string, seen: string): PauseReason {
 }
 
 /**
- * The reboot is scheduled half a second ahead so that the command can still return. A pending timer therefore means that it is on its way.
+ * Checks whether a machine that is not a guest has rebooted. A systemd timer starts the reboot after half a second, so that the command can
+ * still return. While that timer exists, the reboot is not requested again.
  */
 async function probeSelfReboot({ node }: MachineStep, start: string, context: RunContext): Promise<StepProbeResult> {
   const unit = rebootUnitName(context.state().run);
@@ -75,16 +79,22 @@ async function probeSelfReboot({ node }: MachineStep, start: string, context: Ru
   return { ...notRestarted, ...(isScheduled ? {} : { again: true, afterMs: 10_000 }) };
 }
 
-/** This numbers the unit that starts a guest after a late shutdown. It is high because the guest's other units count up from 1. */
+/**
+ * The number in the name of the systemd unit that starts a guest after a slow shutdown. It is high so that it cannot collide with the
+ * guest's other units, which count up from 1.
+ */
 const lateStartUnitNumber = 999;
 
-/** A machine that never went down is no worse off than before, so these states do not end with a code that leads to a rollback. */
+/**
+ * Probe results for a machine that never went down. It is no worse off than before, so they time out with `reboot.refused`, which never
+ * triggers a rollback.
+ */
 const stillRunning = { yes: false, seen: 'the guest was asked to shut down but is still running', timeoutCode: 'reboot.refused' } as const;
 const notRestarted = { yes: false, seen: 'the machine has not restarted yet', timeoutCode: 'reboot.refused' } as const;
 
 /**
- * Handles a restart in which `qm` or `pct` gave up waiting and so will not start the guest again. If the guest still shuts down, this
- * starts it.
+ * Handles a restart in which `qm` or `pct` timed out waiting for the shutdown and therefore will not start the guest again. If the guest
+ * shuts down later, this function starts it.
  *
  * @returns `undefined` once the guest has restarted.
  * @throws PauseError if the guest never received the shutdown request, ignores it, or fails to start.
@@ -118,7 +128,7 @@ async function handleShutdownTimeout(
   });
 }
 
-/** A guest that does not respond may be shutting down, so only an explicit "no" from its systemd counts. */
+/** Returns true only if the guest's systemd reports that no shutdown is in progress. A guest that does not respond may be shutting down. */
 async function isIgnoringShutdown({ node }: MachineStep, context: RunContext): Promise<boolean> {
   const stopping = await tryQuery(getHostShell(context, node), isShuttingDownQuery);
   return stopping.known && !stopping.value;

@@ -43,15 +43,15 @@ import { listPassingServiceChecks, getConfiguredServiceChecks, readDnsDependency
 import { defineMachineStep, getGuestNodeShell } from '../steps/define-step.ts';
 import { createPerRunState } from '../../../engine/per-run-state.ts';
 
-/** Each key, such as `services` or `ports`, has a list of items. A list that could not be read is absent. */
+/** What is running on a machine, as lists of names under keys such as `services` or `ports`. A list that could not be read is absent. */
 export interface MachineBaseline {
   readonly [what: string]: readonly string[];
 }
 
-/** A stage can use this to add its own lists to the baseline. */
+/** Additional lists, such as a backup server's datastores, that a stage compares before and after patching. */
 export interface ExtraBaselineChecks {
   read(step: MachineStep, context: RunContext): Promise<MachineBaseline>;
-  /** For each list, a function formats the message about an item that has disappeared. */
+  /** Maps the key of each list to a function that formats the message for an item that has disappeared. */
   readonly missing: Readonly<Record<string, (name: string) => string>>;
 }
 
@@ -72,7 +72,7 @@ const baselineQueries = {
   start: machineStartIdQuery,
 };
 
-/** @param isFirstReading If it is set, the result also records what the machine starts by itself. */
+/** @param isFirstReading True for the reading before the upgrade, which also records what starts automatically at boot. */
 async function readBaseline(
   step: MachineStep,
   context: RunContext,
@@ -92,8 +92,7 @@ async function readBaseline(
     start,
     ...facts
   } = await runQueries(hostShell, baselineQueries);
-  // The boot ID comes from files that every Linux has. If it is unreadable, so is everything else, and there would be nothing to compare
-  // later.
+  // Every Linux system has a boot ID. If even that cannot be read, the other queries have failed too, and the baseline would be empty.
   if (isFirstReading && !start.known) throw new UnreadableStateError(start.why);
   const removedService = context.runtime.config.unattended_upgrades === 'remove' ? unattendedUpgradesService : undefined;
   const enabled = mapQueryResult(allEnabled, (all) => all.filter((name) => name !== removedService));
@@ -132,7 +131,9 @@ async function readBaseline(
   return { ...readable, answers, lasting, ...(await extra.read(step, context)) };
 }
 
-/** Services that were started by hand are not expected to come back after a restart. */
+/**
+ * Keeps the OpenRC services that belong to a runlevel. Services that were started by hand are not expected to come back after a restart.
+ */
 function keepRunlevelServices(
   started: QueryResult<readonly string[]>,
   runlevels: QueryResult<readonly string[]>,
@@ -183,7 +184,7 @@ async function readGuestLock(step: MachineStep, context: RunContext): Promise<st
   return status.lock;
 }
 
-/** The step also waits while another task holds a lock on the guest. */
+/** Creates the step that records the baseline. The step then waits until the guest is not locked, for example by a backup. */
 const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
   defineMachineStep(
     {
@@ -200,7 +201,7 @@ const createRecordBaselineHandler = (extra: ExtraBaselineChecks) =>
         const { services = [], ports = [], containers = [], answers = [], addresses = [] } = before;
         const lock = await readGuestLock(step, context);
         if (lock !== undefined) return { yes: false, seen: `${step.node} is locked (${lock})` };
-        // A DNS server needs a working peer from the start, because the upgrade itself may restart its DNS service.
+        // Before a DNS server is upgraded, another name server must be responding, because the upgrade may restart the DNS service.
         const verdict = assessDisruption(isDnsServer({ ports }) ? [await readDnsDependency(addresses, context)] : []);
         if (verdict.kind !== 'proceed') return { yes: false, seen: verdict.why };
         const failing = getConfiguredServiceChecks(step, context.runtime).filter(({ text }) => !answers.includes(text));
@@ -231,16 +232,16 @@ const missingItemMessages: Readonly<Record<string, (name: string, before: Machin
 };
 
 export interface BaselineDifference {
-  /** The machine should have started these by itself. */
+  /** Messages about items that should have started automatically but are missing or have failed. */
   readonly regressions: readonly string[];
-  /** A rollback would not fix these: lists that can no longer be read, and hardware faults such as a failing disk. */
+  /** Problems that a rollback would not fix: lists that can no longer be read, and hardware faults such as a failing disk. */
   readonly beyondRollback: readonly string[];
-  /** These are missing too, but they were transient or started by hand. */
+  /** Messages about missing items that were transient or had been started by hand. */
   readonly notAutostarted: readonly string[];
 }
 
 const hardwareLists: readonly string[] = ['disks'];
-/** A missing item of these lists counts as a regression only if the machine starts it by itself. */
+/** A missing port, mount or container counts as a regression only if it is set up to start automatically at boot. */
 const autostartOnlyLists: readonly string[] = ['ports', 'mounts', 'containers'];
 
 /** Returns what has disappeared or failed since the baseline was recorded. */
@@ -277,8 +278,8 @@ export function diffBaselines(
 }
 
 /**
- * Each step tracks how long its observation has been unchanged. A service may crash right after it starts, and one that has been missing
- * for long will not come back.
+ * Stores, for each verification step, the problems it last saw and since when. A good result must last for a while, because a service may
+ * crash right after it starts. A bad result that lasts long enough ends the wait.
  */
 const lastObservations = createPerRunState(() => new Map<string, { readonly worse: string; readonly sinceMs: number }>());
 const stableForMs = 10_000;
@@ -293,7 +294,10 @@ const failTurn: OnDifference = (step, difference) => {
   return Promise.reject(new PauseError(code, describeRegression(step, describeDamage(difference))));
 };
 
-/** The pending restart may repair the guest, so it is restarted now instead of together with its node. */
+/**
+ * Handles a guest that is unhealthy after its upgrade and was going to restart when its node reboots. A restart may repair the guest, so
+ * its remaining steps run now.
+ */
 const finishTurnNow: OnDifference = async ({ node }, difference, context) => {
   await context.record({ type: 'steps.planned', wave: `after:${node}`, steps: getMachineTurnSteps(node, context.state()).rest });
   return { yes: true, detail: `${describeDamage(difference)}, so it is restarted now instead of with its node` };

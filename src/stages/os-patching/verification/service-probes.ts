@@ -45,7 +45,7 @@ export function getConfiguredServiceChecks(step: MachineStep, { config }: Pick<R
 }
 
 /**
- * While a DNS server restarts, its clients need another one. That includes apt in every guest.
+ * Checks whether the node's other name servers respond. Clients, including apt in every guest, need one while this DNS server restarts.
  *
  * @param addresses The addresses of the DNS server that is about to be patched.
  */

@@ -11,7 +11,7 @@ import type { Http, HttpResponse, HttpRequest } from '../../../ports/http.ts';
 import { parseJsonResponse, truncateWithEllipsis, sendServiceRequest, WebServiceError } from '../../../clients/core/web-service.ts';
 
 export interface UnifiControllerAddress {
-  /** This is the controller's key under `machines`. */
+  /** The controller's name under `machines` in the configuration. */
   readonly name: string;
   readonly host: string;
   readonly port: number;

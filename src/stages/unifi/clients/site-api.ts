@@ -42,7 +42,7 @@ const deviceSchema = z.object({
 });
 type DeviceRow = z.infer<typeof deviceSchema>;
 
-/** These are the controller's numeric device states. A state that is missing here never counts as up. */
+/** Translates the controller's numeric device states. An unknown state never counts as up. */
 const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = {
   0: { is: 'away', what: 'it is not connected' },
   1: { is: 'up' },
@@ -59,8 +59,8 @@ const conditionsByState: Readonly<Record<number, NetworkDevice['condition']>> = 
 };
 
 /**
- * These device types are controllers themselves. A UniFi Express acting as an access point has the same type, but an uplink to another
- * device.
+ * Matches the device types of UniFi consoles, which run the controller. A UniFi Express that acts as an access point matches too, and can
+ * be recognized by its uplink to another device.
  */
 const consoleTypePattern = /^(udm|ucg|udr|uck)$/;
 
@@ -163,7 +163,10 @@ export async function fetchLastControllerBackupMs(controller: UnifiController): 
   return times.length === 0 ? undefined : Math.max(...times);
 }
 
-/** Backs up the settings without statistics. Only the response proves success, because the backup list shows just the scheduled ones. */
+/**
+ * Backs up the settings without statistics. Success is judged by the response, because the controller's backup list shows only scheduled
+ * backups.
+ */
 export async function createControllerBackup(controller: UnifiController): Promise<void> {
   const made = parseRows(backupSchema, await controller.sendCommand('cmd/backup', { cmd: 'backup', days: 0 }));
   if (made.every(({ url = '' }) => url === ''))

@@ -60,7 +60,8 @@ export async function readNetworkDependency(
 }
 
 /**
- * Consults the disruption gate at points where the executor does not do so itself.
+ * Checks that restarting the device now would not break quorum or storage access. This is for places that the automatic check before each
+ * step does not cover.
  *
  * @throws PauseError if something important depends on the device.
  * @throws UnreadableStateError, WebServiceError
@@ -74,7 +75,10 @@ export async function assertDeviceRestartSafe(step: MachineStep, context: RunCon
 
 const maxBackupAgeMs = 24 * 3_600_000;
 
-/** Holds the IDs of steps whose backup this process has made. After a restart of proxroll the backup is simply made again. */
+/**
+ * The IDs of the steps for which this proxroll process has created a controller backup. After a restart of proxroll the backup is simply
+ * made again.
+ */
 const stepsWithBackup = createPerRunState(() => new Set<string>());
 
 async function hasRecentBackup(step: MachineStep, context: RunContext): Promise<boolean> {

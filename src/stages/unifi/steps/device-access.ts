@@ -37,7 +37,7 @@ export async function observeDevice(step: MachineStep, context: RunContext): Pro
   return { controller, id, device, devices };
 }
 
-/** An error that only the administrator can fix ends the device's turn. */
+/** Awaits a controller request. An error that needs the administrator, such as a rejected login, becomes a `PauseError` for this device. */
 export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep, request: Promise<T>): Promise<T> {
   try {
     return await request;
@@ -48,7 +48,10 @@ export async function pauseIfControllerRefuses<T>({ node, device }: MachineStep,
   }
 }
 
-/** The login has worked earlier in the turn, so any error now is treated as coming from a controller that is still starting. */
+/**
+ * Awaits a controller request and marks any controller error as retryable. The login worked before the restart, so an error now is taken to
+ * mean that the controller is still starting.
+ */
 export async function retryLaterOnControllerError<T>(request: Promise<T>): Promise<T> {
   try {
     return await request;

@@ -1,5 +1,6 @@
 /**
- * Restarts a device or installs its firmware. The controller accepts every command, so only a new boot time proves that the device obeyed.
+ * Restarts a device or installs its firmware. The controller accepts a command even if the device ignores it, so only a new boot time
+ * proves the restart.
  */
 import { getDeviceSshHost, readDeviceBootTimeS, formatManualRestartFix, restartDeviceOverSsh } from '../device-ssh.ts';
 import { requestFirmwareUpgrade, requestDeviceRestart } from '../clients/site-api.ts';
@@ -26,14 +27,14 @@ const pollMs = 10_000;
 
 interface StateBeforeRestart {
   readonly startedAtS: number;
-  /** These are the MAC addresses of the downstream devices that were up. */
+  /** The MAC addresses of the downstream devices that were up. */
   readonly below: readonly string[];
 }
 
 interface SentCommands {
-  /** This process began these steps, so no earlier process can have sent their command. */
+  /** The IDs of steps that the current proxroll process started. For these, no interrupted earlier process can have sent the command. */
   readonly begun: Set<string>;
-  /** Maps a step ID to the time at which its device last reported before the command was accepted. */
+  /** For each step whose command was accepted, the time in seconds of the device's last report before that command. */
   readonly accepted: Map<string, number>;
   /** The devices of these steps were restarted over SSH, which must not happen twice. */
   readonly overSsh: Set<string>;
@@ -61,8 +62,8 @@ export const restartDeviceHandler: MachineStepHandler = {
     return { startedAtS, below: listDownstreamDevices(device.mac, devices).filter((mac) => up.has(mac)) };
   },
   dependencies: async (step, _memo, context) => {
-    // An earlier process may have sent the command already. `waitForCommandOutcome` finds that out, and consults the gate before another
-    // command is sent.
+    // In a resumed run, the device may already be restarting, so the safety check is skipped here. `waitForCommandOutcome` runs the check
+    // before the command is sent again.
     const mayBeRestarting = step.device?.isAway !== true && !getSentCommands(context).begun.has(step.id);
     return mayBeRestarting ? [] : [(await readNetworkDependency(step, context)).dependency];
   },
@@ -72,7 +73,7 @@ export const restartDeviceHandler: MachineStepHandler = {
     // SSH is the fallback if the controller cannot reach the device, or if the device ignored the controller's command.
     if (step.device?.isAway === true || accepted.has(step.id)) return restartOverSsh(step, before, context);
     if (!begun.has(step.id)) {
-      // An earlier process may have sent the command just before it ended.
+      // This run was resumed, and proxroll may have sent the command just before it was interrupted.
       const { device } = await pauseIfControllerRefuses(step, observeDevice(step, context));
       if (await waitForCommandOutcome(step, before, device.seenAtS ?? 0, context)) return;
       begun.add(step.id);
@@ -143,7 +144,7 @@ export const restartDeviceHandler: MachineStepHandler = {
   ),
 };
 
-/** The boot time is checked first, because the device may have restarted in the meantime. */
+/** Restarts the device over SSH, unless its boot time shows that it has restarted in the meantime. */
 async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, context: RunContext): Promise<void> {
   const { begun, accepted, overSsh: tried } = getSentCommands(context);
   const { device, id } = await pauseIfControllerRefuses(step, observeDevice(step, context));
@@ -155,7 +156,7 @@ async function restartOverSsh(step: MachineStep, before: StateBeforeRestart, con
     accepted.set(step.id, device.seenAtS ?? 0);
     await restartDeviceOverSsh({ shell: context.runtime.ports.shell, host });
   } catch (error) {
-    // An earlier process may already have sent the reboot, which would explain why the device is unreachable.
+    // In a resumed run, the reboot may have been sent before the interruption, which would explain why the device is unreachable.
     if (!(error instanceof PauseError) || begun.has(step.id)) throw error;
     tried.add(step.id);
   }
