@@ -81,7 +81,10 @@ function resolveNode(
 
 function explainUnknownHost(reference: string, config: Config, { nodes }: ClusterInventory): SkipReason {
   if (listUnifiControllers(config).some(([name]) => name === reference))
-    return { why: 'this is a network controller, which cannot run an exporter', lift: 'remove it from exporters' };
+    return {
+      why: 'this is a network controller, which cannot run an exporter',
+      lift: 'remove it from the exporters section of the configuration',
+    };
   if (/^\d+$/.test(reference))
     return {
       why: 'no guest with this VMID is configured for patching',

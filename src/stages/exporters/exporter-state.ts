@@ -228,6 +228,6 @@ function resolveListenAddress(kind: ExporterName, text: string, ownAddresses: re
     return { why: `the machine has no address in ${at}, which ${where} requires; its addresses: ${addressList}`, lift: `correct ${where}` };
   return {
     why: `${at} from ${where} is not an address of this machine; its addresses: ${addressList}`,
-    lift: `use a network instead, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
+    lift: `specify a subnet instead of a single address, such as ${where}: ${at.replace(/\.\d+$/, '.0/24')}`,
   };
 }

@@ -74,7 +74,7 @@ export function findScrapeProblem(endpoint: ExporterEndpoint, targets: readonly 
   const lastError = first.lastError === '' ? 'no error was reported' : first.lastError;
   return {
     why: `Prometheus cannot scrape the exporter: ${lastError}`,
-    lift: `check for a firewall between them, and on the exporter's machine run: systemctl status ${getExporterPackageName(kind)}`,
+    lift: `check that no firewall blocks Prometheus, and run this on the exporter's machine: systemctl status ${getExporterPackageName(kind)}`,
   };
 }
 

@@ -34,7 +34,7 @@ export const serverBaselineChecks: ExtraBaselineChecks = {
     stores: (name) => `datastore ${name} is unavailable`,
     fingerprint: (text) => `the TLS certificate has changed, but clients still expect the fingerprint ${text}`,
     storages: (name) => `storage ${name} is not active`,
-    disks: (name) => `this disk check no longer passes: ${name}`,
+    disks: (name) => `this disk check passed before the upgrade but fails now: ${name}`,
   },
 };
 

@@ -256,7 +256,7 @@ function findApplianceMismatch(wanted: Appliance | undefined, detected: string |
   if (wanted !== undefined)
     return {
       why: `it is ${detected ?? 'a plain Linux system'}, but the configuration says it is ${wanted.name}`,
-      lift: 'correct its kind under machines',
+      lift: 'correct the kind setting of its entry under machines',
     };
   const [kind] = Object.entries(appliancesByKind).find(([, product]) => product.name === detected) ?? [];
   const lift = kind === undefined ? 'remove it from the configuration' : `list it under machines with kind: ${kind}`;

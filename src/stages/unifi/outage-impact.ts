@@ -34,7 +34,10 @@ export function assessDeviceOutage(device: string, network: NetworkTopology, clu
   if (!nodes.known)
     return {
       nodes: [],
-      blocker: { why: `cannot tell which nodes are connected to the device: ${nodes.why}`, lift: 'fix that, then: proxroll check' },
+      blocker: {
+        why: `cannot tell which nodes are connected to the device: ${nodes.why}`,
+        lift: 'fix the reported error, then run proxroll check',
+      },
     };
   /**
    * Returns the network partition that a MAC address is in while the device is down. Machines in the same partition can still reach each
@@ -75,7 +78,7 @@ function explainUnlistedLinks(nodes: readonly NodeCabling[], { wired }: NetworkT
   const names = unlisted.map(({ name }) => name).join(', ');
   return {
     why: `the cluster might lose quorum: the controller does not show where a corosync link of ${names} is plugged in`,
-    lift: 'check that the controller lists those nodes as clients, then: proxroll run --stage unifi; or restart the device by hand',
+    lift: 'once those nodes appear in the UniFi client list, run proxroll run --stage unifi; alternatively, restart the device by hand',
   };
 }
 
@@ -86,7 +89,7 @@ function losesNetwork({ interfaces }: NodeCabling, getPartition: GetPartition): 
 }
 
 const secondLinkFix =
-  'add a second corosync link over a different switch and check that it is connected (corosync-cfgtool -s), or restart the device by hand';
+  'restart the device by hand, or add a second corosync link through another switch and verify it with corosync-cfgtool -s';
 
 function findQuorumRisk(
   nodes: readonly NodeCabling[],
@@ -134,7 +137,11 @@ function findStorageRisk(
   { wired, cephNetworks }: NetworkTopology,
   { guests, storages, storageServers = {} }: ClusterFacts,
 ): SkipReason | undefined {
-  if (!guests.known) return { why: `cannot tell which guests would lose access to their disks: ${guests.why}`, lift: 'fix that first' };
+  if (!guests.known)
+    return {
+      why: `cannot tell which guests would lose access to their disks: ${guests.why}`,
+      lift: 'make sure that the guests can be listed (pvesh get /cluster/resources), then run proxroll check',
+    };
   const cephStorages = new Set(storages.known ? storages.value.filter(({ plugin }) => plugin === 'rbd').map(({ storage }) => storage) : []);
   const isCephCut = cephNetworks.some((network) => new Set(nodes.map((node) => getPartition(findMacInNetwork(network, node)))).size > 1);
   const losesServer = (node: NodeCabling, server: string): boolean => {

@@ -232,5 +232,5 @@ function findFailedSameModel({ node, steps: [first] }: MachinePlan, context: Run
   const failed = nodesDone.find((done) => done.node !== node && done.failed === true && getModel(done.node) === first?.device?.model);
   return failed === undefined
     ? undefined
-    : `${failed.node}, a device of the same model, failed; next: check it, then: proxroll run --stage ${name}`;
+    : `${failed.node}, a device of the same model, failed earlier in this run; next: check that device, then: proxroll run --stage ${name}`;
 }

@@ -281,7 +281,7 @@ export class ProxyManagerClient {
       (detail) =>
         new WebServiceError(
           'refused',
-          `the TLS certificate of its API is not trusted: ${detail}`,
+          `the TLS certificate of the API is not trusted: ${detail}`,
           'set npm.ca_file to a file on this node that contains its CA certificate',
         ),
     );
@@ -297,7 +297,7 @@ export class ProxyManagerClient {
     return new WebServiceError(
       'refused',
       message === '' ? `the request failed with HTTP ${status}` : truncateWithEllipsis(message, 200),
-      'check its web interface',
+      'check the web interface of Nginx Proxy Manager',
     );
   }
 

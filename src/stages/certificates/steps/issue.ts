@@ -42,7 +42,8 @@ export const issueCertificateHandler = defineCertificateStep(
         getOwnNodeShell(lookup),
         await createKeyAndSigningRequest(hostShell, files, settings.names),
       );
-      const requestProblems = request === undefined ? ['the request is malformed'] : findSigningRequestProblems(request, settings.names);
+      const requestProblems =
+        request === undefined ? ['openssl cannot parse the request'] : findSigningRequestProblems(request, settings.names);
       if (request === undefined || requestProblems.length > 0)
         throw new CertificateTargetError(
           `the signing request from ${hostShell.host.name} was rejected: ${requestProblems.join('; ')}`,

@@ -14,7 +14,7 @@ export interface PrometheusTarget {
   readonly lastScrape: string;
 }
 
-const suggestedFix = 'check Prometheus';
+const suggestedFix = 'check that Prometheus is running and that its URL and credentials in the configuration are correct';
 const requestTimeoutMs = 15_000;
 /** The response can hold thousands of targets with all of their labels. */
 const maxResponseBytes = 64 * 1024 * 1024;

@@ -20,7 +20,11 @@ export async function locateMachine(step: MachineStep, context: RunContext): Pro
   const access = getMachineSshTarget(context.runtime.config, step);
   if (guest === undefined) {
     if (access.ssh !== undefined) return context.hosts.registerMachine(title, access);
-    throw createMachineGonePause(title, 'the machine is no longer in the configuration', 'add it under machines again');
+    throw createMachineGonePause(
+      title,
+      'the machine is no longer in the configuration',
+      'add the machine back to the machines section of the configuration',
+    );
   }
   const location = (await runQuery(getLocalShell(context), guestLocationsQuery)).find(({ vmid }) => vmid === guest.vmid);
   if (location === undefined)

@@ -37,7 +37,7 @@ export function createNonAptRefreshHandler({ tool, jobs, refreshArgv }: NonAptSy
         throw new PauseError('refresh.failed', {
           what: `${refreshArgv.join(' ')} failed on ${node}`,
           seen: job.cause,
-          next: 'fix its repositories; then: proxroll run',
+          next: 'fix the package repositories on the machine; then: proxroll run',
         });
       },
       onTimeout: pauseOnTimeout(
@@ -110,7 +110,7 @@ export function createNonAptUpgradeHandler(system: NonAptSystem): MachineStepHan
       onTimeout: pauseOnTimeout(
         'upgrade.deadline',
         (node) => `the upgrade of ${node} did not finish in time`,
-        'wait for the upgrade, which is still running; then: proxroll run',
+        'the upgrade is still running; wait for it to finish, then: proxroll run',
       ),
     },
   );

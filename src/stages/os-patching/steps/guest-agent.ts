@@ -85,7 +85,7 @@ export const enableGuestAgentHandler = defineMachineStep(
     onTimeout: pauseOnTimeout(
       'upgrade.deadline',
       (node) => `the VM configuration of ${node} could not be read in time`,
-      'check the node that runs it',
+      'check the node that runs this VM',
     ),
   },
 );

@@ -347,7 +347,7 @@ const compareWithBaseline = (extra: ExtraBaselineChecks, onDifference: OnDiffere
 
 async function warnOfNotAutostarted({ node }: MachineStep, gone: readonly string[], context: RunContext): Promise<void> {
   if (gone.length === 0) return;
-  const what = `some things do not start automatically and did not come back: ${gone.join('; ')}`;
+  const what = `these items are not set to start at boot and did not come back: ${gone.join('; ')}`;
   await context.record({ type: 'warned', subject: node, what, next: 'start them by hand if you need them' });
 }
 

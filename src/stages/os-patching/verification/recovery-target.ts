@@ -29,7 +29,9 @@ export function getRecoveryTarget({ node, steps: [step] }: MachinePlan, context:
       );
       return [
         { name: shellProbe, ...(start.known ? {} : { failure: start.why }) },
-        ...services.map((name) => (answers.includes(name) ? { name } : { name, failure: 'it responded before the run' })),
+        ...services.map((name) =>
+          answers.includes(name) ? { name } : { name, failure: 'it responded before the run but no longer does' },
+        ),
       ];
     },
   };
