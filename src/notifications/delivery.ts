@@ -164,8 +164,8 @@ function describeMailFailure(receiver: NotificationReceiver, { kind, message }: 
 /**
  * Builds the curl configuration with which a peer node sends an alert if the node that runs proxroll does not come back from its reboot.
  *
- * Receivers that use sendmail are omitted, because the guard mails them itself. Receivers with a custom CA file are omitted, because the
- * peer does not have that file.
+ * Receivers that use sendmail are omitted, because the script on the peer node sends those e-mails without curl. Receivers with a custom CA
+ * file are omitted, because the peer does not have that file.
  *
  * @returns The file's contents including secrets, or `undefined` if no receiver remains.
  */

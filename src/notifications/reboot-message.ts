@@ -12,7 +12,7 @@ import { getMessageOrigin, buildFullAndBriefFacts, type NameValuePair } from './
 import { truncateToWidth } from '../report/terminal/text-layout.ts';
 import { formatTruncatedList } from '../model/text/truncated-list.ts';
 
-/** Uses only data from the journal. No node is queried, so the notification cannot delay the reboot. */
+/** Builds the notification from the journal alone. No node is queried, so the notification cannot delay the reboot. */
 export function buildRebootMessage(state: RunState, step: RebootStep, atMs: number): NotificationMessage {
   const affected = listAffectedGuests(state, step.node);
   const condition = getRecordedCondition(state, step);

@@ -284,7 +284,10 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
   };
 }
 
-/** Announces a reboot again when the run resumes, if a safety gate had paused the run after the first announcement. */
+/**
+ * Announces a reboot a second time when the run resumes. This is needed if a safety check paused the run between the first announcement and
+ * the reboot.
+ */
 function buildResumedRebootMessage(state: RunState, atMs: number): NotificationMessage | undefined {
   const { paused, pauses } = state;
   if (paused?.step === undefined || getPauseTraits(paused.code).gate !== true || pauses.at(-1)?.endedAtMs !== atMs) return undefined;

@@ -107,7 +107,10 @@ export function formatExpectedDowntime(plan: Plan, earlierRuns: readonly RunStat
   return [...[...titles].map(([duration, names]) => `${formatTruncatedList(names)} ${duration}`), ...undecided].join('; ') || 'none';
 }
 
-/** Returns the date of the following day. A cluster hold until that date ends at the midnight after the run. */
+/**
+ * Returns the date of the following day. Passed to `proxroll hold --until`, this date makes the hold end at the midnight after the planned
+ * run.
+ */
 function formatNextDay(ms: number): string {
   const date = new Date(ms);
   return formatDateTime(new Date(date.getFullYear(), date.getMonth(), date.getDate() + 1).getTime()).slice(0, 10);

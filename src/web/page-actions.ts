@@ -3,7 +3,10 @@ import { z } from 'zod';
 
 const run = z.string().regex(/^\d{8}-\d{4}-[0-9a-f]{1,8}$/);
 const plan = z.string().regex(/^[0-9a-f]{12}$/);
-/** Identifies the pause that the user saw. Resuming accepts the cause of a pause, so it must not apply to a later one. */
+/**
+ * Identifies the pause that the user saw. Resuming accepts the problem that caused a pause, so a resume request must not apply to a later
+ * pause.
+ */
 const pausedAtMs = z.coerce.number().positive();
 
 const actionSchema = z.discriminatedUnion('wish', [

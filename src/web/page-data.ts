@@ -116,7 +116,9 @@ export interface RehearsalStatus {
 export interface PendingPlanRequest {
   readonly sinceMs: number;
   readonly by: string;
-  /** The account had partial visibility when it sent the request, so the root helper names no node or guest in its answer. */
+  /**
+   * This is true if the requesting account may audit only part of the cluster. The root helper then names no node or guest in its answer.
+   */
   readonly isRedacted: boolean;
   /** The reason why no plan could be made. */
   readonly failed?: Extract<PageActionResult, { refused: string }>;

@@ -7,7 +7,10 @@ import { getVisibility } from './auth/permissions.ts';
 import type { RootOnlyFacts, PageActionResult, PageActionRequest } from './page-actions.ts';
 
 const factsTtlMs = 5 * 60_000;
-/** A refusal usually comes before the cluster is queried, so the page waits this long for one before it reports progress. */
+/**
+ * The root helper usually refuses a request within this time, before it queries the cluster. If there is no answer by then, the page
+ * reports that the request is in progress.
+ */
 const quickAnswerTimeoutMs = 3000;
 
 export interface RootHelperClient {
@@ -79,7 +82,8 @@ export function createRootHelperClient({ sendAction, clock }: RootHelperPorts): 
       if (request.wish.wish === 'look' || request.wish.wish === 'start') return requestPlan(request, account);
       if (request.wish.wish === 'what-if') return rehearse(request, request.wish.node);
       const result = await sendAction(request);
-      // Only an account with full visibility may read the facts; otherwise the next such account refreshes them.
+      // The action may have changed the cached facts. Only an account that may audit the whole cluster can reload them. For any other
+      // account they are marked as stale, to be reloaded later.
       if (getVisibility(account.permissions) === 'full') void refresh(request.ticket, request.from);
       else cached &&= { ...cached, askedMs: -Infinity };
       return result;

@@ -255,7 +255,10 @@ export function createPageHandler(dependencies: PageDependencies): (request: Pag
   }
 }
 
-/** Returns the scope of an action on the plan or run that the page shows. The root helper checks the one that the request names. */
+/**
+ * Returns the scope of an action on the plan or run that the page shows. This is only a first check: the root helper checks the permissions
+ * again for the plan or run that the request names.
+ */
 function getShownScope(action: PageAction['wish'], { planned, run }: StoredPageData): PermissionScope {
   if (action === 'start' || action === 'approve') return getPlanScope(planned?.plan);
   return action === 'pause' || action === 'resume' || action === 'cancel' ? getRunScope(run?.state) : 'cluster';

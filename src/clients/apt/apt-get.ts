@@ -71,8 +71,8 @@ export const fetchedRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQ
 );
 
 /**
- * Lists all configured repositories. Without `--no-release-info`, apt omits those that it has never fetched, such as the enterprise
- * repository on a node without a subscription. With that option, apt reports neither their origin nor whether they are trusted.
+ * Lists all configured repositories. Without `--no-release-info`, apt omits the repositories that it has never fetched, such as the
+ * enterprise repository on a node without a subscription. With that option, apt reports neither their origin nor whether they are trusted.
  */
 export const configuredRepositoriesQuery: Query<readonly RepositoryFacts[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'apt-get', 'indextargets', '--no-release-info', '--format', targetFormat, 'Created-By: Packages'),
@@ -138,8 +138,9 @@ export const aptUpgradeEnvironment = {
 } as const;
 
 /**
- * Excludes phased updates, so that all nodes install the same packages that were simulated. Normally the machine id decides who gets a
- * phased update, but apt always installs it if it detects a chroot, as it does in the service's sandbox (seen with apt 3.0).
+ * Excludes phased updates, so that all nodes install the same packages that were simulated. Normally the machine id decides which host gets
+ * a phased update. However, apt always installs phased updates when it detects a chroot, and it mistakes the sandbox of proxroll.service
+ * for one (seen with apt 3.0).
  */
 export const skipPhasedUpdatesOptions: readonly string[] = ['-o', 'APT::Get::Never-Include-Phased-Updates=true'];
 

@@ -1,6 +1,6 @@
 /**
  * Reads the modification times of the package files that apt has downloaded. apt copies each time from the server, so it shows when the
- * package was published. That is the best available source for the age of a security fix.
+ * package was published. The publication time is the best available source for the age of a security fix.
  */
 import { isSecurityUpdate, type PackageSet } from '../../model/packages/package-set.ts';
 import { readOnlyCommand, commandTimeoutsMs } from '../core/command.ts';

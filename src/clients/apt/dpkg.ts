@@ -17,8 +17,8 @@ export const dpkgAuditQuery: Query<string> = rawQuery(
 );
 
 /**
- * If another process was changing packages during the audit, the unfinished packages may just be its work in progress. Seen with dpkg 1.21
- * and 1.22.
+ * Returns whether another process was changing packages during `dpkg --audit`. The unfinished packages may then just be that process's work
+ * in progress. Seen with dpkg 1.21 and 1.22.
  */
 export function wasDpkgBusyDuringAudit(audit: string): boolean {
   return audit.startsWith('Another process has locked the database for writing');
@@ -50,21 +50,21 @@ export function listAuditedPackages(audit: string): readonly string[] {
 }
 
 /**
- * Excludes packages that only wait for triggers. apt defers triggers to the end, and they can be pending in packages that the upgrade did
- * not touch.
+ * Lists the unfinished packages in the output of `dpkg --audit`, except those that only wait for triggers. apt defers triggers to the end,
+ * and they can be pending in packages that the upgrade did not touch.
  */
 export function listHalfInstalledPackages(audit: string): readonly string[] {
   return listPackagesUnderHeading(audit, (heading) => !/been triggered|awaiting processing of triggers/.test(heading));
 }
 
-/** These packages were interrupted during unpacking, which `dpkg --configure -a` cannot repair. */
+/** Lists the packages that were interrupted during unpacking, which `dpkg --configure -a` cannot repair. */
 export function listPackagesNeedingReinstall(audit: string): readonly string[] {
   return listPackagesUnderHeading(audit, (heading) => /in a mess/.test(heading));
 }
 
 /**
- * `apt-get -f install` is not enough if a new package was interrupted during unpacking, because apt considers it installed (seen with apt
- * 2.6).
+ * Returns the commands that repair the packages in the output of `dpkg --audit`. A new package that was interrupted during unpacking needs
+ * `--reinstall` instead of `apt-get -f install`, because apt considers it installed (seen with apt 2.6).
  */
 export function formatDpkgRepairCommands(audit: string): string {
   const toReinstall = listPackagesNeedingReinstall(audit);
@@ -72,7 +72,10 @@ export function formatDpkgRepairCommands(audit: string): string {
   return `dpkg --configure -a; apt-get ${toReinstall.length === 0 ? '-f install' : `install --reinstall ${toReinstall.join(' ')}`}`;
 }
 
-/** Each heading is followed by one line per package, indented by one space. Releases of dpkg wrap the headings differently. */
+/**
+ * In the output of `dpkg --audit`, each heading is followed by one line per package, indented by one space. Releases of dpkg wrap the
+ * headings differently.
+ */
 function listPackagesUnderHeading(audit: string, matchesHeading: (heading: string) => boolean): readonly string[] {
   const names = audit.split(/\n\s*\n/).flatMap((section) => {
     const lines = section.split('\n');
@@ -147,8 +150,8 @@ export function packageNeedsReboot(name: string): boolean {
 }
 
 /**
- * Uses the change time of each package's file list, which dpkg rewrites whenever it unpacks the package. Source: `man dpkg`, seen with
- * 1.21.
+ * Returns when each package was last installed or upgraded. This is the change time of the package's file list, which dpkg rewrites
+ * whenever it unpacks the package. Source: `man dpkg`, seen with 1.21.
  */
 export function packageInstallTimesQuery(names: readonly string[]): Query<PackageInstallTimes> {
   const lists = names.flatMap((name, index) => [...(index === 0 ? [] : ['-o']), '-name', `${name}.list`, '-o', '-name', `${name}:*.list`]);
@@ -170,7 +173,10 @@ export function packageInstallTimesQuery(names: readonly string[]): Query<Packag
 
 export const rebootPackageInstallTimesQuery = packageInstallTimesQuery(rebootPackagePatterns);
 
-/** The install times and `nowMs` must both come from the machine's own clock. */
+/**
+ * Lists the packages that were installed or upgraded since the machine booted. The install times and `nowMs` must both come from the
+ * machine's own clock.
+ */
 export function listPackagesChangedSinceBoot(
   times: QueryResult<PackageInstallTimes>,
   nowMs: QueryResult<number>,

@@ -77,7 +77,7 @@ function findDkmsFailures(output: readonly string[]): readonly string[] {
   });
 }
 
-/** Only the unanswered prompt names the configuration file, so it is added to the reason. */
+/** When dpkg fails at a configuration file prompt, its error does not name the file. The name is copied from the prompt. */
 function withConffile(reason: string, output: readonly string[]): string {
   const file = output.flatMap((line) => /^Configuration file '([^']+)'/.exec(line)?.[1] ?? []).at(-1);
   return /conffile prompt/.test(reason) && file !== undefined ? `${reason} for ${file}` : reason;
@@ -142,7 +142,7 @@ function findAptErrors(lines: readonly string[]): readonly string[] {
   if (errors.length === 0) return [];
   const refused = findSignatureErrors(lines);
   const informative = errors.filter((line) => !isGenericFailureLine(line) && !(refused.length > 0 && sqvErrorPattern.test(line)));
-  // "is not signed" is a consequence of the error that prevented the check.
+  // apt also prints "is not signed" when another error prevented the signature check, so that other error is preferred.
   const primary = informative.filter((line) => !/is not signed\.$/.test(line));
   const unverified = lines.filter((line) => /^(W|E): GPG error: /.test(line));
   const causes = [...new Set([...refused, ...primary, ...unverified])];

@@ -11,8 +11,8 @@ import { dpkgAuditQuery, installedPackagesQuery, rebootPackageInstallTimesQuery 
 import { runQueries, nonEmptyLines, textQuery, unparsableOutput, type Query, type QueryResults } from '../core/query.ts';
 
 /**
- * The result changes whenever a package, package list, hold or apt setting changes. It consists of each file's inode and change time, which
- * cannot be backdated.
+ * Returns a fingerprint that changes whenever a package, package list, hold or apt setting changes. It consists of each file's inode and
+ * change time, which cannot be backdated.
  */
 export const aptFilesFingerprintQuery: Query<string> = textQuery(
   // The `periodic` folder is excluded, because apt's own timers write to it.
@@ -31,7 +31,10 @@ export const aptFilesFingerprintQuery: Query<string> = textQuery(
   },
 );
 
-/** The upgrade simulation is separate, because it takes as long as all of these together. */
+/**
+ * These queries read the state of apt and dpkg. The upgrade simulation is not among them: it takes as long as all of them together, so it
+ * runs in parallel.
+ */
 export const packageStateQueries = {
   aptFiles: aptFilesFingerprintQuery,
   installed: installedPackagesQuery,
@@ -42,7 +45,7 @@ export const packageStateQueries = {
   fetched: fetchedRepositoriesQuery,
 };
 
-/** The fingerprint comes first, so that a change during the simulation invalidates the cache. */
+/** The fingerprint of apt's files is read before the simulation, so that a change during the simulation invalidates the cache. */
 const simulationQueries = { aptFiles: aptFilesFingerprintQuery, pending: upgradeSimulationQuery };
 
 type SimulationResults = QueryResults<typeof simulationQueries>;
@@ -65,8 +68,8 @@ export function simulateUpgrade(hostShell: HostShell): Promise<SimulationResults
 }
 
 /**
- * Combines both sets of results. They are cached only if all are known and both started from the same fingerprint, which ensures that any
- * later change is noticed.
+ * Merges the upgrade simulation with the results of the package queries. The merged state is cached only if every query succeeded and both
+ * parts saw the same fingerprint of apt's files, which ensures that any later change is noticed.
  *
  * @param results May include the results of other queries, which are ignored.
  */

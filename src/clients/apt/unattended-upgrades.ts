@@ -27,7 +27,8 @@ export const aptSettingsQuery: Query<AptSettings> = textQuery(
 );
 
 /**
- * apt's settings alone are not enough: they remain after the package is removed, and the timer may be disabled. Source: apt.systemd.daily.
+ * Checks whether the timer that starts unattended-upgrades is active. apt's settings alone do not show whether it runs: they remain after
+ * the package is removed, and the timer may be disabled. Source: apt.systemd.daily.
  */
 const timerQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'apt-daily-upgrade.timer'),

@@ -10,7 +10,7 @@ export interface HostShell {
 }
 
 /**
- * Describes how to reach a node. Its address is used if it is known.
+ * Describes how to reach a node: by its address if that is known, and otherwise by its name.
  *
  * @param localNode The node that runs proxroll.
  */
@@ -97,7 +97,7 @@ export function mutatingCommand(deadlineMs: number, ...argv: Argv): ShellCommand
  * units.
  */
 export const commandTimeoutsMs = {
-  /** This also covers files in `/etc/pve`, where pmxcfs either responds immediately or hangs. */
+  /** This timeout for file access also covers `/etc/pve`, where pmxcfs either responds immediately or hangs. */
   file: 15_000,
   /** corosync's tools were measured at 0.02 s. */
   quorum: 10_000,
@@ -112,7 +112,7 @@ export const commandTimeoutsMs = {
   loader: 300_000,
   /** A simulated upgrade takes several seconds on slow disks. */
   aptSimulate: 120_000,
-  /** A user waits for the plan during this refresh. It takes seconds unless a mirror hangs. */
+  /** A user is waiting for the plan while the package lists are refreshed, which takes seconds unless a mirror hangs. */
   listsRefresh: 120_000,
   /** apt's cache may contain thousands of files. */
   aptClean: 120_000,

@@ -12,7 +12,7 @@ const errorPattern =
 
 /** These lines report a failure without giving a reason. They are summaries or pointers to another log. */
 const genericFailurePatterns: readonly RegExp[] = [
-  // These come from the caller of the program that failed.
+  // These come from wrappers such as run-parts or systemctl, which only report that the program they started has failed.
   /^run-parts: .* exited with return code/,
   /^Failed to process \/etc\/kernel\//,
   /^(Job for \S+ (failed|canceled)|See "?systemctl status |invoke-rc\.d: initscript |Could not execute systemctl:)/,
@@ -73,8 +73,8 @@ export function isGenericFailureLine(line: string): boolean {
 }
 
 /**
- * Returns the first and the last of the highest-ranked lines. The cause comes first if later lines only summarise it, and last if earlier
- * errors were ignored.
+ * Returns the first and the last of the highest-ranked lines. Either one can be the real cause: the first if the later errors only follow
+ * from it, or the last if the program carried on after the earlier ones.
  *
  * @param lines Log lines without timestamps.
  * @returns an empty list if no line gives a reason.
@@ -88,7 +88,7 @@ export function findErrorLines(lines: readonly string[]): readonly string[] {
   return [first, others.at(-1)].flatMap((line) => (line === undefined ? [] : stripErrorPrefix(line)));
 }
 
-/** This is the fallback for logs in which no line looks like an error. */
+/** Returns the last lines that carry information, as a fallback for logs in which no line looks like an error. */
 export function getLastInformativeLines(lines: readonly string[], maxLines: number): readonly string[] {
   const text = lines.filter(isInformativeLine);
   return (text.length > 0 ? text.slice(-maxLines) : lines.filter(isGenericFailureLine).slice(0, 1)).map(stripErrorPrefix);

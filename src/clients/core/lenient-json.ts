@@ -24,7 +24,7 @@ export const lenientBoolean = scalarSchema('a boolean', (value) => {
 });
 
 /**
- * Most fields use this instead of zod's union, which is slower.
+ * Builds a schema from a conversion function. This is faster than a zod union, which matters because most fields use it.
  *
  * @param read Returns `undefined` for an invalid value.
  */

@@ -8,7 +8,8 @@ import { CommandFailedError, UnparsableOutputError, type HostShell } from './com
 export interface Query<T> {
   readonly command: ShellCommand;
   /**
-   * Disables the truncation of long lines. Set it if the output is JSON or is stored verbatim, so that no regular expression runs on it.
+   * Disables the truncation of long lines. Lines are normally truncated to keep regular expressions fast, so set this only if the output is
+   * parsed as JSON or stored verbatim.
    */
   readonly keepsLongLines?: true;
   /**
@@ -174,8 +175,8 @@ export function unparsableOutput(source: OutputOrigin, field: string, output: st
 }
 
 /**
- * Keeps more text than is displayed, because secrets are redacted afterwards. A word at the limit is dropped, because a partial secret
- * would not be recognised.
+ * Shortens output before its secrets are redacted. The limit is well above what an error message shows. A word that the limit cuts in half
+ * is dropped, because the redaction would not recognise half a secret.
  */
 function truncateAtWord(text: string): string {
   return text.length <= 4000 ? text : text.slice(0, 4000).replace(/(?<=\s)\S+$/, '');

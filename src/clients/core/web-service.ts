@@ -37,7 +37,7 @@ export function parseJsonResponse<T>({ body }: HttpResponse, schema: z.ZodType<T
     const parsed = schema.safeParse(JSON.parse(body));
     return parsed.success ? parsed.data : undefined;
   } catch {
-    // The caller then relies on the HTTP status alone.
+    // The body is not JSON, so the caller has to rely on the HTTP status alone.
     return undefined;
   }
 }

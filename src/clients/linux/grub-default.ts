@@ -46,8 +46,9 @@ const nextEntry = '${next_entry}';
 const savedEntry = '${saved_entry}';
 
 /**
- * EFI partitions managed by proxmox-boot-tool have their own menu, generated with the same settings from the kernels on the partition. They
- * also have their own grubenv, which `grub-set-default` does not write (zz-proxmox-boot in proxmox-kernel-helper).
+ * Returns the kernel of GRUB's default entry. EFI partitions managed by proxmox-boot-tool have their own menu, generated with the same
+ * settings from the kernels on the partition. They also have their own grubenv, which `grub-set-default` does not write (zz-proxmox-boot in
+ * proxmox-kernel-helper).
  *
  * @returns `undefined` if GRUB boots its first entry, which is the newest kernel. That happens if no entry is selected or the selected one
  *   is gone.
@@ -59,7 +60,8 @@ export function findGrubDefaultKernel(
 ): QueryResult<string | undefined> {
   const partitions =
     loader.known && loader.value.kind === 'managed' ? loader.value.partitions.filter(({ gone }) => gone !== true) : undefined;
-  // With managed partitions, an unreadable menu in /boot is harmless: it is not used, and grub-probe may fail on its ZFS pool.
+  // If proxmox-boot-tool manages the EFI partitions, the menu in /boot is not used, so it does not matter that it is unreadable. It can be
+  // broken on such hosts, because grub-probe may fail on a ZFS root pool.
   if (!menu.known) return partitions === undefined ? menu : knownValue(undefined);
   if (menu.value === 'none') return knownValue(undefined);
   const { default: defaultEntry } = menu.value;

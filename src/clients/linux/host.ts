@@ -94,8 +94,8 @@ export const hostTimeQuery: Query<number> = textQuery(readOnlyCommand(commandTim
 });
 
 /**
- * Returns the smallest offset between the host's clock and ours that the measurement proves. Half of the round-trip time is uncertain, so
- * it is subtracted.
+ * Returns a lower bound for the offset between the host's clock and ours. The host read its clock at an unknown moment during the query, so
+ * half of the round-trip time is subtracted from the measured offset.
  *
  * @param localTimes Our own time before and after the query, in milliseconds since the epoch.
  */
@@ -117,8 +117,8 @@ export const clockSynchronisedQuery: Query<boolean> = textQuery(
 );
 
 /**
- * MemAvailable counts the ZFS cache (ARC) as used, although it shrinks to its minimum when memory is needed. The reclaimable part is
- * therefore added. On a host without ZFS, cat exits with 1.
+ * Returns the host's total and available memory. MemAvailable counts the ZFS cache (ARC) as used, although it shrinks to its minimum when
+ * memory is needed. The reclaimable part is therefore added. On a host without ZFS, cat exits with 1.
  */
 export const memoryQuery: Query<MemoryFacts> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/meminfo', '/proc/spl/kstat/zfs/arcstats'),
@@ -131,7 +131,7 @@ export const memoryQuery: Query<MemoryFacts> = rawQuery(
   },
 );
 
-/** `c_min` has a value even if `zfs_arc_min` is not set. */
+/** Returns how far the ZFS cache can shrink: its size minus its minimum, `c_min`, which has a value even if `zfs_arc_min` is not set. */
 function getReclaimableArcBytes(text: string): number {
   const readValue = (name: string) => Number(new RegExp(`^${name}\\s+\\d+\\s+(\\d+)$`, 'm').exec(text)?.[1]);
   const bytes = readValue('size') - readValue('c_min');
@@ -181,7 +181,7 @@ export const hasSubscriptionKeyQuery: Query<boolean> = optionalFileQuery(
   (text, source) => Number(matchOrThrow(text, /^(\d+)\s*$/, 'size', source)[0]) > 0,
 );
 
-/** Proxmox VE kernels do not create this file, so a reboot may be needed even if it is absent. */
+/** Checks whether `/run/reboot-required` exists. Proxmox VE kernels do not create this file, so a reboot may be needed even without it. */
 export const rebootRequiredFileQuery: Query<boolean> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'stat', '-c', '%n', '/run/reboot-required'),
   false,

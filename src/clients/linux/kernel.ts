@@ -29,7 +29,7 @@ export interface KernelPins {
   readonly manual?: readonly string[];
 }
 
-/** Kernel pins made with proxmox-boot-tool also apply on hosts whose EFI partitions it does not manage. */
+/** Reads the kernels pinned with proxmox-boot-tool. Pins apply even on hosts where that tool manages no EFI partition. */
 export const kernelPinsQuery: Query<KernelPins> = textQuery(
   readOnlyCommand(commandTimeoutsMs.dpkg, 'proxmox-boot-tool', 'kernel', 'list'),
   parseKernelList,
@@ -110,7 +110,8 @@ export const kernelQueries = {
 export type KernelQueryResults = QueryResults<typeof kernelQueries>;
 
 /**
- * A standalone machine may also have proxmox-boot-tool, as a backup server does. Without that tool, it is assumed to boot with GRUB.
+ * Runs the queries that decide which kernel boots. A machine other than a node may also have proxmox-boot-tool, as Proxmox Backup Server
+ * does. A machine without that tool is assumed to boot with GRUB.
  *
  * @throws ShellError if the host does not respond.
  */
@@ -183,7 +184,7 @@ export function resolveNextBootKernel(
   });
 }
 
-/** A list ends at an empty line. */
+/** Returns the lines between the heading and the next empty line. */
 function listLinesBelow(text: string, heading: string): readonly string[] {
   const lines = [...text.split('\n').map((line) => line.trim()), ''];
   const start = lines.indexOf(heading);

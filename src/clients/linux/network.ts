@@ -75,9 +75,9 @@ function activeInterfacesQuery<T>(transform: (up: readonly z.infer<typeof interf
 }
 
 /**
- * Lists the distinct addresses of all interfaces that are up. Proxmox VE looks among them for its address in the migration network, and
- * rejects several matches only if they differ (get_migration_ip in PVE::CLI::pvecm). In a full mesh, the same address is on every link and
- * on a loopback or dummy interface. Source: `man ip-address`.
+ * Lists the distinct addresses of all interfaces that are up. Duplicates are removed because Proxmox VE accepts the same address on several
+ * interfaces when it looks for the node's address in the migration network, and rejects only different ones (get_migration_ip in
+ * PVE::CLI::pvecm). In a full mesh, the same address is on every link and on a loopback or dummy interface. Source: `man ip-address`.
  */
 export const ipAddressesQuery: Query<readonly string[]> = activeInterfacesQuery((rows) => [
   ...new Set(rows.flatMap(({ addr_info: addressInfo = [] }) => addressInfo.flatMap(({ local }) => local ?? []))),

@@ -49,7 +49,10 @@ export const machineStartIdQuery: Query<string> = textQuery(
   },
 );
 
-/** Also covers every package whose name suggests a kernel. `kernelPackagesQuery` shows which of them really contain one. */
+/**
+ * Returns the install times of the packages that require a reboot and of every package whose name suggests a kernel. `kernelPackagesQuery`
+ * shows which of them really contain one.
+ */
 export const kernelAndRebootInstallTimesQuery = packageInstallTimesQuery([...rebootPackagePatterns, 'linux-image-*', '*-kernel*']);
 
 /**
@@ -64,7 +67,7 @@ export const packageInstallPaths = ['/', '/usr', '/opt', '/var', '/var/lib', '/v
 
 export const packageDiskSpaceQuery = diskSpaceQuery(packageInstallPaths);
 
-/** An empty list is treated as an error, because at least the journal service always runs. */
+/** Lists the running services. An empty list is treated as an error, because at least the journal service always runs. */
 export const runningServicesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(
     commandTimeoutsMs.systemd,
@@ -135,7 +138,7 @@ export const listeningPortsQuery: Query<readonly ListeningPort[]> = textQuery(
   },
 );
 
-/** The addresses are returned in the order of their interfaces. Source: `man ip-address`. */
+/** Lists the machine's IP addresses with global scope, in the order of their interfaces. Source: `man ip-address`. */
 export const globalIpAddressesQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ip', '-o', 'address', 'show'),
   (text, source) => {
@@ -150,7 +153,7 @@ export const globalIpAddressesQuery: Query<readonly string[]> = textQuery(
 /** These file system types hold data. All other types are treated as system mounts. */
 const dataFileSystemPattern = /^(ext[234]|xfs|btrfs|zfs|vfat|exfat|ntfs3?|nfs4?|cifs|smb3|ceph|glusterfs|9p|virtiofs|fuse\..+|fuseblk)$/;
 
-/** File systems that are mounted on demand or for a login session are excluded. */
+/** Lists the mount points of file systems that hold data, except those that are mounted on demand or for a login session. */
 export const dataMountsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', '/proc/self/mounts'),
   (text, source) => {
@@ -176,7 +179,7 @@ function requireLines(text: string, source: OutputOrigin, field: string): readon
   return lines;
 }
 
-/** The result is empty if Docker or Podman is not installed. */
+/** Lists the names of the running Docker or Podman containers. The list is empty if that program is not installed. */
 const containersQuery = (program: 'docker' | 'podman'): Query<readonly string[]> =>
   rawQuery(readOnlyCommand(commandTimeoutsMs.dpkg, program, 'ps', '--format', '{{.Names}}'), ({ exitCode, stdout }, source, fail) => {
     if (exitCode === 127) return [];
@@ -197,8 +200,8 @@ export const journalWarningsQuery: Query<string> = textQuery(
 );
 
 /**
- * Maps a file that only one product has to that product's name. These products are updated as a whole by their vendor, or are patched by
- * another stage.
+ * Each of these files exists only on one product, and so identifies it. These products are not patched like ordinary Linux systems: their
+ * vendor updates them as a whole, or proxroll has a separate stage for them.
  */
 const appliances: Readonly<Record<string, string>> = {
   '/usr/bin/pveversion': 'Proxmox VE',
@@ -208,7 +211,10 @@ const appliances: Readonly<Record<string, string>> = {
   '/usr/bin/midclt': 'TrueNAS',
 };
 
-/** `ls` exits with an error if any file is missing, but still prints the ones that exist. */
+/**
+ * Lists the files on the machine that identify an appliance. `ls` exits with an error if any file is missing, but still prints the ones
+ * that exist.
+ */
 export const applianceMarkerFilesQuery: Query<readonly string[]> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'ls', '-d', ...Object.keys(appliances)),
   ({ exitCode, stdout }, source, fail) => {

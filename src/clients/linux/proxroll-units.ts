@@ -24,7 +24,7 @@ export const proxrollServiceStateQuery: Query<ProxrollServiceState> = textQuery(
   },
 );
 
-/** Runs start automatically only while proxroll.timer is active. */
+/** Checks whether proxroll.timer is active. Without it, no run starts automatically. */
 export const isTimerActiveQuery: Query<boolean> = rawQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'is-active', 'proxroll.timer'),
   ({ stdout }, source) => {
@@ -89,7 +89,7 @@ export const webUiStateQuery: Query<'on' | 'off' | 'broken'> = textQuery(
 );
 
 /**
- * When the web UI starts, it gains read access to the files of earlier runs. This has no effect if it is already enabled.
+ * Enables the web UI, unless it is already enabled. When the web UI starts, it gains read access to the files of earlier runs.
  *
  * @throws CommandFailedError if its port is in use.
  */

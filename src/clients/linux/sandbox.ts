@@ -1,6 +1,6 @@
 /**
- * The sandbox of `proxroll.service` prevents it from entering a container or loading a kernel. Such commands run in a transient unit
- * instead (`man systemd-run`).
+ * The systemd sandbox of `proxroll.service` prevents proxroll from entering a container or loading a kernel. Such commands run in a
+ * transient unit instead (`man systemd-run`).
  */
 import type { Argv } from '../../ports/shell.ts';
 

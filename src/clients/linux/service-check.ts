@@ -45,7 +45,7 @@ export async function findServiceCheckFailure(
   }
 }
 
-/** Queries the root name servers, because every DNS resolver can answer that. */
+/** Asks the DNS server for the list of root name servers, because every resolver can answer that question. */
 export async function isDnsServerResponding(host: string, over: DnsQuestion['over'], { net }: Pick<Ports, 'net'>): Promise<boolean> {
   const question: DnsQuestion = { server: { host, port: 53 }, name: '.', type: 'NS', over };
   return (

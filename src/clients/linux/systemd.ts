@@ -22,7 +22,10 @@ export interface TransientUnit {
   readonly argv: Argv;
 }
 
-/** The unit remains after its program exits, so that its result can be read. `stopUnit` or `resetFailedUnit` removes it. */
+/**
+ * Builds the command that starts a transient unit. The unit remains after its program exits, so that its result can be read. `stopUnit` or
+ * `resetFailedUnit` removes it.
+ */
 export function startUnitCommand({ unit, environment, argv }: TransientUnit): ShellCommand {
   const settings = Object.entries(environment).map(([name, value]) => `--setenv=${name}=${value}`);
   const unitOptions = ['--service-type=exec', '--remain-after-exit', '--quiet'];
@@ -168,7 +171,8 @@ export function newUnitLogLinesQuery(unit: string, skipLines: number): Query<str
 }
 
 /**
- * Drops the output of earlier units with the same name. This relies on systemd logging the start before the unit can write anything.
+ * Returns a unit's log since its latest start, without the output of earlier units with the same name. This relies on systemd logging the
+ * start before the unit can write anything.
  *
  * @param log The result of `unitLogQuery`.
  */
@@ -184,7 +188,7 @@ export async function stopUnit(hostShell: HostShell, unit: string): Promise<void
   await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemdStop, 'systemctl', 'stop', assertNotOption(unit)));
 }
 
-/** Uses the short timeout, because a unit that has succeeded has no process left to wait for. */
+/** Removes a unit that has succeeded. This needs a shorter timeout than `stopUnit`, because there is no process left to wait for. */
 export async function removeSucceededUnit(hostShell: HostShell, unit: string): Promise<void> {
   await runUnlessAbsent(hostShell, mutatingCommand(commandTimeoutsMs.systemd, 'systemctl', 'stop', assertNotOption(unit)));
 }
@@ -226,7 +230,7 @@ export const runsSystemdQuery: Query<boolean> = rawQuery(
   },
 );
 
-/** The list is sorted and includes proxroll's own units. */
+/** Lists the failed systemd units, sorted by name and including proxroll's own. */
 export const failedUnitsQuery: Query<readonly string[]> = textQuery(
   readOnlyCommand(commandTimeoutsMs.systemd, 'systemctl', 'list-units', '--failed', '--plain', '--no-legend', '--no-pager'),
   parseUnitNames,
@@ -275,7 +279,10 @@ export function rebootCommand(run: string, method: keyof typeof rebootVerbs = 'n
   );
 }
 
-/** The node may stay up for minutes while its guests shut down. Only a new boot id proves that it has rebooted. */
+/**
+ * Tells the node to reboot, without waiting for it. The node may stay up for minutes while its guests shut down. Only a new boot id proves
+ * that it has rebooted.
+ */
 export async function scheduleReboot(hostShell: HostShell, run: string, method?: keyof typeof rebootVerbs): Promise<void> {
   await runOrThrow(hostShell, rebootCommand(run, method));
 }

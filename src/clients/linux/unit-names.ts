@@ -20,7 +20,7 @@ export const repairUnitName = unitNameBuilder('repair');
 export const cleanupUnitName = unitNameBuilder('clean');
 export const settingsUnitName = unitNameBuilder('settings');
 export const rebootUnitName = unitNameBuilder('reboot');
-/** This unit runs on the other nodes, in case the node that runs proxroll does not come back from its reboot. */
+/** This unit is a timer on other nodes. It sends an alert if the node that runs proxroll does not come back from its reboot. */
 export const guardUnitName = unitNameBuilder('guard');
 
 export function exporterUnitName(kind: string, run: string): string {

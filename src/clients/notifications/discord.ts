@@ -42,8 +42,8 @@ const colours: Readonly<Record<NotificationSeverity, number>> = { info: 0x2e86de
 const suppressNotifications = 1 << 12;
 
 /**
- * Without `wait=true`, Discord does not report a failure to save the message. `allowed_mentions` prevents machine names from being treated
- * as mentions.
+ * Builds the webhook request. Without `wait=true`, Discord does not report a failure to save the message. `allowed_mentions` prevents
+ * machine names from being treated as mentions.
  */
 export function buildDiscordRequest({ url }: DiscordReceiver, message: NotificationMessage): HttpRequest {
   const { links = [] } = message;

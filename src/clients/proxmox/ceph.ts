@@ -37,8 +37,8 @@ function configQuery<T>(missing: T, parse: (text: string) => T): Query<T> {
 }
 
 /**
- * The explicit path works on every node, whereas the link in `/etc/ceph` exists only on nodes with a Ceph daemon (setup_pve_symlinks in
- * PVE::Ceph::Tools). The keyring is available on all nodes.
+ * The path of ceph.conf is given explicitly, because the default link in `/etc/ceph` exists only on nodes with a Ceph daemon
+ * (setup_pve_symlinks in PVE::Ceph::Tools). The keyring is available on all nodes.
  */
 export const cephBaseArgv = ['ceph', '-c', '/etc/pve/ceph.conf'] as const;
 

@@ -16,7 +16,10 @@ import { pveshGetCommand } from './pvesh.ts';
 import { rawQuery, runQuery, unparsableOutput, type Query, type OutputOrigin } from '../core/query.ts';
 import { groupGrepLinesByFile } from './cluster/pmxcfs.ts';
 
-/** This is the format of the API. It combines the status file of the manager with that of each node's local resource manager (LRM). */
+/**
+ * This is the HA status as the API returns it. It combines the status file of the manager with that of each node's local resource manager
+ * (LRM).
+ */
 export const haManagerStatusSchema = z.object({
   manager_status: optionalField(
     z.object({
@@ -51,7 +54,7 @@ export const haManagerStatusSchema = z.object({
 /** Timestamps are seconds since the epoch. */
 export type HaManagerStatus = z.infer<typeof haManagerStatusSchema>;
 
-/** Most fields are missing if HA has never been used. */
+/** Reads the HA manager's status through the API. Most fields are missing if HA has never been used. */
 export const haManagerStatusQuery: Query<HaManagerStatus> = jsonQuery(
   pveshGetCommand('/cluster/ha/status/manager_status'),
   haManagerStatusSchema,
@@ -77,8 +80,8 @@ export function normalizeHaRequestedState(state: string | undefined): string {
 }
 
 /**
- * Reports HA as `unused` if it manages no resource and no node is in maintenance mode or about to enter it. Maintenance mode persists after
- * the last resource is removed.
+ * Summarizes the HA state. HA counts as `unused` if it manages no resource and no node is in maintenance mode or about to enter it.
+ * Maintenance mode persists after the last resource is removed.
  *
  * @param nowS The local node's time, in seconds since the epoch.
  */
@@ -147,13 +150,14 @@ export async function requestHaMove(hostShell: HostShell, sid: string, node: str
   );
 }
 
-/** This only queues the request. The HA manager applies it later. */
+/** Asks HA to change the state of a service. This only queues the request, which the HA manager applies later. */
 export async function requestHaState(hostShell: HostShell, sid: string, state: string): Promise<void> {
   await runOrThrow(hostShell, mutatingCommand(commandTimeoutsMs.haManager, 'ha-manager', 'set', assertNotOption(sid), '--state', state));
 }
 
 /**
- * This only queues the request, and the manager may silently refuse it. It is safe to repeat. Run it on the local node.
+ * Asks HA to switch a node's maintenance mode on or off. This only queues the request, and the manager may silently refuse it. It is safe
+ * to repeat. Run it on the local node.
  *
  * @throws CommandFailedError after 11 s if the cluster has no quorum.
  * @throws ShellError if the command could not be run.
@@ -174,7 +178,7 @@ export interface HaStatusAndResources {
   readonly resources: readonly HaResource[];
 }
 
-// `.members` always exists if `/etc/pve` is readable, so it distinguishes missing HA files from a failed read.
+// `.members` always exists. It is read along with the HA files, to tell "HA has no files" from "`/etc/pve` cannot be read".
 const sentinelFile = '.members';
 const haFileNames = [sentinelFile, 'manager_status', 'resources.cfg', 'lrm_status'];
 
@@ -260,7 +264,7 @@ export async function readHaState(hostShell: HostShell): Promise<HaStatusAndReso
   return (await runQuery(hostShell, haFilesQuery)) ?? readHaStateFromApi(hostShell);
 }
 
-/** This is the slow fallback: it starts two pvesh processes. */
+/** Reads the HA state through the API. This is slow because it starts two pvesh processes, so it is only a fallback. */
 export async function readHaStateFromApi(hostShell: HostShell): Promise<HaStatusAndResources> {
   const [status, resources] = await Promise.all([runQuery(hostShell, haManagerStatusQuery), runQuery(hostShell, haResourcesQuery)]);
   return { status, resources };

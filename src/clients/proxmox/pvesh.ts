@@ -90,7 +90,7 @@ export const backupJobsQuery: Query<readonly BackupJob[]> = jsonQuery(pveshGetCo
   ),
 );
 
-/** Console sessions are excluded, although Proxmox VE lists them as tasks. */
+/** Returns the running tasks without console sessions, which Proxmox VE also lists as tasks. */
 export function filterRunningTasks(tasks: readonly ClusterTask[]): readonly TaskFacts[] {
   return tasks
     .filter((task) => task.running && isNonConsoleTask(task))

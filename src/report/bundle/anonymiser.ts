@@ -89,7 +89,10 @@ class Placeholders {
   }
 }
 
-/** Removes the contents of hold files. They are found in the JSON files, where they follow the file's path and end with the string. */
+/**
+ * Removes the contents of hold files. The texts to remove are collected from the JSON files, where each one runs from the hold file's path
+ * to the end of the JSON string.
+ */
 function createHoldTextRemover(
   files: Readonly<Record<string, string>>,
   paths: readonly string[],

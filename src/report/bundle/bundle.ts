@@ -28,7 +28,7 @@ export function buildSupportBundle({ run, files, config, version, redact }: Supp
   const configFile = { path: `${run}/config.json`, text: `${JSON.stringify(anonymiser.getAnonymisedConfig(), null, 2)}\n` };
   const versionFile = { path: `${run}/version.txt`, text: `proxroll ${version}\n` };
   const counts = anonymiser.getRedactionCounts();
-  // An anonymised journal fails verification, so it cannot be mistaken for the original.
+  // Anonymising invalidates the journal's checksums, so the copy in the bundle cannot be mistaken for the original.
   return {
     files: [...runFiles, configFile, versionFile, { path: `${run}/taken-out.txt`, text: formatRedactionCounts(counts) }],
     taken: counts,

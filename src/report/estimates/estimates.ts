@@ -56,7 +56,7 @@ export function estimateEndTimes(
   return ends;
 }
 
-/** Estimates the duration of a node's turn from its plan, or returns `undefined` if there is too little data. */
+/** Estimates how long it takes to update one node according to the plan, or returns `undefined` if there is too little data. */
 export function estimateTurnDurationMs(state: Pick<RunState, 'plan'>, node: string, earlierRuns: readonly RunState[]): number | undefined {
   const nodePlan = state.plan?.tracks.find((other) => other.node === node);
   return nodePlan === undefined ? undefined : sumMedianDurations(nodePlan.steps, state, buildStepDurationStats(earlierRuns));
@@ -73,7 +73,7 @@ export function estimateRunDurationMs(plan: Plan, earlierRuns: readonly RunState
   const stats = buildStepDurationStats(earlierRuns);
   const steps = [...plan.tracks, ...(plan.machines ?? [])].flatMap((nodePlan): readonly Step[] => nodePlan.steps);
   const turnsMs = sumMedianDurations(steps, { plan }, stats);
-  // All nodes refresh and download in parallel before the first turn, so these steps count only once.
+  // All nodes refresh their package lists and download packages in parallel at the start of the run, so these steps count only once.
   const [refresh, fetch] = (['refresh', 'fetch'] as const).map((kind) => stats.estimate('', kind)?.p50 ?? 0);
   return turnsMs === undefined ? undefined : turnsMs + (refresh ?? 0) + (fetch ?? 0);
 }

@@ -77,7 +77,7 @@ function estimateMigrations(samples: readonly Sample[], movedBytes: number | und
   return { p50: p50 * movedBytes, p95: p95 * movedBytes };
 }
 
-/** The live view needs the samples of the same earlier runs every second. */
+/** Samples are cached, because the live view asks for those of the same earlier runs every second. */
 const samplesCache = new WeakMap<RunState, readonly Sample[]>();
 
 /** Uses only steps that ran without interruption, because a pause or a crash distorts the duration. */

@@ -74,7 +74,7 @@ export interface TurnDescription {
 }
 
 /**
- * Describes the turn of a node.
+ * Describes in words what the plan does to one node and its guests.
  *
  * @param stats - Without measured step times, the duration of a normal reboot is not mentioned.
  */

@@ -13,7 +13,7 @@ import { createColourizer, type Colourize } from '../terminal/terminal.ts';
 export interface FaultTableRow {
   readonly who: string;
   readonly faults: readonly string[];
-  /** The steps at which the faults occur, in the order of a turn. */
+  /** The steps at which the faults occur, in the order in which they run. */
   readonly steps: readonly string[];
   readonly run: string;
   readonly lost: string;

@@ -10,9 +10,9 @@ import { getCoveredDurationMs, computeGuestDowntimes } from './guest-downtime.ts
 
 export interface GuestHistoryEntry {
   /**
-   * Three kinds were not requested by proxroll, so their duration is unknown: `ha-manager` (moved by the HA manager), `with-its-node`
-   * (went down with its node) and `up-again` (started at boot or by the HA manager). `restart` is the guest's restart after its own
-   * upgrade.
+   * What happened to the guest. Three of the values were not requested by proxroll, so their duration is unknown: `ha-manager` (moved by
+   * the HA manager), `with-its-node` (went down with its node) and `up-again` (started at boot or by the HA manager). `restart` is the
+   * guest's restart after its own upgrade.
    */
   readonly how: GuestOperation | 'ha-manager' | 'with-its-node' | 'up-again' | 'restart';
   readonly from: string;
@@ -76,7 +76,7 @@ function buildGuestHistory(events: readonly GuestEvent[], state: RunState, inter
   let on: string | undefined;
   for (const { leg: historyEntry, ...guestEvent } of events) {
     const { how, end } = historyEntry;
-    // An `up-again` event only counts if the guest was down before.
+    // An event that reports the guest as running again is ignored unless the guest was down before.
     if (how === 'up-again' && !isDown) continue;
     historyEntries.push(historyEntry);
     on = guestEvent.on;

@@ -56,7 +56,7 @@ export interface RunReport {
   readonly nodes: readonly NodeReport[];
   /** The machines that the plan skipped, with the reasons. */
   readonly left: readonly SkippedMachine[];
-  /** The cluster-wide steps, which are not part of any node's turn. */
+  /** The cluster-wide steps, which do not belong to the update of a single node. */
   readonly shared: readonly StepTimeSpan[];
   readonly pauses: readonly PauseTimeSpan[];
   readonly orphaned: readonly InterruptionTimeSpan[];
@@ -93,7 +93,7 @@ export interface PackageReport extends PackageChange {
 }
 
 export interface NodeReport extends Pick<MachineStatusRow, 'node' | 'stage' | 'gets' | 'status' | 'beganAtMs' | 'tookMs'> {
-  /** This is set if the machine's turn failed and the run continued without it. */
+  /** This is set if the machine's update failed and the run continued without it. */
   readonly failed?: true;
   readonly result: MachineResult;
   readonly endedAtMs?: number;
@@ -117,7 +117,7 @@ export interface PlannedTurn {
   readonly rebootReasons: readonly string[];
   /** The planned reboot method. It is missing for a normal reboot. */
   readonly rebootBy?: FastRebootMethod;
-  /** The number of guests that had to be migrated or stopped for this turn. */
+  /** The number of guests that had to be migrated or stopped to update this node. */
   readonly guests: number;
   readonly guestsGoingDown: number;
   /** The duration that was estimated when the run began. It is missing if there was no earlier run. */
@@ -185,7 +185,7 @@ function isMove(entry: GuestHistory['legs'][number]): boolean {
   return (entry.how === 'ha-manager' || entry.how.endsWith('-migration')) && (entry.end === 'arrived' || entry.end === 'left-to-ha');
 }
 
-/** These steps run on all nodes before the first turn or after the last one. */
+/** These steps apply to all nodes, and run before the first node is updated or after the last one. */
 const sharedKinds = new Set(['refresh', 'fetch', 'balancer-off', 'balancer-on']);
 
 function buildNodeReport(

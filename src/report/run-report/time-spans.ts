@@ -18,8 +18,8 @@ export interface StepTimeSpan {
   /** The time when the step was abandoned, because it was restarted, its node was skipped or the run was cancelled. */
   readonly leftAtMs?: number;
   /**
-   * The time until the step ended or was abandoned, or until the last journal entry. Pauses that began during the step are excluded. A
-   * revert step that ran during a pause counts in full.
+   * The time until the step ended or was abandoned, or until the last journal entry. Pauses that began during the step are excluded. A step
+   * that undid a temporary change while the run was already paused counts in full.
    */
   readonly tookMs: number;
   /** This is set if the run paused before the step had changed anything. */

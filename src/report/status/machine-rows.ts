@@ -22,17 +22,17 @@ export interface MachineStatusRow {
   readonly stage?: string;
   /** The planned changes in words. They are missing for Proxmox VE nodes. */
   readonly gets?: readonly string[];
-  /** `left` means that the machine's turn or the whole run ended before its work was complete. */
+  /** `left` means that the machine is unfinished: it was skipped, it failed, or the run ended first. */
   readonly status: 'waiting' | 'working' | 'paused' | 'left' | 'done';
-  /** The running step, or the next step if the turn is between two steps. */
+  /** The running step or, between two steps of this machine, the next one. */
   readonly step?: Step;
   readonly stepStartedAtMs?: number;
-  /** This counts the finished ones among `steps`. That list can still change, because the reboot is decided after the upgrade. */
+  /** The number of finished steps in `steps`. The list of steps can still change, because the reboot is decided after the upgrade. */
   readonly stepsDone: number;
   readonly steps: readonly Step[];
-  /** The start of the machine's turn. It is missing until the turn starts. */
+  /** When the machine's first step started. It is missing until then. */
   readonly beganAtMs?: number;
-  /** The duration of the turn, excluding pauses. It is missing until the turn ends. */
+  /** How long the run worked on this machine, excluding pauses. It is missing until that work has ended. */
   readonly tookMs?: number;
   readonly done?: FinishedTurn;
   readonly guestsMoved: number;
@@ -69,7 +69,10 @@ function buildRow(state: RunState, node: string): MachineStatusRow {
   };
 }
 
-/** A guest can be patched before the nodes and verified only after its node has restarted it. The time in between is not counted. */
+/**
+ * Returns how long the run worked on a machine. A guest may be patched early in the run but verified much later, after its node's reboot
+ * has restarted it. For such a guest, only the steps themselves are counted and not the wait between them.
+ */
 function getTurnDurationMs(
   machine: MachinePlan | undefined,
   stepStates: readonly StepState[],
@@ -103,8 +106,7 @@ function getRowStatus(
 }
 
 /**
- * Checks whether a machine's turn failed, or ended without changes because it was on hold, could not be drained or was otherwise
- * blocked.
+ * Checks whether a machine's update failed, or ended without changes because it was on hold, could not be drained or was otherwise blocked.
  */
 export function wasSkippedOrFailed(turn: Omit<FinishedTurn, 'atMs'>): boolean {
   const { packages, rebooted, failed } = turn;
@@ -122,7 +124,8 @@ function listTurnSteps(state: RunState, node: string): readonly Step[] {
   if (rollback !== undefined) return [...listStepsBeforeRollback(rollback, state), ...rollback.steps];
   const waves = state.waves.filter(({ wave }) => wave === `before:${node}` || wave === `after:${node}` || wave === `turn:${node}`);
   const scheduled = waves.flatMap((wave) => wave.steps).map((step) => state.steps.get(step.id)?.step ?? step);
-  // The wave after the upgrade of a guest or machine replaces the rest of its turn.
+  // Once the steps that follow the upgrade are scheduled (the `after:` wave), the list is complete and the plan adds nothing. A step that
+  // was scheduled twice is listed at its later position.
   if (waves.some(({ wave }) => wave === `after:${node}`))
     return scheduled.filter((step, index) => !scheduled.slice(index + 1).some(({ id }) => id === step.id));
   const ids = new Set(scheduled.map((step) => step.id));

@@ -32,7 +32,7 @@ export function getMachineResult(row: MachineStatusRow, state: RunState): Machin
   return { word: step === undefined ? word : `${word} at ${formatStepName(step.kind)}`, what, remaining: [] };
 }
 
-/** Returns the result of a machine whose turn has ended. */
+/** Returns the result of a machine that the run has finished working on. */
 export function getFinalMachineResult(done: Omit<FinishedTurn, 'atMs'>, state: RunState): MachineResult {
   const remaining = listRemainingWork(done);
   if (wasSkippedOrFailed(done)) return { word: done.failed === true ? 'failed' : 'skipped', what: '', remaining };
@@ -60,7 +60,7 @@ function describeAppliedChanges({ node, stage, packages, rebooted }: Omit<Finish
   return `${pluralize(packages, 'package')}, ${rebooted ? 'rebooted' : 'not rebooted'}`;
 }
 
-/** Describes the state of the upgrade and the reboot on a machine whose turn has not ended. */
+/** Describes the state of the upgrade and the reboot on a machine that the run has not finished. */
 function listPartialChanges(
   { node, stage = 'pve', steps }: MachineStatusRow,
   { steps: stepStates, phase, paused }: RunState,
@@ -197,7 +197,7 @@ export function formatRunMetadata({
   return `began ${formatDateTime(beganAtMs)}${by === undefined ? '' : ` by ${by}`}, ${end} ${formatDateTime(lastAtMs)}, on ${node}, proxroll ${version}${part}`;
 }
 
-/** These labels replace step words that do not explain themselves. Step ids keep the original words. */
+/** These labels are shown instead of the step kinds that do not explain themselves. Step ids still contain the original kinds. */
 const stepLabels: Readonly<Record<string, string>> = {
   'maintenance-on': 'HA maintenance on',
   'maintenance-off': 'HA maintenance off',
@@ -264,14 +264,14 @@ export function listGuestsDown(state: GuestChangeState): readonly string[] {
 }
 
 function isGuestDown({ kind, vmid, home }: TemporaryGuestChange, { guests, steps }: GuestChangeState): boolean {
-  // Such a guest was left on its node, so it is down exactly while the node reboots.
+  // A `guest-left` guest was neither moved nor shut down, so it is down only while its node reboots.
   if (kind === 'guest-left') return steps.get(buildNodeStepId(home, 'reboot'))?.status === 'in-flight';
   const last = guests.filter((move) => move.vmid === vmid).at(-1);
   if (last?.end === 'stayed') return last.down === true;
   return last?.end === 'arrived' && (last.how === 'shutdown' || last.how === 'halt' || last.how === 'offline-migration');
 }
 
-/** This is about three lines of a terminal. */
+/** The list of changed settings is cut off at this length, which is about three lines of a terminal. */
 const maxSettingsLength = 320;
 
 /** Formats the settings that differ from their defaults, for example `changed settings: reboot: always; windows: [sat 04:00-08:00]`. */

@@ -1,7 +1,10 @@
 /** Measures text in terminal columns: East Asian characters and emoji take two, combining marks take none. */
 import stringWidth from 'string-width';
 
-/** ASCII and the punctuation of our own messages (… → – ·). Nearly all text is like this, and it needs none of the slow Unicode tables. */
+/**
+ * Matches text in which every character is one column wide: ASCII and the punctuation of our own messages (… → – ·). Nearly all text
+ * matches, and can be measured without the slow Unicode tables.
+ */
 const oneColumnEach = /^[\x20-\x7e\u2026\u2192\u2013\u00b7]*$/;
 
 /** Segmenting takes quadratic time, so longer text is measured in pieces. It is far wider than any terminal anyway. */

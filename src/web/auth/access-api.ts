@@ -1,11 +1,11 @@
-/** The calls to Proxmox VE's API that tell what the owner of a ticket may do. */
+/** Queries the Proxmox VE API for the permissions of the account that a login ticket belongs to. */
 import { z } from 'zod';
 import { lenientBoolean, lenientNumber } from '../../clients/core/lenient-json.ts';
 import { HttpRequestError, type Http, type HttpResponse } from '../../ports/http.ts';
 import type { PermissionDump } from './permissions.ts';
 import { formatCookieHeader } from './ticket.ts';
 
-/** `pvedaemon` on this node. Unlike the proxy in front of it, it has no address filter and no certificate. */
+/** The address of pvedaemon on this node. Unlike pveproxy, pvedaemon has no address filter and no certificate. */
 const localApi = 'http://127.0.0.1:85';
 /** Proxmox VE delays its answer to an invalid ticket by 3 s. */
 const timeoutMs = 10_000;

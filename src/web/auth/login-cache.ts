@@ -5,14 +5,17 @@ import { createLoginLimit } from './login-limit.ts';
 import type { LoginResult } from './login.ts';
 
 const ttlMs = 30_000;
-/** Proxmox VE does not answer while it is being upgraded. A confirmed account may keep reading for this long; actions are always verified. */
+/**
+ * The Proxmox VE API does not respond while it is being upgraded. An account whose login was verified before may keep viewing pages for
+ * this long. Actions always need a fresh verification.
+ */
 const outageGraceMs = 10 * 60_000;
 const maxEntries = 200;
 
 interface CacheEntry {
   readonly atMs: number;
   readonly login: Promise<LoginResult>;
-  /** The last successful verification. A confirmed ticket is exempt from the limit on unknown tickets. */
+  /** The last successful verification. A ticket that has one is verified again without counting towards the limit on concurrent logins. */
   readonly confirmed?: { readonly atMs: number; readonly login: LoginResult };
 }
 
@@ -39,14 +42,14 @@ export function cacheLogins(clock: Pick<Clock, 'elapsed'>, verify: VerifyLogin):
     entries.set(ticket, { atMs, login: pending, ...omitUndefined({ confirmed }) });
     const login = await pending;
     if (login.kind === 'silent') entries.delete(ticket);
-    // A rejected ticket loses its confirmation, or the next outage would let it in again.
+    // The earlier verification of a rejected ticket is forgotten. Otherwise the ticket would be accepted during the next API outage.
     else if (login.kind !== 'person') entries.set(ticket, { atMs, login: pending });
     else if (login !== confirmed?.login) entries.set(ticket, { atMs, login: pending, confirmed: { atMs, login } });
     while (entries.size > maxEntries) evictOne();
     return login;
   }
 
-  /** Unconfirmed tickets go first, so that invalid ones cannot push valid ones out. */
+  /** Evicts tickets without a successful verification first, so that invalid tickets cannot push valid ones out of the cache. */
   function evictOne(): void {
     const [oldest] = [...entries].find(([, entry]) => entry.confirmed === undefined) ?? [...entries][0] ?? [''];
     entries.delete(oldest);

@@ -46,7 +46,7 @@ export async function verifyLogin(
   }
 }
 
-/** Proxmox VE applies no ACL to root@pam, so there are no exceptions to look for. */
+/** ACLs do not restrict root@pam, so its privileges on `/` apply to every node and guest, and one request is enough. */
 async function loadRootPermissions(client: AccessApi): Promise<AccountPermissions> {
   const { '/': granted = {} } = await client.getPermissions('/');
   return resolvePermissions({ '/nodes': granted, '/vms': granted }, { nodes: [], guests: [] }, new Set());
@@ -56,7 +56,8 @@ async function loadPermissions(client: AccessApi, listResources: ResourceSource)
   const dump = { ...(await client.getPermissions()) };
   const resources = await listResources();
   if ('unavailable' in resources) throw new ApiUnavailableError(`cannot list the nodes and guests: ${resources.unavailable}`);
-  // A node that is missing from the dump either inherits its privileges or has NoAccess. The calls are sequential because pvedaemon has few workers.
+  // A node that is missing from the permission list either inherits its privileges or has NoAccess, so its path is queried separately. The
+  // calls are sequential because pvedaemon has few workers.
   for (const path of resources.nodes.map((node) => `/nodes/${node}`)) dump[path] ??= (await client.getPermissions(path))[path] ?? {};
   return resolvePermissions(dump, resources, await client.listAuditableGuests());
 }

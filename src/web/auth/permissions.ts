@@ -13,7 +13,7 @@ export interface AccountPermissions {
   readonly guests: ReadonlyMap<number, { readonly node: string; readonly privileges: Privileges }>;
   /** Privileges that propagate from `/nodes` and that no node's own entry takes away. They also apply to nodes that have been removed. */
   readonly everyNode: Privileges;
-  /** The same for `/vms` and guests. */
+  /** Privileges that propagate from `/vms` and that no guest's own entry takes away. They also apply to guests that have been removed. */
   readonly everyGuest: Privileges;
 }
 
@@ -94,7 +94,7 @@ export function hasLostVisibility(before: AccountPermissions, now: AccountPermis
 
 interface Requirement {
   readonly node: Privileges;
-  /** On guests that may be migrated, shut down or started. */
+  /** The privileges needed on each guest that may be migrated, shut down or started. */
   readonly guest: Privileges;
   /** Whether the action lets proxroll run commands inside guests, and roll them back. */
   readonly patchesGuests: boolean;
@@ -107,7 +107,7 @@ const manage: Requirement = { node: manageNode, guest: ['VM.Audit'], patchesGues
 const execute: Requirement = { node: manageNode, guest: ['VM.Audit', 'VM.PowerMgmt', 'VM.Migrate'], patchesGuests: true };
 
 const requirements: Readonly<Record<PageAction['wish'], Requirement>> = {
-  // The page needs this list to find out what the account may see, and never shows it.
+  // Listing all nodes and guests needs no privilege. The web server uses the list only to work out permissions, and never shows it.
   resources: { node: [], guest: [], patchesGuests: false },
   facts: view,
   pause,
@@ -122,7 +122,7 @@ const requirements: Readonly<Record<PageAction['wish'], Requirement>> = {
   cancel: execute,
 };
 
-/** What Proxmox VE itself asks for to run a command as root in a guest, and to take or roll back a snapshot. */
+/** These are the privileges that Proxmox VE itself requires to run a command as root in a guest, and to take or roll back a snapshot. */
 const patchPrivileges = { lxc: ['VM.Snapshot', 'VM.Console'], qemu: ['VM.Snapshot', 'VM.GuestAgent.Unrestricted'] } as const;
 
 export interface MissingPrivileges {

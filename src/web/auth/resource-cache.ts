@@ -1,4 +1,4 @@
-/** Caches the list of nodes and guests, which costs a root process each time it is read. */
+/** Caches the list of nodes and guests, because each read starts a process of the root helper. */
 import type { ClusterResources } from '../../model/cluster/cluster-resources.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { ResourceSource } from './login.ts';

@@ -24,14 +24,14 @@ export function getPlanScope(plan: Plan | undefined): PermissionScope {
   const patchedGuests = machines.flatMap((machine) => findPatchedGuest(machine) ?? []);
   // Backup servers, network devices and certificates have no ACL path in Proxmox VE, and the whole cluster may depend on them.
   if (patchedGuests.length < machines.length) return 'cluster';
-  // An empty scope would need no privilege at all.
+  // An empty plan is treated as cluster-wide, because an empty scope would let any account start or approve it.
   if (tracks.length === 0 && machines.length === 0) return 'cluster';
   const moved = tracks.flatMap(({ guests, out = [], back = [] }) => [...guests, ...out, ...back]);
   const stopped = machines.flatMap(({ steps }) => steps.flatMap(({ dependants = [] }) => dependants));
   return { nodes: tracks.map(({ node }) => node), guests: [...moved, ...stopped].map(({ vmid }) => vmid), patchedGuests };
 }
 
-/** Adds the guests that the run has touched beyond its plan, such as those that made room for others. */
+/** Returns the scope of the run's plan plus any other guest that the run has touched, such as one that was moved to free capacity. */
 export function getRunScope(state: Pick<RunState, 'plan' | 'paused' | 'approved' | 'loans' | 'guests'> | undefined): PermissionScope {
   // A run that has waited for the next maintenance window makes a new plan when it resumes.
   if (state === undefined || shouldReplanWithNewPackages(state)) return 'cluster';
@@ -41,7 +41,7 @@ export function getRunScope(state: Pick<RunState, 'plan' | 'paused' | 'approved'
   return { ...planned, guests: [...planned.guests, ...touched, ...(state.paused?.guestsDown ?? [])] };
 }
 
-/** Returns the guest that a machine of the plan is, if it is one. */
+/** Returns the type and VMID of a planned machine if it is a guest, and `undefined` otherwise. */
 export function findPatchedGuest({ steps }: MachinePlan): PatchedGuest | undefined {
   return steps.find(({ guest }) => guest !== undefined)?.guest;
 }

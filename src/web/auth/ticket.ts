@@ -7,7 +7,7 @@
 import { isUtf8 } from 'node:buffer';
 import { toSingleLine } from '../../model/text/untrusted-text.ts';
 
-/** Proxmox VE uses the second name; Proxmox's other products have already moved to the first. */
+/** Proxmox VE uses `PVEAuthCookie`. The `__Host-` prefix is accepted too, because Proxmox's other products have already adopted it. */
 const cookieNames = ['__Host-PVEAuthCookie', 'PVEAuthCookie'] as const;
 const maxTicketLength = 4096;
 const ticketLifetimeMs = 2 * 60 * 60_000;

@@ -39,7 +39,7 @@ export function createCancelButton({ run, phase }: RunState): Button {
   return createButton('cancel', 'Cancel run', { run }, { confirmation });
 }
 
-/** Renders the buttons that the account may press, and names the privileges that the first of the others needs. */
+/** Renders the buttons that the account may press. If any are not allowed, a note names the missing privileges for the first of them. */
 export function renderButtons(viewer: PageViewer, ...buttons: readonly Button[]): SafeHtml {
   const checked = buttons.map((button) => ({ one: button, missing: viewer.findMissing(button.action) }));
   const allowed = checked.filter(({ missing }) => missing.length === 0).map(({ one: button }) => renderButton(button, viewer));

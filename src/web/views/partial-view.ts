@@ -52,13 +52,14 @@ export function renderPartialPlan(data: PageViewData, viewer: PageViewer): SafeH
       <p><a href="/">Back to the overview</a></p>
       ${notice}${run.state.plan === undefined ? emptyHtml : renderPlanMachines(run.state.plan, viewer.permissions)}`;
   if (planned === undefined) return markup`<h1>There is no plan</h1><p>None has been made since the last run.</p>${notice}`;
-  // The root helper has already removed the details from its answers to this account, but not from those to other accounts.
+  // Only this account's own plan request is shown. The root helper has removed the details from its answer to that request, whereas answers
+  // to other accounts may name hidden nodes and guests.
   const ownRequest = data.planRequest?.by === viewer.name && data.planRequest.isRedacted ? renderPlanRequestNotice(data) : emptyHtml;
   return markup`<h1>Plan from ${formatDateTime(planned.plan.takenAtMs)}</h1>
     ${notice}${ownRequest}${renderPlanButtons(planned, data.nowMs, viewer)}${renderPlanMachines(planned.plan, viewer.permissions)}`;
 }
 
-/** "Ended" makes no claim about the result, because the machines that failed may be hidden. */
+/** Describes the phase of a run. It says "ended" rather than "succeeded", because machines that failed may be hidden from this account. */
 export function describeRunPhase({ phase, paused }: RunState): string {
   if (phase === 'paused')
     return `The run is paused${paused === undefined || describePauseWaitsFor(paused.code) === 'you' ? '' : ' until the next window'}`;

@@ -132,7 +132,7 @@ function renderTurns(plan: Plan, earlierRuns: readonly RunState[]): SafeHtml {
     ${describePlannedMigrations(plan.moves).map((text) => markup`<p class="soft">${capitalizeSentence(text)}.</p>`)}`;
 }
 
-/** Further turns are collapsed, because a large cluster has dozens of similar ones. */
+/** Only this many machines are shown at first. The rest are collapsed, because a large cluster has dozens of similar entries. */
 const maxUnfoldedTurns = 8;
 
 function renderTurnList(

@@ -40,7 +40,8 @@ export interface ClusterConfig {
   readonly maxWorkers?: number;
 }
 
-// The guest list always exists if `/etc/pve` is readable, so it distinguishes missing files from a failed read.
+// `.vmlist` always exists. It is read along with the optional config files, to tell "those files are missing" from "`/etc/pve` cannot be
+// read".
 const sentinelFile = '/etc/pve/.vmlist';
 const configFiles = [
   ...['datacenter.cfg', 'replication.cfg', 'ha/rules.cfg', 'ha/groups.cfg', 'ha/resources.cfg'],
@@ -48,7 +49,7 @@ const configFiles = [
 ];
 
 /**
- * Missing files are normal, because not every cluster has HA rules, mappings or replication.
+ * Reads all these config files with one command. Missing files are normal, because not every cluster has HA rules, mappings or replication.
  *
  * @throws CommandFailedError if even the guest list cannot be read.
  */
@@ -215,7 +216,8 @@ function parseStorages(sections: readonly Section[]): readonly StorageConfig[] |
 const defaultLocalStorage: Section = { type: 'dir', id: 'local', keys: [['content', 'backup,images,iso,rootdir,snippets,vztmpl']] };
 
 /**
- * The storage `local` exists even without a section, and network shares have a default path (`get_subdir` and the plugins of pve-storage).
+ * Maps each storage to its snippets folder. The storage `local` exists even if storage.cfg omits it, and network shares have a default path
+ * (`get_subdir` and the plugins of pve-storage).
  */
 function findSnippetFolders(storages: readonly Section[]): ClusterConfig['snippetFolders'] {
   const folders = storages.flatMap((storage) => {

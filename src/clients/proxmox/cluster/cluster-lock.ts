@@ -26,11 +26,12 @@ export async function createClusterLock(hostShell: HostShell): Promise<'taken' |
 }
 
 /**
- * Restarts the lock's 120 s lifetime, which any write to the folder does. If this fails, treat the lock as lost. Success does not prove
- * that the folder still exists.
+ * Renews the lock for another 120 s by touching its folder. If this fails, treat the lock as lost. Success does not prove that the folder
+ * still exists.
  *
- * The folder keeps its timestamp (`-r`), because pmxcfs refuses an older one, for example after the clock was set back. Without `-c`,
- * `touch` would replace a folder that has just expired with a file that nobody could lock or remove.
+ * `-r` writes the folder's existing timestamp again. The current time could be older than that after the clock was set back, and pmxcfs
+ * refuses an older timestamp. Without `-c`, `touch` would replace a folder that has just expired with a file that nobody could lock or
+ * remove.
  *
  * @throws CommandFailedError if another node owns the folder or the cluster has no quorum.
  * @throws ShellError if the command could not be run.
@@ -40,8 +41,8 @@ export async function refreshClusterLock(hostShell: HostShell): Promise<void> {
 }
 
 /**
- * Setting the timestamp to 0 asks pmxcfs to remove the lock if it has not been refreshed for 120 s. The exit code does not show whether it
- * did, so try `createClusterLock` a moment later.
+ * Setting the timestamp to 0 asks pmxcfs to remove the lock if it has not been refreshed for 120 s. The exit code does not show whether the
+ * lock was removed, so try `createClusterLock` a moment later.
  */
 export async function expireStaleClusterLock(hostShell: HostShell): Promise<void> {
   await hostShell.shell.run(hostShell.host, mutatingCommand(commandTimeoutsMs.pmxcfsWrite, 'touch', '-c', '-d', '@0', lockFolder));
@@ -60,7 +61,8 @@ async function runIgnoringMissingFile(hostShell: HostShell, command: ShellComman
 const holderSchema = z.object({ node: z.string(), run: z.string(), bootId: z.string(), sinceMs: lenientNumber });
 
 /**
- * Returns `free` if the holder file does not exist. That is only a hint: the file is written after the lock is taken, and may outlive it.
+ * Reads the file that names the lock holder, or returns `free` if there is none. The result is only a hint: the file is written after the
+ * lock is taken, and may remain after the lock has expired.
  */
 export const lockHolderQuery: Query<LockHolder | 'free'> = optionalFileQuery(
   readOnlyCommand(commandTimeoutsMs.file, 'cat', holderFile),

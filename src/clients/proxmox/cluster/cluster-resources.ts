@@ -90,8 +90,8 @@ const rowSchema = z.unknown().transform((data, context): Row => {
 });
 
 /**
- * If a node is down, the status of its guests can be up to 300 s old. For a few seconds after a boot, memory values are missing rather than
- * 0. Recorded with Proxmox VE 9.2.
+ * Lists all guests, nodes and storages through the API. If a node is down, the status of its guests can be up to 300 s old. For a few
+ * seconds after a boot, memory values are missing rather than 0. Recorded with Proxmox VE 9.2.
  */
 export const clusterResourcesQuery: Query<ClusterResources> = jsonQuery(
   pveshGetCommand('/cluster/resources'),

@@ -9,7 +9,7 @@ import { rawQuery, listProgramErrors, unparsableOutput, type Query } from '../..
 const clusterFilePath = '/etc/pve/corosync.conf';
 const localFilePath = '/etc/corosync/corosync.conf';
 
-/** grep runs without `-s`, so that a missing file can be distinguished from an unreadable one. */
+/** Reads both copies of corosync.conf. A missing file is left out of the result, but an unreadable one makes the query fail. */
 export const corosyncConfigQuery: Query<CorosyncConfigFacts> = corosyncFilesQuery((getText, createError) => {
   const parseFile = (path: string): CorosyncFile | undefined => {
     const text = getText(path);

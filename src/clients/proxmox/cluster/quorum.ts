@@ -21,7 +21,7 @@ export interface QuorumMember {
 }
 
 /**
- * Exit code 2 means that there is no quorum, and the output is still complete.
+ * Reads the quorum status from corosync-quorumtool. Without quorum the tool exits with 2, but its output is still complete.
  *
  * @throws CommandFailedError if corosync is not running (exit code 1).
  */

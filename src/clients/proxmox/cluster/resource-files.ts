@@ -47,7 +47,7 @@ export function buildResourcesFromFiles(results: ResourceFiles): ClusterResource
   const { members, placements, configs, cluster, broadcast, pools } = files.value;
   const storages = buildStorageFacts(members, cluster, broadcast);
   const guests = placements.map((location) => buildGuestResource(location, configs, broadcast, pools));
-  // A guest has no row if its config file was empty or was being moved to another node.
+  // The list is incomplete if a guest's config file was empty or was being moved to another node while it was read.
   if (storages === undefined || !guests.every((row): row is GuestResource => row !== undefined)) return undefined;
   return { guests, nodes: buildNodeResources(members, broadcast), storages };
 }

@@ -43,7 +43,7 @@ export interface StatusBroadcast {
 }
 
 /**
- * The result is empty for a few seconds after pmxcfs starts.
+ * Reads the latest status of all nodes, guests and storages. The result is empty for a few seconds after pmxcfs starts.
  *
  * @throws UnparsableOutputError for an unknown format, in which case the caller has to use `pvesh`.
  */

@@ -34,8 +34,8 @@ export const agentExecStatusSchema = z.looseObject({
 });
 
 /**
- * The exit code of `qm guest exec` says nothing about the program's exit code, which is in the JSON output. Source: recordings
- * `qm-guest-exec`.
+ * Parses the result of `qm guest exec`. The exit code of qm says nothing about the program in the guest, whose own exit code is in the JSON
+ * output. Source: recordings `qm-guest-exec`.
  */
 export function parseQmGuestExec({ exitCode, stdout, stderr, tookMs }: CommandResult): AgentExecResult {
   const parsed = agentExecStatusSchema.safeParse(tryParseJson(stdout));
@@ -84,9 +84,9 @@ function extractQmError(stderr: string): string {
  * This Perl script runs a program through the agent's socket. Every node has Perl, because Proxmox VE is written in it. The script prints
  * `begun` once the program runs, and finally one word for the outcome, followed by the agent's response.
  *
- * Each request uses its own short connection, because QEMU accepts only one connection per agent and Proxmox VE waits just a few seconds
- * for its own. The agent must answer `guest-sync` first; otherwise an agent that is down would run the program when it comes back. Unread
- * data from an earlier response, of any length, may arrive before that answer.
+ * Each request uses its own short connection, because QEMU accepts only one connection per agent and Proxmox VE gives up after a few
+ * seconds if it cannot connect. The agent must answer `guest-sync` first; otherwise an agent that is down would run the program when it
+ * comes back. Unread data from an earlier response, of any length, may arrive before that answer.
  *
  * While a backup or snapshot has frozen the file systems, the agent refuses `guest-exec` and `guest-exec-status` with the same message as
  * when they are disabled. The script then waits for the thaw. It retries once after seeing "thawed", because the thaw may have happened

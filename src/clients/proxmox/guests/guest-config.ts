@@ -13,7 +13,7 @@ export interface GuestConfigFile {
   readonly kind: GuestKind;
   /** The config is unknown if the file is damaged. The reason then names the invalid line. */
   readonly config: QueryResult<GuestConfig>;
-  /** These settings are available even if the file is damaged. */
+  /** The template flag, the tags and the lock are available even if the file is damaged. */
   readonly marks: GuestMetadata;
   /** These are the MAC addresses of the guest's network interfaces, in lower case. */
   readonly macs: readonly string[];
@@ -58,7 +58,10 @@ function endOfLine(text: string, from: number): number {
 }
 
 interface CachedConfig extends Omit<GuestConfigFile, 'node' | 'kind'> {
-  /** This is grep's output for the file. It is replaced on every read, so that it keeps only the newest output in memory. */
+  /**
+   * The part of grep's output that belongs to this file. It is replaced on every read even if unchanged, because a string slice keeps the
+   * whole output in memory that it was cut from.
+   */
   readonly printed: string;
 }
 
@@ -194,7 +197,10 @@ function parseKeyValue(line: string): readonly [key: string, value: string] | un
   return key === undefined || value === undefined ? undefined : [key, value.trim()];
 }
 
-/** An invalid line means that the file is damaged and its configuration cannot be used. Line numbers start at 1. */
+/**
+ * Finds the first line of a guest config that has invalid syntax. Such a line means that the file is damaged and cannot be used. Line
+ * numbers start at 1.
+ */
 export function findInvalidConfigLine(lines: readonly string[]): { readonly line: number; readonly text: string } | undefined {
   const index = lines.findIndex(
     (line) => line.trim() !== '' && !/^#|^\[[^\]]+\]\s*$/.test(line) && !/^([a-zA-Z][\w.-]*:|lxc\.[\w.-]+\s*=)/.test(line),
@@ -203,7 +209,7 @@ export function findInvalidConfigLine(lines: readonly string[]): { readonly line
   return text === undefined ? undefined : { line: index + 1, text };
 }
 
-/** The name is `undefined` for a VM that has none. */
+/** Reads a guest's name and tags from its config. The name is `undefined` for a VM that has none. */
 export function parseGuestNameAndTags(text: string): { readonly name: string | undefined; readonly tags: readonly string[] } {
   const values = new Map(parseCurrentSection(text.split('\n')));
   return { name: values.get('name') ?? values.get('hostname'), tags: splitSortedList(values.get('tags')) };
@@ -262,7 +268,10 @@ function parseStorageName(volume: string): { readonly storage?: string } {
   return colon > 0 ? { storage: volume.slice(0, colon) } : {};
 }
 
-/** Mapped devices count too, because only some PCI devices support live migration and the guest config does not say which. */
+/**
+ * Returns whether a config entry ties a running VM to its node. Mapped devices count too, because only some PCI devices support live
+ * migration and the guest config does not say which.
+ */
 function preventsLiveMigration(kind: GuestKind, key: string, value: string): boolean {
   // A container's devices usually exist on other nodes too. They are checked through `GuestConfig.needs` instead.
   if (kind === 'lxc') return false;

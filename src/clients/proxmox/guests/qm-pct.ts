@@ -79,12 +79,12 @@ export function offlineMigrationArgv({ kind, vmid }: Guest, target: string): Arg
   return [getGuestCliTool(kind), 'migrate', `${vmid}`, assertNotOption(target)];
 }
 
-/** If the guest has not stopped within `timeoutS`, the command fails and leaves it running. */
+/** Shuts a guest down. If the guest has not stopped within `timeoutS`, the command fails and leaves it running. */
 export function guestShutdownArgv({ kind, vmid }: Guest, timeoutS: number): Argv {
   return [getGuestCliTool(kind), 'shutdown', `${vmid}`, '--timeout', `${timeoutS}`];
 }
 
-/** This replaces `pct reboot`, which would kill a container that is slow to shut down. */
+/** This script restarts a container. It is used instead of `pct reboot`, which would kill a container that is slow to shut down. */
 export const containerRestartScript = 'pct shutdown "$1" --timeout "$2" && pct start "$1"';
 
 /**
@@ -97,7 +97,7 @@ export function guestRestartArgv({ kind, vmid }: Guest, timeoutS: number): Argv 
     : ['sh', '-c', containerRestartScript, 'pct-restart', `${vmid}`, `${timeoutS}`];
 }
 
-/** The command fails if the guest is already running. */
+/** Starts a guest. The command fails if the guest is already running. */
 export function guestStartArgv({ kind, vmid }: Guest): Argv {
   return [getGuestCliTool(kind), 'start', `${vmid}`];
 }
