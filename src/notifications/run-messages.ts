@@ -279,7 +279,7 @@ function buildRestartMessage(state: RunState, id: string, atMs: number): Notific
     kind: 'reboot',
     severity: 'info',
     outcome: `${step.node} is about to restart`,
-    text: 'The internet connection will be down for a few minutes until it is back. The run continues automatically.',
+    text: 'The internet connection will be down for a few minutes while this device restarts. The run continues automatically.',
     facts: toMessageFacts(['why', step.why]),
   };
 }

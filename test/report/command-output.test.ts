@@ -148,7 +148,7 @@ test('a plan must say which reboots are soft, what a normal one takes there, and
   assert.match(restarts([{ ...reboot, by: 'soft' }]), /\n +as a soft reboot\n/);
   assert.match(
     restarts([{ ...reboot, by: 'soft' }], [toRunState(untilFinished)]),
-    /\n +as a soft reboot, where a normal one takes 2 min\n/,
+    /\n +as a soft reboot \(a normal reboot takes 2 min\)\n/,
   );
   assert.match(restarts([{ ...reboot, insteadOf: [{ by: 'soft', why: 'kernel 7 is new' }] }]), /\n +no soft reboot: kernel 7 is new\n/);
   assert.doesNotMatch(restarts([reboot]), /soft/);

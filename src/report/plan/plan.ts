@@ -126,7 +126,7 @@ function describeRebootMethod({ node, steps }: NodePlan, stats: StepDurationStat
   const reboot = steps.find((step) => step.kind === 'reboot');
   if (reboot?.by === undefined) return listFastRebootRefusals(reboot ?? {});
   const boot = stats.isMeasured('reboot') ? stats.estimate(node, 'reboot') : undefined;
-  return [`as a ${fastRebootLabels[reboot.by]}${boot === undefined ? '' : `, where a normal one takes ${formatDuration(boot.p50)}`}`];
+  return [`as a ${fastRebootLabels[reboot.by]}${boot === undefined ? '' : ` (a normal reboot takes ${formatDuration(boot.p50)})`}`];
 }
 
 function describePackages({ set }: NodePlan): string {

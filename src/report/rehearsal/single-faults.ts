@@ -76,7 +76,7 @@ function formatLosses(outcomes: readonly FaultOutcome[], width: number, colouriz
       ? []
       : wrapWithIndent(
           '',
-          `In ${down.length} of them a node loses power and its guests stop with it. The fault causes that, not proxroll.`,
+          `In ${down.length} of them a node loses power and its guests stop with it. The power loss causes this, not proxroll.`,
           width,
         );
   if (broken.length + stuck.length === 0) return [...interrupted, colourize('green', 'proxroll itself causes no damage in any of them.')];

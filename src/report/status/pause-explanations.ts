@@ -10,7 +10,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
     means:
       'The checks are repeated before each node, and one of them now fails. For example, a node went offline, a backup started, a disk filled up, or a node was put on hold.',
     fix: 'Fix the reported problems until `proxroll check` reports no blocker.',
-    more: 'The next node has not been touched. At the end of a run the reason may be a patched node that went down afterwards: its guests can only return when it is back.',
+    more: 'The next node has not been touched. At the end of a run, this can also mean that an already patched node has gone down. Its guests cannot move back until it is up again.',
   },
   'refresh.failed': {
     means: '`apt-get update` failed on a node. No package has changed.',
@@ -18,11 +18,11 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
   },
   'fetch.failed': {
     means: 'Packages could not be downloaded. All nodes download before the first one is touched, so no package has changed.',
-    fix: 'Check the space in `/var/cache/apt/archives`, the mirror, and whether another program holds the lock.',
+    fix: 'Check that `/var/cache/apt/archives` has free space, that the mirror is reachable, and that no other program holds the apt lock.',
   },
   'plan.moved': {
     means:
-      'A node would now get different packages than planned, because a repository has changed. With `--plan`, the cluster may also have changed right before the start.',
+      'A node would now get different packages than planned, because a repository has changed. If the run was started with `--plan`, the cause can also be a change in the cluster just before the start.',
     fix: '`proxroll plan` shows what would happen now. Set `moved_packages: go-on` to accept the change, or run `proxroll cancel` and start a new run.',
   },
   'first-node.done': {
@@ -53,9 +53,9 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
     more: 'A VM can end up `paused` after a failed migration. If it does not start on a patched node, the new kernel may lack a device driver, so nodes that would get the same packages are held back.',
   },
   'guest.unresponsive': {
-    means: 'A guest that the run restarted does not answer as it did before. No other node is touched.',
-    fix: 'Check its console and bring it back, then resume. If it may stay as it is, just resume: that accepts it for the rest of the run.',
-    more: 'Its guest agent and its `checks` count if they answered before the restart. The run waits for them for up to `deadlines.rejoin`.',
+    means: 'A guest that the run restarted responded before the restart, but no longer does. No other node is touched.',
+    fix: 'Check its console and fix the guest, then resume. If you resume without fixing it, proxroll ignores this problem for the rest of the run.',
+    more: 'proxroll tests the guest agent and the configured `checks`, but only those that worked before the restart. It waits up to `deadlines.rejoin` for them.',
   },
   'protect.failed': {
     means: 'Ceph failed to set or unset `noout` for the host, or says that its OSDs cannot be stopped. The node has not rebooted.',
@@ -65,7 +65,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
     means:
       '`apt-get dist-upgrade` failed on a node. Do not reboot it, and do not patch another one, until dpkg is repaired. The node stays evacuated and in maintenance mode.',
     fix: 'On that node: `dpkg --configure -a; apt-get -f install`. When `dpkg --audit` prints nothing, resume.',
-    more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. A package that `dpkg --audit` calls *in a mess* needs `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll completes it automatically (`repair_dpkg`).",
+    more: "The log is in `journalctl -u 'proxroll-upgrade-*'`. If `dpkg --audit` reports a package as *in a mess*, run `apt-get install --reinstall NAME`. If a power cut interrupted this run's upgrade, proxroll completes it automatically (`repair_dpkg`).",
   },
   'upgrade.deadline': {
     means: '`apt-get dist-upgrade` did not finish in time. It was not stopped, because dpkg must not be interrupted.',
@@ -82,7 +82,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
   },
   'trial.failed': {
     means:
-      'With `new_kernel: try`: the boot loader did not accept the new kernel for one boot, or as the default afterwards. The node is still running.',
+      '`new_kernel: try` is set, but the boot loader could not be configured to boot the new kernel once, or to make it the default afterwards. The node is still running.',
     fix: 'Follow the advice in the pause message, or set `new_kernel: boot`.',
   },
   'certificate.failed': {
@@ -101,17 +101,17 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
   'reboot.deadline': {
     means: 'The node has not come back from its reboot. Do not reboot another one.',
     fix: 'Check its console. If the new kernel hangs, choose the old one in the boot menu ("Advanced options") and pin it: `proxmox-boot-tool kernel pin VERSION`. When the node is up, resume; it is not rebooted again.',
-    more: 'With `new_kernel: try` a power cycle brings the old kernel back. The nodes that follow would boot the same new kernel: pin theirs as well, hold the package, or `proxroll cancel`.',
+    more: 'With `new_kernel: try`, a power cycle brings the old kernel back. The remaining nodes would boot the same new kernel, so pin the old one on them too, hold the kernel package, or run `proxroll cancel`.',
   },
   'reboot.old-kernel': {
     means: 'The node booted a different kernel than expected.',
     fix: 'Look for a pin or an EFI partition that was not updated: `proxmox-boot-tool kernel list`, `proxmox-boot-tool status`. Fix it and reboot the node; or keep this kernel by pinning it: `proxmox-boot-tool kernel pin VERSION`.',
-    more: 'With `new_kernel: try` the new kernel may not have booted, and the old one stays the default: `journalctl -b -1`. To keep that, `proxroll cancel`; to use the new one, boot it from the menu of the node and resume.',
+    more: 'With `new_kernel: try`, the new kernel may have failed to boot (see `journalctl -b -1`), and the old one is still the default. To keep the old kernel, run `proxroll cancel`. To use the new one, select it in the boot menu of the node and resume.',
   },
   'rejoin.deadline': {
     means: 'The node is up but has not fully recovered; the pause message lists what is missing. Do not take another node offline.',
     fix: 'On the node: `pvecm status`, `systemctl --failed`, `pvesm status`, `ceph -s`. When it is healthy, resume.',
-    more: 'proxroll checks its cluster membership, services, storages, configured interfaces, corosync links, clock, ZFS pools, HA and Ceph. Starting guests and up to six hours of Ceph recovery or ZFS resilvering do not count towards the deadline.',
+    more: 'proxroll checks its cluster membership, services, storages, configured interfaces, corosync links, clock, ZFS pools, HA and Ceph. The time spent starting guests does not count towards the deadline, and neither do up to six hours of Ceph recovery or ZFS resilvering.',
   },
   'rejoin.kernel-error': {
     means: 'The kernel of the node logs errors that it did not log before the reboot.',
@@ -133,7 +133,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
   'host.silent': {
     means:
       'A node has been unreachable for too long: the connection failed, the login was refused, or its host key changed. Its current state is unknown.',
-    fix: 'Check that it is up and that this node reaches it: `proxroll check`. After resuming, proxroll first checks what has happened on the node.',
+    fix: 'Make sure that it is up, and run `proxroll check` to test the connection to it. After resuming, proxroll first checks what has happened on the node.',
   },
   'foreign.unparsable': {
     means: 'A command produced output that proxroll cannot parse. The pause message names the node and the command.',
@@ -142,7 +142,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
   'window.closed': {
     means: 'The next node would not be done before the maintenance window closes. No node is offline.',
     fix: 'If `proxroll.timer` is enabled, the run continues automatically in the next window. Otherwise, resume it during that window.',
-    more: 'The run installs the packages that are current in the next window. A run that was approved with `--plan` keeps to its plan, and pauses if packages have changed.',
+    more: 'The run installs the packages that are current in the next window. A run that was approved with `--plan` installs only the approved packages instead, and pauses if they have changed.',
   },
   'run.deadline': {
     means: 'The next node would not be done before the deadline of the whole run (`deadlines.run`). No node is offline.',
@@ -155,7 +155,7 @@ export const pauseExplanations: Readonly<Record<PauseCode, Explanation>> = {
   },
   'cluster.unready': {
     means: 'The run was resumed, but there is no quorum or no `/etc/pve`, as after a power cut of the whole site.',
-    fix: 'Start the missing nodes: `pvecm status`, `systemctl status pve-cluster`. Until then `proxroll cancel` cannot undo anything either.',
+    fix: 'Start the missing nodes, then check `pvecm status` and `systemctl status pve-cluster`. Until the cluster has quorum, even `proxroll cancel` cannot undo anything.',
   },
   asked: {
     means: 'Someone paused the run, stopped the service, or shut the machine down.',

@@ -224,7 +224,7 @@ function renderIdleState(data: PageViewData, viewer: PageViewer): SafeHtml {
       : markup`<p class="soft">Last run: <a href="/runs/${last.run}">${formatDateTime(last.lastAtMs)}, ${formatRunHeadline(last)}</a></p>`;
   if (planned === undefined)
     return markup`${renderBadge('good', 'no run yet')}
-      <h1>Nothing has been patched from here yet</h1>
+      <h1>No run has been started on this node yet</h1>
       <p>Check for updates to see what a run would do. The check does not change anything.</p>
       ${renderSchedule(data)}${renderButtons(viewer, createButton('look', 'Check for updates', {}, { isPrimary: true }), createHoldButton(data))}`;
   const reasons = groupBlockingFindings(planned.findings);

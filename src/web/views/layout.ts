@@ -50,7 +50,10 @@ export function renderAccessDeniedPage(
 ): string {
   const proxmox = markup`<a href="https://${host}:8006/" target="_blank">Proxmox VE</a>`;
   const texts: Readonly<Record<typeof login, readonly [title: string, text: SafeHtml]>> = {
-    none: ['You are not logged in', markup`Log in to ${proxmox} using this same host name. This page will reload automatically.`],
+    none: [
+      'You are not logged in',
+      markup`Log in to ${proxmox} under the same host name that you used for this page. This page will reload automatically.`,
+    ],
     half: ['Your login is not complete', markup`Enter your second factor in ${proxmox}. This page will reload automatically.`],
     over: ['Your session has expired', markup`Open ${proxmox} again. This page will reload automatically.`],
     refused: ['Proxmox VE rejected your login', markup`Log in to ${proxmox} again, then reload this page.`],
@@ -58,7 +61,10 @@ export function renderAccessDeniedPage(
       'Proxmox VE is not responding',
       markup`Your login cannot be verified: ${detail}. Check <code>systemctl status pvedaemon</code>. This page will reload automatically.`,
     ],
-    'no-right': ['You may not audit any node or guest', markup`${detail} needs Sys.Audit on a node or VM.Audit on a guest in Proxmox VE.`],
+    'no-right': [
+      'You do not have permission to view any node or guest',
+      markup`${detail} needs Sys.Audit on a node or VM.Audit on a guest in Proxmox VE.`,
+    ],
   };
   const [title, text] = texts[login];
   const autoReload = login !== 'refused' && login !== 'no-right';

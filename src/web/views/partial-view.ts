@@ -78,7 +78,7 @@ function renderRunButtons(state: RunState, isInterrupted: boolean, viewer: PageV
     return renderButtons(viewer, createButton('pause', 'Pause', { run }), createCancelButton(state));
   const pausedAtMs = String(phase === 'paused' ? (paused?.atMs ?? lastAtMs) : lastAtMs);
   const confirmation =
-    'Resuming accepts the problem that paused the run, and you cannot see the details. If in doubt, ask an administrator.';
+    'You do not have permission to see why the run paused. Resuming tells proxroll to continue despite that problem. If in doubt, ask an administrator.';
   return renderButtons(viewer, createButton('resume', 'Resume', { run, pausedAtMs }, { confirmation }), createCancelButton(state));
 }
 

@@ -118,7 +118,7 @@ test('guests that go down with their node and nodes that the run does not come t
   );
   assert.match(text, /continues {2}guests stop\n/);
   assert.match(text, /\nNOT REHEARSED: pve1, pve3\. A run without faults never reaches these steps\.\n/);
-  assert.match(text, /\nIn 1 of them a node loses power and its guests stop with it\. The fault causes that, not\s+proxroll\.\n/);
+  assert.match(text, /\nIn 1 of them a node loses power and its guests stop with it\. The power loss causes this,\s+not\s+proxroll\.\n/);
 });
 
 test('no line of the table must be longer than the width', () => {
