@@ -70,12 +70,13 @@ export async function connect(
     clock,
     onCommand: createCommandLogger(log),
   });
-  // A machine with saved runs is a Proxmox VE node, even if its tools are broken in the middle of an upgrade.
+  // The Proxmox VE check is skipped for local commands on a machine with saved runs. That machine is a node, even if its tools are
+  // broken in the middle of an upgrade.
   if (scope === 'cluster' || !existsSync(`${stateFolder}/runs`))
     await assertSupportedProxmox({ shell, host: { name: 'this node', own: true } });
   const stop = new AbortController();
   let hasGracefulStop = false;
-  // A shell reports exit code 143 for a program that SIGTERM ended.
+  // On SIGTERM, stop gracefully if the command supports it. Otherwise exit with 143, the conventional code for SIGTERM.
   process.once('SIGTERM', () => (hasGracefulStop ? stop.abort() : process.exit(143)));
   const systemd = { socket: process.env['NOTIFY_SOCKET'], onFailure: (err: Error) => log.warn({ err }, 'systemd-notify failed') };
   const notifyStatus = createSystemdStatusReporter(systemd);

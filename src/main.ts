@@ -1,4 +1,4 @@
-/** This is the entry point of the CLI. It connects the commands to the real adapters, the environment, the arguments and signals. */
+/** The entry point of the CLI. It connects the commands to the real adapters, the environment, the arguments and signals. */
 import { appendFile, stat, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { readFileUpTo } from './adapters/files/bounded-file.ts';
@@ -26,9 +26,9 @@ declare const __PROXROLL_VERSION__: string | undefined;
 
 const stateFolder = '/var/lib/proxroll';
 const keyFolder = `${stateFolder}/ssh`;
-/** This limit fits the largest allowed configuration in any encoding, and any secret. */
+/** The size limit for configuration and secret files. It is large enough for the longest allowed configuration in any encoding. */
 const maxConfigBytes = 4 * 1024 ** 2;
-/** A saved plan or rehearsal of a very large cluster has a few megabytes. */
+/** The size limit for other files that commands read. A saved plan or rehearsal of a very large cluster takes a few megabytes. */
 const maxNamedFileBytes = 64 * 1024 ** 2;
 const clock = createSystemClock();
 const version = typeof __PROXROLL_VERSION__ === 'string' ? __PROXROLL_VERSION__ : 'from source';
@@ -55,7 +55,7 @@ const environment: CliEnvironment = {
   },
   readConfig: async ({ configFile }) => {
     const loaded = await loadConfigFile(configFile, readTextFile);
-    // Secrets in other files are added when the receivers are loaded.
+    // For now, only secrets written in the configuration itself are redacted. `loadReceivers` adds those that are read from elsewhere.
     redactSecrets = createRedactor('config' in loaded ? findInlineSecrets(loaded.config) : []);
     return loaded;
   },
@@ -94,7 +94,8 @@ const environment: CliEnvironment = {
 };
 
 process.exitCode = await runCli(process.argv.slice(2), environment);
-// The exit is explicit, because open connections and the lock holder would keep the process alive. All state is on disk by now.
+// Exit explicitly once stdout is flushed, because open connections and the child process that holds the lock would keep Node.js
+// running. All state is on disk by now.
 process.stdout.write('', () => {
   // If stdout is a file, a write error is only reported a moment after the write.
   setImmediate(() => {

@@ -4,7 +4,7 @@ import { formatKnownHostsName, parseHostAndPort } from '../model/network/address
 import { omitUndefined } from '../model/omit-undefined.ts';
 import { parseMacAddress } from './sections/value-schemas.ts';
 
-/** These schemas accept anything, so that a duplicate is reported even if the entries have other problems. */
+/** The lenient schemas below never fail, so that a duplicate is reported even if its entry has other mistakes. */
 const lenientString = z.string().optional().catch(undefined);
 const lenientOptionalNumber = z.number().optional().catch(undefined);
 const identityFieldsSchema = z

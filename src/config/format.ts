@@ -22,7 +22,10 @@ function listSettings(config: Config): readonly Setting[] {
   });
 }
 
-/** Returns valid YAML. A comment on each setting gives its default, or says that it has the default. */
+/**
+ * Formats the settings as valid YAML. Each setting gets a trailing comment: `# default: VALUE` if it was changed, and `# default`
+ * otherwise.
+ */
 export function formatConfigAsYaml(config: Config, which: 'changed' | 'all'): string {
   const all = listSettings(config);
   const shown = all.filter(({ isChanged }) => isChanged || which === 'all');
@@ -50,7 +53,10 @@ export function formatInlineYaml(value: unknown): string {
 
 const maxValueLength = 80;
 
-/** Returns one short text for each, such as `reboot: always`. Receivers show only name and kind, because the rest may be secret. */
+/**
+ * Returns one short line per setting that differs from its default, such as `reboot: always`. Receivers show only their name and kind,
+ * because the rest may be secret.
+ */
 export function listChangedSettings(config: Config): readonly string[] {
   return listSettings(config)
     .filter(({ isChanged }) => isChanged)

@@ -9,7 +9,7 @@ import { configSchema, type Config } from './schema.ts';
 import { parseYamlWithPositions, type YamlProblem } from './parsing/yaml-file.ts';
 import { findAmbiguousNumbers, removeStrayYamlKeys, type YamlProblemAtOffset } from './parsing/yaml-mistakes.ts';
 
-/** The settings of a thousand guests need about half of this. */
+/** The size limit of the configuration file. A configuration for a thousand guests is about half this size. */
 export const maxConfigLength = 1024 * 1024;
 
 export interface ConfigProblem extends YamlProblem {
@@ -80,7 +80,10 @@ export function loadConfig(text: string, file: string): LoadedConfig {
   return { problems: sortAndLimitProblems([...yaml.problems, ...schemaProblems.filter((problem) => !isReported(problem))], file) };
 }
 
-/** Undoes what keyboards, web pages and YAML's own typing rules do to the text, and returns the problems that remain. */
+/**
+ * Repairs harmless input quirks in place, such as dotted keys, typographic quotes and lost leading zeros. Returns the mistakes that
+ * cannot be repaired.
+ */
 function normalizeDocument(document: Document): readonly YamlProblemAtOffset[] {
   unfoldDottedKeys(document);
   const ambiguous = findAmbiguousNumbers(document);
@@ -98,7 +101,7 @@ function sortAndLimitProblems(problems: readonly YamlProblem[], file: string): r
   ];
 }
 
-/** Messages quote keys, and a key can be as long as the whole file. */
+/** Shortens a problem message. Messages quote the offending key, which in a broken file can be as long as the whole file. */
 function truncateMessage(what: string): string {
   return what.replaceAll(/\S{200,}/g, (word) => `${word.slice(0, 60)}…`).slice(0, 2000);
 }
@@ -108,10 +111,10 @@ export function formatConfigProblem({ file, line, column, what }: ConfigProblem)
   return line === undefined ? `${file} ${what}` : `${file}:${line}${column === undefined ? '' : `:${column}`}: ${what}`;
 }
 
-/** This pattern matches a text that a word processor has wrapped in typographic quotes. */
+/** Matches a text that a word processor has wrapped in typographic quotes. */
 const curlyQuotedPattern =
   /^[\u201c-\u201e\u2018-\u201a\u00ab\u00bb]([^\u201c-\u201e\u2018-\u201a\u00ab\u00bb]*)[\u201c\u201d\u2018\u2019\u00ab\u00bb]$/;
-/** This pattern matches the full-width Latin letters that Chinese and Japanese input methods produce. */
+/** Matches the full-width Latin letters that Chinese and Japanese input methods produce. */
 const fullWidthPattern = /^[\uff01-\uff5e ]+$/;
 
 /**

@@ -11,7 +11,7 @@ export type GuestPatchConfig = Exclude<Config['guests']['patch'][string], string
 export type UnifiControllerConfig = Extract<Config['machines'][string], { readonly kind: 'unifi' }>;
 export type MachineConfig = Exclude<Config['machines'][string], { readonly kind: 'unifi' }>;
 
-/** Identifies a machine in the same way as a step does: a guest by its VMID, any other machine by its key under `machines`. */
+/** Identifies a machine: a guest by `guest.vmid`, and any other machine by `node`, which then holds its key under `machines`. */
 export interface MachineId {
   readonly node: string;
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
@@ -41,7 +41,7 @@ export function findGuestPatchConfig(
   );
 }
 
-/** Only looks at `guests.patch`, so it returns `undefined` for a guest that is selected by a tag. */
+/** Returns the guest's entry under `guests.patch`. A guest that is selected only by a tag has no entry, so the result is `undefined`. */
 export function findGuestConfigByVmid({ guests }: Pick<Config, 'guests'>, vmid: number): GuestPatchConfig | undefined {
   const entry = guests.patch[vmid];
   return typeof entry === 'string' ? { name: entry, ...defaultMachineSettings } : entry;

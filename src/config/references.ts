@@ -35,7 +35,7 @@ function resolveMachineReference(reference: MachineReference, config: Pick<Confi
   return fqdnPattern.test(reference) ? reference.replace(/\..*/, '') : reference;
 }
 
-/** Node names have no dots, so a match is a full host name. An IP address does not match, because it ends in a number. */
+/** Matches a fully qualified host name, which cannot be a node's short name because it has dots. IP addresses do not match. */
 const fqdnPattern = /^[a-z0-9-]+(\.[a-z0-9-]+)*\.[a-z][a-z0-9-]*$/i;
 
 function normalizeName(name: string): string {
@@ -61,7 +61,7 @@ export interface ConfigReference {
   readonly name?: string | undefined;
 }
 
-/** Lists the references that can only be verified against the cluster. */
+/** Lists every node and guest that the configuration mentions. Whether they exist can only be checked against the cluster. */
 export function listNodeAndGuestReferences(config: Config): readonly ConfigReference[] {
   const { excluded_nodes, reboot_by_node, guests, certificates, exporters } = config;
   const machines = listConfiguredMachines(config);

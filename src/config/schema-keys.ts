@@ -15,7 +15,7 @@ export interface ConfigKeyInfo {
   readonly group: boolean;
 }
 
-/** This is the subset of JSON Schema that the configuration schema uses. */
+/** The subset of JSON Schema that the configuration schema uses. */
 interface JsonSchema {
   readonly type?: string;
   readonly description?: string;

@@ -15,7 +15,7 @@ import type { Config } from './schema.ts';
 
 export interface SecretSourceAccess {
   env(name: string): string | undefined;
-  /** This is `$CREDENTIALS_DIRECTORY`, which systemd sets only for a service that has credentials. */
+  /** The value of `$CREDENTIALS_DIRECTORY`, which systemd sets only for a service that has credentials. */
   readonly credentialsFolder: string | undefined;
   /** Rejects with a Node.js system error if the file cannot be read. */
   read(file: string): Promise<{ readonly text: string; readonly mode: number }>;
@@ -23,7 +23,7 @@ export interface SecretSourceAccess {
   run(command: readonly string[]): Promise<string>;
 }
 
-/** A problem's text never contains the secret. */
+/** A problem with reading a secret. The message in `what` never contains the secret itself. */
 export interface SecretProblem {
   /** The path locates the setting, as in `['receivers', 'office', 'smtp', 'password']`. */
   readonly path: readonly string[];

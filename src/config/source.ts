@@ -1,4 +1,7 @@
-/** Tracks where in the configuration file each setting is. This file does not load the schema, which takes megabytes of memory. */
+/**
+ * Tracks the position of each setting in the configuration file. This module avoids importing the schema, which takes megabytes of
+ * memory.
+ */
 import type { TextPosition } from './parsing/yaml-file.ts';
 
 export const defaultConfigFile = '/etc/proxroll/config.yaml';
@@ -10,7 +13,10 @@ interface ConfigSource {
   readonly hasKey: (path: readonly string[]) => boolean;
 }
 
-/** The field's key is a symbol, so that `{ ...config }` copies it but JSON and `Object.keys` see only the settings. */
+/**
+ * The property under which a `Config` stores its source file. As a symbol, it is copied by `{ ...config }` but hidden from JSON and
+ * `Object.keys`.
+ */
 export const configSourceKey = Symbol('configuration source');
 
 export type WithConfigSource = {

@@ -1,8 +1,9 @@
 /**
- * The admission gate: may this trigger run this plan now?
+ * The admission gate decides whether the timer or an operator may start or resume a run with a given plan.
  *
- * The engine asks again each time it has learned more, and last under the cluster lock, with the plan that it will execute. Only `admit`
- * allows a change, and only a request with findings and a plan, or a run that was admitted earlier, can get that verdict.
+ * The engine calls the gate repeatedly as check results and the plan become available. The last call is made under the cluster lock,
+ * with the plan that will be executed. Only the verdict `admit` allows changes. It requires both check results and a plan, unless the
+ * run was already admitted earlier.
  */
 import type { Config } from '../config/schema.ts';
 import { isBlockingFinding, type Finding } from '../model/run/finding.ts';
@@ -27,7 +28,7 @@ export interface UnfinishedRun {
   readonly trigger?: 'timer';
   /** The digest of the plan that the run was begun for. */
   readonly approved?: string;
-  /** A plan is journaled only after it was admitted. */
+  /** Present only if the run was already admitted, because a plan is written to the journal after admission. */
   readonly plan?: Plan;
 }
 
@@ -50,13 +51,16 @@ export interface AdmissionRequest {
   readonly config: Pick<Config, 'timer' | 'moved_packages'> & { readonly deadlines: Pick<Config['deadlines'], 'drain'> };
   readonly hold?: ClusterHold | undefined;
   readonly run?: UnfinishedRun | undefined;
-  /** The results of the checks. A closed maintenance window and another node's run are among them. */
+  /** The results of the pre-run checks. A closed maintenance window, or a run in progress on another node, is reported as a finding too. */
   readonly findings?: readonly Finding[] | undefined;
   readonly plan?: Plan | undefined;
   readonly approval?: StoredApproval | undefined;
-  /** The saved plan with the digest that the operator asked for. It is needed if that digest comes from an earlier release. */
+  /**
+   * The saved plan whose digest the operator passed. Earlier releases computed digests differently, so their plans can only be matched
+   * by content.
+   */
   readonly requestedPlan?: Plan | undefined;
-  /** Missing if the caller cannot wait. */
+  /** How long the caller has waited for blockers so far. If it is missing, the gate refuses instead of returning `wait`. */
   readonly wait?: AdmissionWaitProgress | undefined;
 }
 
@@ -101,7 +105,10 @@ export function admitRun(request: AdmissionRequest): AdmissionVerdict {
   return { kind: 'admit' };
 }
 
-/** Whoever began a run decides which plan it may execute, no matter who resumes it. */
+/**
+ * Returns the trigger that originally started the run. That trigger determines which plan may be executed, no matter who resumes the
+ * run.
+ */
 export function getOriginalTrigger(trigger: RunTrigger, run: UnfinishedRun | undefined): RunTrigger {
   if (run === undefined) return trigger;
   if (run.trigger === 'timer') return { kind: 'timer' };
@@ -123,17 +130,22 @@ export function isPlanApproved(plan: Plan, approval: StoredApproval | undefined,
   return config.moved_packages === 'go-on' && approval.plan !== undefined && differsInPackagesOnly(approval.plan, plan);
 }
 
-/** An operator is refused immediately and can try again. The timer would lose a week, so it waits for blockers to clear. */
+/**
+ * Returns `blocked` or `wait` if there are blockers. An operator is refused at once and can simply retry. A timer start waits for the
+ * blockers to clear, because its next chance may be a week away.
+ */
 function judgeFindings(origin: RunTrigger, findings: readonly Finding[], { config, wait }: AdmissionRequest): AdmissionVerdict | undefined {
   if (origin.kind === 'operator') return findings.some(isBlockingFinding) ? { kind: 'blocked', findings } : undefined;
 
-  // A busy apt is only a warning at first, but it would pause the run minutes later, when nobody is watching.
+  // For a timer start, a busy apt is raised from a warning to a blocker. Otherwise the run would pause on it minutes later,
+  // unattended.
   const escalated = findings.map((finding): Finding => (isAptBusy(finding) ? { ...finding, severity: 'blocker' } : finding));
   const blockers = escalated.filter(isBlockingFinding);
   if (blockers.length === 0) return undefined;
   if (wait === undefined) return { kind: 'blocked', findings: escalated };
 
-  // Transient work causes other blockers too, such as the lock of a guest, so those are judged once it has ended.
+  // While transient work such as a backup is running, keep waiting even if there are other blockers. The work may be causing them, for
+  // example by locking a guest.
   const isTransient = blockers.some(({ passes }) => passes === true);
   const remainingMs = Math.min(
     config.deadlines.drain * minuteMs - wait.elapsedMs,

@@ -15,7 +15,7 @@ export type BackupVerdict =
 
 type BackupState = Pick<ClusterState, 'nodes' | 'takenAtMs' | 'backupListings'>;
 
-/** The default for `backups.newest`. Eight days cover a weekly backup job plus the night it runs. */
+/** The maximum backup age if `backups.newest` sets none. Eight days cover a weekly backup job plus the night on which it runs. */
 const defaultMaxAgeMs = 8 * 86_400_000;
 
 export function getMaxBackupAgeOrDefaultMs(config: Pick<Config, 'backups'>): number {
@@ -67,7 +67,10 @@ function findUnreadableStorage({ backupListings }: BackupState): string | undefi
   return backupListings.flatMap(({ backups }) => (backups.known ? [] : [backups.why]))[0];
 }
 
-/** Every node counts, because the guest may have been on any of them when it was backed up. */
+/**
+ * Returns why some node's backup logs cannot be read, if so. All nodes matter, because the guest may have been backed up on any of
+ * them.
+ */
 function findUnreadableLog({ nodes }: BackupState): string | undefined {
   return nodes.flatMap(({ name, host }) => {
     if (!host.answered) return [`${name} does not answer`];

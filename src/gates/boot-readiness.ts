@@ -11,7 +11,7 @@ export interface BootReadinessInput {
   readonly nextKernel?: string | undefined;
   /** The names of the packages that will be installed before the reboot. */
   readonly pendingPackages: readonly string[];
-  /** If the node stays up, obstacles are only warnings. */
+  /** If false, every obstacle is reported as a warning instead of a blocker. */
   readonly willReboot: boolean;
 }
 
@@ -33,7 +33,8 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
   const { partitions } = kernel.value.loader;
   // A kernel that is still to be installed cannot be on the partitions yet.
   const wanted = kernel.value.installed.find((release) => release === nextKernel) ?? kernel.value.expected;
-  // If all partitions are missing, it is unknown what the node boots from.
+  // Missing partitions are only excused if at least one is left. If all are missing, it is unknown what the node boots from, which
+  // blocks the reboot.
   const gone = partitions.every((partition) => partition.gone) ? [] : partitions.filter((partition) => partition.gone);
   const lacking = partitions.filter((partition) => !partition.versions.includes(wanted) && !gone.includes(partition));
   const contents = formatList(lacking.map(({ uuid, versions }) => `${uuid} has ${versions.join(', ') || 'none'}`));
@@ -60,7 +61,7 @@ function checkEfiPartitions({ node, facts: { kernel }, nextKernel }: BootReadine
 function checkFstabDisks({ node, facts: { neededDisks, diskUuids, fileSystems } }: BootReadinessInput): readonly Obstacle[] {
   if (neededDisks === undefined) return [];
   if (!neededDisks.known) return [createUnknownObstacle(node, `which file systems ${node} needs to boot`, neededDisks.why)];
-  // A file system that is mounted is present, whatever udev calls it.
+  // A mounted file system is evidently present, so its UUID need not be looked up.
   const mounted = new Set(fileSystems.known ? fileSystems.value.map(({ mountPoint }) => mountPoint) : undefined);
   const unmounted = neededDisks.value.filter(({ place }) => !mounted.has(place));
   if (unmounted.length === 0 || diskUuids === undefined) return [];
@@ -107,7 +108,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
   const { builds } = dkms.value;
   const isInstalledFor = (name: string, release: string) =>
     builds.some((build) => build.name === name && build.kernel === release && build.installed);
-  // A row for the running kernel comes last and wins, because that version is known to work.
+  // Builds for the running kernel are appended last, so that the map below keeps their version, which is known to work.
   const rows = [...builds, ...builds.filter((build) => build.kernel === running)];
   return [...new Map(rows.map(({ name, version }) => [name, version]))].flatMap(([name, version]): readonly Obstacle[] => {
     const isAvailableNow = isInstalledFor(name, running);
@@ -125,7 +126,8 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
     return [
       {
         check: 'next-boot',
-        // Until the kernel is installed this is a forecast: DKMS also builds against headers that no package provides.
+        // Before the kernel is installed, this is only a prediction and so a warning: DKMS may still build against headers that did
+        // not come from a package.
         severity: isInUse && !isKernelPending ? 'blocker' : 'warning',
         what: `${node} would boot kernel ${next} without the DKMS module ${name}`,
         seen: `${usage}, and ${cause}${isInUse && isKernelPending ? '; a run would pause before the reboot' : ''}`,
@@ -141,7 +143,7 @@ function checkDkmsModules({ node, facts: { kernel, dkms }, nextKernel, pendingPa
  */
 function isLoaded(dkmsName: string, isAvailableNow: boolean, { modules, loaded }: DkmsFacts): boolean {
   const files = modules.filter((module) => module.dkmsName === dkmsName).map(({ module }) => module);
-  // Without the names of its modules nothing shows that it is unused.
+  // If the module's file names are unknown, it cannot be shown to be unused, so it counts as loaded.
   if (isAvailableNow && files.length === 0) return true;
   const names = [dkmsName, ...files].map((name) => `_${name.replaceAll('-', '_')}_`);
   return loaded.some((name) => names.some((candidate) => candidate.includes(`_${name}_`)));
@@ -151,7 +153,7 @@ function getHeaderPackage(kernel: string): string {
   return `${kernel.endsWith('-pve') ? 'proxmox' : 'linux'}-headers-${kernel}`;
 }
 
-/** The meta package also brings the headers of later kernels of the series. */
+/** Returns the meta package, such as `proxmox-headers-6.14`, that also installs the headers of future kernels in the same series. */
 function getSeriesHeaderPackage(kernel: string): readonly string[] {
   return kernel.endsWith('-pve') ? [`proxmox-headers-${kernel.split('.', 2).join('.')}`] : [];
 }

@@ -10,9 +10,9 @@ import type { ClusterState } from '../model/cluster/cluster-state.ts';
 export interface MachineIdentity {
   readonly name: string;
   readonly addresses: readonly string[];
-  /** This is set only if the machine is a node of the cluster. */
+  /** Set only if the machine is a node of the cluster. */
   readonly node?: string;
-  /** This is set only if the machine is a guest of the cluster. */
+  /** Set only if the machine is a guest of the cluster. */
   readonly vmid?: number;
 }
 
@@ -77,7 +77,8 @@ export function listStorageConsumers(machine: MachineIdentity, cluster: StorageT
 }
 
 /**
- * Counts how many guests lie between this guest and storage that no guest serves. Guests with a higher number stop earlier and start later.
+ * Returns the length of the longest chain of guests that this guest depends on for storage: 0 if no other guest serves its storage, 1
+ * if one does, and so on. Guests with a greater depth are stopped earlier and started later.
  *
  * @param others the guests that stop or start together with it
  */

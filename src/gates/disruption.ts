@@ -1,4 +1,4 @@
-/** The disruption gate: what stops working if this machine goes down now? Stages supply the facts, and this decides. */
+/** The disruption gate decides whether a machine may go down now, given what depends on it. The caller supplies the dependencies. */
 import { formatShortList, pluralize } from '../model/text/format.ts';
 import type { QueryResult } from '../model/query-result.ts';
 
@@ -26,7 +26,7 @@ export type DisruptionVerdict =
   | { readonly kind: 'proceed' }
   | { readonly kind: 'wait' | 'refuse'; readonly why: string; readonly fix: string };
 
-/** A dependency that could not be read counts against the disruption. */
+/** Decides whether the machine may go down. If a dependency could not be read, the verdict is never `proceed`. */
 export function assessDisruption(dependencies: readonly QueryResult<Dependency>[]): DisruptionVerdict {
   const objections = dependencies.flatMap((dependency): readonly DisruptionObjection[] => {
     if (dependency.known) return findObjections(dependency.value);
@@ -61,7 +61,7 @@ function findObjections(dependency: Dependency): readonly DisruptionObjection[] 
     }
     case 'dns': {
       const { peers } = dependency;
-      // A site with a single name server has no way to avoid the outage.
+      // If there is no other name server, the DNS outage is unavoidable, so it is allowed.
       if (peers.length === 0 || peers.some(({ answers }) => answers)) return [];
       const why = `no other name server answers (${peers.map(({ address }) => address).join(', ')}), and it runs DNS`;
       return [{ why, fix: 'bring another name server back', transient: true }];

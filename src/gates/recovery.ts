@@ -1,4 +1,4 @@
-/** The recovery gate: is everything serving again that was serving before the run disrupted it? */
+/** The recovery gate checks that everything that worked before the run disrupted it works again afterwards. */
 import type { FinalGuestState } from '../model/guests/final-guest-state.ts';
 import type { HealthProblem } from '../model/run/health.ts';
 import type { TemporaryChange } from '../model/run/temporary-change.ts';
@@ -13,7 +13,10 @@ export interface ProbeResult {
 
 export interface RecoveryFacts {
   readonly subject: string;
-  /** The probes that succeeded before. No others count, so a guest without an agent blocks nothing. */
+  /**
+   * The names of the probes that succeeded before the disruption. Only these must succeed again, so a guest that never had an agent
+   * does not block the run.
+   */
   readonly expected: readonly string[];
   readonly observed: QueryResult<readonly ProbeResult[]>;
 }
@@ -40,7 +43,10 @@ export function isUnrelatedStorageOutage(storage: string, rows: readonly Storage
   return own.length > 0 && own.every((row) => row.shared && !row.available && !holdsDisks(row));
 }
 
-/** Lists what the last observation of the cluster and the journal show to be down or unknown. */
+/**
+ * Lists the nodes and guests that are down or could not be checked, based on the final guest check and on the guests that the run
+ * stopped and has not restarted.
+ */
 export function listOutages(after: FinalGuestState | undefined, changes: readonly TemporaryChange[]): readonly HealthProblem[] {
   const stoppedByRun = changes.flatMap((change) => (change.kind === 'guest-stopped' || change.kind === 'ha-stopped' ? [change.title] : []));
   const foundStopped = (after?.elsewhere ?? []).filter(({ stopped }) => stopped === true).map(({ title }) => title);

@@ -16,7 +16,7 @@ export interface RollbackFacts {
    * mail even if it does not answer proxroll, and anyone may have started it while the run was paused.
    */
   readonly snapshotAgeMs: number | undefined;
-  /** Whether {@link isCausedByUpgrade} held for the failure. */
+  /** The result of {@link isCausedByUpgrade} for the guest's failure. */
   readonly isCausedByUpgrade: boolean;
 }
 
@@ -46,7 +46,7 @@ export interface GuestFailure {
   readonly isVerified: boolean;
 }
 
-/** These failures mean that no package is being installed any more and that the guest is in a worse state than before. */
+/** The failures that a rollback can repair: package installation has ended, and the guest is in a worse state than before. */
 const damageCodes: readonly PauseCode[] = ['upgrade.failed', 'upgrade.incomplete', 'reboot.deadline', 'rejoin.deadline'];
 
 /** Whether the failure is damage that the upgrade did, which the old packages would repair. */
@@ -56,7 +56,7 @@ export function isCausedByUpgrade({ code, hasUpgradeStarted, isVerified }: Guest
 
 export interface StartFailure {
   readonly kind: GuestKind;
-  /** The error names something of the node, such as a storage, a bridge or quorum. */
+  /** True if the error message points to a problem on the node, such as a storage, a bridge or quorum. */
   readonly namesHostProblem: boolean;
   readonly areStoragesActive: boolean;
 }

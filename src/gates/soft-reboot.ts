@@ -18,7 +18,7 @@ export interface SoftRebootInput {
  */
 const softPackages: readonly string[] = ['libc6', 'systemd'];
 
-/** These block device types stay active during shutdown. */
+/** Block devices of these types are not deactivated during shutdown, so they are still usable after a soft reboot. */
 const plainDeviceTypes: readonly string[] = ['disk', 'part', 'rom', 'loop'];
 
 /** Returns the reason why the node needs a full boot, or `undefined` if a soft reboot is both sufficient and safe. */
@@ -42,8 +42,11 @@ function findReasonForFullBoot({ facts: { kernel, rebootRequired }, newKernel, d
 }
 
 /**
- * The HA manager is no obstacle. It takes a soft reboot for a power-off, but the LRM of an emptied node in maintenance releases the
- * watchdog and exits either way (LRM.pm of pve-ha-manager 5; not tried on a real node).
+ * Returns why the node's services rule out a soft reboot, if they do.
+ *
+ * HA is not checked. The HA manager treats a soft reboot as a power-off, but on a drained node in maintenance mode its local resource
+ * manager (LRM) releases the watchdog and exits in either case. This is based on LRM.pm of pve-ha-manager 5 and was not tested on a
+ * real node.
  */
 function findServiceObstacle(facts: FastRestartFacts, zfs: HostFacts['zfs']): string | undefined {
   const conditions = [
@@ -77,8 +80,9 @@ function findStorageObstacle(
 }
 
 /**
- * blk-availability.service deactivates arrays, mapped devices and every volume group but that of `/` on the way down. udev does not
- * replay its events after a soft reboot, so nothing activates them again, and a mount from one of them ends in emergency mode.
+ * Finds a block device that would be missing after a soft reboot. During shutdown, blk-availability.service deactivates RAID arrays,
+ * mapped devices and all volume groups except the one that holds `/`. Nothing reactivates them, because udev does not replay its
+ * events, and mounting one of them then sends the node into emergency mode.
  */
 export function findDeactivatedDevice(devices: readonly BlockDevice[]): BlockDevice | undefined {
   const root = devices.find(({ type, holdsRoot }) => type === 'lvm' && holdsRoot);

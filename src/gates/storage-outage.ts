@@ -1,4 +1,4 @@
-/** The disruption gate's forecast for a node's turn: which storages go away, and what becomes of the guests that need them. */
+/** Predicts which storages become unavailable while a node is patched, and what happens to the guests that use them. */
 import { needsEvacuation, type GuestFacts } from '../model/guests/guest.ts';
 import type { NodeFacts } from '../model/cluster/node.ts';
 import type { ClusterState } from '../model/cluster/cluster-state.ts';
@@ -13,10 +13,12 @@ import {
 import { identifyGuest, identifyNode, listServedStorages, listStorageConsumers, providesQuorumVote } from './dependencies.ts';
 
 /**
- * - `stopped`: the run shuts the consumer down before its server and starts it afterwards.
- * - `rebooted`: it goes down with the same node as its server.
- * - `accepted`: it stalls, which its policy `leave` allows.
- * - `stalled`: it would stall, so the node's turn is refused.
+ * What happens to a guest whose storage server goes down.
+ *
+ * - `stopped`: the run shuts the guest down before the server and starts it afterwards.
+ * - `rebooted`: the guest is on the same node as the server and goes down with it.
+ * - `accepted`: the guest hangs, which its policy `leave` allows.
+ * - `stalled`: the guest would hang, so the run refuses to patch the node.
  */
 export type StorageConsumerOutcome = 'stopped' | 'rebooted' | 'accepted' | 'stalled';
 
@@ -40,7 +42,8 @@ export function forecastStorageOutages(
     (guest) =>
       guest.node === node.name && needsEvacuation(guest) && methodRestartsGuest(chooseEvacuationMethod(guest, cluster, config), guest.kind),
   );
-  // A set also visits what is added while it is iterated.
+  // `providers` is a work list of everything that goes down, where `undefined` stands for the node itself. The loop appends each guest
+  // that gets shut down, and `for...of` visits those additions too.
   const providers = new Set<GuestFacts | undefined>([undefined, ...restarting]);
   const outages: StorageOutage[] = [];
   for (const provider of providers) {
@@ -74,7 +77,7 @@ function decideConsumerOutcome(providerWay: EvacuationMethod, { way, isLocal, vo
   if (!isLocal && votes) return 'stalled';
   if (way === 'leave') return isLocal && providerWay === 'leave' ? 'rebooted' : 'accepted';
   if (needsTargetNode(providerWay)) return 'stalled';
-  // Only the guests of the node itself are taken out of HA for their shutdown.
+  // An HA guest (`ha-stop`) can only be shut down if it is on the node being patched. Guests on other nodes need a plain `shutdown`.
   return (isLocal ? isShutdownMethod(way) : way === 'shutdown') ? 'stopped' : 'stalled';
 }
 

@@ -41,7 +41,7 @@ export interface CommandResult {
   readonly stdout: string;
   readonly stderr: string;
   readonly tookMs: number;
-  /** In a batch, this says why the command produced no result although others did. */
+  /** Set by `runAll` if this command produced no result although others did, and says why. */
   readonly failure?: string;
 }
 
@@ -101,15 +101,15 @@ export function abbreviateCommandLine([program, ...args]: Argv): string {
 }
 
 /**
- * The detail may be a machine's entire output. Redaction looks beyond the final length, so that it recognises a secret that crosses the
- * cut.
+ * Redacts and shortens an error detail, which may be a command's entire output. More text is redacted than is kept, so that a secret
+ * at the cut-off point is still recognised.
  */
 function redactAndTruncate(detail: string): string {
   const redacted = redactLikelySecrets(detail.slice(0, 4 * maxReasonLength));
   return redacted.length <= maxReasonLength ? redacted : `${redacted.slice(0, maxReasonLength - 1)}…`;
 }
 
-/** A failed connection does not depend on the command, so the command line is only named where it is part of the evidence. */
+/** Builds the error message. Connection errors omit the command line, because they would occur with any command. */
 function formatShellError(kind: ShellErrorKind, host: string, argv: Argv, detail: string): string {
   switch (kind) {
     case 'unreachable':

@@ -11,7 +11,7 @@ import { inlineSecretMessage } from '../sections/receivers.ts';
 import { configSchema } from '../schema.ts';
 import { parseVmidReference } from '../sections/value-schemas.ts';
 
-/** Several rounds are needed, because the problems inside an entry only appear once its `kind` is valid. */
+/** Values are converted in several passes, because the schema only validates the inside of an entry once the entry's `kind` is valid. */
 const maxRounds = 5;
 
 /** Returns the raw configuration with its values converted to fit the schema. Real mistakes are left for the schema to report. */
@@ -26,7 +26,7 @@ export function coerceConfigValues(value: unknown): unknown {
   return config;
 }
 
-/** Each node holds either a replacement value or the changes to its children. */
+/** A tree of pending edits that mirrors the configuration. Each tree node either replaces a value or holds the edits to its children. */
 interface ChangeTree {
   replacement?: { readonly value: unknown };
   readonly below: Map<string, ChangeTree>;
@@ -49,7 +49,7 @@ function collectChanges(issues: readonly z.core.$ZodIssue[], config: unknown): C
   return root;
 }
 
-/** A failed union has separate issues for each of its members. */
+/** Flattens a zod union issue, which nests the issues of each union member, into a plain list of issues with full paths. */
 function flattenUnionIssue(issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] {
   if (issue.code !== 'invalid_union' || issue.errors.length === 0) return [issue];
   return issue.errors.flat().flatMap((inner) => flattenUnionIssue({ ...inner, path: [...issue.path, ...inner.path] }));
@@ -115,7 +115,7 @@ function parseNumber(text: string, path: readonly PropertyKey[]): number | undef
   return unit === undefined ? undefined : parseQuantity(text, unit);
 }
 
-/** For these keys, a missing value could mean either "none" or "the default", so it is not converted. */
+/** If one of these keys is written without a value, the user could mean either "none" or "the default", so the value is not converted. */
 const keysWithNonEmptyDefault: ReadonlySet<PropertyKey | undefined> = new Set(['receivers', 'hold_paths', 'prometheus']);
 
 function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boolean): boolean {
@@ -127,7 +127,10 @@ function meansEmpty(rawValue: unknown, path: readonly PropertyKey[], isList: boo
   return isList && group !== 'windows' && typeof rawValue === 'string' && /^\s*(none|no|off|nobody|nothing)\s*$/i.test(rawValue);
 }
 
-/** A text under these keys is not split at commas, because a single entry can contain one. */
+/**
+ * Matches the keys whose string value is not split into a list at commas, because one entry can contain a comma, as in `sat,sun
+ * 04:00-08:00`.
+ */
 const keysWithCommasPattern = /^windows$|\.checks$/;
 
 /** Splits at commas and semicolons outside quotes, so `"Some, Body" <me@example.org>, you@example.org` has two entries. */
@@ -218,7 +221,7 @@ function splitHostUrl(rawValue: unknown, defaultProtocol: HostProtocol): unknown
   const protocol = /unifi|ubiquiti/i.test(String(entry['kind'])) ? 'web' : defaultProtocol;
   const { ssh, ...others } = entry;
   const hostText = entry['host'] ?? (protocol === 'ssh' ? ssh : undefined);
-  // A path after the host is dropped, but a number after the slash is not, because that would be a network prefix.
+  // A URL path after the host is dropped. A value such as `192.0.2.0/24` does not match, because it is a network and not a host.
   const urlPattern = /^(?:([a-z]+:)\/\/)?(?:([a-z_][a-z0-9_-]*)@)?([^@/]+)(?:\/(?!\d+$).*)?$/i;
   const [, schemeText = '', user, address = ''] = typeof hostText === 'string' ? (urlPattern.exec(hostText.trim()) ?? []) : [];
   const scheme = schemes[schemeText.toLowerCase()];

@@ -13,11 +13,11 @@ export interface SchemaProblem {
   readonly what: string;
   /** For a mistyped key, this is the path of the key that was most likely intended. */
   readonly suggestion?: readonly string[];
-  /** This is the path of a missing key, or of the group that lacks one. */
+  /** For a missing key: the path of that key, or of the group in which a key is missing. */
   readonly missing?: readonly string[];
 }
 
-/** Further problems are not listed, because so many usually have a single cause. */
+/** At most this many problems are listed, because a longer list usually has a single cause. */
 export const maxListedProblems = 100;
 
 /**
@@ -80,7 +80,10 @@ function isAboutWholeValue({ code, path }: z.core.$ZodIssue): boolean {
   return path.length === 0 && ['invalid_type', 'invalid_value', 'invalid_union'].includes(code);
 }
 
-/** Points out `type: omv` for `kind: omv`. Without a `kind`, the schema does not report unknown keys itself. */
+/**
+ * Returns a hint if the user wrote `type: omv` instead of `kind: omv`. The schema cannot report the unknown key while `kind` is
+ * missing.
+ */
 function formatMisnamedKindHint(path: readonly string[], value: unknown): string {
   const siblingKeys = path.at(-1) === 'kind' ? Object.keys(getValueAtPath(value, path.slice(0, -1)) ?? {}) : [];
   const intendedKey = siblingKeys.find((key) => key === 'type' || findClosestMatch(key, ['kind']) !== undefined);
@@ -130,12 +133,12 @@ function describeWrongValue(issue: z.core.$ZodIssue, path: readonly string[], va
   if (value === null)
     return `has no value: ${/^must be (one of|the|a program|an address) /.test(requirement) ? `it ${requirement}` : 'add one, or remove the line'}`;
   if (issue.code === 'too_small' && issue.origin === 'array') return requirement;
-  // The suggestion that starts with ": write" stays at the end of the message.
+  // A requirement may end in a suggestion (": write ..."). The rejected value is inserted before that suggestion.
   const [requirementText = '', ...correction] = requirement.split(/(?=: write )/);
   return `${requirementText}${mayBeSecret(path) ? '' : `, not ${quoteValue(value)}`}${correction.join('')}${formatAdvice(issue, path, value, config)}`;
 }
 
-/** The result usually starts with "must", like the messages that the schema defines itself. */
+/** Describes what a valid value looks like, such as `must be one of auto, always`. The caller puts the key's name in front. */
 function describeRequirement(issue: z.core.$ZodIssue): string {
   const path = issue.path.map(String);
   const unit = getConfigKeyUnit(path);
@@ -241,7 +244,7 @@ function findExample(path: readonly string[]): string | undefined {
   return found?.[1];
 }
 
-/** Other programs use these names for our keys. */
+/** For each of our keys, the names that other programs use for the same thing. They are used to suggest the right key. */
 const keySynonyms: Readonly<Record<string, readonly string[]>> = {
   host: ['ip', 'ipaddress', 'ipaddr', 'address', 'addr', 'hostname', 'server'],
   vmid: ['id', 'ctid', 'vm', 'ct', 'guest'],

@@ -156,7 +156,8 @@ function findChild(node: unknown, part: string): Pair | Node | undefined {
   const items = isSeq(node) ? node.items : [];
   const item = items[Number(part)];
   if (isNode(item)) return item;
-  // `coerce-values.ts` converts a list of items such as `110: dns1` or `name: nas` to a mapping, so the path may use those keys.
+  // The path may name a list item by key instead of by index, because lists of items such as `110: dns1` or `name: nas` are converted
+  // to mappings before validation.
   const entries = items.filter((candidate) => isMap(candidate));
   const hasName = (candidate: YAMLMap): boolean => ['name', 'vmid'].some((key) => String(candidate.get(key)) === part);
   return entries.flatMap((candidate) => getPairsByKey(candidate).get(part) ?? [])[0] ?? entries.find(hasName);

@@ -11,7 +11,7 @@ interface SyntaxProblem {
 }
 
 export interface YamlProblemAtOffset {
-  /** This is the character offset in the text. */
+  /** The character offset in the text. */
   readonly at: number;
   readonly what: string;
 }
@@ -154,7 +154,7 @@ export function removeStrayYamlKeys(document: Document): readonly YamlProblemAtO
   return found;
 }
 
-/** `1.000` means one in YAML, but a thousand in much of Europe. */
+/** Finds numbers such as `1.000`, which means one in YAML but a thousand in much of Europe. */
 export function findAmbiguousNumbers(document: Document): readonly YamlProblemAtOffset[] {
   const found: YamlProblemAtOffset[] = [];
   visit(document, {

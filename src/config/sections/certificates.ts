@@ -13,7 +13,7 @@ import {
   vmidSchema,
 } from './value-schemas.ts';
 
-/** Files in `/etc/pve` cannot have permissions of their own. */
+/** Certificates and keys are not installed in `/etc/pve`, because that file system does not allow setting permissions per file. */
 const notInEtcPveMessage = 'must not be in /etc/pve; for the web interface of a node see docs/certificates.md';
 const filePathSchema = z.string().regex(/^\/[^\u0000-\u001f\u007f]*[^\u0000-\u001f\u007f/]$/, 'must be the absolute path of a file');
 /** This path may be relative, because the CA's files may be in the home folder of its user. */
@@ -90,7 +90,8 @@ export const certificateSchema = z
       .refine(({ vmid, host: address }) => (vmid === undefined) !== (address === undefined), {
         error: 'needs either the vmid of its guest, or its host',
       })
-      // Nginx Proxy Manager has no TLS on port 81, but it does when its web interface is behind a proxy host on port 443.
+      // HTTPS is the default only for port 443: the admin interface of Nginx Proxy Manager uses plain HTTP on port 81, and TLS only
+      // when it is published through a proxy host.
       .transform((settings) => ({ ...settings, https: settings.https ?? settings.port === 443 }))
       .optional(),
     files: z
@@ -118,7 +119,7 @@ export type NginxProxyManagerConfig = NonNullable<CertificateConfig['npm']>;
 export type CertificateFilesConfig = NonNullable<CertificateConfig['files']>;
 export type MachineReference = z.infer<typeof machineReferenceSchema>;
 
-/** This pattern matches the `ReadWritePaths` of `proxroll.service`. */
+/** Matches the folders that the systemd service may write to. It must agree with `ReadWritePaths` in `proxroll.service`. */
 const writablePathPattern = /^\/(etc|var|run)\//;
 
 /** Returns why the service cannot write this file on its own node, or `undefined` if it can. */

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { parseHostAndPort } from '../../model/network/address.ts';
 
-/** These issue parameters mark a message as complete, so that the wrong value is not appended to it. */
+/** Pass these as the `params` of a zod issue to show its message unchanged. Otherwise the rejected value is appended to the message. */
 export const completeMessageParams = { together: true };
 
 export const absolutePathSchema = z.string().startsWith('/', 'must be an absolute path');
@@ -56,7 +56,8 @@ export const hostSchema = z.string().transform((text, { addIssue }) => {
   const [address = '', user] = text.split('@').reverse();
   const found = parseHostAndPort(address);
   if (found !== undefined && found.port === undefined && user === undefined) return found.host;
-  // `coerce-values.ts` has already moved a user or port to its own key, unless that key has a different value.
+  // A user or port inside `host` is normally split off before validation. If one is still here, it contradicts the separate `user` or
+  // `port` setting.
   const key = user === undefined ? 'port' : 'user';
   addIssue(
     found === undefined || user?.includes(':') === true
@@ -81,7 +82,7 @@ function normalizeSshLogin(text: string): string | undefined {
   return parseHostAndPort(address) === undefined ? undefined : `${user}@${address}`;
 }
 
-/** This pattern matches one word, quoted or not, in which a shell would expand nothing. */
+/** Matches one word, quoted or not, in which a shell would expand nothing. */
 const shellWordPattern = /(?:'([^']*)'|"([^"$`\\]*)"|([\w@%+=:,./-]+))(?=\s|$)\s*/y;
 
 /** Returns `undefined` if the command line needs a shell. */
@@ -96,7 +97,10 @@ function splitCommandLine(text: string): readonly string[] | undefined {
   return words;
 }
 
-/** A space after the last slash separates words, but a space before it may be part of a folder name. */
+/**
+ * Matches a string that holds several words, such as `/bin/systemctl reload`, but not a single path with a space in a folder name,
+ * such as `/opt/my app/reload`.
+ */
 const severalWordsPattern = /^[^/]*\s|\s[-/]|\s[^/]*$/;
 
 /** In a text such as `/opt/my app/reload now`, it is unclear where the path ends. */

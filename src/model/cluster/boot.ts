@@ -5,7 +5,7 @@ export interface DkmsBuild {
   /** The name that DKMS uses, which need not be that of a kernel module. */
   readonly name: string;
   readonly version: string;
-  /** This is missing if the source is registered but not built for any kernel. */
+  /** Missing if the source is registered but not built for any kernel. */
   readonly kernel?: string;
   /** True if the kernel can load the module. False if it is only built, or if DKMS finds its files missing or changed. */
   readonly installed: boolean;

@@ -22,7 +22,10 @@ export interface ClusterState {
   readonly ha: QueryResult<HaFacts>;
   readonly tasks: QueryResult<readonly TaskFacts[]>;
   readonly ceph: QueryResult<CephFacts>;
-  /** This field and the next three are missing if there was nothing to read. */
+  /**
+   * The cluster's resource mappings. Like `networkNodes`, `storageServers` and `serverLocations`, this is missing if there was nothing
+   * to read.
+   */
   readonly mappings?: QueryResult<readonly ResourceMappingFacts[]>;
   /** Maps each SDN network that is restricted to some nodes to the names of those nodes. */
   readonly networkNodes?: Readonly<Record<string, readonly string[]>>;
@@ -39,7 +42,7 @@ export interface ClusterState {
   readonly lock: QueryResult<'free' | LockHolder>;
 }
 
-/** A storage server that is neither a node nor a guest has only addresses. */
+/** Where a storage server runs. `node` and `vmid` are both missing if the server is outside the cluster. */
 export interface StorageServerLocation {
   /** The address or name in storage.cfg. */
   readonly server: string;
@@ -57,7 +60,7 @@ export type Membership =
       readonly kind: 'cluster';
       readonly name: string;
       readonly quorum: QueryResult<QuorumFacts>;
-      /** If set, the members are unknown for this reason: the local node has had no contact with its cluster since it booted. */
+      /** Set if the local node has had no contact with its cluster since it booted. The text explains why the members are unknown. */
       readonly unheard?: string;
     };
 
@@ -90,7 +93,7 @@ export interface StorageFacts {
   readonly storage: string;
   readonly plugin: string;
   readonly shared: boolean;
-  /** This is also false if the node reports nothing about the storage. */
+  /** Also false if the node reports nothing about the storage. */
   readonly available: boolean;
   readonly content: readonly string[];
   /** The capacity is missing if the node has not broadcast it. */

@@ -46,8 +46,8 @@ function formatTimeWithOffset(ms: number): string {
 }
 
 /**
- * Any content counts as a hold, because administrators may use hold files of their own. Only a valid `until: TIME` line in the past ends
- * it.
+ * Returns true unless the hold file has a valid `until: TIME` line that lies in the past. Any other content counts as a hold, because
+ * administrators may write hold files by hand.
  */
 export function isHoldActive(text: string, nowMs: number): boolean {
   const end = parseHoldExpiry(text);

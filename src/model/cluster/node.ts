@@ -42,7 +42,7 @@ export interface HostFacts {
   readonly codename: QueryResult<string>;
   readonly kernel: QueryResult<KernelFacts>;
   readonly bootOnce?: QueryResult<BootOnceSupport>;
-  /** This is missing if dkms is not installed. */
+  /** Missing if dkms is not installed. */
   readonly dkms?: QueryResult<DkmsFacts>;
   /** These facts are collected only if the configuration allows soft reboots or quick boots. */
   readonly fastRestarts?: FastRestartFacts;
@@ -57,7 +57,10 @@ export interface HostFacts {
   readonly unattended?: QueryResult<boolean>;
   /** The backups that this node has made or attempted. */
   readonly backups?: QueryResult<readonly BackupAttempt[]>;
-  /** This is missing if there are none, or if the task list is unreadable, in which case `backups` is unknown. */
+  /**
+   * The guests that were created or destroyed on this node. Missing if there are none, or if the task list is unreadable (`backups` is
+   * then unknown).
+   */
   readonly vmidChanges?: readonly VmidChange[];
   /** The running tasks of a Proxmox Backup Server installed on this node. */
   readonly serverTasks?: QueryResult<readonly BackupServerTask[]>;
@@ -106,7 +109,7 @@ export interface HostFacts {
   readonly hold: QueryResult<HoldFacts | 'none'>;
   /** True if ProxLB, a load balancer that migrates guests on its own, is running on the node. */
   readonly proxlb: QueryResult<boolean>;
-  /** Installed versions of the packages that decide compatibility, by package name. */
+  /** The installed versions of the packages that matter for compatibility between nodes, such as `pve-qemu-kvm`, keyed by package name. */
   readonly versions: QueryResult<Readonly<Record<string, string>>>;
 }
 
@@ -207,7 +210,10 @@ export interface FastRestartFacts {
   readonly isKexecOff: QueryResult<boolean>;
   /** The loaded drivers whose devices need the hardware reset of a normal boot. */
   readonly unreadyDrivers: QueryResult<readonly string[]>;
-  /** Whether the node's earlier boots qualify it for quick boots: `not yet`, `earned`, or `lost` after a failure. */
+  /**
+   * Whether the node may use quick boots, judging by its earlier boots: `not yet` qualified, `earned`, or `lost` because a quick boot
+   * failed.
+   */
   readonly quickBoots: 'not yet' | 'earned' | 'lost';
 }
 
@@ -265,8 +271,8 @@ export interface ZfsPoolFacts {
   /** The ZFS state, such as `ONLINE`, `DEGRADED` or `SUSPENDED`. */
   readonly state: string;
   /**
-   * `whole` means that all data devices are online without errors and ZFS only has a remark. `healing` means that a device is being
-   * resilvered. `sick` covers everything else.
+   * `whole` means that all data devices are online without errors, and the status text is only informational. `healing` means that a
+   * device is being resilvered. `sick` covers everything else.
    */
   readonly condition: 'whole' | 'healing' | 'sick';
   /** The `status` and `action` texts from ZFS, each as one line. They may be empty. */

@@ -4,16 +4,16 @@ import type { QueryResult } from '../query-result.ts';
 
 /** The outcome of a guest's backup, from the logs of the node that ran it. It does not prove that the backup still exists. */
 export interface BackupAttempt {
-  /** This is missing in cluster states saved by 0.3.0, if the job did not name its guests. */
+  /** Missing in cluster states saved by 0.3.0, if the job did not name its guests. */
   readonly vmid?: number;
-  /** This is missing for a failed task, because the task list names only the VMID. */
+  /** Missing for a failed task, because the task list names only the VMID. */
   readonly kind?: GuestKind;
   /** The time at which the backup ended. */
   readonly atMs: number;
   readonly made: boolean;
 }
 
-/** A guest with this VMID was created or destroyed, so older backups belong to another guest. */
+/** Records when a guest with this VMID was created or destroyed. Backups from before that time belong to a different guest. */
 export interface VmidChange {
   readonly vmid: number;
   readonly atMs: number;
@@ -30,7 +30,7 @@ export interface StoredBackup {
 /** The newest backup of each guest on one storage. */
 export interface BackupListing {
   readonly storage: string;
-  /** This is missing for a shared storage, which has the same content on every node. */
+  /** Missing for a shared storage, which has the same content on every node. */
   readonly node?: string;
   readonly backups: QueryResult<readonly StoredBackup[]>;
 }

@@ -45,7 +45,7 @@ export function packIntoBins(items: readonly PackingItem[], bins: readonly Packi
 
 type BinPreference = (a: number, b: number) => number;
 const preferEmptiest: BinPreference = (a, b) => b - a;
-/** Filling the fullest bin first keeps space free for large guests. */
+/** Prefers the bin with the least free space, which keeps room in the other bins for large items. */
 const preferFullest: BinPreference = (a, b) => a - b;
 
 function packGreedily(order: readonly PackingItem[], bins: readonly PackingBin[], prefer: BinPreference): PackingResult {

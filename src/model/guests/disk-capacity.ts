@@ -42,7 +42,7 @@ export function findDiskCapacityObstacles(
   options: DiskCapacityOptions,
 ): readonly string[] {
   const { way } = options;
-  // A missing method means that the HA manager migrates the guest, and it always copies local disks.
+  // Only disk migrations and the HA manager copy local disks. An undefined `way` also stands for a migration by the HA manager.
   if (way !== undefined && way !== 'ha-manager' && way !== 'disk-migration') return [];
   return [...getBytesToCopyByStorage(guest, target, cluster)].flatMap(([storage, bytes]) => {
     const capacity = getDiskCapacity(target, storage, cluster, options);

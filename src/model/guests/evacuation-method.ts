@@ -128,7 +128,7 @@ export function findConflictingPolicyTags(
 function listTagPolicies(guest: TaggedGuest, config: GuestPolicyConfig) {
   return guest.tags.flatMap((tag) => {
     const byTag = config.guests?.by_tag ?? {};
-    // A tag may be called `constructor`, which every object has.
+    // `Object.hasOwn` keeps a tag named `constructor` from matching the inherited property.
     const policy = Object.hasOwn(byTag, tag) ? byTag[tag] : undefined;
     return policy === undefined ? [] : [{ tag, policy }];
   });

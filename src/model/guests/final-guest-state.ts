@@ -27,7 +27,7 @@ export interface DisplacedGuest {
   readonly why: string;
 }
 
-/** Journals up to 0.3.0 have no `placedByHa`, and record only this reason. */
+/** Journals written by 0.3.0 and earlier lack the `placedByHa` field. They mark such a guest with this text in `why`. */
 const legacyPlacedByHaReason = 'the HA manager has it there';
 
 function isPlacedByHa({ placedByHa, why }: DisplacedGuest): boolean {

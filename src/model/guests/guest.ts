@@ -16,7 +16,7 @@ export interface GuestFacts {
   readonly vmid: number;
   readonly kind: GuestKind;
   readonly name: string;
-  /** This comes from `.vmlist`, so it is current even when the guest's metrics are stale. */
+  /** The node that the guest is on. It is read from `/etc/pve/.vmlist`, so it is current even when the guest's metrics are stale. */
   readonly node: string;
   /** The guest's node broadcasts the status, so it can be up to 300 s old if that node is down. */
   readonly status: QueryResult<GuestStatus>;
@@ -28,7 +28,7 @@ export interface GuestFacts {
   readonly tags: readonly string[];
   /** The lock in the guest's configuration, such as `backup` or `migrate`. */
   readonly lock?: string;
-  /** This is present only for guests that the HA manager controls. */
+  /** Present only for guests that the HA manager controls. */
   readonly ha?: GuestHaState;
   readonly config: QueryResult<GuestConfig>;
   readonly pool?: string;
@@ -51,7 +51,7 @@ export interface ReplicaFacts {
   readonly switchedOff?: true;
 }
 
-/** `odd` covers QEMU's other states, such as `io-error` or `prelaunch`. A guest in such a state is never migrated. */
+/** The run state of a guest. `odd` stands for any other QEMU state, such as `io-error` or `prelaunch`; such a guest is never migrated. */
 export type GuestStatus =
   | { readonly kind: 'running' }
   | { readonly kind: 'paused' }
@@ -140,7 +140,7 @@ export interface MappedDevice {
 export interface GuestVolume {
   /** The configuration key, such as `scsi0`, `rootfs` or `mp1`. */
   readonly key: string;
-  /** This is missing if the volume is a path on the host. */
+  /** Missing if the volume is a path on the host. */
   readonly storage?: string;
   readonly volume: string;
   /** `qm` copies a `cloud-init` volume automatically, whereas an `iso` on local storage prevents migration. */
@@ -244,7 +244,7 @@ export interface ListedGuest extends Pick<GuestFacts, 'vmid' | 'kind' | 'name' |
   readonly security?: number;
   readonly restartDue?: boolean;
   readonly patchedAtMs?: number;
-  /** The reason why the guest would not be patched. `lift` says how to change that. */
+  /** Why the guest would not be patched. The `lift` field below tells the user how to get it patched. */
   readonly why?: string;
   readonly lift?: string;
 }

@@ -18,7 +18,10 @@ export function findMissingHostPaths(
   return listPathsForMigration(guest, method, cluster).flatMap((need) => checkPathOnNode(need, target, cluster) ?? []);
 }
 
-/** Node-local data is excluded here, because it pins the guest to its node regardless of the target. */
+/**
+ * Lists the paths that a migration target must have. Paths with node-local data are left out, because they rule out every target
+ * anyway.
+ */
 function listPathsForMigration(
   guest: GuestFacts,
   method: EvacuationMethod | undefined,

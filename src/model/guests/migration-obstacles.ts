@@ -26,8 +26,8 @@ import { isLiveMigration, type EvacuationMethod } from './evacuation-method.ts';
 
 export interface MigrationCheckOptions extends DiskCapacityOptions {
   /**
-   * Whether a target with an older QEMU is refused. `allow` is for guests of a node that was upgraded while they ran: they still run the old QEMU. An
-   * older major release is always refused.
+   * Whether to refuse a target with an older QEMU. Use `allow` if the guest's node was upgraded after the guest started, because the
+   * guest then still runs the old QEMU. A target with an older major release of Proxmox VE is always refused.
    */
   readonly olderTargets?: 'refuse' | 'allow';
   /** Whether a target in HA maintenance is refused. `allow` is for a guest outside of HA that goes back to its healthy node. */
@@ -166,7 +166,8 @@ function findMappingObstacles(guest: GuestFacts, target: string, cluster: Cluste
 }
 
 /**
- * A bridge that is not visible on the guest's current node either cannot be detected by this check, so it is left to the migration to fail.
+ * Lists the guest's networks and bridges that the target lacks. A bridge is only reported if it is visible on the guest's current
+ * node; otherwise this check cannot judge it, and any problem shows up when the migration fails.
  */
 function findNetworkObstacles(guest: GuestFacts, target: NodeFacts, { networkNodes = {}, nodes }: ClusterState): readonly string[] {
   if (!guest.config.known || guest.config.value.bridges.length === 0) return [];
@@ -195,7 +196,7 @@ function findLocalDiskObstacles(guest: GuestFacts, cluster: ClusterState, { way,
   // Linked clones are reported by `findLinkedCloneObstacles`.
   const local = listLocalDisks(guest, cluster).filter(({ cloneOf }) => cloneOf === undefined);
   if (local.length === 0 || isFullyReplicated(guest, cluster)) return [];
-  // A running VM goes to its replica, so only the other disks are copied.
+  // A live migration reuses the replica on the target, so only the disks without a replica are copied.
   if (way === 'disk-migration')
     return findDiskCopyObstacles(guest, isLiveMigration(way, guest) ? listUnreplicatedDisks(guest, cluster) : local, cluster, disks);
   return local.filter((disk) => !isEfiDisk(disk)).map((disk) => `${disk.key} is on local storage (${disk.storage ?? ''})`);

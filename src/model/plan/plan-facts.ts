@@ -17,7 +17,7 @@ interface PlanFact {
   readonly data: readonly unknown[];
   /** The fact in words. It is only displayed. */
   readonly what: string;
-  /** The unrounded form of `what`, if it has one. It is part of the output of `plan diff --json`. */
+  /** A variant of `what` with exact values, such as bytes instead of GiB. It appears in the output of `plan diff --json`. */
   readonly exactly?: string;
   /** True if the fact follows from the available updates, so that `moved_packages: go-on` accepts a change in it. */
   readonly followsUpdates?: true;
@@ -31,7 +31,7 @@ function listPlanFacts({ tracks, machines = [], left }: Plan): readonly PlanFact
     { about: 'order', data: ['order', order], what: order.join(', ') },
     ...tracks.flatMap((plan) => listNodeFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
     ...machines.flatMap((plan) => listMachineFacts(plan).map((fact) => ({ ...fact, about: plan.node }))),
-    // The reason does not count, because an unreachable machine may fail with a different error each time.
+    // Why a machine is skipped is not hashed, because an unreachable machine may fail with a different error each time.
     ...left.map(({ subject, why }) => ({ about: subject, data: ['skipped'], what: `not planned: ${why}`, exactly: 'not planned' })),
   ];
 }
@@ -89,7 +89,7 @@ function listPackageFacts({ changes, removals, keptBack }: PackageSet): readonly
 function listDeviceFacts({ version, installedVersion, isAway }: NetworkDeviceRef, gets: readonly string[]): readonly MachineFact[] {
   if (isAway === true) return [{ data: ['restart-over-ssh'], what: 'is restarted over SSH' }];
   if (version === undefined) return [];
-  // Plans of 0.3.0 and earlier have the installed version only in this sentence.
+  // Plans saved by 0.3.0 and earlier lack `installedVersion`, so it is parsed from the description in `gets`.
   const from = installedVersion ?? / instead of (\S+), with a restart/.exec(String(gets[0]))?.[1];
   return [{ data: ['firmware', from, version], what: `firmware from ${from ?? 'an unknown version'} to ${version}`, followsUpdates: true }];
 }
@@ -119,7 +119,10 @@ export interface PlanReference {
   readonly plan?: Plan | undefined;
 }
 
-/** Releases up to 0.3.0 computed digests differently, so the saved plan is compared as well. */
+/**
+ * Checks whether the reference identifies this plan. Releases up to 0.3.0 computed digests differently, so if the digests differ, the
+ * digest of the referenced saved plan is recomputed and compared.
+ */
 export function matchesPlan(reference: PlanReference, plan: Plan): boolean {
   const digest = computePlanDigest(plan);
   return reference.digest === digest || (reference.plan !== undefined && computePlanDigest(reference.plan) === digest);

@@ -8,10 +8,10 @@ export interface Plan {
   readonly takenAtMs: number;
   /** The nodes in the order in which they are patched. The local node comes last. */
   readonly tracks: readonly NodePlan[];
-  /** The machines of the later stages, in the order in which they are patched. */
+  /** The guests, devices and other machines that are not cluster nodes, in the order in which they are patched. */
   readonly machines?: readonly MachinePlan[];
   readonly left: readonly SkippedMachine[];
-  /** This is missing if no node is drained or the cluster has only one node. */
+  /** Missing if no node is drained or the cluster has only one node. */
   readonly moves?: MigrationPlanSummary;
 }
 
@@ -44,11 +44,14 @@ export interface MachinePlan {
   readonly wave?: number;
   /** True if the guest is patched before the nodes, because its node's turn restarts it anyway. */
   readonly beforeNodes?: true;
-  /** The check that runs after the upgrade if the rest of the guest's turn has to wait for its node. */
+  /**
+   * For a guest that is upgraded before its node: the check to run right after the upgrade, while its remaining steps wait for the
+   * node.
+   */
   readonly precheck?: MachineStep;
   /** The restart to add if the upgrade turns out to need one. It is missing if a restart is already planned or is not allowed. */
   readonly lateRestart?: MachineStep;
-  /** True if other machines depend on this one, so that no other turn runs at the same time. */
+  /** True if other machines depend on this one, so no other machine is patched at the same time. */
   readonly alone?: true;
   /** Phrases that describe the changes for display, such as `a new certificate`. */
   readonly gets: readonly string[];
@@ -57,7 +60,10 @@ export interface MachinePlan {
   readonly note?: string;
 }
 
-/** Guests that are only shut down for the reboot may keep running during the upgrade, so they are not included then. */
+/**
+ * Lists the guests that leave the node before its upgrade. If the drain step has `sparesStopped`, guests that are merely shut down for
+ * the reboot keep running during the upgrade and are not listed.
+ */
 export function listGuestsLeavingBeforeUpgrade({ steps, guests }: Pick<NodePlan, 'steps' | 'guests'>): readonly GuestEvacuation[] {
   const isSpared = steps.some((step) => step.kind === 'drain' && step.sparesStopped === true);
   return isSpared ? guests.filter(({ way }) => !isShutdownMethod(way)) : guests;
@@ -94,8 +100,8 @@ export type MigrationPlanSummary =
       readonly boundBytes: number;
       readonly without: GreedyPlacementResult;
       /**
-       * Lists the nodes during whose reboot the cluster could not absorb the failure of the node `also`, and how much memory would be
-       * missing.
+       * Gaps in redundancy: if the node `also` failed while `node` reboots, the remaining nodes would lack `missingBytes` of memory
+       * for the guests.
        */
       readonly spare: readonly { readonly node: string; readonly also: string; readonly missingBytes: number }[];
     }

@@ -55,7 +55,8 @@ export const traitsByStepKind: Readonly<Record<NodeStepKind, StepTraits>> = {
   },
   'balancer-off': { ...settingStepTraits, awaited: 'the balancer to stop', usuallyS: 5 },
   'maintenance-on': { ...settingStepTraits, awaited: 'HA maintenance to begin', usuallyS: 30 },
-  // The migrations must finish within `drain`. The extra `guest` time covers the check that follows them.
+  // The timeout is the sum of two settings: `deadlines.drain` for the migrations, and `deadlines.guest` for the check that follows
+  // them.
   drain: {
     deadlineKeys: ['drain', 'guest'],
     attempts: 'other',

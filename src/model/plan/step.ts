@@ -47,11 +47,11 @@ export type FastRebootMethod = 'soft' | 'quick';
 export const fastRebootLabels: Readonly<Record<FastRebootMethod, string>> = { soft: 'soft reboot', quick: 'quick boot' };
 
 export interface RebootStep extends StepWithKind<'reboot'> {
-  /** This is missing if it is unknown which kernel will boot, in which case any kernel is accepted. */
+  /** Missing if it is unknown which kernel will boot, in which case any kernel is accepted. */
   readonly expectedKernel?: string;
   /** If set, the boot loader starts the expected kernel for this one boot only. */
   readonly trial?: KernelTrial;
-  /** This is missing for a normal reboot. */
+  /** Missing for a normal reboot. */
   readonly by?: FastRebootMethod;
   /** The faster methods that the configuration allows, each with the reason why it is not used. */
   readonly insteadOf?: readonly { readonly by: FastRebootMethod; readonly why: string }[];
@@ -92,17 +92,20 @@ export interface BalancerOnStep extends StepWithKind<'balancer-on'> {
   readonly balancer?: 'ha-manager';
 }
 
-/** A step for a machine that is not a cluster node. It carries everything that reports need, so they do not depend on its stage. */
+/**
+ * A step for a machine that is not a cluster node. The step holds all the data that reports show, so reports need no code from the
+ * stage that planned it.
+ */
 export interface MachineStep extends StepBase {
   /** The stage name followed by the step name, such as `guests:restart`. */
   readonly kind: `${string}:${string}`;
   readonly awaited: string;
   /** The estimated duration in seconds, used until the step has been measured. */
   readonly usuallyS?: number;
-  /** This is set if the machine is a guest. */
+  /** Set if the machine is a guest. */
   readonly guest?: { readonly kind: GuestKind; readonly vmid: number };
   readonly set?: PackageSet;
-  /** This is set if the machine is a network device. */
+  /** Set if the machine is a network device. */
   readonly device?: NetworkDeviceRef;
   /** The name of the certificate in the configuration. */
   readonly certificate?: string;

@@ -25,7 +25,7 @@ export type RunEvent =
       readonly stages?: readonly string[];
       /** The digest of the approved plan. The run executes no other plan. */
       readonly approved?: string;
-      /** This is missing if an operator started the run, and in journals of 0.3.0 and earlier. */
+      /** Missing if an operator started the run, and in journals of 0.3.0 and earlier. */
       readonly trigger?: 'timer';
       /**
        * If set, nothing is installed. Either `all` nodes reboot (`--reboot-only`), or only those where a reboot is `due` (`upgrade: none`).
@@ -61,7 +61,10 @@ export type RunEvent =
     }
   /** `findings` are the check results for the cluster state that the plan was made from. */
   | { readonly type: 'plan.made'; readonly plan: Plan; readonly findings?: readonly Finding[] }
-  /** This is written before the step changes anything. `remembered` lets a later process find out whether the step took effect. */
+  /**
+   * Written before the step changes anything. After a crash, the next process uses the data in `remembered` to find out whether the
+   * step took effect.
+   */
   | { readonly type: 'step.started'; readonly step: StepId; readonly why: string; readonly remembered: StepMemo }
   | { readonly type: 'step.retried'; readonly step: StepId; readonly detail: string }
   | {
@@ -76,9 +79,12 @@ export type RunEvent =
   | { readonly type: 'loan.taken'; readonly loan: TemporaryChange }
   /** A temporary change was reverted. `gone` means that the guest no longer exists. */
   | { readonly type: 'loan.returned'; readonly loan: TemporaryChange; readonly detail?: string; readonly gone?: true }
-  /** Records which probes succeeded in the guests before this node's or machine's turn restarted them. */
+  /**
+   * Records which health probes each guest passed before being restarted. `turn` names the node or machine whose patching restarts the
+   * guests.
+   */
   | { readonly type: 'guests.probed'; readonly turn: string; readonly guests: readonly GuestBaseline[] }
-  /** This is written before a guest is migrated, stopped or started. */
+  /** Written before a guest is migrated, stopped or started. */
   | (NamedGuest & {
       readonly type: 'guest.leaving';
       readonly from: string;
@@ -103,18 +109,18 @@ export type RunEvent =
       /** The guest was still running when the shutdown command timed out, and may still shut down later. */
       readonly mayStop?: true;
     }
-  /** The turn of a machine is over. */
+  /** The run has finished working on a node or other machine, successfully or not. */
   | {
       readonly type: 'node.done';
       readonly node: string;
-      /** This is missing if the machine is a cluster node. */
+      /** Missing if the machine is a cluster node. */
       readonly stage?: string;
       readonly packages: number;
       readonly rebooted: boolean;
       readonly left: readonly string[];
       /** The node could not be drained, so the run continued without it. */
       readonly givenUp?: true;
-      /** The turn of a machine that is not a node failed. */
+      /** True if patching failed. It is only set for machines that are not cluster nodes. */
       readonly failed?: true;
       /** True if the node turned out to need nothing when its turn came. */
       readonly upToDate?: true;
@@ -145,7 +151,7 @@ export type RunEvent =
       readonly after?: FinalGuestState;
       readonly unhealthy?: readonly HealthProblem[];
     }
-  /** If `refused` is set, nobody cancelled the run; the admission gate refused its plan for that reason. */
+  /** The run was ended early. If `refused` is set, no user cancelled it: its plan was not allowed to run, and `refused` says why. */
   | { readonly type: 'run.abandoned'; readonly outstanding: readonly string[]; readonly by?: string; readonly refused?: string };
 
 /** The cluster's votes: those present now, those needed for quorum, and those left if the node with the most votes also fails. */
@@ -208,7 +214,7 @@ export interface JournalEntry {
   readonly event: RunEvent;
 }
 
-// Journals of 0.1.0 have the following facts only in their messages, so these functions fall back to parsing them.
+// Journals written by 0.1.0 lack some event fields, so the functions below fall back to parsing the event's message text.
 
 /** Returns the kernel that a node was running after its reboot. */
 export function getBootedKernel({ step, kernel, detail = '' }: Extract<RunEvent, { type: 'step.done' }>): string | undefined {

@@ -17,7 +17,7 @@ export interface Finding {
   readonly fixes?: readonly SuggestedFix[];
   /** The titles of the affected guests, such as `vm 101 (web)`, if the finding covers several. */
   readonly guests?: readonly string[];
-  /** True if the cause ends by itself within minutes or hours, so that a running run waits for it. */
+  /** True if the cause is temporary and clears within minutes or hours, such as a backup. A run in progress waits for it. */
   readonly passes?: true;
   /** The run can start, but leaves a node without the reboot that it needs. */
   readonly leavesReboot?: true;
@@ -30,7 +30,7 @@ export function isBlockingFinding(finding: Finding): boolean {
 /** The explanation of a check, pause or exit code. `proxroll explain` prints it, and `docs/problems.md` is generated from it. */
 export interface Explanation {
   readonly means: string;
-  /** This is empty if no action is needed. */
+  /** Empty if no action is needed. */
   readonly fix: string;
   /** Further details, such as thresholds and exceptions. */
   readonly more?: string;

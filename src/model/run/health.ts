@@ -1,4 +1,4 @@
-/** Types for the input and the result of the recovery gate. Both are stored in the journal. */
+/** Types for comparing the health of a machine before and after it is patched. Both are stored in the journal. */
 import type { NamedGuest } from '../guests/guest.ts';
 
 /** Records which probes succeeded in a guest before the run restarted it. */

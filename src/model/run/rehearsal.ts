@@ -3,7 +3,10 @@ import type { EventPayload } from './event.ts';
 import type { Finding } from './finding.ts';
 import type { Plan } from '../plan/plan.ts';
 
-/** A rehearsal first goes through the nodes of a whole run, and then through the single faults if they were requested. */
+/**
+ * The progress of a rehearsal. It first simulates a whole run and counts `nodes`. If single faults were requested, it then tries each
+ * of them and counts `faults`.
+ */
 export interface RehearsalProgress {
   readonly of: 'nodes' | 'faults';
   readonly done: number;
@@ -24,7 +27,7 @@ export interface TranscriptLine {
 export interface SafetyMargin {
   readonly node: string;
   readonly atMs: number;
-  /** This is missing on a standalone node. */
+  /** Missing on a standalone node. */
   readonly votes?: { readonly left: number; readonly needed: number };
   /** The remaining node with the least free memory. */
   readonly memory?: { readonly node: string; readonly freeBytes: number };
@@ -83,7 +86,7 @@ export interface FaultOutcome {
 
 export interface SingleFaultResults {
   readonly outcomes: readonly FaultOutcome[];
-  /** Notes on which machines represent others, such as `pve2 stands for pve3 and pve4`. */
+  /** Faults are tried on only one of several similar machines. These notes say which, such as `pve2 stands for pve3 and pve4`. */
   readonly sampled: readonly string[];
   /** The nodes that the run never reaches, so no faults were tried on them. */
   readonly unreached: readonly string[];

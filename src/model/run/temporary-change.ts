@@ -26,20 +26,24 @@ export type TemporaryChange =
   /** A new kernel is on trial. `before` is the boot loader's default kernel, and `bootId` identifies the boot in which it was pinned. */
   | (NodeChangeBase<'kernel-trial'> & { readonly bootId: string } & KernelTrial)
   /**
-   * A timer on `node` sends an alert if the node `awaited` does not come back. `told` means that the timer's file may contain notification
-   * secrets.
+   * A systemd timer on `node` sends an alert if the rebooting node, `awaited`, does not come back. If `told` is set, the timer's file
+   * in `/run` may contain notification secrets.
    */
   | (NodeChangeBase<'guard'> & { readonly awaited: string; readonly unit: string; readonly told?: true })
   | (GuestChangeBase<'guest-moved'> & {
       readonly to: string;
-      /** The node whose guests this guest made room for. It is missing if the guest moved because its own node is being patched. */
+      /**
+       * Set if the guest was moved only to free memory for the guests of another node, and holds the name of that node. Missing if the
+       * guest was moved because its own node is being patched.
+       */
       readonly sake?: string;
       /** The time at which the guest was asked to shut down for its move back, if it was still running when the run stopped waiting. */
       readonly askedAtMs?: number;
     })
   | (GuestChangeBase<'guest-stopped'> & {
       /**
-       * The machine being patched that serves this guest's disks. It is missing if the guest was stopped for its node's turn or its own.
+       * Set if the guest was stopped because the server of its disks is being patched, and holds the name of that server. Missing if
+       * the guest was stopped to patch its own node or the guest itself.
        */
       readonly sake?: string;
       /** The time at which the guest was asked to shut down, if it was still running when the run stopped waiting. */
@@ -79,7 +83,7 @@ interface ChangeFormatters<L> {
 const getServiceId = ({ guest, vmid }: TemporaryGuestChange) => getHaServiceId({ kind: guest, vmid });
 const formatStartCommand = (change: TemporaryGuestChange) => `on ${change.home}: ${getGuestCliTool(change.guest)} start ${change.vmid}`;
 
-/** These kinds also appear as label values in the metrics. */
+/** The texts for each kind of change. The keys are also used as label values in the Prometheus metrics. */
 const formattersByKind: { readonly [K in TemporaryChange['kind']]: ChangeFormatters<Extract<TemporaryChange, { kind: K }>> } = {
   'ha-maintenance': {
     name: ({ node }) => `${node} maintenance`,

@@ -1,8 +1,8 @@
 /** A regular expression can take quadratic time on a long line, so output from untrusted machines is truncated before it is parsed. */
 
 /**
- * Truncating at this length is safe: the longest real lines, such as apt's `Inst` with its list of broken packages, have the relevant part
- * at the start.
+ * Longer lines are truncated. Nothing relevant is lost, because the longest real lines, such as apt's `Inst` lines that list broken
+ * packages, have the important part at the start.
  */
 const maxLineLength = 8192;
 

@@ -3,8 +3,8 @@
 const replacement = '[secret]';
 
 /**
- * These patterns match secrets in any text and never match proxroll's own messages. Each checks the secret's first character before its
- * lookbehind, because a long run of spaces would otherwise take quadratic time.
+ * Patterns that only match real secrets, so they are safe to apply to proxroll's own messages. A leading lookahead such as `(?=\S)` is
+ * an optimization: without it, the lookbehind takes quadratic time on a long run of spaces.
  */
 const unambiguousPatterns: readonly RegExp[] = [
   /-----BEGIN [A-Z ]*PRIVATE KEY-----[^]*?(?:-----END [A-Z ]*PRIVATE KEY-----|$)/g,

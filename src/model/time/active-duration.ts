@@ -3,7 +3,7 @@ import { formatDuration } from '../text/format.ts';
 
 export interface TimeInterval {
   readonly startedAtMs: number;
-  /** This is missing while the interval is still open. */
+  /** Missing while the interval is still open. */
   readonly endedAtMs?: number;
 }
 

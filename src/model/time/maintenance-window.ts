@@ -100,7 +100,8 @@ export function parseTimeOfDay(text: string): number | undefined {
 }
 
 /**
- * Adjacent windows count as one. Windows follow the wall clock, so a daylight saving change can make one an hour shorter or longer.
+ * Returns whether a window is open now, and the minutes until it closes or the next one opens. Adjacent windows count as one. Windows
+ * follow the wall clock, so a daylight saving change can make one an hour shorter or longer.
  *
  * @param timeZone - An IANA zone name, or `local` for this machine's zone.
  */
@@ -115,7 +116,10 @@ export function getWindowStatus(windows: readonly MaintenanceWindow[], nowMs: nu
   return { kind: 'open', leftMinutes: left };
 }
 
-/** A weekly window inside the hour that summer time skips opens only in the week after. */
+/**
+ * How far ahead to search for the next window. One week is not enough, because a weekly window can fall into the hour that daylight
+ * saving time skips.
+ */
 const maxWaitMinutes = 15 * minutesPerDay;
 
 /**

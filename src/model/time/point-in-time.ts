@@ -68,7 +68,7 @@ function parseNextOccurrence(text: string, nowMs: number): ParsedTime | undefine
   const now = new Date(nowMs);
   const after = (days: number) => toLocalTimeMs(now.getFullYear(), now.getMonth(), now.getDate() + days, minute);
   if (dayOffset !== undefined) return { ms: after(dayOffset) };
-  // getDay counts from Sunday.
+  // `getDay` uses 0 for Sunday, while `weekday` uses 0 for Monday.
   const first = weekday === undefined ? 0 : (weekday + 1 - now.getDay() + 7) % 7;
   const ms = after(first);
   return { ms: ms > nowMs ? ms : after(first + (weekday === undefined ? 1 : 7)) };
